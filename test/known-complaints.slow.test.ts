@@ -87,7 +87,7 @@ describe("placement avoids this problem of other cluster managers:", patient, ()
     for (const id of ["n1", "n2", "n3", "n4"]) {
       expect(harness.node(id).shards).toHaveLength(5);
       const cpuPercent = id === "n1" ? 97 : 20;
-      harness.node(id).heat = { cpuPercent, searchPerSec: 0, indexingPerSec: 0 };
+      harness.node(id).cpuLoad = { cpuPercent, searchPerSec: 0, indexingPerSec: 0 };
     }
     await harness.clock.advance(10 * minuteMs);
     expect(harness.node("n1").shards.length).toBeLessThan(5);
@@ -300,7 +300,11 @@ describe("the planner avoids this problem of other cluster managers:", patient, 
       for (const id of ["n1", "n2", "n3", "n4"]) {
         const cpuPercent = 45 + random.below(30);
         const usedBytes = (50 + random.below(20)) * gibibyte;
-        harness.node(id).heat = { cpuPercent, searchPerSec: random.below(500), indexingPerSec: 9 };
+        harness.node(id).cpuLoad = {
+          cpuPercent,
+          searchPerSec: random.below(500),
+          indexingPerSec: 9,
+        };
         harness.node(id).disk = { totalBytes: 100 * gibibyte, usedBytes };
       }
       await harness.clock.advance(1_000);

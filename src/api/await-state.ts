@@ -21,11 +21,11 @@ export interface AwaitLimits {
  * Returns a value if the condition holds, and undefined to keep waiting. `delta` is the change that
  * led to `state`, or undefined for the initial state and for a snapshot.
  */
-export type Judge<T> = (state: ClusterState, delta: StateDelta | undefined) => T | undefined;
+export type StateCheck<T> = (state: ClusterState, delta: StateDelta | undefined) => T | undefined;
 
-/** Calls `judge` with the current state and after each change, until it returns a value. */
+/** Calls `check` with the current state and after each change, until it returns a value. */
 export function awaitState<T>(
-  judge: Judge<T>,
+  check: StateCheck<T>,
   limits: AwaitLimits,
   deps: { readonly controlPlane: ControlPlane; readonly clock: Clock },
 ): Promise<Awaited<T>> {
@@ -53,7 +53,7 @@ export function awaitState<T>(
     const evaluate = (state: ClusterState, delta?: StateDelta): void => {
       if (wait.settled) return;
       try {
-        const value = judge(state, delta);
+        const value = check(state, delta);
         if (value === undefined) return;
         settle(() => {
           resolve({ kind: "met", value });

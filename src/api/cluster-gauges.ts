@@ -27,7 +27,7 @@ type Deps = Pick<
   | "controlPlane"
   | "memberStatus"
   | "raftStatus"
-  | "kubernetesFigures"
+  | "kubernetesStats"
   | "metrics"
   | "clock"
   | "nodeReports"
@@ -47,12 +47,12 @@ export function exposeCluster(deps: Deps): void {
   exposeShards(deps);
   // The log is stored either by Raft or in the Kubernetes API. The gauges of the unused backend are
   // omitted, because zeros would look like measurements.
-  const { raftStatus, kubernetesFigures } = deps;
+  const { raftStatus, kubernetesStats } = deps;
   if (raftStatus !== undefined) {
     exposeRaft({ ...deps, raftStatus });
     exposeSelfChecks({ ...deps, raftStatus });
   }
-  if (kubernetesFigures !== undefined) exposeKubernetes({ ...deps, kubernetesFigures });
+  if (kubernetesStats !== undefined) exposeKubernetes({ ...deps, kubernetesStats });
   measureElections(deps);
 }
 
@@ -228,7 +228,7 @@ function exposeShards({ controlPlane, nodeReports, metrics, clock }: Deps): void
   /** Reads the reports once per scrape, and shares the result among the gauges below. */
   const read = (): Promise<readonly ShardSeries[]> => {
     const names = oldestFirst(controlPlane.local().state, metricShardsMax).map(({ name }) => name);
-    reading ??= readShards(nodeReports.shardFigures(names), new Slicer(clock)).finally(() => {
+    reading ??= readShards(nodeReports.shardStats(names), new Slicer(clock)).finally(() => {
       reading = undefined;
     });
     return reading;
@@ -326,10 +326,10 @@ function exposeRaft({ controlPlane, raftStatus, metrics }: RaftDeps): void {
 
 function exposeSelfChecks({ raftStatus, metrics }: RaftDeps): void {
   const registers = [metrics.registry];
-  const of = (name: string, help: string, value: (care: SelfCheckStats) => number): void => {
+  const of = (name: string, help: string, value: (selfCheck: SelfCheckStats) => number): void => {
     gauge({ name: `quidditch_${name}`, help, registers }, () => {
-      const { care } = raftStatus();
-      return care === undefined ? 0 : value(care);
+      const { selfCheck } = raftStatus();
+      return selfCheck === undefined ? 0 : value(selfCheck);
     });
   };
   // Omits an unknown value, because a zero would look like a full disk.
@@ -338,21 +338,23 @@ function exposeSelfChecks({ raftStatus, metrics }: RaftDeps): void {
     help: "Free space on the disk of the data directory",
     registers,
     collect() {
-      const freeBytes = raftStatus().care?.diskFreeBytes;
+      const freeBytes = raftStatus().selfCheck?.diskFreeBytes;
       if (freeBytes === undefined) this.remove();
       else this.set(freeBytes);
     },
   });
-  of("data_disk_low", "1 if the data disk is nearly full", (care) => Number(care.diskLow));
+  of("data_disk_low", "1 if the data disk is nearly full", (selfCheck) =>
+    Number(selfCheck.diskLow),
+  );
   of(
     "raft_dropped_appends",
     "Raft appends dropped because the disk of the data directory was nearly full",
-    (care) => care.droppedAppendsCount,
+    (selfCheck) => selfCheck.droppedAppendsCount,
   );
   of(
     "raft_differing_members",
     "Members whose cluster state differs from the state of this member",
-    (care) => care.differingMembersCount,
+    (selfCheck) => selfCheck.differingMembersCount,
   );
   const suspect = "quidditch_raft_member_suspect";
   gauge(
@@ -367,7 +369,7 @@ function exposeSelfChecks({ raftStatus, metrics }: RaftDeps): void {
       registers,
       collect() {
         this.reset();
-        for (const one of raftStatus().care?.lags ?? []) {
+        for (const one of raftStatus().selfCheck?.lags ?? []) {
           this.set({ member: String(one.memberId) }, value(one));
         }
       },
@@ -459,10 +461,10 @@ function gauge(options: GaugeOptions, value: () => number): void {
 }
 
 type KubernetesDeps = Pick<ServerDeps, "memberStatus" | "metrics"> &
-  Required<Pick<ServerDeps, "kubernetesFigures">>;
+  Required<Pick<ServerDeps, "kubernetesStats">>;
 
 /** These gauges have no value until this member takes part in the cluster. */
-function exposeKubernetes({ memberStatus, kubernetesFigures, metrics }: KubernetesDeps): void {
+function exposeKubernetes({ memberStatus, kubernetesStats, metrics }: KubernetesDeps): void {
   const registers = [metrics.registry];
   const of = (name: string, help: string, value: (stats: KubernetesStats) => number): void => {
     new Gauge({
@@ -470,7 +472,7 @@ function exposeKubernetes({ memberStatus, kubernetesFigures, metrics }: Kubernet
       help,
       registers,
       collect() {
-        const stats = kubernetesFigures();
+        const stats = kubernetesStats();
         if (stats === undefined) this.remove();
         else this.set(value(stats));
       },
@@ -489,7 +491,7 @@ function exposeKubernetes({ memberStatus, kubernetesFigures, metrics }: Kubernet
     registers,
     collect() {
       this.reset();
-      const writes = kubernetesFigures()?.writes;
+      const writes = kubernetesStats()?.writes;
       if (writes === undefined) return;
       this.set({ outcome: "written" }, writes.writtenCount);
       this.set({ outcome: "taken" }, writes.takenCount);

@@ -33,7 +33,7 @@ import type { ClusterMetrics } from "./metrics.js";
 /** Liveness and reports of data nodes. Only the leader knows them. */
 export type NodeReports = Pick<
   Controller,
-  "heartbeat" | "lastSeenMs" | "shardFigures" | "mayRegister" | "answers"
+  "heartbeat" | "lastSeenMs" | "shardStats" | "mayRegister" | "responds"
 >;
 
 /**
@@ -87,13 +87,15 @@ export interface MemberStatus {
   readonly isSuspect: boolean;
   /** Reason why this member cannot serve a cluster. Undefined if it can, or is starting. */
   readonly waitsBecause: string | undefined;
-  /** Node ID of the leader of the cluster that this member waits to join, if that leader responds. */
+  /**
+   * Node ID of the leader of the cluster that this member waits to join, if that leader responds.
+   */
   readonly reachedLeaderId?: string | undefined;
   /**
    * Results of a Raft member's checks of its disk, its state and the lag of its followers.
    * Undefined in Kubernetes mode, and before the member has joined.
    */
-  readonly care: SelfCheckStats | undefined;
+  readonly selfCheck: SelfCheckStats | undefined;
 }
 
 export interface RaftStatus extends MemberStatus {
@@ -190,7 +192,7 @@ export interface ServerDeps {
   /** Omitted in Kubernetes mode. */
   readonly raftStatus?: () => RaftStatus;
   /** Omitted in a Raft cluster. Returns undefined before the member takes part in the cluster. */
-  readonly kubernetesFigures?: () => KubernetesStats | undefined;
+  readonly kubernetesStats?: () => KubernetesStats | undefined;
   readonly memberAdmin?: MemberAdmin;
   readonly upgradeAdmin?: UpgradeAdmin;
   /** Present only in Kubernetes mode, where all masters share one log. */

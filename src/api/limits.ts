@@ -1,6 +1,5 @@
 /**
- * Limits and timeouts of the gRPC and HTTP APIs. In the names, "answer" means response, "budget"
- * means timeout, and "figures" are the statistics that data nodes report to the leader.
+ * Limits and timeouts of the gRPC and HTTP APIs. In the names, "budget" means timeout.
  */
 import { assert } from "../base/assert.js";
 import type { CacheOptions } from "../base/cache.js";
@@ -9,13 +8,13 @@ import type { BucketSize } from "../base/token-buckets.js";
 /** Enough for any valid request, because commands above 1 MiB are rejected. */
 export const requestBytesMax: number = 1.25 * 1024 * 1024;
 /** Maximum size of a gRPC response, because existing clients reject larger messages. */
-export const answerBytesMax: number = 4 * 1024 * 1024;
-/** A metric counts the GetClusterState responses that reach this share of `answerBytesMax`. */
-export const answerNearLimitPercent = 80;
+export const responseBytesMax: number = 4 * 1024 * 1024;
+/** A metric counts the GetClusterState responses that reach this share of `responseBytesMax`. */
+export const responseNearLimitPercent = 80;
 /** A page of GetClusterState ends once it has reached this size. */
 export const pageBytesTarget: number = 1024 * 1024;
 /** Total size of the cached responses to GetClusterState. */
-export const answerCacheBytesMax: number = 24 * 1024 * 1024;
+export const responseCacheBytesMax: number = 24 * 1024 * 1024;
 export const indexNamesPerRequestMax = 10_000;
 /**
  * Maximum number of protobuf fields that are decoded from a request with index names. Each name is
@@ -130,10 +129,10 @@ export const indicesPerPageCount: number = 500;
 /**
  * Number of shards at which a page of ListShardFigures ends. An index is never split across pages.
  */
-export const shardFiguresPerPageCount = 2_000;
-export const figuresKeptMs: number = 5_000;
+export const shardStatsPerPageCount = 2_000;
+export const statsRestorableMs: number = 5_000;
 /** Time that HTTP routes wait for the leader's statistics before they use the last known ones. */
-export const figuresWaitMs: number = 2_000;
+export const statsWaitMs: number = 2_000;
 /** Page size with which HTTP routes list data nodes. Larger pages take too long to decode. */
 export const nodesPerStatsPageCount = 100;
 /** Maximum number of backups being sent, each of which keeps a version of the state in memory. */
@@ -161,12 +160,12 @@ export const connectionsPerHostMax = 4_096;
 export const changesPerCaller: BucketSize = { burst: 20_000, perSecond: 2_000 };
 export const streamsPerConnectionMax = 1_000;
 /**
- * A connection fails if its unsent responses exceed this total, about 60 times `answerBytesMax`.
+ * A connection fails if its unsent responses exceed this total, about 60 times `responseBytesMax`.
  * Large responses already wait at the lower limit `unsentPerConnectionBytesMax`.
  */
 export const sessionMemoryMegabytesMax = 256;
 /** Size from which a response is "large", and may have to wait until others were sent. */
-export const largeAnswerBytes: number = 64 * 1024;
+export const largeResponseBytes: number = 64 * 1024;
 /** Maximum total size of the partly received requests on a connection. */
 export const requestsHeldBytesMax: number = 32 * 1024 * 1024;
 /**
@@ -177,7 +176,7 @@ export const unsentPerConnectionBytesMax: number = 8 * 1024 * 1024;
 /** Like `unsentPerConnectionBytesMax`, but for all connections together. */
 export const unsentBytesMax: number = 256 * 1024 * 1024;
 /** Time after which a connection that does not read a large response is closed. */
-export const answerUnreadMaxMs: number = 60_000;
+export const responseUnreadMaxMs: number = 60_000;
 /** Maximum size of the metadata of a call, names and values together. */
 export const metadataBytesMax: number = 16 * 1024;
 export const keepaliveIntervalMs = 10_000;
@@ -240,7 +239,9 @@ export const errorTextLengthMax: number = 32 * 1024;
 export const errorItemsCountMax = 10_000;
 /** Objects in nested settings: the most settings, each with a name of 20 parts. */
 export const settingGroupsCountMax = 20_000;
-/** Index patterns of a template, and its components. The state machine parses them without a pause. */
+/**
+ * Index patterns of a template, and its components. The state machine parses them without a pause.
+ */
 export const templateListCountMax = 20_000;
 /** A request to the health or reflection service contains only one name. */
 export const standardRequestBytesMax: number = 16 * 1024;
@@ -285,18 +286,18 @@ export const rowsPerRunCount = 16;
 /** Compressing a shorter response takes longer than sending it. */
 export const compressedLengthMin = 8_192;
 /** Length of a portion: a chunk of a long HTTP response that is sent in one write. */
-export const answerPortionLength: number = 64 * 1024;
+export const responsePortionLength: number = 64 * 1024;
 /**
  * Extra space in the buffer of a portion, because the last text added usually exceeds
- * `answerPortionLength`. If the text does not fit, a larger buffer is allocated.
+ * `responsePortionLength`. If the text does not fit, a larger buffer is allocated.
  */
 export const portionSpareLength: number = 16 * 1024;
 /** Number of characters that are collected before they are written to the buffer of a portion. */
 export const portionTextLength = 4096;
 /** Maximum number of long HTTP responses that are sent at the same time. */
-export const longAnswersMax = 4;
-export const longAnswersWaitingCountMax: number = 64;
-export const longAnswerMs: number = 60_000;
+export const longResponsesMax = 4;
+export const longResponsesWaitingCountMax: number = 64;
+export const longResponseMs: number = 60_000;
 /** Total size, in bytes, of the cached parts of long HTTP responses. */
 export const keptTextsLengthMax: number = 64 * 1024 * 1024;
 /** Number of encoded mappings that are kept for further indices with the same mapping. */
@@ -341,10 +342,10 @@ export const logLevelMsMax = 86_400_000;
 
 assert(firstSliceMs < sliceBesideWritesMs, "a task's first slice must be the shortest");
 assert(sliceBesideWritesMs < encodeSliceMs, "time slices must be shorter during writes");
-assert(pageBytesTarget < answerBytesMax, "a page must fit into a response");
-assert(answerBytesMax <= answerCacheBytesMax, "the cache must hold at least one response");
+assert(pageBytesTarget < responseBytesMax, "a page must fit into a response");
+assert(responseBytesMax <= responseCacheBytesMax, "the cache must hold at least one response");
 assert(requestBytesMax <= requestsHeldBytesMax, "the request buffer must hold any request");
-assert(answerBytesMax <= unsentPerConnectionBytesMax, "the send buffer must hold any response");
+assert(responseBytesMax <= unsentPerConnectionBytesMax, "the send buffer must hold any response");
 assert(
   unsentPerConnectionBytesMax < unsentBytesMax,
   "one connection must not fill the send buffer",

@@ -30,7 +30,7 @@ export interface ClusterMetrics {
   }): void;
   staleRead(): void;
   /** Records the size of a response to GetClusterState. */
-  stateAnswer(bytes: number, nearLimit: boolean): void;
+  stateResponse(bytes: number, nearLimit: boolean): void;
   watchers(change: 1 | -1): void;
   watcherSlow(): void;
   /** Records the time from a proposal of this member until it was applied. */
@@ -170,7 +170,7 @@ function httpMetrics(registry: Registry): Pick<ClusterMetrics, "httpRequest"> {
 
 type StateMetrics = Pick<
   ClusterMetrics,
-  "staleRead" | "stateAnswer" | "watchers" | "watcherSlow" | "commit" | "election" | "writeStage"
+  "staleRead" | "stateResponse" | "watchers" | "watcherSlow" | "commit" | "election" | "writeStage"
 >;
 
 function stateMetrics(registry: Registry): StateMetrics {
@@ -215,7 +215,7 @@ function stateMetrics(registry: Registry): StateMetrics {
     staleRead: () => {
       stale.inc();
     },
-    stateAnswer: (bytes, nearLimit) => {
+    stateResponse: (bytes, nearLimit) => {
       size.set(bytes);
       if (nearLimit) nearLimitResponses.inc();
     },

@@ -28,15 +28,15 @@ export function retiredTo({ controlPlane, moveAdmin }: RetirementDeps): Backend 
   return move?.to === "kubernetes" && isPending(move) ? undefined : movedTo;
 }
 
-export function clusterMovedError(home: Backend): MasterError {
-  const { message, details } = clusterMovedRejection(home);
+export function clusterMovedError(backend: Backend): MasterError {
+  const { message, details } = clusterMovedRejection(backend);
   return new MasterError("cluster_moved", message, details);
 }
 
 /** @throws MasterError `cluster_moved` */
 export function requireNotRetired(deps: RetirementDeps): void {
-  const home = retiredTo(deps);
-  if (home !== undefined) throw clusterMovedError(home);
+  const backend = retiredTo(deps);
+  if (backend !== undefined) throw clusterMovedError(backend);
 }
 
 /**
@@ -56,7 +56,7 @@ export function errorForClient(thrown: unknown): MasterError {
  */
 export function whileRetired(
   deps: RetirementDeps & Pick<ServerDeps, "clock">,
-  onCheck: (home: Backend, checksCount: number) => void,
+  onCheck: (backend: Backend, checksCount: number) => void,
 ): Subscription {
   const { controlPlane, clock } = deps;
   if (deps.moveAdmin === undefined) return { close: () => undefined };
@@ -67,9 +67,9 @@ export function whileRetired(
     timer?.cancel();
     const isMoved = controlPlane.leader().movedTo !== undefined;
     timer = clock.after(isMoved ? retirementCheckMs : retirementIdleCheckMs, () => {
-      const home = retiredTo(deps);
-      if (home !== undefined) onCheck(home, checksCount);
-      checksCount = home === undefined ? 0 : checksCount + 1;
+      const backend = retiredTo(deps);
+      if (backend !== undefined) onCheck(backend, checksCount);
+      checksCount = backend === undefined ? 0 : checksCount + 1;
       schedule();
     });
   };
@@ -87,9 +87,9 @@ export function whileRetired(
 export function logRetirement(
   deps: RetirementDeps & Pick<ServerDeps, "clock" | "log">,
 ): Subscription {
-  return whileRetired(deps, (home, checksCount) => {
+  return whileRetired(deps, (backend, checksCount) => {
     if (checksCount !== retirementWarningMs / retirementCheckMs) return;
-    deps.log.warn({ event: "master-retired", movedTo: home }, retiredTexts[home]);
+    deps.log.warn({ event: "master-retired", movedTo: backend }, retiredTexts[backend]);
   });
 }
 

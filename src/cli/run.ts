@@ -77,8 +77,8 @@ async function certificateWarningOf(
   connection: Connection,
   clock: Clock,
 ): Promise<string | undefined> {
-  const isUnanswered = thrown instanceof FatalError && thrown.exit === exitCode.temporary;
-  if (!isUnanswered || connection.security === undefined) return undefined;
+  const hasNoResponse = thrown instanceof FatalError && thrown.exit === exitCode.temporary;
+  if (!hasNoResponse || connection.security === undefined) return undefined;
   const { unknownCaWarning } = await import("./connection/connect.js");
   return unknownCaWarning(connection, clock);
 }

@@ -68,9 +68,9 @@ export const failoverRetryMs = 150;
  */
 export const failoverAttemptsMax = 4;
 export const foundersCheckIntervalMs = 50;
-export const formationProbeIntervalMs = 250;
-export const formationReminderMs = 30_000;
-export const formationProbeTimeoutMs = 1000;
+export const bootstrapProbeIntervalMs = 250;
+export const bootstrapReminderMs = 30_000;
+export const bootstrapProbeTimeoutMs = 1000;
 /**
  * Time that the founders (initial members) wait before they create a cluster. If a cluster exists
  * already, its members probe each founder at least twice in this time.

@@ -104,7 +104,7 @@ export interface MembersView {
   /** Node ID of the member whose view this is. Absent in the view of the leader. */
   readonly seenBy?: string;
   /** Backend that stores the cluster state. Absent for Raft. */
-  readonly home?: Backend;
+  readonly backend?: Backend;
 }
 
 export type MemberOperation =
@@ -222,7 +222,7 @@ export interface LogAdmin {
 
 export interface MoveView {
   /** Backend that stores the cluster state, as far as this member knows. */
-  readonly home: Backend;
+  readonly backend: Backend;
   /** True once the cluster has a leader on the new backend. */
   readonly isDone: boolean;
   readonly text: string;
@@ -240,7 +240,9 @@ export interface MoveOptions extends AdministerOptions {
 export interface MoveAdmin {
   /** True from the request of a move until it is cancelled or the new backend has a leader. */
   readonly isMoving: boolean;
-  /** Reason and remedy if the move cannot continue without an operator. Known to the leader only. */
+  /**
+   * Reason and remedy if the move cannot continue without an operator. Known to the leader only.
+   */
   readonly blockedBecause?: string | undefined;
   /**
    * Starts a move, or returns its progress. Call it again until the move has finished.

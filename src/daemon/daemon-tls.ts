@@ -71,7 +71,7 @@ export class DaemonTls {
     const expected = { cluster, roles: ["master"] } as const;
     const onPlain = (): void => undefined;
     const options = { expected, trustsHostNames: false, onPlain, clock: this.#deps.clock };
-    return new Dialer(options, () => files.material);
+    return new Dialer(options, () => files.tlsFiles);
   }
 
   /**
@@ -85,7 +85,7 @@ export class DaemonTls {
     const expected = { cluster: this.#config.clusterName, roles: ["node"], name } as const;
     const { clock } = this.#deps;
     const options = { expected, trustsHostNames: false, onPlain: undefined, clock };
-    return new Dialer(options, () => files.material);
+    return new Dialer(options, () => files.tlsFiles);
   }
 
   /**
@@ -97,9 +97,9 @@ export class DaemonTls {
 
   /** Checks the certificates that a data node has received from a client of its HTTP port. */
   certifiedHttpClient(chain: string): Caller | undefined {
-    const material = this.#filesByPort.get("http")?.material;
+    const tlsFiles = this.#filesByPort.get("http")?.tlsFiles;
     const { clusterName: cluster } = this.#config;
-    return material && callerOfChain(chain, { material, cluster }, this.#deps.clock.wallMs());
+    return tlsFiles && callerOfChain(chain, { tlsFiles, cluster }, this.#deps.clock.wallMs());
   }
 
   /** Messages about other masters that are not connected because of a rejected certificate. */
@@ -170,7 +170,7 @@ export class DaemonTls {
               log.info({ event: "tls-plain-peer", listener, address }, text);
             },
       },
-      () => files.material,
+      () => files.tlsFiles,
     );
     const onPlain = isRequired ? undefined : (): void => undefined;
     const quietOptions = { expected, trustsHostNames: false, clock, onPlain };
@@ -188,7 +188,7 @@ export class DaemonTls {
     this.#securityByPort.set(listener, {
       credentials: dialer.credentials,
       connect: (address) => dialer.connect(address),
-      quiet: new Dialer(quietOptions, () => files.material),
+      quiet: new Dialer(quietOptions, () => files.tlsFiles),
       gate: (serve) => {
         const tlsGate = new TlsGate(gate, files, { ...this.#deps, serve });
         if (isRaft) this.#raftGate = tlsGate;

@@ -40,9 +40,9 @@ export function openKubernetesMember(config: MasterConfig, deps: ModeDeps): Open
     member,
     moveAdmin: member.move,
     electionTimeoutMs: leaseRenewMs,
-    figures: {
+    stats: {
       memberStatus: () => statusOf(member),
-      kubernetesFigures: () => member.status(),
+      kubernetesStats: () => member.status(),
     },
     // `ready` does not wait for the Kubernetes API, because Kubernetes checks the readiness of the
     // master separately, over HTTP.
@@ -100,7 +100,7 @@ function statusOf(member: KubernetesMember): MemberStatus {
     hashed: status?.hashed,
     isSuspect: false,
     waitsBecause: member.waitsBecause,
-    care: undefined,
+    selfCheck: undefined,
   };
 }
 

@@ -280,7 +280,7 @@ function podNamespace(folder: string): string {
 
 export interface OpenedMember {
   readonly member: ClusterMember;
-  readonly figures: Pick<ServerDeps, "memberStatus" | "raftStatus" | "kubernetesFigures">;
+  readonly stats: Pick<ServerDeps, "memberStatus" | "raftStatus" | "kubernetesStats">;
   readonly moveAdmin: MoveAdmin;
   /** A leader that was paused for longer than this may have lost its leadership. */
   readonly electionTimeoutMs: number;

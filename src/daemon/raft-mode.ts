@@ -68,7 +68,7 @@ export async function openRaftMember(
     member,
     moveAdmin: move,
     electionTimeoutMs: running.config.raft.electionTimeoutMs,
-    figures: { memberStatus: status, raftStatus: status },
+    stats: { memberStatus: status, raftStatus: status },
     joinCluster: (listening) => {
       const joining = joinCluster(member, listening);
       watchdog = startWalWatchdog(member, running, deps);
@@ -193,7 +193,7 @@ function statusOf(member: RaftMember): RaftStatus {
     droppedMessages: status.droppedMessages,
     isSuspect,
     waitsBecause,
-    care: status.care,
+    selfCheck: status.selfCheck,
   };
 }
 
@@ -208,7 +208,7 @@ const noStatus: RaftStatus = {
   droppedMessages: 0,
   isSuspect: false,
   waitsBecause: undefined,
-  care: undefined,
+  selfCheck: undefined,
 };
 
 function createMoveToKubernetes(

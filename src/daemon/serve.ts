@@ -80,8 +80,8 @@ const stopBudgetMs = 1900;
 /** Maximum time for running calls after the servers have stopped accepting new ones. */
 const drainMs = 500;
 /**
- * The same for gRPC, whose connections close as soon as they are idle. The longer time lets a client
- * on a busy machine receive its response. With `handOverWaitMs`, it is below `stopBudgetMs`.
+ * The same for gRPC, whose connections close as soon as they are idle. The longer time lets a
+ * client on a busy machine receive its response. With `handOverWaitMs`, it is below `stopBudgetMs`.
  */
 const grpcDrainMs = 900;
 /**
@@ -114,8 +114,11 @@ export async function serve(invocation: ServeInvocation): Promise<void> {
   setLogVerbosity(logVerbosity.NONE);
   log.info(
     {
-      ...{ event: "starting", version: programVersion(), nodeVersion: process.version },
-      ...{ configFile, config },
+      event: "starting",
+      version: programVersion(),
+      nodeVersion: process.version,
+      configFile,
+      config,
     },
     "starting quidditch-master",
   );
@@ -244,34 +247,19 @@ async function startDaemon(
   },
 ): Promise<Daemon> {
   const { config } = running;
+  const { tls, audit } = options;
   const advertiseHost = await advertiseHostOf(config, log);
   const random = systemRandom();
   const clock = systemClock;
   const servers: { grpc?: GrpcApiServer; http?: HttpServer } = {};
   const metrics = createMetrics(() => log.droppedCount);
   const arrivals = new PendingRegistrations();
-  const modeDeps: ModeDeps = {
-    ...{ log, random, soon, advertiseHost },
-    onFatal: (error) => {
-      die(log, error);
-    },
-    onUnserving: () => {
-      servers.grpc?.setServing(false);
-      servers.http?.setStopping();
-    },
-    onWriteStage: metrics.writeStage,
-    compareWithDataNodes: (cluster, leader, waiting) =>
-      reconcileRestoredCluster(cluster, leader, waiting, {
-        ...{ clock, log, arrivals },
-        dialDataNode: (address, name) => createDataNodeClient(address, options.tls.toNode(name)),
-      }),
-  };
+  const modeDeps = modeDepsOf(servers, { log, random, advertiseHost, metrics, arrivals, tls });
   const opened =
     options.mode === "raft"
       ? await openRaftMember(running, { ...modeDeps, ...options })
       : openKubernetesMember(config, modeDeps);
   const { member } = opened;
-  const { tls, audit } = options;
   const controller = startController(opened, { metrics, random, tls, log });
   tls.expose(metrics.registry);
   audit?.expose(metrics.registry);
@@ -293,7 +281,10 @@ async function startDaemon(
   Object.assign(servers, { grpc, http });
   // If this member leads a new cluster, it writes the cluster name and UUID to the state.
   nameCluster(member.controlPlane, {
-    ...{ clusterName: config.clusterName, log, clock, clusterUuid: () => member.clusterUuid },
+    clusterName: config.clusterName,
+    log,
+    clock,
+    clusterUuid: () => member.clusterUuid,
     featureVersion: () => member.foundingFeatureVersion,
   });
   await member.listen();
@@ -307,6 +298,36 @@ async function startDaemon(
   deps.monitor.start();
   const checks = { monitor: deps.monitor, retirement: logRetirement(deps) };
   return { audit, opened, grpc, http, controller, kubectl, ...checks, ...joining };
+}
+
+/** `servers` is filled later, because the servers need the member. */
+function modeDepsOf(
+  servers: Partial<Pick<Daemon, "grpc" | "http">>,
+  parts: Pick<ModeDeps, "random" | "advertiseHost"> &
+    Pick<DaemonParts, "log" | "metrics" | "arrivals" | "tls">,
+): ModeDeps {
+  const { log, random, advertiseHost, metrics, arrivals, tls } = parts;
+  return {
+    log,
+    random,
+    soon,
+    advertiseHost,
+    onFatal: (error) => {
+      die(log, error);
+    },
+    onUnserving: () => {
+      servers.grpc?.setServing(false);
+      servers.http?.setStopping();
+    },
+    onWriteStage: metrics.writeStage,
+    compareWithDataNodes: (cluster, leader, waiting) =>
+      reconcileRestoredCluster(cluster, leader, waiting, {
+        clock: systemClock,
+        log,
+        arrivals,
+        dialDataNode: (address, name) => createDataNodeClient(address, tls.toNode(name)),
+      }),
+  };
 }
 
 /**
@@ -331,7 +352,7 @@ interface DaemonParts {
 }
 
 function depsOfServers(
-  { member, figures, moveAdmin }: OpenedMember,
+  { member, stats, moveAdmin }: OpenedMember,
   { self, running, tls, controller, metrics, audit, log, arrivals }: DaemonParts,
 ): ServerDeps & { readonly reader: Reader; readonly admission: Admission } {
   const { controlPlane } = member;
@@ -374,7 +395,7 @@ function depsOfServers(
     logLevels: new LogLevels(() => running.config.logLevel, { clock, log }),
     newRequestId: requestIdMaker(self.nodeId, clock.wallMs()),
     newId: randomShortUuid,
-    ...figures,
+    ...stats,
     memberAdmin: member.admin,
     upgradeAdmin: member.upgrade,
     logAdmin: member.log,

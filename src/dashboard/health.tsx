@@ -46,7 +46,8 @@ export function HealthSection({ overview }: { readonly overview: Overview }): JS
           {findings.map((finding) => (
             <FindingItem
               key={`${finding.kind}/${finding.subjects.join()}`}
-              {...{ finding, nowMs }}
+              finding={finding}
+              nowMs={nowMs}
             />
           ))}
         </ul>

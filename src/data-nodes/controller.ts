@@ -1,6 +1,6 @@
 /**
  * Entry point of this folder, for the daemon and the API. While this member leads, the controller
- * monitors the data nodes, assigns copies to them, and orders them to create, update and delete
+ * monitors the data nodes, assigns copies to them, and requests them to create, update and delete
  * copies.
  */
 import { hostPortText } from "../base/host-port.js";
@@ -19,7 +19,7 @@ import type { NodeResponse } from "./requests/data-node.js";
 import type { ControllerDeps, ControllerOptions } from "./session.js";
 import { LeaderSession, type SessionStats } from "./leader-session.js";
 import { limits } from "./limits.js";
-import type { MovesOutlook } from "./allocation/moves-outlook.js";
+import type { PendingMoves } from "./allocation/pending-moves.js";
 import { addressOf, tlsNameOf } from "../state/nodes/node-attributes.js";
 import { InitialScan, MissedChanges } from "./allocation/initial-scan.js";
 
@@ -43,9 +43,9 @@ export interface LeaderQueries {
   view(): ClusterView | undefined;
   /** Moves of copies that the planner has chosen, and that have not started yet. */
   moves(): UpcomingMoves | undefined;
-  movesOutlook(): MovesOutlook | undefined;
+  pendingMoves(): PendingMoves | undefined;
   /** Liveness, disk usage and load of a node, or undefined if it is not a registered data node. */
-  nodeFigures(nodeId: string): ReportedNodeStats | undefined;
+  nodeStats(nodeId: string): ReportedNodeStats | undefined;
   /** Bytes that a recovery has copied so far, or undefined if the node has not reported any. */
   recoveredBytes(nodeId: string, copy: RecoveringCopy): number | undefined;
   /**
@@ -69,14 +69,14 @@ export interface Controller {
    * Yields the reported size and document count of the primaries, one index at a time, so that
    * callers can pause in between. Empty if this member does not lead.
    */
-  shardFigures(names?: Iterable<string>): Iterable<readonly ReportedShardStats[]>;
+  shardStats(names?: Iterable<string>): Iterable<readonly ReportedShardStats[]>;
   /**
    * Returns false if the node ID is registered at a different address, and another process still
    * responds there with this ID. Works on every member.
    */
   mayRegister(nodeId: string, address: NodeAddress): Promise<boolean>;
   /** Probes the node at its registered address from any member, and returns true if it responds. */
-  answers(nodeId: string): Promise<boolean>;
+  responds(nodeId: string): Promise<boolean>;
   stats(): ControllerStats;
   leader(): LeaderQueries;
   close(): void;
@@ -91,15 +91,15 @@ export function createController(options: ControllerOptions, deps: ControllerDep
   return {
     heartbeat: (nodeId, stats) => current()?.heartbeat(nodeId, stats),
     lastSeenMs: (nodeId) => current()?.lastSeenMs(nodeId),
-    shardFigures: (names) => current()?.shardFigures(names) ?? [],
+    shardStats: (names) => current()?.shardStats(names) ?? [],
     mayRegister: (nodeId, address) => mayRegister(deps, nodeId, address),
-    answers: (nodeId) => answers(deps, nodeId),
+    responds: (nodeId) => responds(deps, nodeId),
     leader: () => ({
       leaderStats: () => current()?.leaderStats(),
       view: () => current()?.view,
       moves: () => current()?.moves,
-      movesOutlook: () => current()?.movesOutlook,
-      nodeFigures: (nodeId) => current()?.nodeFigures(nodeId),
+      pendingMoves: () => current()?.pendingMoves,
+      nodeStats: (nodeId) => current()?.nodeStats(nodeId),
       recoveredBytes: (nodeId, copy) => current()?.recoveredBytes(nodeId, copy),
       reportedCopies: (nodeId, key) => current()?.reportedCopies(nodeId, key),
       versionCounts: () => current()?.versionCounts() ?? new Map<string, number>(),
@@ -181,7 +181,7 @@ async function mayRegister(
   return atNewAddress !== undefined && isSameProcess(atOldAddress, atNewAddress);
 }
 
-async function answers(deps: ControllerDeps, nodeId: string): Promise<boolean> {
+async function responds(deps: ControllerDeps, nodeId: string): Promise<boolean> {
   const known = deps.controlPlane.local().state.nodes.get(nodeId);
   if (known === undefined) return false;
   return (await probeAt(deps, addressOf(known), tlsNameOf(known)))?.nodeId === nodeId;
@@ -205,7 +205,7 @@ async function probeAt(
 
 /**
  * The older data nodes, written in Go, report no process UUID, so they count as one process if both
- * answers list the same shards.
+ * responses list the same shards.
  */
 function isSameProcess(one: NodeResponse, other: NodeResponse): boolean {
   if (one.nodeId !== other.nodeId || one.processUuid !== other.processUuid) return false;

@@ -1,6 +1,6 @@
 /**
  * Creates and runs the components that manage the data nodes during one leadership: the prober
- * (liveness and reports), the allocator (choice of nodes), the order driver (requests to create,
+ * (liveness and reports), the allocator (choice of nodes), the request driver (requests to create,
  * update and delete copies) and periodic checks. The controller starts one session for each epoch,
  * a number that increases with each new leader. The components share the view (the cluster state
  * with lookup tables) and a tracker for each data node, whose `held` lists the shards that the node
@@ -27,7 +27,7 @@ import type { ControllerDeps, ControllerOptions, Session } from "./session.js";
 import { ExtraProbes } from "./health/extra-probes.js";
 import { ChangedStats, leaderStatsOf, ShardSizes } from "./health/leader-stats.js";
 import { LeadershipFence, Proposer } from "./leadership.js";
-import type { MovesOutlook } from "./allocation/moves-outlook.js";
+import type { PendingMoves } from "./allocation/pending-moves.js";
 import { limits } from "./limits.js";
 import { observe, silenceLimits } from "./health/liveness.js";
 import { countVersions, NodeChecks, NodeStatusProposer } from "./health/node-checks.js";
@@ -43,8 +43,8 @@ import type { MissedChanges, ScannedState } from "./allocation/initial-scan.js";
 export interface SessionStats {
   readonly nodesCount: number;
   readonly reachableNodesCount: number;
-  readonly ordersRunningCount: number;
-  readonly ordersQueuedCount: number;
+  readonly requestsRunningCount: number;
+  readonly requestsQueuedCount: number;
   readonly shardsUnassignedCount: number;
   readonly relocationsCount: number;
 }
@@ -98,7 +98,7 @@ export class LeaderSession {
     this.#shardRequestDriver = new ShardRequestDriver(
       this.#session,
       this.#shardEvents,
-      scanned.maybeOrdered,
+      scanned.maybeRequested,
       options,
     );
     this.#newIndexPlacer = new NewIndexPlacer(this.#session);
@@ -153,17 +153,17 @@ export class LeaderSession {
     return this.#allocator.moves;
   }
 
-  get movesOutlook(): MovesOutlook {
-    const { outlook } = this.#allocator;
-    const version = Math.min(outlook.unplannedVersion ?? Infinity, this.#expander.oldestCause);
-    return version === Infinity ? outlook : { ...outlook, unplannedVersion: version };
+  get pendingMoves(): PendingMoves {
+    const { pendingMoves } = this.#allocator;
+    const version = Math.min(pendingMoves.unplannedVersion ?? Infinity, this.#expander.oldestCause);
+    return version === Infinity ? pendingMoves : { ...pendingMoves, unplannedVersion: version };
   }
 
   leaderStats(): LeaderStats {
     return this.#session.leaderStats(this.#session.clock.monotonicMs());
   }
 
-  nodeFigures(nodeId: string): ReportedNodeStats | undefined {
+  nodeStats(nodeId: string): ReportedNodeStats | undefined {
     const tracker = this.#session.trackers.get(nodeId);
     if (tracker === undefined) return undefined;
     const nowMs = this.#session.clock.monotonicMs();
@@ -176,7 +176,7 @@ export class LeaderSession {
       silentMs: nowMs - Math.max(tracker.liveness.heardAtMs, tracker.liveness.gaps.sinceMs),
       ...timeouts,
       disk: tracker.disk,
-      heat: tracker.lastCpuLoad,
+      cpuLoad: tracker.lastCpuLoad,
       // Only the older data nodes, written in Go, lack `peer_recovery`, and they send no
       // heartbeats.
       heartbeatAgeMs: peerRecovery ? nowMs - tracker.heartbeatAtMs : undefined,
@@ -208,8 +208,8 @@ export class LeaderSession {
     return {
       nodesCount: trackers.size,
       reachableNodesCount: reachable.length,
-      ordersRunningCount: this.#shardRequestDriver.running,
-      ordersQueuedCount: this.#shardRequestDriver.queued,
+      requestsRunningCount: this.#shardRequestDriver.running,
+      requestsQueuedCount: this.#shardRequestDriver.queued,
       shardsUnassignedCount: view.unassigned.size,
       relocationsCount: view.relocations,
     };
@@ -229,7 +229,7 @@ export class LeaderSession {
     return this.#session.trackers.get(nodeId)?.lastSeenWallMs;
   }
 
-  *shardFigures(names?: Iterable<string>): Generator<readonly ReportedShardStats[], undefined> {
+  *shardStats(names?: Iterable<string>): Generator<readonly ReportedShardStats[], undefined> {
     const { trackers, view } = this.#session;
     const { indices } = view.state;
     for (const name of names ?? indices.keys()) {
@@ -303,7 +303,7 @@ export class LeaderSession {
       readiness: new Readiness(),
       sizes,
       workloads,
-      figures: new ChangedStats(),
+      changedStats: new ChangedStats(),
       leaderStats: (nowMs) => leaderStatsOf(sources, nowMs),
       fence,
       proposer: new Proposer({ controlPlane, clock, epoch, signal, log }),
@@ -426,7 +426,7 @@ export class LeaderSession {
     agenda.changed.clear();
   }
 
-  /** Makes the order driver check the open shards again: those with unfinished work on a node. */
+  /** Makes the request driver check the open shards again: those with unfinished work on a node. */
   #recheckOpenShards(): void {
     for (const tracker of this.#session.trackers.values()) tracker.markOpen();
     this.#session.wake();

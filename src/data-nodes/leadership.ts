@@ -1,6 +1,6 @@
 /**
- * Prevents a deposed leader from proposing commands, and from sending orders (to create, update or
- * delete a copy) to data nodes.
+ * Prevents a deposed leader from proposing commands, and from sending requests (to create, update
+ * or delete a copy) to data nodes.
  */
 import type { Clock } from "../base/clock.js";
 import type { ControlPlane } from "../cluster/control-plane.js";
@@ -17,12 +17,12 @@ export interface FenceDeps {
   /** If the process pauses for longer than this, another leader may have been elected. */
   readonly gapMs: number;
   readonly signal: AbortSignal;
-  /** Called when orders may be sent again. */
+  /** Called when requests may be sent again. */
   readonly onConfirmed: () => void;
 }
 
 /**
- * Stops all orders after a pause in which another leader may have been elected, until a quorum
+ * Stops all requests after a pause in which another leader may have been elected, until a quorum
  * confirms that this member still leads.
  */
 export class LeadershipFence {
@@ -48,7 +48,7 @@ export class LeadershipFence {
     return !this.#confirming && !this.#deps.signal.aborted;
   }
 
-  /** Stops all orders until a quorum has confirmed this leader. */
+  /** Stops all requests until a quorum has confirmed this leader. */
   suspend(): void {
     if (this.#confirming || this.#deps.signal.aborted) return;
     this.#confirming = true;
@@ -57,7 +57,7 @@ export class LeadershipFence {
 
   /**
    * Returns true if a quorum confirms this leader within `confirmBudgetMs`. Callers must get this
-   * confirmation before they send an irreversible order.
+   * confirmation before they send an irreversible request.
    */
   async confirmNow(): Promise<boolean> {
     const { controlPlane, clock, epoch, signal } = this.#deps;

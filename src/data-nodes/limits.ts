@@ -1,8 +1,8 @@
 /**
  * Limits and intervals for the leader's management of data nodes. A probe checks that a node is
- * alive and can request a report of the node's shards, and an order creates, updates or deletes a
- * copy. An iteration is one run of all components in leader-session.ts, and a plan is a search of
- * the planner (placement/balancer/) for a better placement of the copies.
+ * alive and can request a report of the node's shards, and a shard request creates, updates or
+ * deletes a copy. An iteration is one run of all components in leader-session.ts, and a plan is a
+ * search of the planner (placement/balancer/) for a better placement of the copies.
  */
 import { assert } from "../base/assert.js";
 
@@ -22,8 +22,8 @@ export const limits = {
   /** Deadline of a probe that requests a report of all shards, which can be large. */
   reportDeadlineMs: 10_000,
   /**
-   * Must exceed the number of nodes in a lost zone: their unanswered probes must not block the
-   * probes of healthy nodes.
+   * Must exceed the number of nodes in a lost zone: their probes without a response must not block
+   * the probes of healthy nodes.
    */
   probesInFlightCountMax: 1_024,
   /** Maximum number of probes in flight that request a full report. */
@@ -57,7 +57,10 @@ export const limits = {
   gapsKnownAfterMs: 60_000,
   /** A gap is remembered for one to two times this period. */
   gapsSpanMs: 1_800_000,
-  /** A node counts as lost earlier than `lostAfterMs` only after this many unanswered probes. */
+  /**
+   * A node counts as lost earlier than `lostAfterMs` only after this many probes without a
+   * response.
+   */
   probesBeforeLossCount: 2,
   /** Time between probes after a connection was refused or closed. */
   refusedRetryMs: 500,
@@ -76,15 +79,15 @@ export const limits = {
    * A probe's deadline grows by this multiple of the leader's event loop delay. The value is the
    * number of event loop iterations for the slowest case, a probe on a new connection.
    */
-  delaysPerAnswerCount: 12,
+  delaysPerResponseCount: 12,
   /** Time for which changed statistics are collected before a plan considers them. */
-  figuresQuietMs: 1_000,
+  statsQuietMs: 1_000,
   /**
    * Time over which the load of a node (CPU usage, request rates and workloads) is averaged, and
    * minimum time before the average is used.
    */
-  heatSpanMs: 300_000,
-  heatKnownAfterMs: 60_000,
+  cpuLoadSpanMs: 300_000,
+  cpuLoadKnownAfterMs: 60_000,
   /** Minimum time between requests for the workloads (search and write time) of a node's copies. */
   workloadIntervalMs: 10_000,
   /**
@@ -163,21 +166,21 @@ export const limits = {
   creationMs: 1_000,
   /** Time for which the primary of a new shard waits for its empty replicas. */
   emptyReplicaWaitMs: 300,
-  orderDeadlineMs: 30_000,
+  requestDeadlineMs: 30_000,
   /** Shorter, because a lost update delays a promotion or a block, and repeating it is cheap. */
   updateDeadlineMs: 10_000,
-  ordersPerNodeCountMax: 8,
-  ordersCountMax: 256,
-  ordersQueuedCountMax: 100_000,
-  orderRetryBaseMs: 200,
-  orderRetryMaxMs: 10_000,
+  requestsPerNodeCountMax: 8,
+  requestsCountMax: 256,
+  requestsQueuedCountMax: 100_000,
+  requestRetryBaseMs: 200,
+  requestRetryMaxMs: 10_000,
   /** Number of failed attempts to create a copy after which another node is chosen. */
   createTriesCountMax: 5,
   /** Time for which a node does not get a shard after a temporary rejection. */
   refusalMs: 60_000,
   /** Maximum number of restorable deleted indices, and of their shards. */
-  keptIndicesCountMax: 5_000,
-  keptShardsCountMax: 500_000,
+  restorableIndicesCountMax: 5_000,
+  restorableShardsCountMax: 500_000,
   /** Number of deleted indices on nodes after which one search for missing copies ends. */
   deletedChecksCountMax: 2_000,
   purgeIndicesCountMax: 100,
@@ -257,7 +260,7 @@ export const limits = {
   proposeRetryMs: 500,
   /** Maximum number of copies that one command reports as started or failed. */
   itemsPerCommandCountMax: 1_000,
-  /** Maximum time for the check whether a node still answers at its old address. */
+  /** Maximum time for the check whether a node still responds at its old address. */
   addressCheckMs: 1_000,
   /** Maximum time for which a restored cluster waits for reports of data nodes. */
   restoreWaitMsMax: 300_000,
@@ -270,7 +273,7 @@ export const limits = {
   arrivalsCountMax: 10_000,
   restoreIntervalMs: 1_000,
   restoreCallMs: 10_000,
-  answerBytesMax: 67_108_864,
+  responseBytesMax: 67_108_864,
   detailLengthMax: 512,
   problemsPerNodeCountMax: 64,
   abandonedCopiesCount: 10_000,
@@ -283,7 +286,10 @@ assert(
 );
 assert(limits.pollMaxMs < limits.recoveryIdleMs, "a recovery is checked before it is cancelled");
 assert(limits.planGapMs < limits.planReplaceGapMs, "a plan has time to complete");
-assert(limits.ordersPerNodeCountMax < limits.ordersCountMax, "one node cannot use all order slots");
+assert(
+  limits.requestsPerNodeCountMax < limits.requestsCountMax,
+  "one node cannot use all order slots",
+);
 assert(
   limits.suspectFloorMs >
     limits.probeIntervalMs * (1 + limits.probeJitterPercent / 200) + limits.probeDeadlineMs,

@@ -44,7 +44,7 @@ export interface Session {
   /**
    * Changed statistics that were not yet sent to the planner (the search for a better placement).
    */
-  readonly figures: ChangedStats;
+  readonly changedStats: ChangedStats;
   readonly leaderStats: (nowMs: number) => LeaderStats;
   /** Stops calls that change copies on data nodes while another leader may exist. */
   readonly fence: LeadershipFence;
@@ -59,11 +59,11 @@ export interface Session {
 export interface ControllerOptions {
   /**
    * If the process pauses for longer than this, a quorum must confirm the leader before it sends
-   * orders (to create, update or delete a copy) to data nodes.
+   * requests to create, update or delete a copy to data nodes.
    */
   readonly electionTimeoutMs: number;
-  /** Maximum number of waiting orders. The default is in limits.ts. */
-  readonly ordersQueuedCountMax?: number;
+  /** Maximum number of waiting requests. The default is in limits.ts. */
+  readonly requestsQueuedCountMax?: number;
 }
 
 export interface ControllerDeps {

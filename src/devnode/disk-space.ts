@@ -4,7 +4,7 @@
  */
 import { ownValue } from "../base/own-value.js";
 import { DiskFullError } from "../node-library/call-error.js";
-import type { ShardRecord } from "../node-library/copies/ordered-copy.js";
+import type { ShardRecord } from "../node-library/copies/controlled-copy.js";
 import type { PaceRules, SimulatedHardware } from "./simulated-hardware.js";
 import type { FaultGate } from "./faults.js";
 import type { ShardCopy } from "./shard-copy.js";

@@ -1,6 +1,6 @@
 /**
  * Faults that tests inject into a data node with FaultService. Every other gRPC call first passes
- * {@link FaultGate.pass}, which can delay or reject it. Recoveries and orders (the calls
+ * {@link FaultGate.pass}, which can delay or reject it. Recoveries and requests (the calls
  * CreateShard and DeleteShard of a master) pass named steps at which the process can crash.
  */
 import { status } from "@grpc/grpc-js";
@@ -14,7 +14,7 @@ export type CrashStep = (typeof crashSteps)[number];
 
 const crashSteps = [
   "now",
-  /** A CreateShard order was accepted, but nothing was created yet. */
+  /** A CreateShard request was accepted, but nothing was created yet. */
   "create-ordered",
   /** The copy is durable. The master has not received the response yet. */
   "create-done",
@@ -24,7 +24,7 @@ const crashSteps = [
   "recovery-recorded",
   /** The masters accepted the report, but the record is not STARTED yet. */
   "recovery-reported",
-  /** A DeleteShard order was accepted, but nothing was deleted yet. */
+  /** A DeleteShard request was accepted, but nothing was deleted yet. */
   "delete-ordered",
 ] as const;
 

@@ -59,7 +59,7 @@ class GoNode implements DevNodeBehaviour {
   readonly #shards = new Map<string, GoShard>();
   /** Folders that this process has opened, including those of deleted shards. */
   readonly #openedFolders = new Set<string>();
-  readonly #orderMutex = new Mutex();
+  readonly #requestMutex = new Mutex();
 
   constructor(deps: GoNodeDeps) {
     this.#files = deps.files;
@@ -89,14 +89,14 @@ class GoNode implements DevNodeBehaviour {
         const { index_name: indexName, shard_id: shard } = request;
         checkFolderName(indexName);
         if (shard < 0) throw invalid("shard_id must be non-negative");
-        await this.#orderMutex.run(() =>
+        await this.#requestMutex.run(() =>
           this.#create({ indexName, shard, isPrimary: request.is_primary }),
         );
         return { acknowledged: true, shard_key: keyOf(indexName, shard) };
       },
       DeleteShard: async (request) => {
         if (request.index_name === "") throw invalid("index name is required");
-        await this.#orderMutex.run(() => this.#delete(request.index_name, request.shard_id));
+        await this.#requestMutex.run(() => this.#delete(request.index_name, request.shard_id));
         return acknowledged;
       },
       GetShardInfo: (request) => infoOf(this.#get(request.index_name, request.shard_id)),
@@ -160,7 +160,7 @@ class GoNode implements DevNodeBehaviour {
   }
 
   async close(): Promise<void> {
-    await this.#orderMutex.idle();
+    await this.#requestMutex.idle();
     await Promise.all([...this.#shards.values()].map((shard) => shard.log.close()));
   }
 

@@ -53,7 +53,7 @@ export const troubleMs = 3000;
 export const rewriteSnapshotWaitMs = 120_000;
 /** Maximum number of positions that a member reads in parallel while it catches up. */
 export const positionsFetchedMax = 16;
-/** Objects of the log in one page of a list. Even the largest ones fit into `answerBytesMax`. */
+/** Objects of the log in one page of a list. Even the largest ones fit into `responseBytesMax`. */
 export const listedObjectsCount = 100;
 export const listedNamesCount = 2000;
 /** A longer batch is no claim or fence (log/log-fences.ts), so a survey need not decode it. */
@@ -201,7 +201,7 @@ export const retryAfterDefaultMs = 1000;
  * Upper limit for `Retry-After`: Kubernetes sends at most 32 s, but a faulty proxy may send days.
  */
 export const retryAfterMaxMs = 60_000;
-export const answerBytesMax: number = 128 * 1024 * 1024;
+export const responseBytesMax: number = 128 * 1024 * 1024;
 /** Maximum length of a watch event, well above etcd's limit of 1.5 MiB for an object. */
 export const eventCharsMax: number = 8 * 1024 * 1024;
 /** Time after which the server ends a watch. The caller then opens the next one. */

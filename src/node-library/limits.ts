@@ -79,5 +79,5 @@ export const problemsCountMax = 64;
 export const problemKeptMs = 120_000;
 /** Interval at which a node sends a heartbeat to a master that it does not currently use. */
 export const otherMasterIntervalMs = 10_000;
-/** Number of deleted copies for which a node rejects a late order to create them. */
+/** Number of deleted copies for which a node rejects a late request to create them. */
 export const deletedIdsCountMax = 4096;

@@ -128,8 +128,8 @@ export const limits = {
   /** Maximum number of lists of nodes whose order is cached between allocator runs. */
   loadOrdersCountMax: 8,
   /**
-   * Maximum number of reservations on one node that `exchangePlaces` (assignment/placement.ts) checks
-   * to find an unassigned copy that can reserve a better node instead.
+   * Maximum number of reservations on one node that `exchangePlaces` (assignment/placement.ts)
+   * checks to find an unassigned copy that can reserve a better node instead.
    */
   exchangesCountMax: 16,
   /** Maximum number of waiting shards that are checked when one recovery slot becomes free. */
@@ -145,9 +145,9 @@ export const limits = {
   orderedSearchUnitsCountMax: 20_000_000,
   /** Maximum number of relocations that one requested rebalance returns. */
   listedRelocationsCountMax: 1_000,
-  /** Maximum number of records in one answer about the history of copies. */
+  /** Maximum number of records in one response about the history of copies. */
   movesPerPageCountMax: 1_000,
-  /** Maximum number of shards that an answer lists by name. The others are only counted. */
+  /** Maximum number of shards that a response lists by name. The others are only counted. */
   listedShardsCountMax: 20,
   /** Maximum number of sets of changes that `shard explain` tries in one search for advice. */
   adviceTrialsCountMax: 100,

@@ -138,7 +138,7 @@ export function onVoteRequest(core: Core, message: VoteMessage): void {
   const grant = free && core.log.isUpToDate(message.lastLogIndex, message.lastLogTerm);
   const { from, term, kind } = message;
   emit(core, grant ? "vote-granted" : "vote-refused", { candidate: from, term, kind });
-  answerVote(core, message, grant ? "grant" : "reject");
+  respondToVote(core, message, grant ? "grant" : "reject");
   if (!grant || kind === "preVote") return;
   core.electionElapsedTicks = 0;
   core.vote = from;
@@ -148,8 +148,12 @@ export function onVoteRequest(core: Core, message: VoteMessage): void {
  * A granted vote carries the term of the request, because a pre-vote is for a future term. A
  * rejection carries the term of this member, so that an outdated candidate can update its term.
  */
-export function answerVote(core: Core, message: VoteMessage, answer: "grant" | "reject"): void {
-  const reject = answer === "reject";
+export function respondToVote(
+  core: Core,
+  message: VoteMessage,
+  response: "grant" | "reject",
+): void {
+  const reject = response === "reject";
   assert(message.from !== core.memberId, "a member sends no vote request to itself");
   assert(reject || message.term >= core.term, "no vote is granted for an old term");
   const { log } = core;

@@ -31,7 +31,7 @@ export function stepFollower(core: Core, message: Message): void {
       if (core.role === "follower") startCampaign(core, "transfer");
       return;
     case "readIndexResponse":
-      onReadAnswer(core, message);
+      onReadResponse(core, message);
       return;
     case "readIndex":
     case "transferLeader":
@@ -168,9 +168,9 @@ function maybeInstall(core: Core, snapshot: SnapshotMeta): boolean {
   return true;
 }
 
-function onReadAnswer(core: Core, answer: { requestId: number; logIndex: number }): void {
+function onReadResponse(core: Core, response: { requestId: number; logIndex: number }): void {
   assert(core.role !== "leader", "a leader answers its own reads");
   if (core.role !== "follower" || core.leader === noMember) return;
-  const { requestId, logIndex } = answer;
+  const { requestId, logIndex } = response;
   core.outbox.readStates.push({ requestId, logIndex });
 }

@@ -28,8 +28,8 @@ import { voteResult } from "./quorum.js";
 import { ReadQueue } from "./read-index.js";
 import type { ReadRequest } from "./read-index.js";
 import {
-  answerConfirmedReads,
-  answerRead,
+  respondToConfirmedReads,
+  respondToRead,
   broadcastHeartbeat,
   flushAppends,
   maybeCommit,
@@ -131,7 +131,7 @@ export function onMembershipSwitched(core: Core): void {
   leadership.appendsWanted = true;
   maybeCommit(core);
   flushAppends(core);
-  answerConfirmedReads(core);
+  respondToConfirmedReads(core);
   const { transferTarget } = leadership;
   if (transferTarget === noMember) return;
   if (!isVoter(core.membership, transferTarget)) abortTransfer(core);
@@ -341,7 +341,7 @@ export function addRead(core: Core, request: ReadRequest): void {
   assert(!reads.full, "no read is added to a full queue");
   if (!hasCommittedInTerm(core)) reads.hold(request);
   else if (isQuorumWithRequester(core, request.from))
-    answerRead(core, { ...request, logIndex: commit });
+    respondToRead(core, { ...request, logIndex: commit });
   else reads.add(request, commit);
 }
 

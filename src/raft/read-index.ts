@@ -88,7 +88,7 @@ export class ReadQueue {
   /**
    * True if `member` has responded to the newest round, and will probably respond to the next one.
    */
-  answeredLast(member: MemberId): boolean {
+  respondedLast(member: MemberId): boolean {
     assert(member !== this.#self, "the leader's own confirmation is part of the round");
     return this.#round > 0 && this.#ackedRounds.get(member) === this.#round;
   }

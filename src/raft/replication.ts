@@ -121,7 +121,7 @@ function sendHeartbeats(core: Core, peers: readonly Progress[]): void {
     });
     progress.sentCommit(commit);
   }
-  if (readRound > 0) answerConfirmedReads(core);
+  if (readRound > 0) respondToConfirmedReads(core);
 }
 
 /**
@@ -145,19 +145,19 @@ function peersForReadRound(core: Core): readonly Progress[] | undefined {
   if (votersOutgoing.length > 0) return undefined;
   const responsive = peers.filter(
     ({ member, isLearner, state }) =>
-      !isLearner && state === "replicate" && reads.answeredLast(member),
+      !isLearner && state === "replicate" && reads.respondedLast(member),
   );
   const othersCount = Math.floor(voters.length / 2) + (voters.includes(core.memberId) ? 0 : 1);
   return responsive.length < othersCount ? undefined : responsive.slice(0, othersCount);
 }
 
-export function answerConfirmedReads(core: Core): void {
+export function respondToConfirmedReads(core: Core): void {
   const { reads } = leadershipOf(core);
-  const answers = reads.takeConfirmed(core.membership);
-  for (const answer of answers) answerRead(core, answer);
+  const responses = reads.takeConfirmed(core.membership);
+  for (const response of responses) respondToRead(core, response);
 }
 
-export function answerRead(core: Core, { from, requestId, logIndex }: ReadIndexResponse): void {
+export function respondToRead(core: Core, { from, requestId, logIndex }: ReadIndexResponse): void {
   assert(logIndex <= core.log.commit, "a read returns only committed state");
   if (from === core.memberId) {
     core.outbox.readStates.push({ requestId, logIndex });
@@ -307,7 +307,7 @@ export function onHeartbeatResponse(
     sendAppend(core, progress, "send");
   }
   if (message.readRound > 0 && reads.acknowledge(message.from, message.readRound)) {
-    answerConfirmedReads(core);
+    respondToConfirmedReads(core);
   }
 }
 

@@ -3,7 +3,7 @@
  * or follower.ts. A message's higher term is adopted only in this file.
  */
 import { assert } from "../base/assert.js";
-import { answerVote, isInLease, learnCommit, onVoteRequest } from "./elections.js";
+import { respondToVote, isInLease, learnCommit, onVoteRequest } from "./elections.js";
 import { becomeFollower, type Core, emit, sendAfterPersist } from "./core.js";
 import { stepFollower } from "./follower.js";
 import { stepLeader } from "./leader.js";
@@ -78,7 +78,7 @@ function onOldTerm(core: Core, message: Message): void {
   const { kind, from } = message;
   const { checkQuorum, preVote } = core.config;
   if (kind === "preVote") {
-    answerVote(core, message, "reject");
+    respondToVote(core, message, "reject");
   } else if ((kind === "heartbeat" || kind === "append") && (checkQuorum || preVote)) {
     sendAfterPersist(core, {
       kind: "appendResponse",

@@ -1,6 +1,6 @@
 /**
- * The move of a cluster between its two backends (`Home`), as a pure function of the state and an
- * event. The state records the request, the cancellation and the deadline, so they survive a new
+ * The move of a cluster between its two backends, as a pure function of the state and
+ * an event. The state records the request, the cancellation and the deadline, so they survive a new
  * leader and a restart. The source is the backend that the cluster leaves.
  *
  *     source      phase       event    next phase
@@ -64,8 +64,8 @@ const expiredText =
   "no Raft master has taken over the cluster, so it stays on the Kubernetes API: start the first " +
   "one with --from-kubernetes, wait until it follows the log, and repeat this command";
 
-function otherBackend(home: Backend): Backend {
-  return home === "raft" ? "kubernetes" : "raft";
+function otherBackend(backend: Backend): Backend {
+  return backend === "raft" ? "kubernetes" : "raft";
 }
 
 /** True if the source of the move accepts no changes. */
@@ -194,9 +194,9 @@ export function revivedFields(state: MoveFields): Partial<MoveFields> {
   return withMove({ ...move, phase: "cancelling", acceptsDataLoss: true });
 }
 
-/** Fields of a state that runs on `home` and is not moving, as after a rewrite or a restore. */
-export function settledAt(home: Backend): Required<MoveFields> {
-  return { ...backendField(home), backendMove: undefined };
+/** Fields of a state that runs on `backend` and is not moving, as after a rewrite or a restore. */
+export function settledAt(backend: Backend): Required<MoveFields> {
+  return { ...backendField(backend), backendMove: undefined };
 }
 
 /** Fields of the state with which a Raft leader fences the log on the API to cancel `move`. */

@@ -66,10 +66,10 @@ export function nodeNotFound(nodeId: string): Rejection {
   return rejection("node_not_found", text, { nodeId });
 }
 
-export function clusterMovedRejection(home: Backend): Rejection {
-  const where = home === "raft" ? "masters in Raft mode" : "masters in Kubernetes mode";
+export function clusterMovedRejection(backend: Backend): Rejection {
+  const where = backend === "raft" ? "masters in Raft mode" : "masters in Kubernetes mode";
   return rejection("wrong_state", `the cluster has moved to ${where}: connect to one of them`, {
-    home,
+    home: backend,
   });
 }
 

@@ -219,8 +219,8 @@ export function isFormed(disk: Disk, directory: string): boolean {
 /**
  * Returns undefined if this member was never in a cluster.
  *
- * @throws FatalError (data refused) if the formation is damaged, or missing next to the data of a
- * member.
+ * @throws FatalError (data refused) if the bootstrap record is damaged, or missing next to the data
+ * of a member.
  */
 export function readBootstrapRecord(
   disk: Disk,
@@ -234,7 +234,7 @@ export function readBootstrapRecord(
     const text = `formation file ${paths.formation} is missing although ${found} exists; ${remedy}`;
     throw new FatalError(exitCode.dataRefused, text, { file: paths.formation });
   }
-  if (!isFormation(value))
+  if (!isBootstrapRecord(value))
     throw damaged(
       paths.formation,
       bootstrapRecordKind,
@@ -244,26 +244,35 @@ export function readBootstrapRecord(
   return value;
 }
 
-/** The formation must be durable before the member takes part in the cluster. */
+/** The bootstrap record must be durable before the member takes part in the cluster. */
 export function writeBootstrapRecord(
   disk: Disk,
   directory: string,
-  formation: StoredBootstrapRecord,
+  bootstrapRecord: StoredBootstrapRecord,
 ): void {
-  assert(isFormation(formation), "a formation names its cluster and at least one member");
+  assert(
+    isBootstrapRecord(bootstrapRecord),
+    "a formation names its cluster and at least one member",
+  );
   const paths = dataPaths(directory);
   assert(disk.stat(paths.formation) === undefined, "a formation is recorded once");
-  writeSmallFile(disk, paths.formation, bootstrapRecordKind, formation);
+  writeSmallFile(disk, paths.formation, bootstrapRecordKind, bootstrapRecord);
   const written = assertDefined(readBootstrapRecord(disk, directory), "the formation is readable");
-  assert(written.clusterUuid === formation.clusterUuid, "the stored formation is the written one");
+  assert(
+    written.clusterUuid === bootstrapRecord.clusterUuid,
+    "the stored formation is the written one",
+  );
 }
 
 /** Replaces the incarnation that an interrupted revival has recorded, and that never ran. */
 export function replaceIncarnation(disk: Disk, directory: string, incarnation: Incarnation): void {
   assert(readIdentity(disk, directory)?.revives !== undefined, "a revival is in progress");
-  const formation = assertDefined(readBootstrapRecord(disk, directory), "a formation file exists");
+  const bootstrapRecord = assertDefined(
+    readBootstrapRecord(disk, directory),
+    "a formation file exists",
+  );
   const { formation: path } = dataPaths(directory);
-  writeSmallFile(disk, path, bootstrapRecordKind, { ...formation, incarnation });
+  writeSmallFile(disk, path, bootstrapRecordKind, { ...bootstrapRecord, incarnation });
 }
 
 /**
@@ -276,12 +285,15 @@ export async function noteAddresses(
   addresses: readonly string[],
 ): Promise<void> {
   assert(isStringList(addresses) && addresses.length > 0, "a cluster has at least one address");
-  const formation = assertDefined(readBootstrapRecord(disk, directory), "a member is in a cluster");
-  const known = formation.hints ?? formation.members.map(({ address }) => address);
+  const bootstrapRecord = assertDefined(
+    readBootstrapRecord(disk, directory),
+    "a member is in a cluster",
+  );
+  const known = bootstrapRecord.hints ?? bootstrapRecord.members.map(({ address }) => address);
   if (isDeepStrictEqual(sortedStrings(known), sortedStrings(addresses))) return;
   const { formation: path } = dataPaths(directory);
   assert(disk.stat(path) !== undefined, "addresses are recorded only after the formation");
-  await replaceSmallFile(disk, path, bootstrapRecordKind, { ...formation, hints: addresses });
+  await replaceSmallFile(disk, path, bootstrapRecordKind, { ...bootstrapRecord, hints: addresses });
 }
 
 /**
@@ -307,10 +319,16 @@ export function refuseLostLog(disk: Disk, directory: string): void {
  */
 export function markLogCreated(disk: Disk, directory: string): void {
   const paths = dataPaths(directory);
-  const formation = assertDefined(readBootstrapRecord(disk, directory), "a formation file exists");
+  const bootstrapRecord = assertDefined(
+    readBootstrapRecord(disk, directory),
+    "a formation file exists",
+  );
   assert(disk.stat(paths.wal) !== undefined, "the directory of the log exists");
-  if (formation.logCreated === true) return;
-  writeSmallFile(disk, paths.formation, bootstrapRecordKind, { ...formation, logCreated: true });
+  if (bootstrapRecord.logCreated === true) return;
+  writeSmallFile(disk, paths.formation, bootstrapRecordKind, {
+    ...bootstrapRecord,
+    logCreated: true,
+  });
   assert(readBootstrapRecord(disk, directory)?.logCreated === true, "the marker was written");
 }
 
@@ -409,7 +427,7 @@ function isStringList(value: unknown): value is readonly string[] {
   return Array.isArray(value) && value.every((text) => typeof text === "string" && text !== "");
 }
 
-function isFormation(value: unknown): value is StoredBootstrapRecord {
+function isBootstrapRecord(value: unknown): value is StoredBootstrapRecord {
   if (!isRecord(value)) return false;
   const { clusterUuid, members, hints, logCreated, featureVersion } = value;
   if (typeof clusterUuid !== "string" || clusterUuid === "") return false;

@@ -46,7 +46,9 @@ export const restoreReason = "restore";
 /** Reason for a new identity: the member leaves an empty cluster that it founded alone. */
 const foundedAloneReason = "founded-alone";
 
-/** Names the unfinished copy of a takeover. It is no sign of a faulty machine, so it has no limit. */
+/**
+ * Names the unfinished copy of a takeover. It is no sign of a faulty machine, so it has no limit.
+ */
 export const takeoverCopyReason = "unfinished-takeover";
 
 export interface IdentityReplacementPlan {
@@ -262,7 +264,7 @@ function isSuspicion(value: unknown): value is Suspicion {
 
 export interface OfflineMemberData {
   readonly identity: Identity;
-  readonly formation: StoredBootstrapRecord;
+  readonly bootstrapRecord: StoredBootstrapRecord;
 }
 
 /**
@@ -273,12 +275,12 @@ export interface OfflineMemberData {
  */
 export function readOfflineMemberData(disk: Disk, directory: string): OfflineMemberData {
   const identity = readIdentity(disk, directory);
-  const formation = identity === undefined ? undefined : readBootstrapRecord(disk, directory);
-  if (identity === undefined || formation === undefined || identity.revives !== undefined) {
+  const bootstrapRecord = identity === undefined ? undefined : readBootstrapRecord(disk, directory);
+  if (identity === undefined || bootstrapRecord === undefined || identity.revives !== undefined) {
     const text = `${directory} contains no data from which a cluster can be revived`;
     throw new FatalError(exitCode.dataRefused, text, { directory });
   }
-  return { identity, formation };
+  return { identity, bootstrapRecord };
 }
 
 /**
@@ -293,8 +295,8 @@ export function planRevival(
   directory: string,
   from: OfflineMemberData & { readonly newMemberId: number; readonly nowMs: number },
 ): string {
-  const { identity, formation, newMemberId, nowMs } = from;
-  const { clusterUuid, hints, members } = formation;
+  const { identity, bootstrapRecord, newMemberId, nowMs } = from;
+  const { clusterUuid, hints, members } = bootstrapRecord;
   const addresses = hints ?? members.map((one) => one.address);
   assert(newMemberId !== identity.memberId, "the restarted member has another ID");
   const { memberId, nodeId } = identity;

@@ -27,7 +27,7 @@ const first = nodeIds.map(async (nodeId, position) => {
     scheme: "http",
     dial: ({ onOpen, onread }) => connect({ host, port, onread, noDelay: true }, onOpen),
     clock,
-    answerBytesMax: 4_096,
+    responseBytesMax: 4_096,
     failureOf: ({ details }) => new Error(details),
   });
   const send = async (): Promise<boolean> => {

@@ -20,7 +20,7 @@ export function serveDataNodes(
   const server = new GrpcServer({
     clock: systemClock,
     requestBytesMax: messageBytesMax,
-    answerBytesMax: messageBytesMax,
+    responseBytesMax: messageBytesMax,
     connection: {
       streamsCountMax: 100,
       heldBytesMax: messageBytesMax,

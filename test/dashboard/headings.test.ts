@@ -144,7 +144,7 @@ async function arrange(states: readonly State[]): Promise<{ port: number; httpPo
   masters.edit(103, { lastContactMs: 900 });
   const own: Finding[] = [];
   const harness = new GrpcHarness({
-    ...{ memberAdmin: masters, care: healthySelfCheck(), ownFindings: () => own },
+    ...{ memberAdmin: masters, selfCheck: healthySelfCheck(), ownFindings: () => own },
     clock: systemClock,
   });
   const scene = new AllocationScene(harness.controlPlane);

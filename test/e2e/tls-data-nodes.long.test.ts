@@ -101,10 +101,10 @@ class Cluster {
   /** Connects with TLS to servers that speak it, and in plain text to others. */
   async clientSecurity(): Promise<OutgoingSecurity> {
     const paths = this.#filesOf("writer");
-    const material = parseTlsFiles(paths, await readTexts(paths));
+    const tlsFiles = parseTlsFiles(paths, await readTexts(paths));
     const expected = { cluster: clusterName, roles: ["master", "node"] } as const;
     const options = { expected, trustsHostNames: false, onPlain: () => undefined };
-    return new Dialer({ ...options, clock: systemClock }, () => material);
+    return new Dialer({ ...options, clock: systemClock }, () => tlsFiles);
   }
 
   #filesOf(name: string): { readonly ca: string; readonly cert: string; readonly key: string } {

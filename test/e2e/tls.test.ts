@@ -126,10 +126,10 @@ function retryFailed({ raw }: MasterClient): Promise<unknown> {
 /** A client that switches with the cluster: TLS where a master speaks it. */
 async function switchingClient(folder: string): Promise<Dialer> {
   const paths = filesIn(folder);
-  const material = parseTlsFiles(paths, await readTexts(paths));
+  const tlsFiles = parseTlsFiles(paths, await readTexts(paths));
   const expected = { cluster: "quidditch-cluster", roles: ["master"] } as const;
   const options = { expected, trustsHostNames: false, onPlain: () => undefined };
-  return new Dialer({ ...options, clock: systemClock }, () => material);
+  return new Dialer({ ...options, clock: systemClock }, () => tlsFiles);
 }
 
 function filesIn(folder: string): {

@@ -34,7 +34,7 @@ import {
   decodeBody,
   encodeFrame,
   frameHeadBytes,
-  isPlain,
+  isDirectMessage,
   type DirectRecord,
 } from "../../src/net/peers/direct/records.js";
 import type { MemberRequest } from "../../src/net/peers/types.js";
@@ -176,7 +176,7 @@ describe("the gRPC client of a leader", () => {
         const clock = new VirtualClock();
         const options = { authority: "n1:1", scheme: "http", dial: server.dial, clock } as const;
         const failureOf = (): void => undefined;
-        const client = new UnaryClient({ ...options, answerBytesMax: 32 * 1024, failureOf });
+        const client = new UnaryClient({ ...options, responseBytesMax: 32 * 1024, failureOf });
         const limits = { deadlineMs, signal: new AbortController().signal };
         const calls = [1, 2, 3].map(() => client.call(method, Buffer.from("?"), limits));
         await settled();
@@ -272,7 +272,9 @@ describe("fuzzed messages from other members are decoded or rejected as invalid"
     const ends = { from: 1, to: 2 };
     const records = fc
       .array(
-        anyMessage.map((one) => ({ ...one, ...ends })).filter((one) => isPlain(one, ends.from)),
+        anyMessage
+          .map((one) => ({ ...one, ...ends }))
+          .filter((one) => isDirectMessage(one, ends.from)),
         { minLength: 1, maxLength: 5 },
       )
       .map((all) => {

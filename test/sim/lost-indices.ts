@@ -3,7 +3,7 @@
  * copy on another node. An operator adopts the index during the faults, and deletes the leftover
  * copies. After the adoption, its documents count as acknowledged.
  */
-import type { ShardRecord } from "../../src/node-library/copies/ordered-copy.js";
+import type { ShardRecord } from "../../src/node-library/copies/controlled-copy.js";
 import type { NodeRecord } from "../../src/state/model/model.js";
 import type { AdoptIndexRequest } from "../../src/generated/quidditch/master/AdoptIndexRequest.js";
 import type { DiscardIndexRequest } from "../../src/generated/quidditch/master/DiscardIndexRequest.js";

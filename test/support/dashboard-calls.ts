@@ -87,7 +87,7 @@ const elasticvue: readonly DashboardCall[] = [
   { request: "DELETE /made", fields: acknowledged },
 ];
 
-const nodeFigures: Fields = {
+const nodeStats: Fields = {
   "nodes.*.name": "string",
   "nodes.*.host": "string",
   "nodes.*.jvm.mem.heap_used_in_bytes": "number",
@@ -114,7 +114,7 @@ const cerebro: readonly DashboardCall[] = [
       blocks: "object",
     },
   },
-  { request: "GET /_nodes/stats/jvm,fs,os,process?human=true", fields: nodeFigures },
+  { request: "GET /_nodes/stats/jvm,fs,os,process?human=true", fields: nodeStats },
   {
     request: "GET /_stats/docs,store?ignore_unavailable=true",
     fields: {

@@ -13,7 +13,12 @@ import type { NodeIntentStatus__Output } from "../../generated/quidditch/master/
 import type { CallContext } from "../call-context.js";
 import { listNodes, type NodeStatsById } from "../rest/stats.js";
 import type { HttpDeps } from "../rest/route.js";
-import { figuresKeptMs, leaderBudgetMs, movesListedMax, leaderLoadPercentMax } from "./limits.js";
+import {
+  statsRestorableMs,
+  leaderBudgetMs,
+  movesListedMax,
+  leaderLoadPercentMax,
+} from "./limits.js";
 
 /** Identity for calls to the leader. The routes have already authorized the viewer. */
 const dashboard: Caller = { name: "dashboard", via: "plain", roles: ["reader"] };
@@ -33,7 +38,7 @@ class LeaderValue<T> {
     this.#clock = clock;
     this.#load = load;
     this.#cache = new Cache(clock, {
-      ttlMs: figuresKeptMs,
+      ttlMs: statsRestorableMs,
       loadPercentMax: leaderLoadPercentMax,
     });
   }

@@ -20,7 +20,7 @@ import { dataNodeRows, nodeTotals } from "./data-nodes.js";
 import type { NodeStatsById } from "../rest/stats.js";
 import type { DashboardStats } from "./dashboard-stats.js";
 import {
-  answerKeptMs,
+  responseRestorableMs,
   kubernetesMasterSilentMs,
   leadersKeptCount,
   masterSilentMs,
@@ -39,7 +39,7 @@ interface TaggedContent {
 
 export class OverviewFeed {
   readonly #deps: HttpDeps;
-  readonly #figures: DashboardStats;
+  readonly #stats: DashboardStats;
   readonly #leaders: LeadersSeen;
   /** Distinguishes the tags of this process from those of earlier ones. */
   readonly #runId: string;
@@ -56,7 +56,7 @@ export class OverviewFeed {
 
   constructor(deps: HttpDeps, stats: DashboardStats, leaders: LeadersSeen) {
     this.#deps = deps;
-    this.#figures = stats;
+    this.#stats = stats;
     this.#leaders = leaders;
     this.#runId = deps.newId().slice(0, 8);
     this.#subscription = deps.controlPlane.onLeaderChange(() => {
@@ -97,7 +97,7 @@ export class OverviewFeed {
   #newest(): Promise<TaggedContent> {
     const nowMs = this.#deps.clock.monotonicMs();
     const latest = this.#cached;
-    if (latest !== undefined && nowMs - this.#builtAtMs < answerKeptMs) {
+    if (latest !== undefined && nowMs - this.#builtAtMs < responseRestorableMs) {
       return Promise.resolve(this.#tagged(latest));
     }
     this.#building ??= this.#build(nowMs).finally(() => {
@@ -131,7 +131,7 @@ export class OverviewFeed {
 
   async #collect(): Promise<Content> {
     const { controlPlane, memberAdmin } = this.#deps;
-    const stats = this.#figures;
+    const stats = this.#stats;
     const [members, nodes, intents] = await Promise.all([
       this.#orLastIfLate(stats.of(stats.members), stats.members.last),
       this.#orLastIfLate(stats.of(stats.nodes), stats.nodes.last),
@@ -202,7 +202,7 @@ export class OverviewFeed {
         signal.removeEventListener("abort", wake);
         resolve();
       };
-      const timer = this.#deps.clock.after(answerKeptMs, wake);
+      const timer = this.#deps.clock.after(responseRestorableMs, wake);
       this.#wakers.add(wake);
       signal.addEventListener("abort", wake, { once: true });
     });
@@ -227,7 +227,7 @@ function copyCounts(state: ClusterState, health: ClusterHealth): Overview["shard
 
 function mastersOf(view: MembersView | undefined, leaderId: string): Master[] {
   if (view === undefined) return [];
-  const silentMs = view.home === "kubernetes" ? kubernetesMasterSilentMs : masterSilentMs;
+  const silentMs = view.backend === "kubernetes" ? kubernetesMasterSilentMs : masterSilentMs;
   // `seenBy` is absent in the member list that comes from the leader.
   const isOwnView = view.seenBy !== undefined;
   return sortedBy(view.members, ({ nodeId }) => nodeId).map((member) => {

@@ -20,8 +20,8 @@ import { dataNodeRows, orderedNodes } from "./data-nodes.js";
 import { LatencySamples } from "./latency.js";
 import { DashboardStats } from "./dashboard-stats.js";
 import {
-  answerKeptMs,
-  answersKeptCount,
+  responseRestorableMs,
+  responsesRestorableCount,
   filterTextLengthMax,
   gridShardsCount,
   reasonsExplainedMax,
@@ -110,30 +110,30 @@ class Dashboard {
   readonly files: PageFiles = new PageFiles();
   readonly overview: OverviewFeed;
   readonly responses: Cache<string>;
-  readonly #figures: DashboardStats;
+  readonly #stats: DashboardStats;
   readonly #leaders: LeadersSeen;
   readonly #samples: LatencySamples;
 
   constructor(deps: HttpDeps) {
     const { clock, controlPlane } = deps;
     this.deps = deps;
-    this.#figures = new DashboardStats(deps);
+    this.#stats = new DashboardStats(deps);
     this.#leaders = new LeadersSeen(controlPlane, clock);
-    this.overview = new OverviewFeed(deps, this.#figures, this.#leaders);
+    this.overview = new OverviewFeed(deps, this.#stats, this.#leaders);
     this.#samples = new LatencySamples(deps);
     this.#samples.start();
-    const bounds = { ttlMs: answerKeptMs, countMax: answersKeptCount };
+    const bounds = { ttlMs: responseRestorableMs, countMax: responsesRestorableCount };
     this.responses = new Cache(clock, bounds);
   }
 
   close(): void {
-    for (const part of [this.#figures, this.#leaders, this.overview, this.#samples]) part.close();
+    for (const part of [this.#stats, this.#leaders, this.overview, this.#samples]) part.close();
   }
 
   async nodes(query: Query): Promise<Omit<Page<DataNodeRow>, "nowMs">> {
     const { from, find } = selectionOf(query);
     const order = choiceOf(query, "order", ["trouble", "disk", "shards", "name"]) ?? "trouble";
-    const stats = this.#figures;
+    const stats = this.#stats;
     const [nodes, intents] = await Promise.all([stats.of(stats.nodes), stats.of(stats.intents)]);
     const { state } = this.deps.controlPlane.local();
     const all = dataNodeRows(state, nodes?.value ?? new Map<string, never>(), intents?.value ?? []);
@@ -183,7 +183,7 @@ class Dashboard {
   }
 
   async moves(): Promise<object> {
-    const report = await this.#figures.of(this.#figures.recoveries);
+    const report = await this.#stats.of(this.#stats.recoveries);
     return movePage(report?.value, this.deps.controlPlane.local().state);
   }
 

@@ -58,16 +58,19 @@ const lostSideAdvice = {
     "`quidditch-admin cluster move --cancel --accept-data-loss`",
 } as const;
 
-function clusterMovedFinding(movedTo: string, { pendingMove, home, state }: ClusterFacts): Finding {
+function clusterMovedFinding(
+  movedTo: string,
+  { pendingMove, backend, state }: ClusterFacts,
+): Finding {
   if (pendingMove === undefined) {
     const text = `These masters no longer serve the cluster: ${movedTo}`;
-    return newFinding("cluster_moved", { text, advice: lostSideAdvice[home] });
+    return newFinding("cluster_moved", { text, advice: lostSideAdvice[backend] });
   }
   const text = "These masters accept no changes, because a move to the other mode has not ended";
   const { blockedBecause } = pendingMove;
   if (blockedBecause !== undefined) {
     const commands = [
-      home === "raft" ? "cluster rewrite" : "cluster move --cancel --accept-data-loss",
+      backend === "raft" ? "cluster rewrite" : "cluster move --cancel --accept-data-loss",
     ];
     return newFinding("cluster_moved", {
       text,

@@ -22,10 +22,10 @@ export interface MasterFacts {
    * True if the leader has received a recent message from this master. Without a leader, true if
    * this master responds to the member that collects the facts.
    */
-  readonly isAnswering: boolean;
+  readonly isResponding: boolean;
   /**
-   * Reason why the API of this master does not answer, such as "its certificate has expired", or
-   * empty if the API answers or the reason is unknown.
+   * Reason why the API of this master does not respond, such as "its certificate has expired", or
+   * empty if the API responds or the reason is unknown.
    */
   readonly silence: string;
   /** True if the master is in contact with the other masters, but its gRPC API does not respond. */
@@ -97,7 +97,7 @@ export interface ClusterFacts {
    */
   readonly leaderLostMs: number | undefined;
   /** Backend that stores the replicated log: Raft or the Kubernetes API. */
-  readonly home: Backend;
+  readonly backend: Backend;
   /**
    * Message that names the new location of the cluster. Undefined unless the cluster has moved
    * between Raft and Kubernetes.
@@ -112,7 +112,9 @@ export interface ClusterFacts {
   readonly masters: readonly MasterFacts[];
   /** Known to the leader only. */
   readonly dataNodes: ReadonlyMap<string, DataNodeFacts>;
-  /** Drained nodes that are not empty even without their assigned copies. Known to the leader only. */
+  /**
+   * Drained nodes that are not empty even without their assigned copies. Known to the leader only.
+   */
   readonly unfinishedDrains?: ReadonlyMap<string, DrainObstacle>;
   /** Shard copies that are not active, grouped by cause. */
   readonly missing: readonly CauseGroup[];
@@ -122,8 +124,8 @@ export interface ClusterFacts {
    */
   readonly advice: ReadonlyMap<CauseGroup, ShardAdvice>;
   /**
-   * If many data nodes were lost at once (see state/nodes/mass-loss.ts), the time until which the copies
-   * of each node wait for its return, on the clock of `nowMs`. Known to the leader only.
+   * If many data nodes were lost at once (see state/nodes/mass-loss.ts), the time until which the
+   * copies of each node wait for its return, on the clock of `nowMs`. Known to the leader only.
    */
   readonly massLossEndsMs?: ReadonlyMap<string, number>;
   /** Result of the leader's last simulation of losing each node and zone (see loss-risks.ts). */

@@ -2,9 +2,9 @@
  * Findings (problems that `status` shows, with advice) about the masters: a missing leader, lost
  * masters, and the problems that each master reports about itself (`own`).
  *
- * If `home` is `kubernetes`, the masters store their log in the Kubernetes API, so they need no
+ * If `backend` is `kubernetes`, the masters store their log in the Kubernetes API, so they need no
  * majority. A spare is a Raft learner that is kept to replace a lost voter automatically. `silence`
- * is the reason why a master's API does not answer.
+ * is the reason why a master's API does not respond.
  */
 import { hasFlag } from "../../base/finding-kinds.js";
 import { type Finding, newFinding } from "../../base/finding.js";
@@ -35,7 +35,7 @@ export function masterFindings(facts: ClusterFacts): Finding[] {
 
 interface Votes {
   readonly voters: readonly MasterFacts[];
-  readonly answeringCount: number;
+  readonly respondingCount: number;
   readonly neededCount: number;
 }
 
@@ -43,24 +43,24 @@ function votesOf({ masters }: ClusterFacts): Votes {
   const voters = masters.filter((master) => master.isVoter);
   return {
     voters,
-    answeringCount: voters.filter((master) => master.isAnswering).length,
+    respondingCount: voters.filter((master) => master.isResponding).length,
     neededCount: Math.floor(voters.length / 2) + 1,
   };
 }
 
-function votesText({ voters, answeringCount, neededCount }: Votes): string {
-  const answer = answeringCount === 1 ? "answers" : "answer";
+function votesText({ voters, respondingCount, neededCount }: Votes): string {
+  const answer = respondingCount === 1 ? "answers" : "answer";
   const needed = counted(neededCount, "is needed", "are needed");
-  return `${String(answeringCount)} of ${counted(voters.length, "voting master")} ${answer}, and ${needed}`;
+  return `${String(respondingCount)} of ${counted(voters.length, "voting master")} ${answer}, and ${needed}`;
 }
 
 function leaderFindings(facts: ClusterFacts): Finding[] {
   if (facts.leaderId !== "") return [];
   const votes = votesOf(facts);
   const silent = votes.voters
-    .filter((master) => !master.isAnswering)
+    .filter((master) => !master.isResponding)
     .sort((a, b) => compareStrings(a.nodeId, b.nodeId));
-  const isOnKubernetes = facts.home === "kubernetes";
+  const isOnKubernetes = facts.backend === "kubernetes";
   const reason =
     silent.length === 0 || isOnKubernetes ? (facts.waitsBecause ?? "") : votesText(votes);
   const names = listed(silent.map((master) => master.nodeId));
@@ -110,11 +110,11 @@ function silenceText({ nodeId, silence }: MasterFacts): string {
 
 function lostMasterFindings(facts: ClusterFacts): Finding[] {
   if (facts.leaderId === "") return [];
-  const isOnKubernetes = facts.home === "kubernetes";
+  const isOnKubernetes = facts.backend === "kubernetes";
   const votes = votesOf(facts);
-  const cannotLoseVoter = !isOnKubernetes && votes.answeringCount <= votes.neededCount;
+  const cannotLoseVoter = !isOnKubernetes && votes.respondingCount <= votes.neededCount;
   const consequence = `The cluster stops if one more master is lost: ${votesText(votes)}`;
-  const silent = facts.masters.filter((master) => !master.isAnswering);
+  const silent = facts.masters.filter((master) => !master.isResponding);
   const findings = silent.map((master): Finding => {
     const { nodeId, isPlaceholder, isSpare } = master;
     const consequences = cannotLoseVoter && !isSpare ? [consequence] : [];
@@ -165,7 +165,7 @@ function emptyDiskFinding({ nodeId, untilMs }: WaitingMaster): Omit<Finding, "co
 
 /**
  * Returns findings about the automatic replacement of lost masters, but only while a master does
- * not answer.
+ * not respond.
  */
 function replacementFindings({
   leaderId,
@@ -174,7 +174,7 @@ function replacementFindings({
   waitsForUpgrade = false,
 }: ClusterFacts): Finding[] {
   const [text, ...consequences] = automaticChanges.map((sentence) => sentence.replace(/\.$/, ""));
-  if (leaderId === "" || masters.every((master) => master.isAnswering)) return [];
+  if (leaderId === "" || masters.every((master) => master.isResponding)) return [];
   const commands = ["member list"];
   const blocked = newFinding("replacement_waits_for_upgrade", {
     text: "The masters run different releases, so a lost master is not replaced",
@@ -188,13 +188,16 @@ function replacementFindings({
   return [...(waitsForUpgrade ? [blocked] : []), ...changes];
 }
 
-function isReplaceable({ home }: ClusterFacts, { silence, isPlaceholder }: MasterFacts): boolean {
-  return home === "raft" && !isPlaceholder && !isCertificateProblem(silence);
+function isReplaceable(
+  { backend }: ClusterFacts,
+  { silence, isPlaceholder }: MasterFacts,
+): boolean {
+  return backend === "raft" && !isPlaceholder && !isCertificateProblem(silence);
 }
 
 /** True if a spare will automatically take over the vote of this lost master. */
 function isReplacedSoon({ masters, state }: ClusterFacts, { isVoter }: MasterFacts): boolean {
-  const hasSpare = masters.some(({ isSpare, isAnswering }) => isSpare && isAnswering);
+  const hasSpare = masters.some(({ isSpare, isResponding }) => isSpare && isResponding);
   return isVoter && hasSpare && replaceLostMastersAfterMs(state.settings) > 0;
 }
 
@@ -220,7 +223,7 @@ function lostMasterAdvice(facts: ClusterFacts, master: MasterFacts): string {
 function diskFindings(facts: ClusterFacts): Finding[] {
   const { voters, neededCount } = votesOf(facts);
   const withSpace = voters.filter(({ disk }) => disk !== "low" && disk !== "full");
-  const isRejecting = withSpace.length < neededCount && facts.home === "raft";
+  const isRejecting = withSpace.length < neededCount && facts.backend === "raft";
   return (["full", "low"] as const).flatMap((disk): Finding[] => {
     const subjects = facts.masters
       .filter((master) => master.disk === disk)
@@ -245,7 +248,7 @@ function diskFindings(facts: ClusterFacts): Finding[] {
 
 function lagFindings({ masters }: ClusterFacts): Finding[] {
   const subjects = masters
-    .filter((master) => master.isAnswering && master.lagEntriesCount > lagEntriesMax)
+    .filter((master) => master.isResponding && master.lagEntriesCount > lagEntriesMax)
     .map(({ nodeId }) => nodeId)
     .sort();
   if (subjects.length === 0) return [];
@@ -317,8 +320,8 @@ export function ownFindings(deps: OwnFindingsDeps): Finding[] {
 }
 
 function statusFindings({ memberStatus, moveAdmin }: OwnFindingsDeps): Finding[] {
-  const { isSuspect, waitsBecause, care } = memberStatus();
-  const differingCount = care?.differingMembersCount ?? 0;
+  const { isSuspect, waitsBecause, selfCheck } = memberStatus();
+  const differingCount = selfCheck?.differingMembersCount ?? 0;
   const own: Finding[] = [];
   if (isSuspect) {
     const text = "Its data is damaged or outdated, and it copies everything from the other masters";
@@ -338,7 +341,7 @@ function statusFindings({ memberStatus, moveAdmin }: OwnFindingsDeps): Finding[]
     const advice = "Keep all masters running until the move has ended";
     own.push(newFinding("cluster_moving", { text, advice }));
   }
-  return [...own, ...(care?.oldMasters ?? []).map(oldMasterFinding)];
+  return [...own, ...(selfCheck?.oldMasters ?? []).map(oldMasterFinding)];
 }
 
 function oldMasterFinding({ nodeId, address, rejoins }: OldMaster): Finding {
@@ -367,12 +370,13 @@ export function stopObstacles(
   deps: OwnFindingsDeps & Pick<ServerDeps, "certificateLeftMs">,
 ): string[] {
   const own = ownFindings(deps).filter((finding) => hasFlag(finding, "isStopObstacle"));
-  const { care } = deps.memberStatus();
+  const { selfCheck } = deps.memberStatus();
   const leftMs = deps.certificateLeftMs?.() ?? Infinity;
-  const fullness = care?.diskCritical === true ? "full, and it accepts no changes" : "nearly full";
+  const fullness =
+    selfCheck?.diskCritical === true ? "full, and it accepts no changes" : "nearly full";
   return [
     ...own.map(({ text }) => text),
-    ...(care?.diskLow === true
+    ...(selfCheck?.diskLow === true
       ? [`The disk of its data directory is ${fullness}: free disk space there`]
       : []),
     ...(leftMs > 0 && leftMs < certificateLeftMsMin

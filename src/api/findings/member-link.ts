@@ -17,7 +17,7 @@ export interface MemberLink {
    */
   report(address: string, budgetMs: number): Promise<MemberReport>;
   /**
-   * Returns the findings about the whole cluster, or undefined if the member does not answer or
+   * Returns the findings about the whole cluster, or undefined if the member does not respond or
    * runs a release without this call.
    */
   clusterFindings(

@@ -55,7 +55,7 @@ const checkIntervalMs = 5_000;
 /** Time for which a report is cached, so that many readers cause only one computation. */
 const reportTtlMs = 1_000;
 const memberTimeoutMs = 1_000;
-/** A member counts as not answering if its last message is older than this. */
+/** A member counts as not responding if its last message is older than this. */
 const memberSilentMs = 3_000;
 /**
  * Replaces `memberSilentMs` if the log is stored in the Kubernetes API, where masters renew their
@@ -76,7 +76,7 @@ export class FindingsMonitor {
   readonly #link: MemberLink;
   readonly #startTimes = new StartTimes();
   readonly #subscription: Subscription;
-  /** Masters whose API does not answer, with the monotonic time of the first failure. */
+  /** Masters whose API does not respond, with the monotonic time of the first failure. */
   readonly #silentApis = new Map<string, number>();
   readonly #reports: Cache<FindingsReport>;
   #timer: TimerHandle | undefined;
@@ -176,7 +176,7 @@ export class FindingsMonitor {
       advice: leader.isSelf ? await this.#advice(missing) : new Map(),
       leaderId: hasLeader ? leader.nodeId : "",
       leaderLostMs: this.#leaderLostMs,
-      home: backendOf(state),
+      backend: backendOf(state),
       ...(moveAdmin?.isMoving === true && {
         pendingMove: { blockedBecause: moveAdmin.blockedBecause },
       }),
@@ -272,26 +272,26 @@ export class FindingsMonitor {
       readonly report: { readonly findings: readonly Finding[] } | { readonly silence: string };
       readonly isSelf: boolean;
     },
-    { home, seenBy }: MembersView,
+    { backend, seenBy }: MembersView,
   ): MasterFacts {
     const { nodeId, memberId, suffrage, isLeader, lagEntriesCount, lastContactMs } = member;
     const { spare = false, promotes } = member;
-    const silentMs = home === "kubernetes" ? kubernetesMasterSilentMs : memberSilentMs;
+    const silentMs = backend === "kubernetes" ? kubernetesMasterSilentMs : memberSilentMs;
     const isReporting = "findings" in report;
     // Only the leader's list of members (`seenBy` is undefined) has the time of the last contact,
     // so with any other list, a response to the request for findings counts as contact.
     const hasRecentContact =
       seenBy === undefined ? (lastContactMs ?? Infinity) < silentMs : isReporting;
-    const isAnswering = isSelf || hasRecentContact || (isLeader && seenBy === undefined);
+    const isResponding = isSelf || hasRecentContact || (isLeader && seenBy === undefined);
     return {
       nodeId,
       lagEntriesCount,
-      isAnswering,
+      isResponding,
       isVoter: suffrage === "voter",
       isSpare: spare && !promotes,
       silence: isReporting ? "" : report.silence,
       isPlaceholder: isPlaceholderId(memberId),
-      hasSilentApi: this.#hasSilentApi(nodeId, isAnswering && !isReporting),
+      hasSilentApi: this.#hasSilentApi(nodeId, isResponding && !isReporting),
       disk: diskOf(member),
       own: isReporting ? report.findings : undefined,
     };
@@ -330,9 +330,9 @@ export class FindingsMonitor {
     const facts = new Map<string, DataNodeFacts>();
     if (view === undefined || leaderStats === undefined) return facts;
     for (const { nodeId, nodeType } of nodes.values()) {
-      const figures = nodeType === "data" ? leaderQueries.nodeFigures(nodeId) : undefined;
-      if (figures === undefined) continue;
-      const { lastSeenMs, disk, isReachable, heartbeatAgeMs, unopenedCount = 0 } = figures;
+      const stats = nodeType === "data" ? leaderQueries.nodeStats(nodeId) : undefined;
+      if (stats === undefined) continue;
+      const { lastSeenMs, disk, isReachable, heartbeatAgeMs, unopenedCount = 0 } = stats;
       facts.set(nodeId, {
         lastSeenMs,
         disk,
@@ -341,8 +341,8 @@ export class FindingsMonitor {
         access: {
           isReachable,
           heartbeatAgeMs,
-          hasSentHeartbeat: figures.hasSentHeartbeat === true,
-          connectionProblems: figures.connectionProblems ?? [],
+          hasSentHeartbeat: stats.hasSentHeartbeat === true,
+          connectionProblems: stats.connectionProblems ?? [],
         },
       });
     }

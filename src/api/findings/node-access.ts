@@ -19,7 +19,7 @@ export interface NodeAccessFacts {
   readonly state: Pick<ClusterState, "nodes">;
   /** Known to the leader only. */
   readonly dataNodes: ReadonlyMap<string, Pick<DataNodeFacts, "access">>;
-  readonly masters: readonly Pick<MasterFacts, "nodeId" | "isAnswering" | "own">[];
+  readonly masters: readonly Pick<MasterFacts, "nodeId" | "isResponding" | "own">[];
   readonly missing: readonly Pick<CauseGroup, "failures">[];
 }
 
@@ -143,7 +143,7 @@ function partialAccessFindings(
 ): Finding[] {
   const lasting = problems.filter(({ lastsMs }) => lastsMs >= masterProblemAgeMinMs);
   const [first] = lasting;
-  if (first === undefined || masters.some(({ isAnswering }) => !isAnswering)) return [];
+  if (first === undefined || masters.some(({ isResponding }) => !isResponding)) return [];
   return [
     warning("node_cannot_report", [nodeId], {
       text: `Data node ${nodeId} can only use some of the masters: ${reasonsOf(lasting)}`,

@@ -40,11 +40,11 @@ interface Deps {
 
 export class ShardAdvisor {
   readonly #deps: Deps;
-  readonly #answers: Cache<ExplainShardResponse__Output>;
+  readonly #responses: Cache<ExplainShardResponse__Output>;
 
   constructor(deps: Deps) {
     this.#deps = deps;
-    this.#answers = new Cache(deps.clock, { ttlMs: cacheTtlMs, countMax: cachedShardsMax });
+    this.#responses = new Cache(deps.clock, { ttlMs: cacheTtlMs, countMax: cachedShardsMax });
   }
 
   /** True if the cluster is so large that callers should request few explanations. */
@@ -62,7 +62,7 @@ export class ShardAdvisor {
       explainShard(request, signal ?? new AbortController().signal);
     try {
       return toAdvice(
-        await this.#answers.get(key, explain, this.isSlow ? slowCacheTtlMs : cacheTtlMs),
+        await this.#responses.get(key, explain, this.isSlow ? slowCacheTtlMs : cacheTtlMs),
       );
     } catch {
       return undefined;

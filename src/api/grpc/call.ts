@@ -51,7 +51,7 @@ import type { BoundHandler } from "../operations/handlers.js";
 /** State of the server that all calls share, and that decides if and when they may proceed. */
 export interface Gate {
   stopping: boolean;
-  readonly largeAnswers: Pick<LargeResponses, "waitToSend">;
+  readonly largeResponses: Pick<LargeResponses, "waitToSend">;
   /** Ends a streaming call if the client's token becomes invalid: see {@link tokenExpiryGuard}. */
   readonly endOnTokenExpiry?: TokenGuard;
 }
@@ -324,7 +324,7 @@ function deliver<Response>(
   const callers = apart?.map((one) => ({ respond: one.respond, signal: signalOf(one) }));
   for (const caller of callers ?? [{ respond, signal: context.signal }]) {
     const { signal } = caller;
-    const ready = gate.largeAnswers.waitToSend(message, { origin: call.getPeer(), signal });
+    const ready = gate.largeResponses.waitToSend(message, { origin: call.getPeer(), signal });
     const sendNow = (): void => {
       send(caller.respond, 1);
     };

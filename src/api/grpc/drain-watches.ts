@@ -92,8 +92,8 @@ export class DrainWatches {
   }
 
   /**
-   * If the node is not being drained, throws `wrong_state` for the leader's first answer
-   * (`isFirst`), and returns EVENT_ENDED for a later answer.
+   * If the node is not being drained, throws `wrong_state` for the leader's first response
+   * (`isFirst`), and returns EVENT_ENDED for a later response.
    */
   async #pollEvent(
     nodeId: string,

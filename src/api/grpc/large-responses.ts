@@ -1,5 +1,5 @@
 /**
- * Limits the total size of the large gRPC responses (answers) that are sent at the same time. The
+ * Limits the total size of the large gRPC responses that are sent at the same time. The
  * server copies each response, and keeps the copy until the client has read it. Without a limit,
  * many concurrent calls would block the event loop, and clients that do not read would fill the
  * memory. A waiting response needs no extra memory, because all calls for the same state share its
@@ -8,9 +8,9 @@
 import type { CancelSignal } from "../../base/cancel-signal.js";
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import {
-  answerBytesMax,
-  answerUnreadMaxMs,
-  largeAnswerBytes,
+  responseBytesMax,
+  responseUnreadMaxMs,
+  largeResponseBytes,
   unsentBytesMax,
   unsentPerConnectionBytesMax,
 } from "../limits.js";
@@ -36,12 +36,12 @@ interface Connection {
 }
 
 export function isLarge(response: unknown): response is Buffer {
-  return Buffer.isBuffer(response) && response.length >= largeAnswerBytes;
+  return Buffer.isBuffer(response) && response.length >= largeResponseBytes;
 }
 
 /**
  * Each connection has a separate limit, so that a client that does not read delays no others. Such
- * a client is disconnected after `answerUnreadMaxMs`.
+ * a client is disconnected after `responseUnreadMaxMs`.
  */
 export class LargeResponses {
   readonly #clock: Clock;
@@ -96,7 +96,7 @@ export class LargeResponses {
 
   #isWithinLimits({ unsentBytes }: Connection, bytes: number): boolean {
     return (
-      this.#iterationBytes + bytes <= answerBytesMax &&
+      this.#iterationBytes + bytes <= responseBytesMax &&
       this.#unsentBytes + bytes <= unsentBytesMax &&
       unsentBytes + bytes <= unsentPerConnectionBytesMax
     );
@@ -113,7 +113,7 @@ export class LargeResponses {
     this.#unsentBytes += large.bytes;
     connection.unsentBytes += large.bytes;
     connection.waiting.delete(large);
-    large.unread = this.#clock.after(answerUnreadMaxMs, () => {
+    large.unread = this.#clock.after(responseUnreadMaxMs, () => {
       this.#disconnect(peer);
     });
     large.go();

@@ -12,7 +12,7 @@ import {
 import { wire } from "../../net/protocol/load.js";
 import { type HandlerRequest, methodDefinitions } from "../../net/protocol/methods.js";
 import { credentialsOf, type OutgoingSecurity } from "../../net/protocol/security.js";
-import { answerBytesMax, heartbeatForwardMs, heartbeatsForwardedMax } from "../limits.js";
+import { responseBytesMax, heartbeatForwardMs, heartbeatsForwardedMax } from "../limits.js";
 import { forwardedMarker, requestIdField } from "../request-origin.js";
 import { fromStatus } from "./call.js";
 import { bytesOfLongRequest } from "./bounded-requests.js";
@@ -106,7 +106,7 @@ function clientOf(address: string, security: OutgoingSecurity | undefined): Lead
     "grpc.enable_retries": 0,
     "grpc.enable_http_proxy": 0,
     "grpc.service_config_disable_resolution": 1,
-    "grpc.max_receive_message_length": answerBytesMax,
+    "grpc.max_receive_message_length": responseBytesMax,
     "grpc.initial_reconnect_backoff_ms": 100,
     "grpc.max_reconnect_backoff_ms": 2_000,
   });

@@ -17,7 +17,7 @@ import type { ConnectionSecurity } from "../../net/protocol/security.js";
 import type { Admission } from "../admission.js";
 import type { ServerDeps } from "../deps.js";
 import {
-  answerBytesMax,
+  responseBytesMax,
   connectionAgeGraceMs,
   connectionAgeMaxMs,
   connectionIdleMaxMs,
@@ -90,14 +90,14 @@ export function createGrpcServer(
   options: GrpcApiServerOptions,
   deps: GrpcServerDeps,
 ): GrpcApiServer {
-  const native = newGrpcServer(options, deps);
+  const grpcServer = newGrpcServer(options, deps);
   // `GrpcServer` implements the part of the `Server` class of grpc-js that this file uses.
-  const server = native as unknown as Server;
+  const server = grpcServer as unknown as Server;
   const { security } = options;
   const bounds = { countMax: connectionsMax, perHostCountMax: connectionsPerHostMax };
   const listener = new BoundedListener(server, bounds, { ...deps, security });
   const local = options.localSocket && new LocalListener(options.localSocket, server);
-  const largeAnswers = new LargeResponses(deps.clock, (peer) => {
+  const largeResponses = new LargeResponses(deps.clock, (peer) => {
     const fields = { event: "unread-answer", peer };
     deps.log.warn(fields, "closed a connection that did not read a response");
     listener.cut(peer);
@@ -105,12 +105,12 @@ export function createGrpcServer(
   });
   // Ends a streaming call when its token expires or is revoked.
   const endOnTokenExpiry = tokenExpiryGuard(deps.admission, deps.clock);
-  const gate: Gate = { stopping: false, largeAnswers, endOnTokenExpiry };
+  const gate: Gate = { stopping: false, largeResponses, endOnTokenExpiry };
   const fragments = new Fragments();
   const forwarder = new GrpcHeartbeatForwarder(deps.clock, security);
   const watches = new Watches(deps, gate);
   const drains = new DrainWatches(deps, gate);
-  const dismissal = dismissClients(native, watches, deps);
+  const dismissal = dismissClients(grpcServer, watches, deps);
   const serviceDeps = {
     ...deps,
     fragments,
@@ -118,7 +118,7 @@ export function createGrpcServer(
     lateCapabilities: new LateCapabilities(),
     watches,
     drains,
-    answers: new StateResponses({ ...deps, fragments }),
+    responses: new StateResponses({ ...deps, fragments }),
     advertiseHost: options.advertiseHost,
   };
   server.addService(serviceDefinition(), serviceImplementation(serviceDeps, gate));
@@ -162,9 +162,9 @@ const stoppingText = "this member is stopping: resume on another one";
 
 /** Makes the clients of a retired master connect again, so that they can reach another one. */
 function dismissClients(server: GrpcServer, watches: Watches, deps: ServerDeps): Subscription {
-  return whileRetired(deps, (home) => {
+  return whileRetired(deps, (backend) => {
     server.drainConnections(retiredConnectionMs, connectionAgeGraceMs);
-    watches.endAll(clusterMovedError(home));
+    watches.endAll(clusterMovedError(backend));
   });
 }
 
@@ -173,7 +173,7 @@ function newGrpcServer({ networkClock }: GrpcApiServerOptions, deps: GrpcServerD
   return new GrpcServer({
     clock: networkClock,
     requestBytesMax,
-    answerBytesMax,
+    responseBytesMax,
     connection: {
       streamsCountMax: streamsPerConnectionMax,
       heldBytesMax: requestsHeldBytesMax,

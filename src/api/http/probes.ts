@@ -127,7 +127,7 @@ export function checksOf(
     data_trusted: check(!member.isSuspect, "this member's data is not trusted"),
     cluster_formed: check(isFormed, member.waitsBecause ?? "no cluster state has been applied yet"),
     up_to_date: check(
-      member.care?.fallsBehind !== true,
+      member.selfCheck?.fallsBehind !== true,
       "the disk of the data directory is nearly full: this member falls behind",
     ),
     leader_known: check(

@@ -118,7 +118,7 @@ export function createHttpServer(options: HttpServerOptions, deps: Deps): HttpSe
   const shared = {
     ...deps,
     api,
-    figures: new RestStats({ ...deps, api }),
+    stats: new RestStats({ ...deps, api }),
     responses: new LongResponses(deps.clock),
     texts,
     coordinationUrl,
@@ -168,7 +168,7 @@ function addResponseHeaders(app: FastifyInstance, closesConnections: () => boole
 
 /** Otherwise, one request would fail on each connection in the pool of a client. */
 function closeIdleAtRetirement(app: FastifyInstance, deps: ServerDeps): void {
-  const subscription = whileRetired(deps, (_home, checksCount) => {
+  const subscription = whileRetired(deps, (_backend, checksCount) => {
     if (checksCount === 0) app.server.closeIdleConnections();
   });
   app.addHook("onClose", (_app, done) => {

@@ -52,7 +52,7 @@ export function intentKindOf(name: NodeIntentKind__Output): NodeIntentKind | und
 }
 
 export function toIntent(intent: NodeIntent): NodeIntentMessage {
-  const hasStartFigures = intent.copiesAtStart >= 0;
+  const hasStartStats = intent.copiesAtStart >= 0;
   return {
     node_id: intent.nodeId,
     kind: kindNames[intent.kind],
@@ -61,7 +61,7 @@ export function toIntent(intent: NodeIntent): NodeIntentMessage {
     reason: intent.reason,
     since_ms: intent.sinceMs,
     expires_at_ms: intent.expiresAtMs,
-    ...(hasStartFigures
+    ...(hasStartStats
       ? { copies_at_start: intent.copiesAtStart, bytes_at_start: Math.max(0, intent.bytesAtStart) }
       : {}),
   };

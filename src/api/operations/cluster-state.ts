@@ -11,9 +11,9 @@ import type { Consistency__Output } from "../../generated/quidditch/master/Consi
 import { messages } from "../../net/protocol/load.js";
 import type { HandlerRequest } from "../../net/protocol/methods.js";
 import {
-  answerBytesMax,
-  answerCacheBytesMax,
-  answerNearLimitPercent,
+  responseBytesMax,
+  responseCacheBytesMax,
+  responseNearLimitPercent,
   indexNamesPerRequestMax,
   lastSeenStepMs,
   pageBytesTarget,
@@ -45,7 +45,7 @@ import { runInSlicesIfLong, Slicer } from "../slicer.js";
 export interface ReadDeps {
   readonly clock: Clock;
   readonly reader: Reader;
-  readonly answers: StateResponses;
+  readonly responses: StateResponses;
   readonly fragments: Fragments;
 }
 
@@ -56,7 +56,7 @@ export async function getClusterState(
 ): Promise<Buffer | StaleResponse> {
   const query = queryOf(request);
   const view = await read(request.consistency, context, deps);
-  return withStaleness(await deps.answers.answer(view, query), view);
+  return withStaleness(await deps.responses.response(view, query), view);
 }
 
 export async function getIndexMetadata(
@@ -176,7 +176,7 @@ export interface StateQuery {
 interface Deps {
   readonly clock: Clock;
   readonly nodeReports: Pick<NodeReports, "lastSeenMs">;
-  readonly metrics: { stateAnswer(bytes: number, nearLimit: boolean): void };
+  readonly metrics: { stateResponse(bytes: number, nearLimit: boolean): void };
   readonly fragments: Fragments;
 }
 
@@ -189,7 +189,7 @@ interface CacheEntry {
    * number changes.
    */
   readonly step: number;
-  readonly answer: Promise<Buffer>;
+  readonly response: Promise<Buffer>;
   bytes: number;
 }
 
@@ -223,7 +223,7 @@ export class StateResponses {
    * @throws MasterError `limit_exceeded` if it is larger than the largest message that clients
    *   accept.
    */
-  async answer(view: ReadView, query: StateQuery): Promise<Buffer> {
+  async response(view: ReadView, query: StateQuery): Promise<Buffer> {
     if (query.names.length > 0 || query.pageAfter !== undefined) return this.#encode(view, query);
     const { routing, nodes, indices, copies } = query;
     const { state, leader, stale } = view;
@@ -232,10 +232,10 @@ export class StateResponses {
     const step = nodes ? Math.floor(this.#deps.clock.wallMs() / lastSeenStepMs) : 0;
     const known = this.#cache.get(key);
     const isCurrent = known?.state === state && known.step === step;
-    if (isCurrent && isSameLeader(known.leader, leader)) return known.answer;
-    const answer = this.#encode(view, query);
-    this.#store(key, { state, leader, step, answer, bytes: 0 });
-    return answer;
+    if (isCurrent && isSameLeader(known.leader, leader)) return known.response;
+    const response = this.#encode(view, query);
+    this.#store(key, { state, leader, step, response, bytes: 0 });
+    return response;
   }
 
   /**
@@ -246,7 +246,7 @@ export class StateResponses {
     this.#cachedBytes -= this.#cache.get(key)?.bytes ?? 0;
     this.#cache.delete(key);
     this.#cache.set(key, entry);
-    entry.answer.then(
+    entry.response.then(
       (bytes) => {
         if (this.#cache.get(key) !== entry) return;
         entry.bytes = bytes.length;
@@ -260,7 +260,7 @@ export class StateResponses {
   /** Removes the oldest responses, but never the newest, because one response always fits. */
   #evict(): void {
     for (const [key, entry] of this.#cache) {
-      if (this.#cachedBytes <= answerCacheBytesMax) return;
+      if (this.#cachedBytes <= responseCacheBytesMax) return;
       this.#cache.delete(key);
       this.#cachedBytes -= entry.bytes;
     }
@@ -279,8 +279,8 @@ export class StateResponses {
       for (const part of lists.routing.parts) response.push(part);
     }
     if (query.nodes && isFirstPage(query)) this.#addNodes(view.state, response);
-    const nearBytes = (answerBytesMax * answerNearLimitPercent) / 100;
-    this.#deps.metrics.stateAnswer(response.bytes, response.bytes >= nearBytes);
+    const nearBytes = (responseBytesMax * responseNearLimitPercent) / 100;
+    this.#deps.metrics.stateResponse(response.bytes, response.bytes >= nearBytes);
     requireFits(response.bytes, view.state);
     return Buffer.concat(response.parts, response.bytes);
   }
@@ -398,13 +398,13 @@ function headOf(view: ReadView, query: StateQuery, lastName: string | undefined)
 }
 
 function requireFits(bytes: number, state: ClusterState): void {
-  if (bytes <= answerBytesMax) return;
+  if (bytes <= responseBytesMax) return;
   throw new MasterError(
     "limit_exceeded",
-    `the cluster state is larger than the ${String(answerBytesMax)} bytes of one answer ` +
+    `the cluster state is larger than the ${String(responseBytesMax)} bytes of one answer ` +
       `(${counted(state.indices.size, "index", "indices")}); set page_token to read it in pages, ` +
       "or index_names to read a part of it",
-    { indices: state.indices.size, bytesMax: answerBytesMax },
+    { indices: state.indices.size, bytesMax: responseBytesMax },
   );
 }
 

@@ -353,9 +353,9 @@ export function toStats(stats: NodeStats__Output | null): ReportedStats {
     searchQueriesPerSec: finite(stats?.search_queries_per_sec),
     indexingRatePerSec: finite(stats?.indexing_rate_per_sec),
     disk: toDisk(stats),
-    // The leader takes the load of a node (`heat`) only from its own calls to the node, because in
+    // The leader takes the load of a node only from its own calls to the node, because in
     // a heartbeat an unknown load looks like zero.
-    heat: undefined,
+    cpuLoad: undefined,
   };
 }
 

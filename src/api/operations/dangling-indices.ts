@@ -82,12 +82,12 @@ export async function adoptIndex(
   };
   if (request.dry_run) {
     requireDryRunSucceeds(command, view.state, deps);
-    return toAnswer(found, view.state.version);
+    return toResponse(found, view.state.version);
   }
   const { version } = await deps.writer.write(command, writeOptions(context));
   const logFields = { index: name, shards: found.shards.length, origin: context.origin };
   deps.log.info({ event: "index-adopted", ...logFields }, "adopted an index with its documents");
-  return toAnswer(found, version);
+  return toResponse(found, version);
 }
 
 /** Waits briefly until each of these nodes has reported its shards, unless it is unreachable. */
@@ -98,7 +98,7 @@ async function waitForFirstReports(
 ): Promise<void> {
   const endMs = Math.min(clock.monotonicMs() + firstReportWaitMs, deadlineMs);
   const isPending = (nodeId: string): boolean =>
-    leaderQueries.nodeFigures(nodeId)?.isReachable === true &&
+    leaderQueries.nodeStats(nodeId)?.isReachable === true &&
     leaderQueries.reportedCopies(nodeId, "") === undefined;
   while ([...new Set(nodeIds)].some(isPending) && clock.monotonicMs() < endMs && !signal.aborted) {
     await pause(clock, firstReportRetryMs);
@@ -115,7 +115,7 @@ function nowMsOf({ controlPlane }: AllocationDeps): number {
   return Math.max(0, Math.round(controlPlane.nowMs()));
 }
 
-function toAnswer({ uuid, shards }: FoundIndex, version: number): ResponseOf<"AdoptIndex"> {
+function toResponse({ uuid, shards }: FoundIndex, version: number): ResponseOf<"AdoptIndex"> {
   return {
     index_uuid: uuid,
     cluster_version: version,
@@ -403,18 +403,18 @@ export async function discardIndex(
   }
   const command = discardCommand({ index, nodeIds }, state, deps.leaderQueries);
   const { uuid, shards } = command;
-  const answer = {
+  const response = {
     index_uuid: uuid,
     shards: shards.map(({ nodeId, shard }) => ({ node_id: nodeId, shard_id: shard })),
   };
   if (isDryRun) {
     requireDryRunSucceeds(command, state, deps);
-    return { ...answer, cluster_version: state.version };
+    return { ...response, cluster_version: state.version };
   }
   const { version } = await deps.writer.write(command, writeOptions(context));
   const logFields = { index: command.name, uuid, shards: shards.length, origin: context.origin };
   deps.log.info({ event: "index-discarded", ...logFields }, "deleting dangling shards");
-  return { ...answer, cluster_version: version };
+  return { ...response, cluster_version: version };
 }
 
 interface DiscardTarget {

@@ -98,19 +98,21 @@ export function deletedIndices(state: ClusterState): DeletedIndex[] {
   const { tombstones, settings } = state;
   const keepMs = keepDeletedMs(settings);
   const found = [...tombstones.values()].flatMap((tombstone) => {
-    const kept = restorableIndex(tombstone);
-    return kept === undefined ? [] : [{ kept, deletedAtMs: tombstone.deletedAtMs }];
+    const restorable = restorableIndex(tombstone);
+    return restorable === undefined ? [] : [{ restorable, deletedAtMs: tombstone.deletedAtMs }];
   });
-  found.sort((a, b) => b.deletedAtMs - a.deletedAtMs || b.kept.version - a.kept.version);
-  return found.map(({ kept, deletedAtMs }) => ({
-    index_name: kept.name,
-    index_uuid: kept.uuid,
-    shards_count: kept.shards.length,
-    created_at_ms: kept.createdAtMs,
+  found.sort(
+    (a, b) => b.deletedAtMs - a.deletedAtMs || b.restorable.version - a.restorable.version,
+  );
+  return found.map(({ restorable, deletedAtMs }) => ({
+    index_name: restorable.name,
+    index_uuid: restorable.uuid,
+    shards_count: restorable.shards.length,
+    created_at_ms: restorable.createdAtMs,
     deleted_at_ms: deletedAtMs,
     kept_until_ms: deletedAtMs + keepMs,
-    unavailable_shards_count: countUnavailableShards(state, kept),
-    ...(isEnabled(state, "absences") && { lost_shards_count: countLostShards(state, kept) }),
+    unavailable_shards_count: countUnavailableShards(state, restorable),
+    ...(isEnabled(state, "absences") && { lost_shards_count: countLostShards(state, restorable) }),
   }));
 }
 

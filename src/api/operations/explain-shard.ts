@@ -183,7 +183,7 @@ function toNode(
   { nodeId, decision, answers, weights }: NodeExplanation,
   nowMs: number,
 ): NodeMessage {
-  const { heat, bytes } = weights;
+  const { cpuLoad, bytes } = weights;
   return {
     node_id: nodeId,
     decision: toDecision(decision, nowMs),
@@ -194,12 +194,12 @@ function toNode(
       primaries: weights.primaries,
       index_primaries: weights.indexPrimaries,
       ...(bytes === undefined ? {} : { bytes }),
-      ...(heat === undefined
+      ...(cpuLoad === undefined
         ? {}
         : {
-            cpu_percent: heat.cpuPercent,
-            search_per_sec: heat.searchPerSec,
-            indexing_per_sec: heat.indexingPerSec,
+            cpu_percent: cpuLoad.cpuPercent,
+            search_per_sec: cpuLoad.searchPerSec,
+            indexing_per_sec: cpuLoad.indexingPerSec,
           }),
       cost: weights.cost,
       rank: weights.rank,

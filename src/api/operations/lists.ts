@@ -1,7 +1,7 @@
 /**
  * Handlers of the gRPC methods that return paged lists: ListDataNodes, ListShardFigures,
  * ListRecoveries, ListIndices and ListMoves. The first three run on the leader, and use its `view`
- * (lookup tables over the cluster state) and the figures that data nodes report to it.
+ * (lookup tables over the cluster state) and the statistics that data nodes report to it.
  */
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
 import type { ReportedNodeStats, ReportedShardStats } from "../../placement/view/leader-stats.js";
@@ -29,7 +29,7 @@ import {
   indicesPerPageCount,
   movesPerPageCount,
   recoveriesListedCount,
-  shardFiguresPerPageCount,
+  shardStatsPerPageCount,
 } from "../limits.js";
 import { requireShard, toIntent } from "./allocation-convert.js";
 import type { AllocationDeps } from "./allocation-deps.js";
@@ -81,9 +81,9 @@ export function listDataNodes(
       leaderQueries,
     );
     for (const node of page) {
-      const figures = leaderQueries.nodeFigures(node.nodeId);
-      const workload = workloadOf(figures, means.get(node.attributes.storageTier));
-      yield { nodes: [{ ...toDataNode(node, view, figures), ...workload }] };
+      const stats = leaderQueries.nodeStats(node.nodeId);
+      const workload = workloadOf(stats, means.get(node.attributes.storageTier));
+      yield { nodes: [{ ...toDataNode(node, view, stats), ...workload }] };
     }
     yield summary;
     return undefined;
@@ -121,7 +121,7 @@ function meanWorkloads(
 ): ReadonlyMap<string, number> {
   const tiers = new Map<string, { sum: number; count: number }>();
   for (const { nodeId, status, attributes } of nodes) {
-    const workload = queries.nodeFigures(nodeId)?.workload;
+    const workload = queries.nodeStats(nodeId)?.workload;
     if (workload === undefined || status !== "healthy") continue;
     const { sum, count } = tiers.get(attributes.storageTier) ?? { sum: 0, count: 0 };
     tiers.set(attributes.storageTier, { sum: sum + workload.msPerSec, count: count + 1 });
@@ -130,10 +130,10 @@ function meanWorkloads(
 }
 
 function workloadOf(
-  figures: ReportedNodeStats | undefined,
+  stats: ReportedNodeStats | undefined,
   mean: number | undefined,
 ): Partial<DataNode> {
-  const workload = figures?.workload;
+  const workload = stats?.workload;
   if (workload === undefined || mean === undefined) return {};
   return {
     load_ms_per_sec: workload.msPerSec,
@@ -150,7 +150,7 @@ function workloadOf(
 function toDataNode(
   node: NodeRecord,
   view: ClusterView,
-  figures: ReportedNodeStats | undefined,
+  stats: ReportedNodeStats | undefined,
 ): DataNode {
   const { incoming, outgoing } = view.load(node.nodeId);
   return {
@@ -170,43 +170,43 @@ function toDataNode(
     incoming_count: incoming.size,
     outgoing_count: outgoing,
     intents: view.intentsOf(node.nodeId).map(toIntent),
-    ...livenessOf(figures),
-    ...usageOfNode(node.nodeId, view, figures),
+    ...livenessOf(stats),
+    ...usageOfNode(node.nodeId, view, stats),
   };
 }
 
 function usageOfNode(
   nodeId: string,
   view: ClusterView,
-  figures: ReportedNodeStats | undefined,
+  stats: ReportedNodeStats | undefined,
 ): Partial<DataNode> {
   const { copies, primaries } = view.load(nodeId);
-  const { disk, heat } = figures ?? {};
+  const { disk, cpuLoad } = stats ?? {};
   return {
     primaries_count: primaries,
     replicas_count: copies - primaries,
     ...(disk === undefined
       ? {}
       : { disk_total_bytes: disk.totalBytes, disk_used_bytes: disk.usedBytes }),
-    ...(heat === undefined
+    ...(cpuLoad === undefined
       ? {}
       : {
-          cpu_percent: heat.cpuPercent,
-          search_per_sec: heat.searchPerSec,
-          indexing_per_sec: heat.indexingPerSec,
+          cpu_percent: cpuLoad.cpuPercent,
+          search_per_sec: cpuLoad.searchPerSec,
+          indexing_per_sec: cpuLoad.indexingPerSec,
         }),
   };
 }
 
-function livenessOf(figures: ReportedNodeStats | undefined): Partial<DataNode> {
-  if (figures === undefined) return { is_reachable: false, is_ready: false };
-  const { lastSeenMs } = figures;
+function livenessOf(stats: ReportedNodeStats | undefined): Partial<DataNode> {
+  if (stats === undefined) return { is_reachable: false, is_ready: false };
+  const { lastSeenMs } = stats;
   return {
-    is_reachable: figures.isReachable,
-    is_ready: figures.isReady,
-    silent_ms: wholeMs(figures.silentMs),
-    suspect_after_ms: wholeMs(figures.suspectAfterMs),
-    lost_after_ms: wholeMs(figures.lostAfterMs),
+    is_reachable: stats.isReachable,
+    is_ready: stats.isReady,
+    silent_ms: wholeMs(stats.silentMs),
+    suspect_after_ms: wholeMs(stats.suspectAfterMs),
+    lost_after_ms: wholeMs(stats.lostAfterMs),
     ...(lastSeenMs === undefined ? {} : { last_seen_ms: Math.round(lastSeenMs) }),
   };
 }
@@ -228,12 +228,12 @@ export function listShardFigures(
   const indices: IndexFigures[] = [];
   let readCount = 0;
   let shardsCount = 0;
-  for (const reports of nodeReports.shardFigures(names)) {
+  for (const reports of nodeReports.shardStats(names)) {
     readCount += 1;
     shardsCount += reports.length;
     const [first] = reports;
     if (first !== undefined) indices.push(toFigures(first.indexName, reports));
-    if (Math.max(shardsCount, readCount) >= shardFiguresPerPageCount) break;
+    if (Math.max(shardsCount, readCount) >= shardStatsPerPageCount) break;
   }
   const next_page_token = readCount < names.length ? (names[readCount - 1] ?? "") : "";
   return { indices, next_page_token };
@@ -251,9 +251,9 @@ function toFigures(indexName: string, reports: readonly ReportedShardStats[]): I
 function upcomingMoves(
   leaderQueries: AllocationDeps["leaderQueries"],
 ): ResponseOf<"ListRecoveries">["upcoming"] {
-  const outlook = leaderQueries.movesOutlook();
-  if (outlook === undefined) return { unplanned_version: 0, index_names: [] };
-  const { unplannedVersion, indexNames } = outlook;
+  const pendingMoves = leaderQueries.pendingMoves();
+  if (pendingMoves === undefined) return { unplanned_version: 0, index_names: [] };
+  const { unplannedVersion, indexNames } = pendingMoves;
   return {
     ...(unplannedVersion !== undefined && { unplanned_version: unplannedVersion }),
     index_names: [...indexNames].slice(0, indexNamesPerRequestMax),

@@ -292,7 +292,8 @@ function toMembers(view: MembersView): Members {
     removed: [...view.removed],
     seen_by: view.seenBy ?? "",
     automatic_changes: [...(view.automaticChanges ?? [])],
-    control_plane: view.home === "kubernetes" ? "CONTROL_PLANE_KUBERNETES" : "CONTROL_PLANE_RAFT",
+    control_plane:
+      view.backend === "kubernetes" ? "CONTROL_PLANE_KUBERNETES" : "CONTROL_PLANE_RAFT",
   };
 }
 
@@ -360,9 +361,9 @@ export async function moveCluster(
   deps: ServerDeps,
 ): Promise<HandlerResponse<"MoveCluster">> {
   try {
-    const { home, isDone, text, moveId } = await moveOrCancel(request, context, deps);
+    const { backend, isDone, text, moveId } = await moveOrCancel(request, context, deps);
     return {
-      home,
+      home: backend,
       is_done: isDone,
       text,
       ...(moveId !== undefined && { move_id: moveId }),

@@ -30,7 +30,7 @@ export async function removeNode(
   const isReliable = (id: string): boolean => state.nodes.has(id);
   const lastCopies = lostWithout(leader, { nodeIds: new Set([nodeId]), isReliable });
   requireNoLastCopy(lastCopies, nodeId);
-  if (await deps.nodeReports.answers(nodeId))
+  if (await deps.nodeReports.responds(nodeId))
     throw stillAliveError(nodeId, "it responds at its address");
   const command = removalOf(state, nodeId);
   const { version } = await deps.writer.write(command, writeOptions(context));

@@ -92,7 +92,7 @@ export async function applyPlan(
     ({ version } = committed);
     for (const [position, item] of committed.items.entries()) {
       if (item.ok) acceptedCount += 1;
-      else responses.push(toRejectedAnswer(item, assignments[position]));
+      else responses.push(toRejectedResponse(item, assignments[position]));
     }
   }
   const logFields = { planId, accepted: acceptedCount, origin: context.origin };
@@ -160,7 +160,7 @@ function staleError(
   return new MasterError("version_conflict", text, { planId, shards: stale.length });
 }
 
-function toRejectedAnswer(
+function toRejectedResponse(
   item: Extract<ItemResult, { ok: false }>,
   assignment: { readonly indexName: string; readonly shard: number } | undefined,
 ): RerouteAnswer {

@@ -1,13 +1,13 @@
 /**
  * Handlers of Reroute and RetryFailed, with which operators move, allocate or retry single shard
- * copies. Each command of a Reroute request becomes an `Order`, and all orders are proposed
- * together as one state machine command, `shard.assign`.
+ * copies. Each command of a Reroute request becomes an `OperatorRequest`, and all of them are
+ * proposed together as one state machine command, `shard.assign`.
  */
 import {
-  OperatorOrderChecker,
-  type OrderResult,
-  type Order,
-} from "../../placement/assignment/operator-orders.js";
+  OperatorRequestChecker,
+  type RequestResult,
+  type OperatorRequest,
+} from "../../placement/assignment/operator-requests.js";
 import { holdersOfInSync } from "../../placement/explain/remedies.js";
 import { counted } from "../../base/counted.js";
 import { MasterError } from "../../base/errors.js";
@@ -40,18 +40,18 @@ export async function reroute(
   { context, leader }: AtLeader,
   deps: AllocationDeps,
 ): Promise<ResponseOf<"Reroute">> {
-  const orders = toOrders(request.commands);
-  const checker = new OperatorOrderChecker(leader.view, leader.leaderStats, deps.newId);
-  const checked = orders.map((order) => checker.judge(order));
+  const operatorRequests = toOperatorRequests(request.commands);
+  const checker = new OperatorRequestChecker(leader.view, leader.leaderStats, deps.newId);
+  const checked = operatorRequests.map((operatorRequest) => checker.check(operatorRequest));
   const command = commandOf(checked, request);
   const outcomes = dryRunOutcomes(checked, command, leader.view.state, deps);
   const isAccepted = outcomes.every((outcome) => outcome.ok);
   const { nowMs } = leader.leaderStats;
   const wallMs = deps.controlPlane.nowMs();
-  const toAnswer = (one: OrderResult, outcome: Outcome | undefined): RerouteAnswer =>
+  const toAnswer = (one: RequestResult, outcome: Outcome | undefined): RerouteAnswer =>
     answerOf(one, outcome, {
       nowMs,
-      losses: dataLossWarnings(one.order, leader.view.state, wallMs),
+      losses: dataLossWarnings(one.request, leader.view.state, wallMs),
     });
   if (request.dry_run || !isAccepted) {
     return {
@@ -62,7 +62,11 @@ export async function reroute(
     };
   }
   const { version, items } = await deps.writer.write(command, writeOptions(context));
-  const logFields = { reason: command.reason, orders: orders.length, origin: context.origin };
+  const logFields = {
+    reason: command.reason,
+    orders: operatorRequests.length,
+    origin: context.origin,
+  };
   deps.log.info({ event: "copies-ordered", ...logFields }, "manual reroute accepted");
   return {
     answers: checked.map((one, position) => toAnswer(one, items[position])),
@@ -105,11 +109,12 @@ export async function retryFailed(
 }
 
 /**
- * Applies `command` to a copy of the state, and returns one outcome for each order. An order that
- * the placement rules have rejected is not part of `command`, and its outcome is that rejection.
+ * Applies `command` to a copy of the state, and returns one outcome for each request. A request
+ * that the placement rules have rejected is not part of `command`, and its outcome is that
+ * rejection.
  */
 function dryRunOutcomes(
-  checked: readonly OrderResult[],
+  checked: readonly RequestResult[],
   command: ShardAssign,
   state: ClusterState,
   deps: Pick<AllocationDeps, "newId" | "controlPlane">,
@@ -131,7 +136,7 @@ function dryRunOutcomes(
 type Outcome = { readonly ok: true } | { readonly ok: false; readonly message: string };
 
 function commandOf(
-  checked: readonly OrderResult[],
+  checked: readonly RequestResult[],
   request: HandlerRequest<"Reroute">,
 ): ShardAssign {
   const { owner, reason } = request;
@@ -165,12 +170,16 @@ function requireShort(text: string, field: string): string {
  * Returns a warning for each in-sync (complete) copy that forcing a stale or empty primary would
  * discard, although the node of that copy can still return.
  */
-function dataLossWarnings(order: Order, state: ClusterState, wallMs: number): readonly string[] {
-  if (order.kind !== "stalePrimary" && order.kind !== "emptyPrimary") return [];
-  const shard = state.indices.get(order.indexName)?.shards[order.shard];
+function dataLossWarnings(
+  request: OperatorRequest,
+  state: ClusterState,
+  wallMs: number,
+): readonly string[] {
+  if (request.kind !== "stalePrimary" && request.kind !== "emptyPrimary") return [];
+  const shard = state.indices.get(request.indexName)?.shards[request.shard];
   if (shard === undefined) return [];
   // Includes unregistered nodes, because a node that shut down gracefully can return too.
-  const holders = holdersOfInSync({ shard }).filter((nodeId) => nodeId !== order.nodeId);
+  const holders = holdersOfInSync({ shard }).filter((nodeId) => nodeId !== request.nodeId);
   return shard.copies.flatMap((copy) => {
     if (copy.state !== "UNASSIGNED" || !holders.includes(copy.nodeId)) return [];
     const gone = ageText(Math.max(0, wallMs - copy.sinceMs));
@@ -191,11 +200,11 @@ function ageText(ms: number): string {
 }
 
 function answerOf(
-  checked: OrderResult,
+  checked: RequestResult,
   outcome: Outcome | undefined,
   { nowMs, losses }: { readonly nowMs: number; readonly losses: readonly string[] },
 ): RerouteAnswer {
-  const { order, answers, text, fromNode, toNode } = checked;
+  const { request, answers, text, fromNode, toNode } = checked;
   const isAccepted = outcome?.ok === true;
   const warned = [...losses, text].filter((part) => part !== "").join("; ");
   const why = outcome === undefined || outcome.ok ? warned : outcome.message;
@@ -203,13 +212,13 @@ function answerOf(
     is_accepted: isAccepted,
     text: why,
     decisions: answers.map(({ decider, decision }) => toDecision(decision, nowMs, decider)),
-    shard: { index_name: order.indexName, shard_id: order.shard },
+    shard: { index_name: request.indexName, shard_id: request.shard },
     from_node: fromNode,
     to_node: toNode,
   };
 }
 
-function toOrders(commands: readonly RerouteCommand__Output[]): Order[] {
+function toOperatorRequests(commands: readonly RerouteCommand__Output[]): OperatorRequest[] {
   if (commands.length === 0) {
     throw new MasterError("invalid_argument", "commands is empty", { field: "commands" });
   }
@@ -219,14 +228,14 @@ function toOrders(commands: readonly RerouteCommand__Output[]): Order[] {
     throw new MasterError("invalid_argument", text, { field: "commands" });
   }
   return commands.map((command, position) => {
-    const order = toOrder(command);
-    if (order !== undefined) return order;
+    const request = toOperatorRequest(command);
+    if (request !== undefined) return request;
     const text = `commands[${String(position)}] is unknown to this release`;
     throw new MasterError("invalid_argument", text, { field: "commands" });
   });
 }
 
-function toOrder(command: RerouteCommand__Output): Order | undefined {
+function toOperatorRequest(command: RerouteCommand__Output): OperatorRequest | undefined {
   const { move, cancel, allocate_replica: replica, swap_primary: swap } = command;
   const { allocate_stale_primary: stale, allocate_empty_primary: empty } = command;
   if (move) {

@@ -6,7 +6,7 @@ import {
   type PlacementResponse,
   type PlacementRequest,
   planPlacement,
-} from "../../placement/assignment/operator-orders.js";
+} from "../../placement/assignment/operator-requests.js";
 import { MasterError } from "../../base/errors.js";
 import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";
 import type { ServerDeps } from "../deps.js";

@@ -10,11 +10,11 @@ import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import { Slicer } from "../slicer.js";
 import {
-  answerPortionLength,
+  responsePortionLength,
   compressedLengthMin,
-  longAnswerMs,
-  longAnswersMax,
-  longAnswersWaitingCountMax,
+  longResponseMs,
+  longResponsesMax,
+  longResponsesWaitingCountMax,
   portionSpareLength,
   portionTextLength,
 } from "../limits.js";
@@ -54,7 +54,7 @@ export class LongResponses {
     }
     await this.#acquireSlot(reply);
     const stream = Readable.from(joined([first, second.value], chunks), { objectMode: false });
-    const timer = this.#clock.after(longAnswerMs, () => {
+    const timer = this.#clock.after(longResponseMs, () => {
       stream.destroy(
         new MasterError("deadline", "the client did not receive the response in time"),
       );
@@ -71,16 +71,16 @@ export class LongResponses {
   }
 
   /**
-   * Waits until one of the `longAnswersMax` slots for streamed responses is free or the client
+   * Waits until one of the `longResponsesMax` slots for streamed responses is free or the client
    * disconnects, then takes a slot.
    */
   #acquireSlot({ raw }: FastifyReply): Promise<void> {
-    if (this.#streamsCount < longAnswersMax) {
+    if (this.#streamsCount < longResponsesMax) {
       this.#streamsCount += 1;
       return Promise.resolve();
     }
-    if (this.#waiting.size >= longAnswersWaitingCountMax) {
-      const max = String(longAnswersMax);
+    if (this.#waiting.size >= longResponsesWaitingCountMax) {
+      const max = String(longResponsesMax);
       const text = `too many large responses at the same time (${max}); try again, or use another master`;
       throw new MasterError("overloaded", text);
     }
@@ -136,7 +136,7 @@ export class ChunkBuffer {
   }
 
   get isFull(): boolean {
-    return this.#bytesLength + this.#text.length >= answerPortionLength;
+    return this.#bytesLength + this.#text.length >= responsePortionLength;
   }
 
   add(piece: Piece): void {
@@ -175,7 +175,7 @@ export class ChunkBuffer {
     const needed = this.#bytesLength + count;
     if (this.#bytes !== undefined && needed <= this.#bytes.length) return this.#bytes;
     const larger = Buffer.allocUnsafeSlow(
-      Math.max(answerPortionLength + portionSpareLength, needed),
+      Math.max(responsePortionLength + portionSpareLength, needed),
     );
     this.#bytes?.copy(larger, 0, 0, this.#bytesLength);
     this.#bytes = larger;

@@ -34,7 +34,7 @@ import { methodFacts, type MethodName } from "../../net/protocol/methods.js";
 
 export interface HttpDeps extends Omit<AllocationDeps, "findings">, WithFindings {
   readonly api: LocalApi;
-  readonly figures: RestStats;
+  readonly stats: RestStats;
   readonly responses: LongResponses;
   readonly texts: TextCache;
   /** Address of the coordination nodes, for error messages. */
@@ -66,7 +66,7 @@ interface Description {
   readonly body?: RequestBody;
   readonly response: ResponseBody;
   /** True if the parameter `human` adds readable sizes and durations. */
-  readonly hasFigures?: true;
+  readonly hasStats?: true;
   /** Status of a successful response, if it is not 200. */
   readonly status?: 202 | 404;
   /** Status with which the route reports a problem, in the same body format as a success. */
@@ -165,7 +165,7 @@ export function apiRoute({
         slicer,
       });
       const { status = successStatus, warnings = [] } = response;
-      const isReadable = route.hasFigures === true && flagOf(query, "human");
+      const isReadable = route.hasStats === true && flagOf(query, "human");
       const whole = isPlainObject(response.body) ? lazyIfLarge(response.body) : response.body;
       const body = isReadable ? withReadable(whole) : whole;
       if (warnings.length > 0) reply.header("warning", warningHeaders(warnings));

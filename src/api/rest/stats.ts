@@ -1,5 +1,5 @@
 /**
- * Statistics ("figures") for the HTTP routes: disk usage of data nodes, sizes of shards and
+ * Statistics for the HTTP routes: disk usage of data nodes, sizes of shards and
  * progress of recoveries. Data nodes report them only to the leader, so every member requests them
  * from the leader and caches them for a few seconds. Without a leader, the last values stay in use.
  */
@@ -11,8 +11,8 @@ import { type ClusterState, type IndexRecord, isActive } from "../../state/model
 import { type CallContext, withLimits } from "../call-context.js";
 import {
   entriesPerPageCountMax,
-  figuresKeptMs,
-  figuresWaitMs,
+  statsRestorableMs,
+  statsWaitMs,
   nodesPerStatsPageCount,
 } from "../limits.js";
 import type { LocalApi } from "../operations/local-api.js";
@@ -33,9 +33,9 @@ export class RestStats {
 
   constructor(deps: RestStatsDeps) {
     this.#deps = deps;
-    this.#shards = new Cache(deps.clock, { ttlMs: figuresKeptMs });
-    this.#nodes = new Cache(deps.clock, { ttlMs: figuresKeptMs });
-    this.#recoveries = new Cache(deps.clock, { ttlMs: figuresKeptMs });
+    this.#shards = new Cache(deps.clock, { ttlMs: statsRestorableMs });
+    this.#nodes = new Cache(deps.clock, { ttlMs: statsRestorableMs });
+    this.#recoveries = new Cache(deps.clock, { ttlMs: statsRestorableMs });
   }
 
   /** Omits shards that no data node has reported. */
@@ -64,7 +64,7 @@ export class RestStats {
    * the same call to the leader and must not fail when this caller cancels.
    */
   #contextOf(callerContext: CallContext): CallContext {
-    const deadlineMs = this.#deps.clock.monotonicMs() + figuresWaitMs;
+    const deadlineMs = this.#deps.clock.monotonicMs() + statsWaitMs;
     return withLimits(callerContext, { deadlineMs, signal: new AbortController().signal });
   }
 }
@@ -240,14 +240,14 @@ class ReportedShardStats {
 }
 
 export interface KnownStats {
-  readonly figures: ShardStatsByIndex;
+  readonly stats: ShardStatsByIndex;
   /** Current cluster time: the wall clock that the timestamps in the state use. */
   readonly nowMs: number;
 }
 
 /** A new index without a report is shown as empty for this long after its creation. */
-const firstReportMs: number = 2 * figuresKeptMs;
-const emptyFigures: CopyStats = { docsCount: 0, bytes: 0 };
+const firstReportMs: number = 2 * statsRestorableMs;
+const emptyStats: CopyStats = { docsCount: 0, bytes: 0 };
 
 /**
  * Returns undefined if the index is closed or has no active copy, as OpenSearch shows no statistics
@@ -256,22 +256,20 @@ const emptyFigures: CopyStats = { docsCount: 0, bytes: 0 };
  */
 export function shownTotals(index: IndexRecord, known: KnownStats): IndexTotals | undefined {
   if (index.state === "closed" || indexHealth(index).activeShards === 0) return undefined;
-  const totals = indexTotals(index, known.figures);
-  return (
-    totals ?? (isNew(index, known) ? { primaries: emptyFigures, total: emptyFigures } : undefined)
-  );
+  const totals = indexTotals(index, known.stats);
+  return totals ?? (isNew(index, known) ? { primaries: emptyStats, total: emptyStats } : undefined);
 }
 
 /**
  * Returns a function that gives the statistics of a shard. For a shard without a report, it gives
  * zeros while the index is new, and undefined later.
  */
-export function shownFigures(
+export function shownStats(
   index: IndexRecord,
   known: KnownStats,
 ): (shard: number) => CopyStats | undefined {
-  const stats = known.figures.get(index.name);
-  const fallback = isNew(index, known) ? emptyFigures : undefined;
+  const stats = known.stats.get(index.name);
+  const fallback = isNew(index, known) ? emptyStats : undefined;
   return (shard) => stats?.get(shard) ?? fallback;
 }
 

@@ -34,7 +34,7 @@ import { withFileErrors } from "./backup.js";
 
 export interface MasterOutcome {
   readonly endpoint: string;
-  readonly answer?: Pick<ListMembersResponse__Output, "members">;
+  readonly response?: Pick<ListMembersResponse__Output, "members">;
   readonly error?: ServiceError;
 }
 
@@ -236,8 +236,8 @@ async function requireNoLiveMaster(
 ): Promise<void> {
   const userEndpoints = isLocal ? [] : endpoints;
   const addresses = [...new Set([...masters.map((one) => one.grpcAddress), ...userEndpoints])];
-  for (const { endpoint, answer, error } of await askMasters(addresses, security, timeoutMs)) {
-    if (answer?.members?.cluster_uuid === clusterUuid) {
+  for (const { endpoint, response, error } of await askMasters(addresses, security, timeoutMs)) {
+    if (response?.members?.cluster_uuid === clusterUuid) {
       const text =
         `a master of this cluster answers at ${endpoint}, and can have newer data than the backup. ` +
         "Nothing was changed. To continue without its data, stop it permanently";

@@ -139,15 +139,15 @@ const movedText =
 /** Describes how much data can be recovered, by reading it as the member will at its next start. */
 async function describe(
   directory: string,
-  { identity, formation }: OfflineMemberData,
+  { identity, bootstrapRecord }: OfflineMemberData,
   { disk, openKeyValue, terminal }: ReviveDeps,
 ): Promise<string[]> {
   const { memberId, nodeId } = identity;
-  const { clusterUuid } = formation;
+  const { clusterUuid } = bootstrapRecord;
   const paths = dataPaths(directory);
   const stores = { disk, openKeyValue, logger: warningsTo(terminal), soon: setImmediate };
   const recoverable = await withCopyOf(paths.state, (state) =>
-    readRestartState({ ...paths, state }, { formation, formerId: memberId }, stores),
+    readRestartState({ ...paths, state }, { bootstrapRecord, formerId: memberId }, stores),
   );
   const expectedOwner = { identity: { memberId, clusterUuid }, witnesses: [] };
   const isRemoved = recoverable.state.directory.removed.includes(memberId);

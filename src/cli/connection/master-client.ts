@@ -119,7 +119,7 @@ export class MasterClient {
   async listLocalViews(budgetMs: number): Promise<
     {
       readonly endpoint: string;
-      readonly answer?: ResponseOf<"ListMembers">;
+      readonly response?: ResponseOf<"ListMembers">;
       readonly error?: ServiceError;
     }[]
   > {
@@ -127,7 +127,7 @@ export class MasterClient {
     return Promise.all(
       this.#endpoints.map((endpoint) =>
         this.#call(endpoint, { method: "ListMembers", request, budgetMs }).then(
-          (answer) => ({ endpoint, answer }),
+          (response) => ({ endpoint, response }),
           (error: unknown) => ({ endpoint, error: error as ServiceError }),
         ),
       ),

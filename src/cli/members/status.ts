@@ -68,7 +68,7 @@ async function detailsWithoutLeader({ client }: CommandContext): Promise<Details
   await memberViews(client, ownViewMs);
   const views = await memberViews(client, ownViewMs);
   const newest = [...views].sort((a, b) => b.epoch - a.epoch)[0];
-  const answering = new Set(views.map((view) => view.seen_by));
+  const responding = new Set(views.map((view) => view.seen_by));
   return {
     health: "unknown",
     cluster_name: "",
@@ -76,7 +76,7 @@ async function detailsWithoutLeader({ client }: CommandContext): Promise<Details
     leader: "",
     members: (newest?.members ?? []).filter(isVoter).map(({ node_id: nodeId }) => ({
       node_id: nodeId,
-      is_silent: !answering.has(nodeId),
+      is_silent: !responding.has(nodeId),
     })),
     nodes: [],
   };
@@ -142,7 +142,7 @@ interface ClusterStatus {
   readonly leader: string;
   /**
    * Masters. One is silent if the leader has lost contact with it or, without a leader, if it does
-   * not answer this command.
+   * not respond to this command.
    */
   readonly members: readonly { readonly node_id: string; readonly is_silent: boolean }[];
   /** Data nodes. Empty without a leader. */
@@ -163,14 +163,14 @@ function renderStatus(status: ClusterStatus, paint: Paint = (_colour, text) => t
   const { heading, health, leader, members, nodes, findings } = status;
   const hasLeader = leader !== "";
   const name = status.cluster_name === "" ? status.cluster_uuid : status.cluster_name;
-  const answering = members.filter((member) => !member.is_silent);
+  const responding = members.filter((member) => !member.is_silent);
   const healthy = nodes.filter((node) => node.status === "healthy");
   return [
     paint(headingColours[heading], heading),
     `health   ${paint(colours[health] ?? "red", health)}`,
     `cluster  ${orDash(name)}`,
     `leader   ${hasLeader ? leader : "none"}`,
-    `masters  ${ratio(answering, members)} answering`,
+    `masters  ${ratio(responding, members)} answering`,
     `nodes    ${hasLeader ? `${ratio(healthy, nodes)} healthy` : "unknown"}`,
     ...findings.flatMap((one) => findingLines(one, paint)),
     ...(status.pending.length === 0
@@ -295,7 +295,7 @@ async function memberViews(
   budgetMs: number,
 ): Promise<readonly Members__Output[]> {
   const outcomes = await client.listLocalViews(budgetMs);
-  const views = outcomes.flatMap(({ answer }) => answer?.members ?? []);
+  const views = outcomes.flatMap(({ response }) => response?.members ?? []);
   const addresses = views.flatMap(({ members }) => members.map((member) => member.grpc_address));
   client.learn(addresses.filter((address) => address !== ""));
   return views;

@@ -239,7 +239,7 @@ async function factsOf(
   const addresses = view.members.map((one) => one.grpc_address);
   client.learn(addresses.filter((address) => address !== ""));
   const outcomes = await client.listLocalViews(ownMs);
-  const responses = outcomes.flatMap(({ answer }) => answer ?? []);
+  const responses = outcomes.flatMap(({ response }) => response ?? []);
   const own = new Map(responses.map((response) => [response.members?.seen_by ?? "", response]));
   const onKubernetes = isOnKubernetes(view);
   const upgrades = [leader, ...responses].flatMap(({ upgrade }) => upgrade ?? []);

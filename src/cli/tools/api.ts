@@ -37,10 +37,10 @@ async function withHttpPorts(connection: Connection, clock: Clock): Promise<Conn
   const client = new MasterClient(apis, clock, security);
   try {
     const ports = new Map<string, number>();
-    for (const { endpoint, answer } of await client.listLocalViews(
+    for (const { endpoint, response } of await client.listLocalViews(
       Math.min(timeoutMs / 2, ownViewMs),
     )) {
-      const address = answer?.http_address;
+      const address = response?.http_address;
       if (address !== undefined) ports.set(endpoint, splitAddress(address).port);
     }
     const httpEndpointOf = (api: string, guess: string): string => {

@@ -63,8 +63,8 @@ export async function showEvents(
 
 /**
  * Finds the oldest version after which a master can send events, by binary search between the
- * requested and the newest version. After a restart, a master has only recent events, and answers a
- * request for older ones with a snapshot of the whole state.
+ * requested and the newest version. After a restart, a master has only recent events, and responds
+ * to a request for older ones with a snapshot of the whole state.
  */
 async function firstAvailable(
   range: { readonly wanted: number; readonly newestVersion: number; readonly cluster: string },

@@ -52,13 +52,13 @@ export async function readGoCluster(from: HostPort, deadlineMs: number): Promise
   const request = { include_routing: true, include_nodes: true, include_indices: true };
   try {
     const deadline = Date.now() + deadlineMs;
-    const answer = await new Promise<ClusterStateResponse__Output>((resolve, reject) => {
+    const response = await new Promise<ClusterStateResponse__Output>((resolve, reject) => {
       client.GetClusterState(request, { deadline }, (error, response) => {
         if (response === undefined) reject(error ?? new Error("neither response nor error"));
         else resolve(response);
       });
     });
-    return clusterOf(answer, address);
+    return clusterOf(response, address);
   } catch (thrown) {
     if (thrown instanceof FatalError) throw thrown;
     const why = reasonOf(thrown as ServiceError, deadlineMs).replace("--endpoint", "--from");

@@ -1,8 +1,8 @@
 /**
  * Encodes the state machine for the state store, snapshots and backups. {@link MachineMeta}, which
  * includes the directory (list of members), is one JSON text; the items of the state (key-value
- * pairs, see state/encoding/items.ts) are lines of JSON. Everything read back is checked field by field and
- * against the hash of the state.
+ * pairs, see state/encoding/items.ts) are lines of JSON. Everything read back is checked field by
+ * field and against the hash of the state.
  */
 import { type ClusterState, initialState } from "../../state/model/model.js";
 import { hash as digest } from "node:crypto";
@@ -309,8 +309,8 @@ interface ItemSource {
 
 /**
  * Builds a state from the items of the state store or a snapshot. Half a million shards take
- * seconds, so it pauses regularly to let this member answer its peers. It also fills the caches of
- * derived data, such as index health, so that the first request need not wait for them.
+ * seconds, so it pauses regularly to let this member respond to its peers. It also fills the caches
+ * of derived data, such as index health, so that the first request need not wait for them.
  */
 export async function collectState(items: ItemSource, pause: Pause): Promise<CollectedState> {
   const sum = "hash" in items ? undefined : new ItemSum(hashText);

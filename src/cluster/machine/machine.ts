@@ -1,7 +1,7 @@
 /**
  * The replicated state machine: applies committed log entries in order. It is synchronous and does
  * no I/O. This file also has the clock for time stamps of entries (`ClusterTime`), and the rules
- * for a move of the cluster between its two possible backends (`Home`): Raft and the Kubernetes
+ * for a move of the cluster between its two possible backends: Raft and the Kubernetes
  * API.
  */
 import { applySteps, type Command, undecodableReason } from "../../state/commands.js";
@@ -56,8 +56,8 @@ export interface MachineState {
   readonly term: number;
   readonly cluster: ClusterState;
   /**
-   * Hash over all items (key-value pairs, see state/encoding/items.ts) of `cluster`. A getter computes it on
-   * demand.
+   * Hash over all items (key-value pairs, see state/encoding/items.ts) of `cluster`. A getter
+   * computes it on demand.
    */
   readonly hash: string;
   readonly leader: EpochLeader;
@@ -106,7 +106,9 @@ export class Machine {
   /** Lookup table from each data node to the shards that it holds. */
   #holdings: Holdings;
   #work: Work | undefined;
-  /** A longer entry pauses after each step, so that simulations, in which no time passes, pause too. */
+  /**
+   * A longer entry pauses after each step, so that simulations, in which no time passes, pause too.
+   */
   readonly #pausingBytes: number;
 
   /** Without `slicing`, all hashing is done at once. */
@@ -400,7 +402,7 @@ interface MoveState {
 }
 
 /**
- * Returns true if masters on the backend `home` (Raft or Kubernetes) may append an entry of this
+ * Returns true if masters on `backend` (Raft or Kubernetes) may append an entry of this
  * kind. While the cluster moves between the backends, masters on both could append to the log. The
  * result depends on two facts: the backend of the cluster, which the steps of a move set,
  * and the backend of the last leader, which that leader's first entry records.
@@ -411,36 +413,39 @@ interface MoveState {
  */
 export function mayWrite(
   { cluster, leader }: MoveState,
-  home: Backend,
+  backend: Backend,
   kind: EnvelopeKind,
 ): boolean {
   if (leader.epoch === 0) return kind === "epoch";
-  return backendOf(leader) === home || (kind === "epoch" && backendOf(cluster) === home);
+  return backendOf(leader) === backend || (kind === "epoch" && backendOf(cluster) === backend);
 }
 
 /**
- * Backend to which the cluster has moved from `home`. Undefined if it has not moved or is not
+ * Backend to which the cluster has moved from `backend`. Undefined if it has not moved or is not
  * initialized yet.
  */
 export function movedTo(
   { cluster }: Pick<MoveState, "cluster">,
-  home: Backend,
+  backend: Backend,
 ): Backend | undefined {
   const actual = backendOf(cluster);
-  return cluster.clusterUuid === "" || actual === home ? undefined : actual;
+  return cluster.clusterUuid === "" || actual === backend ? undefined : actual;
 }
 
 /**
  * Like {@link movedTo}, but only once the new backend has a leader, so that the move cannot be
  * cancelled.
  */
-export function moveFinishedTo({ cluster, leader }: MoveState, home: Backend): Backend | undefined {
-  const actual = movedTo({ cluster }, home);
+export function moveFinishedTo(
+  { cluster, leader }: MoveState,
+  backend: Backend,
+): Backend | undefined {
+  const actual = movedTo({ cluster }, backend);
   return backendOf(leader) === actual ? actual : undefined;
 }
 
-export function movedError(home: Backend): MasterError {
-  const { code, message, details } = clusterMovedRejection(home);
+export function movedError(backend: Backend): MasterError {
+  const { code, message, details } = clusterMovedRejection(backend);
   return new MasterError(code, message, details);
 }
 

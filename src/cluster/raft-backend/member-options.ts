@@ -170,7 +170,7 @@ export interface MemberPosition {
 
 export interface MemberStatus extends MemberPosition {
   readonly votersCount: number;
-  readonly care: SelfCheckStats;
+  readonly selfCheck: SelfCheckStats;
   readonly connectedPeers: number;
   readonly droppedMessages: number;
   readonly wal: WalStats;

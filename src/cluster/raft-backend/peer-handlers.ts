@@ -1,4 +1,6 @@
-/** Connects the transport of a member (raft-member.ts) to the parts that handle its peers' calls. */
+/**
+ * Connects the transport of a member (raft-member.ts) to the parts that handle its peers' calls.
+ */
 import { GrpcTransport } from "../../net/peers/transport.js";
 import type {
   BootstrapRecord,
@@ -14,7 +16,7 @@ import type { MemberOptions, OpenDeps } from "./member-options.js";
 import { takesEmptyDisks } from "./membership/spare-rules.js";
 import type { OpenedDirectory } from "./recovery/data-trust.js";
 import type { ExistingCluster } from "./recovery/existing-cluster.js";
-import { waitsToBeAdded } from "./recovery/formation.js";
+import { waitsToBeAdded } from "./recovery/cluster-bootstrap.js";
 import type { IncarnationWatch } from "./recovery/incarnation-watch.js";
 import type { FounderInvitations } from "./recovery/single-member-cluster.js";
 import type { RunningMember } from "./running-member.js";
@@ -27,7 +29,7 @@ export interface PeerHost {
   readonly invitations: FounderInvitations;
   readonly existing: ExistingCluster;
   readonly incarnations: IncarnationWatch;
-  readonly formation: () => BootstrapRecord | undefined;
+  readonly bootstrapRecord: () => BootstrapRecord | undefined;
   readonly introduction: () => Introduction | undefined;
   readonly running: () => RunningMember | undefined;
   /** Like `running`, but returns undefined once the data is not trusted. */
@@ -132,7 +134,7 @@ function raftHandlers(
 function describeMember(host: PeerHost): PeerProbeResponse {
   const { options, nonce, existing } = host;
   const { identity } = host.opened;
-  const formation = host.formation();
+  const bootstrapRecord = host.bootstrapRecord();
   const replica = host.trusted()?.replica;
   const joins = host.mayBeAdded() || waitsToBeAdded(options, identity);
   const leader = replica?.leader();
@@ -141,8 +143,8 @@ function describeMember(host: PeerHost): PeerProbeResponse {
     memberId: identity.memberId,
     nodeId: options.nodeId,
     peers: options.peers,
-    formation,
-    joining: joins && formation === undefined,
+    bootstrapRecord,
+    joining: joins && bootstrapRecord === undefined,
     replaces: identity.replaces,
     members: replica === undefined ? [] : currentMembers(replica.directory),
     removed: replica?.directory.removed ?? [],
@@ -151,16 +153,23 @@ function describeMember(host: PeerHost): PeerProbeResponse {
     featureVersion: featureVersionOf(options),
     zone: options.zone,
     takesEmptyDisks:
-      replica !== undefined && takesEmptyDisks(knownState(replica.local(true).state, formation)),
+      replica !== undefined &&
+      takesEmptyDisks(knownState(replica.local(true).state, bootstrapRecord)),
     leavesIfInvited: host.leavesIfInvited(),
     lineage: host.introduction(),
-    probedBy: formation === undefined ? existing.known?.clusterUuid : undefined,
+    probedBy: bootstrapRecord === undefined ? existing.known?.clusterUuid : undefined,
   };
 }
 
-/** After a power failure, a member may not know yet that the first entry of its cluster is committed. */
-function knownState(state: ClusterState, formation: BootstrapRecord | undefined): ClusterState {
+/**
+ * After a power failure, a member may not know yet that the first entry of its cluster is
+ * committed.
+ */
+function knownState(
+  state: ClusterState,
+  bootstrapRecord: BootstrapRecord | undefined,
+): ClusterState {
   return state.clusterUuid === ""
-    ? { ...state, featureVersion: formation?.featureVersion ?? 1 }
+    ? { ...state, featureVersion: bootstrapRecord?.featureVersion ?? 1 }
     : state;
 }

@@ -3,7 +3,7 @@
  * class. It opens its parts in this order: directory lock, identity, Raft port, cluster discovery,
  * state store, snapshots, log, Raft core, driver.
  *
- * The formation is the record of the cluster's UUID and its founders (initial members). A suspicion
+ * The bootstrap record holds the cluster's UUID and its founders (initial members). A suspicion
  * is the reason why this member's data is not trusted: a running member then stops serving
  * (quarantine), and a starting one takes a new identity and rejoins (healing). A member whose
  * cluster was revived or restored without it (superseded) heals without a restart.
@@ -13,7 +13,6 @@ import { initialState } from "../../state/model/model.js";
 import { acquireProcessLock, type ProcessLock } from "../../storage/process-lock.js";
 import {
   dataPaths,
-  type DataPaths,
   type Identity,
   noteAddresses,
   prepareDataDirectory,
@@ -52,7 +51,7 @@ import {
   introductionOf,
   supersededSuspicion,
 } from "./recovery/incarnation-watch.js";
-import { findCluster } from "./recovery/formation.js";
+import { findCluster } from "./recovery/cluster-bootstrap.js";
 import {
   FounderInvitations,
   holdsNothing,
@@ -98,7 +97,6 @@ export class RaftMember implements ClusterMember {
   readonly #deps: OpenDeps;
   readonly #hub: WatchHub;
   readonly #lock: ProcessLock;
-  readonly #paths: DataPaths;
   readonly #nonce: number;
   readonly #quarantine: Quarantine;
   /** Replaced when a member with damaged data gets a new identity. */
@@ -114,9 +112,9 @@ export class RaftMember implements ClusterMember {
       this.#exit(removedError(this.#identity.memberId, this.#options.nodeId));
     },
   });
-  #formation: BootstrapRecord | undefined;
+  #bootstrapRecord: BootstrapRecord | undefined;
   /** Set while this member waits to set its data aside. */
-  #distrustedFormation: BootstrapRecord | undefined;
+  #distrustedRecord: BootstrapRecord | undefined;
   #running: RunningMember | undefined;
   /** Set if this member has taken over a cluster from the Kubernetes API. */
   #takenOver: Promise<RunningMember> | undefined;
@@ -149,7 +147,6 @@ export class RaftMember implements ClusterMember {
     this.#deps = deps;
     this.#openedDir = held.opened;
     this.#lock = held.lock;
-    this.#paths = dataPaths(options.dataDir);
     this.#nonce = held.nonce;
     const cluster = initialState();
     this.#hub = new WatchHub(cluster);
@@ -167,14 +164,14 @@ export class RaftMember implements ClusterMember {
       state: () => this.#running?.machine.state,
     });
     this.#invitations = new FounderInvitations({
+      ...deps,
       probe: (...args) => this.#transport.probe(...args),
-      ...{ logger: deps.logger, onFatal: deps.onFatal },
       leavesIfInvited: () => this.#canLeaveOwnCluster && !this.#isStopped(),
       follow: (founders) => deps.onInvited?.(founders),
     });
     this.#existing = new ExistingCluster(clock, options.clusterUuid);
     this.#incarnations = new IncarnationWatch({
-      ...{ clock, logger: deps.logger },
+      ...deps,
       self: () => this.#introduction(),
       directory: () => this.#running?.replica.directory,
       probe: (...args) => this.#transport.probe(...args),
@@ -211,7 +208,7 @@ export class RaftMember implements ClusterMember {
   async listen(): Promise<void> {
     if (this.#openedDir.suspicion !== undefined) return;
     if (this.#identity.revives === undefined) {
-      this.#formation = readOwnCluster(this.#identity, this.#options, this.#deps);
+      this.#bootstrapRecord = readOwnCluster(this.#identity, this.#options, this.#deps);
     }
     await this.#transport.listen();
   }
@@ -242,13 +239,13 @@ export class RaftMember implements ClusterMember {
     await this.#transport.close();
     // Waits for pending writes of the start counter (`ledger`), because healing moves that file.
     await this.#openedDir.ledger?.close();
-    this.#formation = undefined;
-    this.#distrustedFormation = recordedCluster(this.#deps.disk, this.#options.dataDir);
+    this.#bootstrapRecord = undefined;
+    this.#distrustedRecord = recordedCluster(this.#deps.disk, this.#options.dataDir);
     this.#waiting.setReason(distrustText(suspicion));
     if (suspicion.newer !== undefined) this.#incarnations.learn(suspicion.newer);
     const damaged = { identity: this.#identity, suspicion, nonce: this.#nonce };
     await healDirectory(damaged, this.#options, {
-      ...{ ...this.#deps, ...this.#contact, signal: this.#stopped.signal },
+      ...this.#contactDeps,
       onWait: (why) => {
         this.#waiting.setReason(healingText(suspicion, why));
       },
@@ -295,28 +292,32 @@ export class RaftMember implements ClusterMember {
     return this.#incarnations.contactThrough(this.#transport);
   }
 
+  get #contactDeps(): OpenDeps & Contact & { readonly signal: AbortSignal } {
+    return { ...this.#deps, ...this.#contact, signal: this.#stopped.signal };
+  }
+
   #introduction(): Introduction | undefined {
     const { nodeId, peerAddress: address } = this.#options;
-    const formation = this.#formation ?? this.#distrustedFormation;
+    const bootstrapRecord = this.#bootstrapRecord ?? this.#distrustedRecord;
     const log = this.#running?.replica.driver.durablePosition;
-    return introductionOf({ ...this.#openedDir, formation, nodeId, address }, log);
+    return introductionOf({ ...this.#openedDir, bootstrapRecord, nodeId, address }, log);
   }
 
   async #joinCluster(): Promise<void> {
-    const formation = this.#formation ?? (await this.#findOrCreateCluster());
-    this.#formation = formation;
+    const bootstrapRecord = this.#bootstrapRecord ?? (await this.#findOrCreateCluster());
+    this.#bootstrapRecord = bootstrapRecord;
     this.#waiting.setReason(undefined);
-    refuseOtherCluster(this.#options.clusterUuid, formation.clusterUuid);
+    refuseOtherCluster(this.#options.clusterUuid, bootstrapRecord.clusterUuid);
     if (this.#isStopped()) return;
     const self = { identity: this.#identity, options: this.#options };
     const deps = { ...this.#deps, ...this.#contact };
-    const hasLeft = await announceCluster(self, deps, () => this.#restoreAndStart(formation));
+    const hasLeft = await announceCluster(self, deps, () => this.#restoreAndStart(bootstrapRecord));
     if (hasLeft) await this.#joinCluster();
   }
 
   /** Returns true if this member has left its cluster of one to join others. */
-  async #restoreAndStart(formation: BootstrapRecord): Promise<boolean> {
-    const restoring = this.#takenOver ?? this.#restore(formation);
+  async #restoreAndStart(bootstrapRecord: BootstrapRecord): Promise<boolean> {
+    const restoring = this.#takenOver ?? this.#restore(bootstrapRecord);
     this.#restoring = restoring.catch(() => undefined);
     const running = await restoring;
     this.#running = running;
@@ -327,17 +328,21 @@ export class RaftMember implements ClusterMember {
     const holder = { ...this.#options, ...this.#identity, nonce: this.#nonce };
     await refuseCopy(holder, directory.members, this.#transport);
     if (this.#isStopped()) return false;
-    this.#transport.join({ clusterUuid: formation.clusterUuid, ...roster.peers() });
+    this.#transport.join({ clusterUuid: bootstrapRecord.clusterUuid, ...roster.peers() });
     this.#start(running);
     this.#incarnations.checkSelf();
     return false;
   }
 
-  #open(formation: BootstrapRecord, isCopy: boolean): Promise<RunningMember> {
-    return openMember(formation, {
+  #open(bootstrapRecord: BootstrapRecord, isCopy: boolean): Promise<RunningMember> {
+    return openMember(bootstrapRecord, {
       isCopy,
-      ...{ identity: this.#identity, options: this.#options, deps: this.#deps },
-      ...{ paths: this.#paths, transport: this.#transport, hub: this.#hub },
+      identity: this.#identity,
+      options: this.#options,
+      deps: this.#deps,
+      paths: dataPaths(this.#options.dataDir),
+      transport: this.#transport,
+      hub: this.#hub,
       controlPlane: this.controlPlane,
       probe: this.#incarnations.probe,
       bootCount: this.#openedDir.boot.count,
@@ -357,15 +362,15 @@ export class RaftMember implements ClusterMember {
    * Opens the log and the state, or returns undefined after leaving an empty cluster of one because
    * this member is now configured to join others.
    */
-  async #restore(formation: BootstrapRecord): Promise<RunningMember | undefined> {
-    const running = await this.#open(formation, false);
+  async #restore(bootstrapRecord: BootstrapRecord): Promise<RunningMember | undefined> {
+    const running = await this.#open(bootstrapRecord, false);
     await this.#listening;
     if (!running.holdsNothing || !seeksOthers(this.#options)) return running;
     await closeFiles(running);
     await this.#transport.close();
     await this.#openedDir.ledger?.close();
     leaveOwnCluster(this.#options, this.#identity, this.#deps);
-    this.#formation = undefined;
+    this.#bootstrapRecord = undefined;
     await this.#reopen();
     this.#onLeftOwnCluster();
     return undefined;
@@ -385,7 +390,7 @@ export class RaftMember implements ClusterMember {
   }
 
   async #reopen(): Promise<void> {
-    this.#distrustedFormation = undefined;
+    this.#distrustedRecord = undefined;
     this.#removalCheck.reset();
     this.#openedDir = openDataDirectory(this.#options, this.#nonce, this.#deps);
     this.#transport = this.#createTransport();
@@ -393,11 +398,11 @@ export class RaftMember implements ClusterMember {
   }
 
   get clusterUuid(): string {
-    return this.#formation?.clusterUuid ?? "";
+    return this.#bootstrapRecord?.clusterUuid ?? "";
   }
 
   get foundingFeatureVersion(): number {
-    return this.#formation?.featureVersion ?? 1;
+    return this.#bootstrapRecord?.featureVersion ?? 1;
   }
 
   get isSuspect(): boolean {
@@ -464,10 +469,8 @@ export class RaftMember implements ClusterMember {
     this.#saveAddresses(members.map(({ address }) => address));
     if (this.#hasAppliedRemoval || !removed.includes(this.#identity.memberId)) return;
     this.#hasAppliedRemoval = true;
-    this.#deps.logger.error(
-      { event: "removed" },
-      "this member was removed from the cluster and stops serving",
-    );
+    const text = "this member was removed from the cluster and stops serving";
+    this.#deps.logger.error({ event: "removed" }, text);
     this.endCalls();
   }
 
@@ -497,7 +500,7 @@ export class RaftMember implements ClusterMember {
       invitations: this.#invitations,
       existing: this.#existing,
       incarnations: this.#incarnations,
-      formation: () => this.#formation,
+      bootstrapRecord: () => this.#bootstrapRecord,
       introduction: () => this.#introduction(),
       running: () => this.#running,
       trusted: () => (this.isSuspect ? undefined : this.#running),
@@ -511,13 +514,12 @@ export class RaftMember implements ClusterMember {
   }
 
   #createQuarantine(): Quarantine {
-    const { disk, clock, logger, onFatal, onQuarantine } = this.#deps;
-    const { dataDir } = this.#options;
     return new Quarantine({
-      ...{ dataDir, disk, clock, logger, onFatal },
+      ...this.#deps,
+      dataDir: this.#options.dataDir,
       onBegin: (suspicion) => {
         this.controlPlane.quarantine(distrustText(suspicion));
-        onQuarantine?.();
+        this.#deps.onQuarantine?.();
       },
     });
   }
@@ -558,35 +560,36 @@ export class RaftMember implements ClusterMember {
   async #findOrCreateCluster(): Promise<BootstrapRecord> {
     const { revives } = this.#identity;
     if (revives !== undefined) {
-      const revived = await reviveCluster({ ...this.#identity, revives }, this.#options, {
-        ...{ openKeyValue: openLevel, ...this.#deps },
-        ...{ ...this.#contact, signal: this.#stopped.signal, onWait: this.#waiting.onWait },
-      });
+      const deps = { openKeyValue: openLevel, ...this.#contactDeps, onWait: this.#waiting.onWait };
+      const revived = await reviveCluster({ ...this.#identity, revives }, this.#options, deps);
       if (revived !== undefined) return revived;
     }
     const { takeOver } = this.#deps;
     // A member that replaces its previous identity already belongs to a cluster.
     if (takeOver !== undefined && this.#identity.replaces === undefined) {
       const takingOver = takeOverCluster(this.#identity, this.#options, {
-        ...{ ...this.#deps, takeOver, onWait: this.#waiting.onWait, signal: this.#stopped.signal },
-        open: async (formation) => {
-          const running = await this.#open(formation, true);
+        ...this.#deps,
+        takeOver,
+        onWait: this.#waiting.onWait,
+        signal: this.#stopped.signal,
+        open: async (bootstrapRecord) => {
+          const running = await this.#open(bootstrapRecord, true);
           // From now on, watchers follow the state that this member copies from the Kubernetes API.
           this.#hub.replace(running.machine.state.cluster);
           return running;
         },
       });
       this.#restoring = takingOver.catch(() => undefined);
-      const { formation, running } = await takingOver;
+      const { bootstrapRecord, running } = await takingOver;
       this.#takenOver = Promise.resolve(running);
-      return formation;
+      return bootstrapRecord;
     }
     return findCluster(this.#identity, this.#options, {
-      ...{ ...this.#deps, ...this.#contact, nonce: this.#nonce },
+      ...this.#contactDeps,
+      nonce: this.#nonce,
       featureVersion: featureVersionOf(this.#options),
       existing: this.#existing,
-      onWait: this.#waiting.onFormationWait,
-      signal: this.#stopped.signal,
+      onWait: this.#waiting.onBootstrapWait,
     });
   }
 

@@ -1,7 +1,7 @@
 /**
- * Builds the parts of a member for raft-member.ts, once its cluster is known (`formation`: the UUID
- * and the initial members). It opens the files, restores the state, and connects the Raft core to
- * storage, network and periodic checks.
+ * Builds the parts of a member for raft-member.ts, once its cluster is known (`bootstrapRecord`:
+ * the UUID and the initial members). It opens the files, restores the state, and connects the Raft
+ * core to storage, network and periodic checks.
  */
 import { defaultRaftConfig } from "../../raft/limits.js";
 import { RaftNode } from "../../raft/node.js";
@@ -139,7 +139,7 @@ export function statusOf(
   // Spreading the position would compute its hash.
   return Object.assign(replica.standing(), {
     votersCount: replica.directory.membership.voters.length,
-    care: { ...selfCheck.figures(), oldMasters },
+    selfCheck: { ...selfCheck.stats(), oldMasters },
     connectedPeers,
     droppedMessages: droppedMessages + replica.driver.droppedMessages,
     wal: wal.stats(),
@@ -153,12 +153,12 @@ export async function closeFiles({ persistence, wal, stores }: RunningMember): P
 
 /** Opens all files and creates the parts, but starts nothing. */
 export async function openMember(
-  formation: BootstrapRecord,
+  bootstrapRecord: BootstrapRecord,
   parts: RunningParts,
 ): Promise<RunningMember> {
   const opened: Closable[] = [];
   try {
-    return await openInto(opened, formation, parts);
+    return await openInto(opened, bootstrapRecord, parts);
   } catch (error) {
     for (const one of opened.reverse()) await one.close();
     throw error;
@@ -167,7 +167,7 @@ export async function openMember(
 
 async function openInto(
   opened: Closable[],
-  formation: BootstrapRecord,
+  bootstrapRecord: BootstrapRecord,
   parts: RunningParts,
 ): Promise<RunningMember> {
   const { identity, options, deps, paths } = parts;
@@ -175,12 +175,12 @@ async function openInto(
   const { sliceLength } = options;
   const openKeyValue = deps.openKeyValue ?? openLevel;
   if (!parts.isCopy) refuseLostLog(deps.disk, paths.directory);
-  const stores = await openStores(paths, formation, { ...deps, openKeyValue, sliceLength });
+  const stores = await openStores(paths, bootstrapRecord, { ...deps, openKeyValue, sliceLength });
   opened.push(stores);
   const saved = await stores.load();
   const { wal, recovered } = await (deps.openWal ?? openWal)({
     directory: paths.wal,
-    identity: { memberId: identity.memberId, clusterUuid: formation.clusterUuid },
+    identity: { memberId: identity.memberId, clusterUuid: bootstrapRecord.clusterUuid },
     segmentBytes: options.walSegmentBytes,
     witnesses: saved.witnesses,
     snapshot: saved.snapshot,
@@ -191,13 +191,13 @@ async function openInto(
     { event: "log-opened", finding: recovered.finding, lastLogIndex: recovered.lastLogIndex },
     "opened the log",
   );
-  const empty = emptyMachineState(formation.members);
+  const empty = emptyMachineState(bootstrapRecord.members);
   const restored = restoreMachine({ saved, recovered, empty });
   const { entries } = restored.raft;
   const holdsNothing = isEmptyAfterReplay(restored.machine, entries, identity.memberId);
   if (!holdsNothing)
     compareWithDirectory(restored.machine.directory, { identity, options, logger });
-  const meta = metaOf(restored.machine, formation.clusterUuid);
+  const meta = metaOf(restored.machine, bootstrapRecord.clusterUuid);
   await stores.align(restored.machine, meta, saved.stored);
   const config = {
     ...defaultRaftConfig(identity.memberId, deps.random),
@@ -209,28 +209,40 @@ async function openInto(
   const { logIndex } = restored.machine;
   const applied = entries.filter((entry) => entry.logIndex <= logIndex);
   const logEnd = entries.at(-1) ?? restored.raft.snapshot;
-  const running = wireUp(formation, { ...parts, stores, wal, machine, node, applied, logEnd });
-  const addressTracking = createAddressTracking(formation, { ...parts, ...running });
+  const running = wireUp(bootstrapRecord, {
+    ...parts,
+    stores,
+    wal,
+    machine,
+    node,
+    applied,
+    logEnd,
+  });
+  const addressTracking = createAddressTracking(bootstrapRecord, { ...parts, ...running });
   return { ...running, ...addressTracking, holdsNothing };
 }
 
+interface WiringParts extends RunningParts {
+  readonly stores: Stores;
+  readonly wal: Wal;
+  readonly machine: Machine;
+  readonly node: RaftNode;
+  readonly applied: readonly Entry[];
+  readonly logEnd: LogEnd;
+}
+
 function wireUp(
-  formation: BootstrapRecord,
-  parts: RunningParts & {
-    readonly stores: Stores;
-    readonly wal: Wal;
-    readonly machine: Machine;
-    readonly node: RaftNode;
-    readonly applied: readonly Entry[];
-    readonly logEnd: LogEnd;
-  },
+  bootstrapRecord: BootstrapRecord,
+  parts: WiringParts,
 ): Omit<RunningMember, "memberFinder" | "addressUpdater" | "holdsNothing"> {
-  const { identity, options, deps, transport, hub, stores, wal, machine, node } = parts;
-  const { controlPlane, logEnd } = parts;
-  const { clock, random, soon, logger, newUuid, onFatal } = deps;
-  const persistence = createPersistence(formation, parts);
+  const { options, deps, transport, stores, wal, machine, controlPlane } = parts;
+  const { clock, soon, logger, onFatal } = deps;
+  const persistence = createPersistence(bootstrapRecord, parts);
   const receiver = new SnapshotReceiver({
-    ...{ snapshots: stores.snapshots, transport, logger, founders: formation.members },
+    snapshots: stores.snapshots,
+    transport,
+    logger,
+    founders: bootstrapRecord.members,
     pause: pauseBy(soon),
     install: (message, state) => {
       reportOverwritten(machine.state, state, logger);
@@ -249,23 +261,16 @@ function wireUp(
   const selfCheck = createSelfCheck(parts, diskWatch, () => replica.driver.durablePosition);
   const isChanging = (): boolean => leaderAdmin.isBusy;
   const upgrades = new Upgrades({ transport, logger, replica: () => replica, isChanging });
-  const { nodeId, grpcAddress, tickMs } = options;
-  const replica: Replica = new Replica(
-    { memberId: identity.memberId, nodeId, grpcAddress, boot: deps.newId() },
-    {
-      ...{ node, machine, log: wal, transport, hub, clock, random, soon, logger, newUuid, tickMs },
-      proposals: controlPlane.proposals,
-      reads: controlPlane.reads,
-      disk: diskWatch,
-      logEnd,
-      refuseUpgrade: (featureVersion) => upgrades.refuse(featureVersion),
-      onWriteStage: deps.onWriteStage ?? (() => undefined),
-      events: memberEvents(parts, { persistence, receiver, selfCheck, machine }),
-    },
-  );
+  const events = memberEvents(parts, { persistence, receiver, selfCheck, machine });
+  const replica: Replica = createReplica(parts, { diskWatch, upgrades }, events);
   wal.onError(onFatal);
   const leaderAdmin: LeaderAdmin = new LeaderAdmin({
-    ...{ replica, upgrades, clusterUuid: formation.clusterUuid, transport, clock, logger },
+    replica,
+    upgrades,
+    clusterUuid: bootstrapRecord.clusterUuid,
+    transport,
+    clock,
+    logger,
     disks: selfCheck,
     electionTimeoutMs: options.tickMs * options.electionTimeoutTicks,
   });
@@ -284,14 +289,41 @@ function wireUp(
   };
 }
 
-function createPersistence(
-  { clusterUuid }: BootstrapRecord,
-  parts: RunningParts &
-    Pick<RunningMember, "stores" | "wal" | "machine"> & {
-      readonly node: RaftNode;
-      readonly applied: readonly Entry[];
+function createReplica(
+  parts: WiringParts,
+  { diskWatch, upgrades }: Pick<RunningMember, "diskWatch" | "upgrades">,
+  events: ReturnType<typeof memberEvents>,
+): Replica {
+  const { identity, options, deps, transport, hub, wal, machine, node } = parts;
+  const { controlPlane, logEnd } = parts;
+  const { clock, random, soon, logger, newUuid } = deps;
+  const { nodeId, grpcAddress, tickMs } = options;
+  return new Replica(
+    { memberId: identity.memberId, nodeId, grpcAddress, boot: deps.newId() },
+    {
+      node,
+      machine,
+      log: wal,
+      transport,
+      hub,
+      clock,
+      random,
+      soon,
+      logger,
+      newUuid,
+      tickMs,
+      proposals: controlPlane.proposals,
+      reads: controlPlane.reads,
+      disk: diskWatch,
+      logEnd,
+      refuseUpgrade: (featureVersion) => upgrades.refuse(featureVersion),
+      onWriteStage: deps.onWriteStage ?? (() => undefined),
+      events,
     },
-): Persistence {
+  );
+}
+
+function createPersistence({ clusterUuid }: BootstrapRecord, parts: WiringParts): Persistence {
   const { options, deps, stores, wal, machine, node } = parts;
   const { clock, logger, onFatal } = deps;
   return new Persistence(

@@ -33,11 +33,11 @@ export interface TakeoverDeps
     Waiting,
     Pick<OpenDeps, "disk" | "clock" | "logger" | "soon">,
     Required<Pick<OpenDeps, "takeOver">> {
-  readonly open: (formation: BootstrapRecord) => Promise<RunningMember>;
+  readonly open: (bootstrapRecord: BootstrapRecord) => Promise<RunningMember>;
 }
 
 export interface TakenCluster {
-  readonly formation: BootstrapRecord;
+  readonly bootstrapRecord: BootstrapRecord;
   readonly running: RunningMember;
 }
 
@@ -63,7 +63,7 @@ export async function takeOverCluster(
     const takenMs = clock.monotonicMs();
     const copied = await copy.finish(state);
     const copiedMs = clock.monotonicMs();
-    recordCluster(disk, dataDir, { ...copied.formation, logCreated: true });
+    recordCluster(disk, dataDir, { ...copied.bootstrapRecord, logCreated: true });
     endTakeover(disk, dataDir);
     onDurable?.();
     if (signal.aborted) throw new MasterError("stopping", "stopped after taking over the cluster");
@@ -104,18 +104,18 @@ export function readOwnCluster(
       "start it with --from-kubernetes, or set another data_dir";
     throw new FatalError(exitCode.dataRefused, text, { directory: dataDir });
   }
-  const formation = recordedCluster(disk, dataDir);
+  const bootstrapRecord = recordedCluster(disk, dataDir);
   // Release 0.5 never cleared this mark, and a crash can also leave it.
   if (hasStartedTakeover) endTakeover(disk, dataDir);
-  else if (takeOver !== undefined && formation !== undefined) {
-    const { clusterUuid } = formation;
+  else if (takeOver !== undefined && bootstrapRecord !== undefined) {
+    const { clusterUuid } = bootstrapRecord;
     logger.warn(
       { event: "config-key-without-effect", clusterUuid },
       `${dataDir} already belongs to a member of cluster ${clusterUuid}, so --from-kubernetes has no ` +
         "effect: remove the flag, or set an empty data_dir to take over a cluster",
     );
   }
-  return formation;
+  return bootstrapRecord;
 }
 
 interface CopyBase {
@@ -198,8 +198,8 @@ class FollowingCopy implements FollowedCluster {
     const paths = dataPaths(dataDir);
     const initialLog = { paths, state: this.#asOnlyVoter(state), memberId, clusterUuid };
     await writeInitialLog(initialLog, this.#options, disk);
-    const formation = { clusterUuid, members: [this.#self], featureVersion };
-    this.#openedCopy = { formation, running: await open(formation) };
+    const bootstrapRecord = { clusterUuid, members: [this.#self], featureVersion };
+    this.#openedCopy = { bootstrapRecord, running: await open(bootstrapRecord) };
     base.phase = "idle";
     this.#appendWaiting();
   }

@@ -1,6 +1,6 @@
 /** Records why a member waits to take part in a cluster, and which leader it has reached. */
 import { noClusterYetPrefix } from "../member.js";
-import type { FormationStep } from "./recovery/formation.js";
+import type { BootstrapStep } from "./recovery/cluster-bootstrap.js";
 
 export class Waiting {
   #because: string | undefined;
@@ -31,7 +31,7 @@ export class Waiting {
     this.setReason(`${noClusterYetPrefix}${why}`);
   };
 
-  readonly onFormationWait = (step: Extract<FormationStep, { kind: "wait" }>): void => {
+  readonly onBootstrapWait = (step: Extract<BootstrapStep, { kind: "wait" }>): void => {
     this.onWait(step.why);
     this.#leaderId = step.leaderId;
     this.mayBeAdded ||= step.joins === true;

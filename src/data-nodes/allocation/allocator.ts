@@ -20,7 +20,7 @@ import {
 import type { Change, StateDelta } from "../../state/changes.js";
 import { isEnabled } from "../../state/versions.js";
 import { limits } from "../limits.js";
-import { type MovesOutlook, noMoves, UnplannedChanges } from "./moves-outlook.js";
+import { type PendingMoves, noMoves, UnplannedChanges } from "./pending-moves.js";
 import type { Session } from "../session.js";
 import type { Placement } from "../../placement/view/loads.js";
 import type { Command } from "../../state/commands.js";
@@ -80,7 +80,7 @@ export class Allocator {
     return isQuiet && !view.pending.hasReady && this.moves.isDone && !this.#proposing;
   }
 
-  get outlook(): MovesOutlook {
+  get pendingMoves(): PendingMoves {
     const { readiness, trackers, view } = this.#session;
     // A new leader plans again when each node has sent its first report.
     const awaitsNode = [...trackers.values()].some(
@@ -212,7 +212,7 @@ export class Allocator {
     this.#plannedAtMs = nowMs;
     this.#unplanned.notePlanStarted();
     this.#stuckPlansCount = this.moves.isStuck ? this.#stuckPlansCount + 1 : 0;
-    this.#feeder.sendFigures(nowMs);
+    this.#feeder.sendStats(nowMs);
     const { topologyNo, indicesNo } = this.#session.view;
     const basis = { topologyNo, indicesNo };
     const workload = this.#session.workloads.current(nowMs)?.summary;
@@ -351,12 +351,12 @@ interface QueuedDelta {
 
 type FeederSession = Pick<
   Session,
-  "view" | "trackers" | "figures" | "workloads" | "leaderStats" | "clock"
+  "view" | "trackers" | "changedStats" | "workloads" | "leaderStats" | "clock"
 >;
 
 /**
  * Sends the cluster state to the planner in parts, then the changes of each version. Before each
- * plan request, it also sends the readiness and statistics (figures) of the data nodes, and their
+ * plan request, it also sends the readiness and statistics of the data nodes, and their
  * refusals: shards that a node must not get for now.
  */
 class PlanFeeder {
@@ -424,12 +424,12 @@ class PlanFeeder {
     this.#plannerPort.feed(items);
   }
 
-  sendFigures(nowMs: number): void {
+  sendStats(nowMs: number): void {
     const items: FeedItem[] = [];
     this.#addReadiness(items);
     this.#addRefusals(items);
     const leaderStats = this.#session.leaderStats(nowMs);
-    const { nodeIds, shardKeys } = this.#session.figures.take();
+    const { nodeIds, shardKeys } = this.#session.changedStats.take();
     this.#addNodeStats(items, new Set(nodeIds));
     for (const key of shardKeys) {
       const ref = refOf(this.#session.view, key);
@@ -441,7 +441,7 @@ class PlanFeeder {
 
   /**
    * Sends every change of disk usage, because the placement rules use exact values. Sends the
-   * `heat` of a node (CPU usage and request rates) only after a large change, because small
+   * `cpuLoad` of a node (CPU usage and request rates) only after a large change, because small
    * fluctuations would move copies.
    */
   #addNodeStats(items: FeedItem[], changed: ReadonlySet<string>): void {
@@ -452,7 +452,7 @@ class PlanFeeder {
         planned.disk?.totalBytes === disk?.totalBytes;
       if (isSameDisk && !changed.has(nodeId)) continue;
       tracker.plannedStats = { ...planned, disk };
-      items.push({ kind: "figures", nodeId, disk, heat: planned.heat });
+      items.push({ kind: "stats", nodeId, disk, cpuLoad: planned.cpuLoad });
     }
   }
 

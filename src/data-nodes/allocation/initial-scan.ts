@@ -17,8 +17,8 @@ import type { ControlPlane, Subscription, WatchSink } from "../../cluster/contro
 export interface ScannedState {
   readonly view: ClusterView;
   readonly unfencedDelays: UnfencedNodeDelays;
-  /** Allocation IDs of copies that an earlier leader may have ordered a data node to create. */
-  readonly maybeOrdered: Set<string>;
+  /** Allocation IDs of copies that an earlier leader may have requested a data node to create. */
+  readonly maybeRequested: Set<string>;
 }
 
 export class InitialScan {
@@ -49,7 +49,7 @@ function* scanIndices(
   timeMs: number,
 ): Generator<number, ScannedState> {
   const unfencedDelays = new UnfencedNodeDelays(state, nowMs);
-  const maybeOrdered = new Set<string>();
+  const maybeRequested = new Set<string>();
   const viewSteps = ClusterView.buildInSteps(state, nowMs, timeMs);
   for (const index of state.indices.sortedValues()) {
     const step = viewSteps.next();
@@ -57,13 +57,13 @@ function* scanIndices(
     unfencedDelays.takeIndex(index);
     for (const { copies } of index.shards) {
       for (const copy of copies)
-        if (copy.state === "INITIALIZING") maybeOrdered.add(copy.allocationId);
+        if (copy.state === "INITIALIZING") maybeRequested.add(copy.allocationId);
     }
     yield index.shards.length;
   }
   const last = viewSteps.next();
   assert(last.done === true, "the view contains all indices");
-  return { view: last.value, unfencedDelays, maybeOrdered };
+  return { view: last.value, unfencedDelays, maybeRequested };
 }
 
 /** Buffers the state changes that arrive during the scan, to replay them afterwards. */
@@ -98,8 +98,8 @@ export class MissedChanges {
 }
 
 /**
- * Nodes without the capability `fencing` may still carry out orders of the previous leader to
- * create or delete copies. Until the deadline of such orders has passed, the new leader does not
+ * Nodes without the capability `fencing` may still carry out requests of the previous leader to
+ * create or delete copies. Until the deadline of such requests has passed, the new leader does not
  * assign a copy that such a node may be creating. Nor does it assign a copy to such a node if the
  * node may be deleting a shard of an index with the same name.
  */
@@ -112,7 +112,7 @@ export class UnfencedNodeDelays {
   /** Callers must then pass each index of the state to {@link takeIndex}. */
   constructor(state: ClusterState, nowMs: number) {
     this.#nodes = state.nodes;
-    this.#endMs = nowMs + limits.orderDeadlineMs;
+    this.#endMs = nowMs + limits.requestDeadlineMs;
     for (const { holders, indexName } of state.tombstones.values()) {
       for (const nodeId of Object.keys(holders)) this.#delayIndexOnNode(nodeId, indexName);
     }
@@ -139,7 +139,7 @@ export class UnfencedNodeDelays {
       const mayBeCreating = copy.state === "INITIALIZING" || copy.state === "UNASSIGNED";
       if (!mayBeCreating || shard.inSync.includes(copy.allocationId)) continue;
       // A node that is no longer in the state has unknown capabilities. But if it had a replica, it
-      // supports allocation IDs, so a late order cannot affect another copy there.
+      // supports allocation IDs, so a late request cannot affect another copy there.
       if (copy.role === "replica" && !this.#nodes.has(copy.nodeId)) continue;
       if (this.#isUnfenced(copy.nodeId)) this.#allocations.add(copy.allocationId);
     }

@@ -36,7 +36,7 @@ export class ExtraProbes {
     const { nodeId, processUuid } = tracker.record;
     const isSameProcess =
       response.value.nodeId === nodeId && response.value.processUuid === processUuid;
-    if (!isSameProcess || tracker.liveness.wrongAnswer !== "") return;
+    if (!isSameProcess || tracker.liveness.wrongResponse !== "") return;
     tracker.liveness = observe(tracker.liveness, { kind: "heartbeat" }, clock.monotonicMs());
   }
 }

@@ -1,6 +1,6 @@
 /**
  * The leader's record of the shards on one data node: the node's last full report, updated by the
- * orders (to create, update or delete a copy) that the node has acknowledged since then.
+ * requests to create, update or delete a copy that the node has acknowledged since then.
  */
 import { shardKey } from "../../placement/view/cluster-view.js";
 import { isSameCondition, type ShardRequest, type ReportedShard } from "../requests/data-node.js";
@@ -25,9 +25,9 @@ export interface Report {
   readonly shards: readonly ReportedShard[];
   readonly requestedAtVersion: number;
   /**
-   * True if the node rejects orders of earlier leaders and acknowledges orders only after they are
-   * complete. Such a report plus the orders acknowledged since then describes the node at any later
-   * time, so no newer report is needed.
+   * True if the node rejects requests of earlier leaders and acknowledges requests only after they
+   * are complete. Such a report plus the requests acknowledged since then describes the node at any
+   * later time, so no newer report is needed.
    */
   readonly isBinding: boolean;
 }
@@ -59,7 +59,7 @@ interface ShardEntries {
 /**
  * Stores the shards of one node, and reuses the objects of unchanged shards, so that a report needs
  * memory only for its changes. If a node reports no allocation IDs, its shards get their IDs from
- * the orders that it has acknowledged to this leader.
+ * the requests that it has acknowledged to this leader.
  */
 export class HeldShards implements HeldView {
   #requestedAtVersion = 0;
@@ -74,7 +74,7 @@ export class HeldShards implements HeldView {
     return this.#requestedAtVersion;
   }
 
-  /** Number of copies, comparable with `totalShards` in the answer to a probe. */
+  /** Number of copies, comparable with `totalShards` in the response to a probe. */
   get count(): number {
     return this.#count;
   }
@@ -132,24 +132,24 @@ export class HeldShards implements HeldView {
   }
 
   /**
-   * Applies an acknowledged order, where `startsAtOnce` means that a new copy needs no recovery.
+   * Applies an acknowledged request, where `startsAtOnce` means that a new copy needs no recovery.
    */
-  acknowledge(order: ShardRequest, startsAtOnce: boolean): void {
-    const key = shardKey(order.indexName, order.shard);
-    const others = this.of(key).filter((entry) => !isTargetOf(entry, order));
-    switch (order.kind) {
+  acknowledge(shardRequest: ShardRequest, startsAtOnce: boolean): void {
+    const key = shardKey(shardRequest.indexName, shardRequest.shard);
+    const others = this.of(key).filter((entry) => !isTargetOf(entry, shardRequest));
+    switch (shardRequest.kind) {
       case "create": {
         // A new copy reuses the files of an earlier copy of the shard, so only the next report
         // shows whether the earlier copy is gone.
-        const ofOtherIndices = others.filter((entry) => entry.indexUuid !== order.indexUuid);
+        const ofOtherIndices = others.filter((entry) => entry.indexUuid !== shardRequest.indexUuid);
         if (ofOtherIndices.length < others.length) this.doubt(key);
-        this.#set(key, [...ofOtherIndices, createdEntry(order, startsAtOnce)]);
+        this.#set(key, [...ofOtherIndices, createdEntry(shardRequest, startsAtOnce)]);
         return;
       }
       case "update": {
-        const known = this.of(key).find((entry) => isTargetOf(entry, order));
+        const known = this.of(key).find((entry) => isTargetOf(entry, shardRequest));
         if (known === undefined) return;
-        const { primary: isPrimary, primaryTerm, shardVersion, writeBlocked } = order;
+        const { primary: isPrimary, primaryTerm, shardVersion, writeBlocked } = shardRequest;
         const updated = { ...known, isPrimary, primaryTerm, shardVersion, writeBlocked };
         this.#set(key, [...others, updated]);
         return;
@@ -166,7 +166,7 @@ export class HeldShards implements HeldView {
   }
 
   /**
-   * Resets the known shard version, so that the leader sends the primary a new update order. Call
+   * Resets the known shard version, so that the leader sends the primary a new update request. Call
    * it when the address of a node with another copy of the shard has changed.
    */
   forgetVersion(key: string): void {
@@ -252,24 +252,24 @@ function withKnownIds(shard: ReportedShard, known: ReportedShard | undefined): R
   return { ...shard, allocationId: known.allocationId, indexUuid: known.indexUuid };
 }
 
-function isTargetOf(entry: ReportedShard, order: ShardRequest): boolean {
-  if (entry.allocationId === "" || order.allocationId === "") return true;
-  return entry.allocationId === order.allocationId;
+function isTargetOf(entry: ReportedShard, shardRequest: ShardRequest): boolean {
+  if (entry.allocationId === "" || shardRequest.allocationId === "") return true;
+  return entry.allocationId === shardRequest.allocationId;
 }
 
 function createdEntry(
-  order: Extract<ShardRequest, { kind: "create" }>,
+  shardRequest: Extract<ShardRequest, { kind: "create" }>,
   startsAtOnce: boolean,
 ): ReportedShard {
   return {
-    indexName: order.indexName,
-    shard: order.shard,
-    indexUuid: order.indexUuid,
-    allocationId: order.allocationId,
-    primaryTerm: order.primaryTerm,
-    isPrimary: order.primary,
+    indexName: shardRequest.indexName,
+    shard: shardRequest.shard,
+    indexUuid: shardRequest.indexUuid,
+    allocationId: shardRequest.allocationId,
+    primaryTerm: shardRequest.primaryTerm,
+    isPrimary: shardRequest.primary,
     phase: startsAtOnce ? "started" : "initializing",
-    shardVersion: order.shardVersion,
+    shardVersion: shardRequest.shardVersion,
     failure: "",
     docsCount: 0,
     sizeBytes: 0,

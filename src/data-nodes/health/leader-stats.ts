@@ -1,5 +1,5 @@
 /**
- * Provides the statistics that data nodes report (disk usage, shard sizes, and heat, which is CPU
+ * Provides the statistics that data nodes report (disk usage, shard sizes, and load, which is CPU
  * usage and request rates) to the placement code, and detects changes that are large enough for the
  * planner to search for a better placement.
  */
@@ -80,7 +80,7 @@ export function leaderStatsOf(sources: LeaderStatsSources, nowMs: number): Leade
     unmeasuredBytes: (nodeId) => trackers.get(nodeId)?.unmeasuredBytes ?? 0,
     deletedBytes: (nodeId) => deletedBytesOn(sources, nodeId),
     shardBytes: (key) => sizes.of(key),
-    heat: (nodeId): NodeCpuLoad | undefined => trackers.get(nodeId)?.heat,
+    cpuLoad: (nodeId): NodeCpuLoad | undefined => trackers.get(nodeId)?.cpuLoad,
     workloads: sources.workloads.current(nowMs),
   };
 }
@@ -198,7 +198,7 @@ export class ChangedStats {
   }
 
   /**
-   * Returns true once when the timer has expired. A change starts this timer of `figuresQuietMs`,
+   * Returns true once when the timer has expired. A change starts this timer of `statsQuietMs`,
    * unless it is already running.
    */
   isDue(nowMs: number): boolean {
@@ -215,7 +215,7 @@ export class ChangedStats {
   }
 
   #scheduleDue(nowMs: number): void {
-    this.#dueAtMs = Math.min(this.#dueAtMs, nowMs + limits.figuresQuietMs);
+    this.#dueAtMs = Math.min(this.#dueAtMs, nowMs + limits.statsQuietMs);
   }
 }
 

@@ -9,47 +9,47 @@ import { limits } from "../limits.js";
 /** Times are on the leader's monotonic clock. */
 export interface Liveness {
   /**
-   * Time of the last heartbeat or correct answer. Initially, the time at which this leader started
-   * to track the node, or -Infinity if the node was already offline.
+   * Time of the last heartbeat or correct response. Initially, the time at which this leader
+   * started to track the node, or -Infinity if the node was already offline.
    */
   readonly heardAtMs: number;
-  /** Like `heardAtMs`, but only for answers to probes. */
-  readonly answeredAtMs: number;
-  /** Like `answeredAtMs`, but a pause of the leader does not move it. So it proves an answer. */
+  /** Like `heardAtMs`, but only for responses to probes. */
+  readonly respondedAtMs: number;
+  /** Like `respondedAtMs`, but a pause of the leader does not move it. So it proves a response. */
   readonly provenAtMs: number;
   /** Number of refused or reset connections since the last sign of life. */
   readonly refusals: number;
   /** True if the last of them was refused: the machine runs, but no process has the port. */
   readonly isPortClosed: boolean;
   /**
-   * True if the last probe was answered correctly. Only then does the leader send orders to create,
-   * update or delete copies.
+   * True if the last probe got a correct response. Only then does the leader send requests to
+   * create, update or delete copies.
    */
   readonly reachable: boolean;
   /**
    * Description of the mismatch if the last response came from another node, process or cluster.
    * Otherwise empty.
    */
-  readonly wrongAnswer: string;
-  /** Reason why the node rejects the orders of this leader, or empty if it accepts them. */
+  readonly wrongResponse: string;
+  /** Reason why the node rejects the requests of this leader, or empty if it accepts them. */
   readonly disobedience: string;
   readonly gaps: GapHistory;
   /** Number of probes since the last sign of life, and the time of the first one (or Infinity). */
-  readonly unansweredCount: number;
-  readonly unansweredSinceMs: number;
+  readonly noResponseCount: number;
+  readonly noResponseSinceMs: number;
 }
 
 export type Sign =
   /** A probe is being sent. A silent node counts as lost only if it was probed. */
   | { readonly kind: "asked" }
   | { readonly kind: "heartbeat" }
-  /** `disobeys` is the reason why the node rejects orders, if it does. */
+  /** `disobeys` is the reason why the node rejects requests, if it does. */
   | { readonly kind: "answered"; readonly disobeys?: string }
-  /** The answer came from another node, process or cluster. */
+  /** The response came from another node, process or cluster. */
   | { readonly kind: "stranger"; readonly reason: string }
   /** The connection was refused or reset. */
   | { readonly kind: "refused"; readonly isPortClosed?: boolean }
-  /** There was no valid answer within the deadline. */
+  /** There was no valid response within the deadline. */
   | { readonly kind: "silent" };
 
 /** Reasons are constant texts, so that equal results can be compared. */
@@ -63,32 +63,32 @@ export function initialLiveness(nowMs: number, status: NodeStatus): Liveness {
   const atMs = status === "offline" ? -Infinity : nowMs;
   return {
     heardAtMs: atMs,
-    answeredAtMs: atMs,
+    respondedAtMs: atMs,
     provenAtMs: -Infinity,
     refusals: 0,
     isPortClosed: false,
     reachable: false,
-    wrongAnswer: "",
+    wrongResponse: "",
     disobedience: "",
     gaps: newGapHistory(nowMs),
-    unansweredCount: 0,
-    unansweredSinceMs: Infinity,
+    noResponseCount: 0,
+    noResponseSinceMs: Infinity,
   };
 }
 
 export function observe(liveness: Liveness, sign: Sign, nowMs: number): Liveness {
   switch (sign.kind) {
     case "asked": {
-      const unansweredSinceMs = Math.min(liveness.unansweredSinceMs, nowMs);
-      return { ...liveness, unansweredCount: liveness.unansweredCount + 1, unansweredSinceMs };
+      const noResponseSinceMs = Math.min(liveness.noResponseSinceMs, nowMs);
+      return { ...liveness, noResponseCount: liveness.noResponseCount + 1, noResponseSinceMs };
     }
     case "heartbeat":
       return withSignOfLife(liveness, nowMs);
     case "answered": {
       const { disobeys: disobedience = "" } = sign;
       const alive = withSignOfLife(liveness, nowMs);
-      const times = { answeredAtMs: nowMs, provenAtMs: nowMs };
-      return { ...alive, ...times, reachable: true, wrongAnswer: "", disobedience };
+      const times = { respondedAtMs: nowMs, provenAtMs: nowMs };
+      return { ...alive, ...times, reachable: true, wrongResponse: "", disobedience };
     }
     case "stranger":
       return {
@@ -96,19 +96,19 @@ export function observe(liveness: Liveness, sign: Sign, nowMs: number): Liveness
         refusals: 0,
         isPortClosed: false,
         reachable: false,
-        wrongAnswer: sign.reason,
+        wrongResponse: sign.reason,
       };
     case "refused": {
       const { isPortClosed = false } = sign;
       const refusals = liveness.refusals + 1;
-      return { ...liveness, refusals, isPortClosed, reachable: false, wrongAnswer: "" };
+      return { ...liveness, refusals, isPortClosed, reachable: false, wrongResponse: "" };
     }
     case "silent":
       return { ...liveness, reachable: false };
   }
 }
 
-/** True unless the node has answered a probe at `sinceMs` or later, and its last probe too. */
+/** True unless the node has responded to a probe at `sinceMs` or later, and its last probe too. */
 export function isSilentSince(liveness: Liveness, sinceMs: number): boolean {
   return !liveness.reachable || liveness.provenAtMs < sinceMs;
 }
@@ -122,8 +122,8 @@ export function discountPause(liveness: Liveness, stalledMs: number, nowMs: numb
   return {
     ...liveness,
     heardAtMs: shifted(liveness.heardAtMs),
-    answeredAtMs: shifted(liveness.answeredAtMs),
-    unansweredSinceMs: shifted(liveness.unansweredSinceMs),
+    respondedAtMs: shifted(liveness.respondedAtMs),
+    noResponseSinceMs: shifted(liveness.noResponseSinceMs),
   };
 }
 
@@ -140,9 +140,9 @@ export function silenceLimits(
   if (!node.peerRecovery) return { suspectAfterMs, lostAfterMs: lostWithoutRecoveryAfterMs };
   const usual = usualLimits(liveness.gaps, nowMs);
   const hasMissedProbes =
-    liveness.unansweredCount >= limits.probesBeforeLossCount &&
-    nowMs - liveness.unansweredSinceMs >= limits.probeDeadlineMs;
-  // Limits below the defaults apply only after the node has failed to answer probes.
+    liveness.noResponseCount >= limits.probesBeforeLossCount &&
+    nowMs - liveness.noResponseSinceMs >= limits.probeDeadlineMs;
+  // Limits below the defaults apply only after the node has failed to respond to probes.
   if (hasMissedProbes || usual.lostAfterMs >= limits.lostAfterMs) return usual;
   return { suspectAfterMs, lostAfterMs: limits.lostAfterMs };
 }
@@ -155,7 +155,7 @@ function hasEnded(
   return isPortClosed || refusals >= limits.resetsCountMax;
 }
 
-export function judge(
+export function verdictOf(
   liveness: Liveness,
   node: { readonly peerRecovery: boolean },
   nowMs: number,
@@ -168,12 +168,12 @@ export function judge(
   if (silentMs >= lostAfterMs) {
     return {
       status: "offline",
-      reason: liveness.wrongAnswer === "" ? "silent" : liveness.wrongAnswer,
+      reason: liveness.wrongResponse === "" ? "silent" : liveness.wrongResponse,
     };
   }
-  if (liveness.wrongAnswer !== "") return { status: "unhealthy", reason: liveness.wrongAnswer };
+  if (liveness.wrongResponse !== "") return { status: "unhealthy", reason: liveness.wrongResponse };
   if (silentMs >= suspectAfterMs) return { status: "unhealthy", reason: "silent" };
-  if (nowMs - liveness.answeredAtMs >= limits.suspectAfterMs) {
+  if (nowMs - liveness.respondedAtMs >= limits.suspectAfterMs) {
     return { status: "degraded", reason: "sends heartbeats but does not answer" };
   }
   if (liveness.disobedience !== "") return { status: "degraded", reason: liveness.disobedience };
@@ -181,15 +181,15 @@ export function judge(
 }
 
 /**
- * Returns true if {@link judge} finds the node healthy with any history of gaps. It is much faster
- * than `judge`.
+ * Returns true if {@link verdictOf} finds the node healthy with any history of gaps. It is much
+ * faster than `verdictOf`.
  */
 export function isSurelyHealthy(liveness: Liveness, nowMs: number): boolean {
   return (
     nowMs - liveness.heardAtMs < limits.suspectFloorMs &&
-    nowMs - liveness.answeredAtMs < limits.suspectAfterMs &&
+    nowMs - liveness.respondedAtMs < limits.suspectAfterMs &&
     liveness.refusals === 0 &&
-    liveness.wrongAnswer === "" &&
+    liveness.wrongResponse === "" &&
     liveness.disobedience === ""
   );
 }
@@ -209,8 +209,8 @@ function withSignOfLife(liveness: Liveness, nowMs: number): Liveness {
     refusals: 0,
     isPortClosed: false,
     gaps: noteGap(liveness.gaps, nowMs - liveness.heardAtMs, nowMs),
-    unansweredCount: 0,
-    unansweredSinceMs: Infinity,
+    noResponseCount: 0,
+    noResponseSinceMs: Infinity,
   };
 }
 

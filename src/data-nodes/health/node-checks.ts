@@ -21,7 +21,7 @@ import {
 } from "../restore/missing-deleted-copies.js";
 import type { NodeTracker } from "./node-tracker.js";
 import type { Session } from "../session.js";
-import { discountPause, isNewVerdict, isSurelyHealthy, judge } from "./liveness.js";
+import { discountPause, isNewVerdict, isSurelyHealthy, verdictOf } from "./liveness.js";
 import type { Logger } from "../../base/log.js";
 import { sortedStrings } from "../../base/sorted.js";
 
@@ -29,7 +29,7 @@ export type NodeChecksDeps = DiskGuardDeps &
   IntentKeeperDeps &
   DeletedIndicesDeps &
   MissingDeletedCopiesDeps &
-  Pick<Session, "figures" | "sizes">;
+  Pick<Session, "changedStats" | "sizes">;
 
 export class NodeChecks {
   readonly #session: NodeChecksDeps;
@@ -56,26 +56,26 @@ export class NodeChecks {
   }
 
   /**
-   * Stores a node's statistics, and queues them for the planner if the disk usage or the heat (CPU
+   * Stores a node's statistics, and queues them for the planner if the disk usage or the load (CPU
    * usage and request rates) differs enough from `plannedStats`, the values last queued or sent.
    */
   noteStats(tracker: NodeTracker, stats: ReportedStats): void {
     const nowMs = this.#session.clock.monotonicMs();
     tracker.applyStats(stats, nowMs);
-    const { disk, heat, plannedStats: planned } = tracker;
+    const { disk, cpuLoad, plannedStats: planned } = tracker;
     const isChanged =
       isDiskChanged(planned.disk, disk) ||
-      isCpuLoadChanged(planned.heat, heat) ||
+      isCpuLoadChanged(planned.cpuLoad, cpuLoad) ||
       (disk !== undefined && planned.stage !== this.#stageOf(tracker));
     if (!isChanged) return;
-    tracker.plannedStats = { disk, heat, stage: this.#stageOf(tracker) };
-    this.#session.figures.noteNode(tracker.nodeId, nowMs);
+    tracker.plannedStats = { disk, cpuLoad, stage: this.#stageOf(tracker) };
+    this.#session.changedStats.noteNode(tracker.nodeId, nowMs);
   }
 
   noteReport(held: HeldShards, keys: Iterable<string>): void {
-    const { sizes, figures, clock } = this.#session;
+    const { sizes, changedStats, clock } = this.#session;
     for (const { key, beforeBytes, bytes } of sizes.refresh(held, keys)) {
-      if (isSizeChanged(beforeBytes, bytes)) figures.noteShard(key, clock.monotonicMs());
+      if (isSizeChanged(beforeBytes, bytes)) changedStats.noteShard(key, clock.monotonicMs());
     }
   }
 
@@ -114,7 +114,9 @@ export class NodeChecks {
     }
   }
 
-  /** A copy that has recovered no longer counts as arriving, but the known disk usage may lack it. */
+  /**
+   * A copy that has recovered no longer counts as arriving, but the known disk usage may lack it.
+   */
   #noteRecovered({ indexName, shard, before, after }: Extract<Change, { kind: "shard" }>): void {
     for (const copy of before?.copies ?? []) {
       if (copy.state !== "INITIALIZING" || copy.source !== "peer") continue;
@@ -125,7 +127,7 @@ export class NodeChecks {
   }
 
   tick(nowMs: number): void {
-    if (this.#session.figures.isDue(nowMs)) this.#onStatsChanged(nowMs);
+    if (this.#session.changedStats.isDue(nowMs)) this.#onStatsChanged(nowMs);
     if (nowMs < this.#runAtMs) return;
     this.#runAtMs = nowMs + limits.checkIntervalMs;
     this.#diskGuard.run(nowMs);
@@ -165,7 +167,7 @@ export class NodeChecks {
     for (const { number } of before.shards) {
       const key = shardKey(before.name, number);
       this.#session.sizes.forget(key);
-      this.#session.figures.forgetShard(key);
+      this.#session.changedStats.forgetShard(key);
     }
   }
 }
@@ -221,12 +223,12 @@ export class NodeStatusProposer {
     const isKnownHealthy = knownStatus === "healthy" && statusReason === "";
     if (isKnownHealthy && isSurelyHealthy(tracker.liveness, nowMs)) return;
     const peerRecovery = hasCapability(tracker.record, "peer_recovery");
-    const verdict = judge(tracker.liveness, { peerRecovery }, nowMs);
+    const verdict = verdictOf(tracker.liveness, { peerRecovery }, nowMs);
     if (tracker.verdictProposed || !isNewVerdict(tracker.record, verdict)) return;
-    // A node is marked as offline only if it was probed since its last heartbeat or answer.
-    if (verdict.status === "offline" && tracker.liveness.unansweredCount === 0) return;
-    // A node must answer a probe to become healthy or to leave the status `offline`. Heartbeats are
-    // not enough, because the node may refuse connections.
+    // A node is marked as offline only if it was probed since its last heartbeat or response.
+    if (verdict.status === "offline" && tracker.liveness.noResponseCount === 0) return;
+    // A node must respond to a probe to become healthy or to leave the status `offline`. Heartbeats
+    // are not enough, because the node may refuse connections.
     const isBetter = verdict.status === "healthy" || tracker.record.status === "offline";
     if (isBetter && !tracker.liveness.reachable) return;
     tracker.verdictProposed = true;

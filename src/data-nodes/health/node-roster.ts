@@ -167,7 +167,7 @@ export class NodeRoster {
 
   /**
    * Marks each shard of this node on all nodes with a copy of it, so that the leader sends the new
-   * address of this node in update orders.
+   * address of this node in update requests.
    */
   #notifyPeers(nodeId: string): void {
     const { view, trackers } = this.#deps;

@@ -1,6 +1,6 @@
 /**
  * The leader's in-memory data about each data node: liveness, the last report of its shards,
- * running orders (to create, update or delete a copy), and the shards that are marked for a
+ * running requests to create, update or delete a copy, and the shards that are marked for a
  * comparison with the cluster state (see shard-marks.ts).
  */
 import { type ClusterView, shardKey } from "../../placement/view/cluster-view.js";
@@ -21,7 +21,7 @@ import { initialLiveness, type Liveness } from "./liveness.js";
 import { ShardMarks } from "../requests/shard-marks.js";
 
 export interface Retry {
-  /** Identifies the failed order. Another order for the shard starts without a delay. */
+  /** Identifies the failed request. Another request for the shard starts without a delay. */
   readonly marker: string;
   readonly tries: number;
   readonly notBeforeMs: number;
@@ -30,7 +30,7 @@ export interface Retry {
 /** Statistics of a node as last queued for the planner or sent to it. */
 export interface PlannedStats {
   readonly disk: DiskStats | undefined;
-  readonly heat: NodeCpuLoad | undefined;
+  readonly cpuLoad: NodeCpuLoad | undefined;
   readonly stage: DiskStage | undefined;
 }
 
@@ -67,8 +67,8 @@ export class NodeTracker {
   disk: DiskStats | undefined;
   /** Size of the copies whose recovery has ended since the node last sent its statistics. */
   unmeasuredBytes = 0;
-  readonly #heat = new MeanNodeLoad();
-  plannedStats: PlannedStats = { disk: undefined, heat: undefined, stage: undefined };
+  readonly #cpuLoad = new MeanNodeLoad();
+  plannedStats: PlannedStats = { disk: undefined, cpuLoad: undefined, stage: undefined };
 
   #disconnectedAtMs = -Infinity;
   probing = false;
@@ -89,12 +89,14 @@ export class NodeTracker {
   readonly marks: ShardMarks = new ShardMarks();
   #isReviewRequested = false;
   /**
-   * Shards whose orders ended since the pending report was requested, or undefined if no report is
-   * pending.
+   * Shards whose requests ended since the pending report was requested, or undefined if no report
+   * is pending.
    */
   #endedSinceRequest: Set<string> | undefined;
-  /** Time at which the last order ended: the shard count of any probe sent earlier is outdated. */
-  orderEndedAtMs: number = -Infinity;
+  /**
+   * Time at which the last request ended: the shard count of any probe sent earlier is outdated.
+   */
+  requestEndedAtMs: number = -Infinity;
   /**
    * True if the state lists exactly the dangling shards of the last report: shards that the state
    * neither lists as copies nor marks for deletion (see keep-or-delete.ts).
@@ -117,8 +119,8 @@ export class NodeTracker {
    */
   registeredAtVersion = -1;
   /**
-   * Shards that the node's current process was ordered to delete. Recorded only for a node without
-   * the capability `peer_recovery`, which keeps their files.
+   * Shards that the node's current process was requested to delete. Recorded only for a node
+   * without the capability `peer_recovery`, which keeps their files.
    */
   readonly deleted: Set<string> = new Set<string>();
 
@@ -146,8 +148,8 @@ export class NodeTracker {
     return this.record.nodeId;
   }
 
-  get heat(): NodeCpuLoad | undefined {
-    return this.#heat.value;
+  get cpuLoad(): NodeCpuLoad | undefined {
+    return this.#cpuLoad.value;
   }
 
   /**
@@ -171,7 +173,7 @@ export class NodeTracker {
     return this.record.status === "healthy" && (this.held === undefined || !this.danglingSettled);
   }
 
-  get mayOrder(): boolean {
+  get maySendRequests(): boolean {
     return this.held !== undefined && this.liveness.reachable && this.record.status !== "offline";
   }
 
@@ -227,15 +229,15 @@ export class NodeTracker {
   }
 
   /**
-   * Starts to record the orders that end, because a requested report may miss their effect. Must be
-   * called when a report is requested.
+   * Starts to record the requests that end, because a requested report may miss their effect. Must
+   * be called when a report is requested.
    */
   awaitReport(): void {
     this.#endedSinceRequest = new Set<string>();
   }
 
-  noteOrderEnd(key: string, nowMs: number): void {
-    this.orderEndedAtMs = nowMs;
+  noteRequestEnd(key: string, nowMs: number): void {
+    this.requestEndedAtMs = nowMs;
     if (this.#endedSinceRequest === undefined) return;
     this.#endedSinceRequest.add(key);
     this.held?.doubt(key);
@@ -296,11 +298,11 @@ export class NodeTracker {
   applyStats(stats: ReportedStats, nowMs: number): void {
     // Keeps the old objects if the values are equal, because thousands of responses per second
     // would cause much garbage.
-    if (!isSameCpuLoad(this.lastCpuLoad, stats.heat))
-      this.lastCpuLoad = stats.heat ?? this.lastCpuLoad;
+    if (!isSameCpuLoad(this.lastCpuLoad, stats.cpuLoad))
+      this.lastCpuLoad = stats.cpuLoad ?? this.lastCpuLoad;
     if (!isSameDisk(this.disk, stats.disk)) this.disk = stats.disk ?? this.disk;
     this.unmeasuredBytes = 0;
-    if (stats.heat !== undefined) this.#heat.note(stats.heat, nowMs);
+    if (stats.cpuLoad !== undefined) this.#cpuLoad.note(stats.cpuLoad, nowMs);
   }
 
   /**
@@ -403,7 +405,7 @@ function isSameDisk(one: DiskStats | undefined, other: DiskStats | undefined): b
 }
 
 /**
- * Mean heat (CPU usage and request rates) over some minutes, so that copies do not move after each
+ * Mean load (CPU usage and request rates) over some minutes, so that copies do not move after each
  * short peak. Unknown for the first minute, so that a new leader does not start with such moves.
  */
 export class MeanNodeLoad {
@@ -412,7 +414,7 @@ export class MeanNodeLoad {
   #atMs = 0;
 
   get value(): NodeCpuLoad | undefined {
-    if (this.#mean === undefined || this.#atMs - this.#sinceMs < limits.heatKnownAfterMs) {
+    if (this.#mean === undefined || this.#atMs - this.#sinceMs < limits.cpuLoadKnownAfterMs) {
       return undefined;
     }
     return { ...this.#mean };
@@ -427,7 +429,7 @@ export class MeanNodeLoad {
       this.#mean = { ...now };
       return;
     }
-    const coveredMs = Math.min(nowMs - this.#sinceMs, limits.heatSpanMs);
+    const coveredMs = Math.min(nowMs - this.#sinceMs, limits.cpuLoadSpanMs);
     const weight = passedMs / Math.max(1, coveredMs + passedMs);
     mean.cpuPercent += weight * (now.cpuPercent - mean.cpuPercent);
     mean.searchPerSec += weight * (now.searchPerSec - mean.searchPerSec);

@@ -154,7 +154,7 @@ export class Prober {
       const { signal, agenda, clock, wake } = this.#session;
       if (signal.aborted) return;
       if (this.#isCurrent(tracker)) this.note(tracker);
-      // Most answers change nothing, so they only set the probe timer and do not `wake` the
+      // Most responses change nothing, so they only set the probe timer and do not `wake` the
       // leader's other components.
       if (agenda.changed.size > 0 || this.#times.hasWaiting) wake();
       else this.#setTimer(clock.monotonicMs());
@@ -170,8 +170,8 @@ export class Prober {
     }
     tracker.nextProbeAtMs = this.#nextProbeMs();
     const requestedAtVersion = view.state.version;
-    const answerMs = includeShards ? limits.reportDeadlineMs : limits.probeDeadlineMs;
-    const deadlineMs = answerMs + limits.delaysPerAnswerCount * this.#lateMs;
+    const responseMs = includeShards ? limits.reportDeadlineMs : limits.probeDeadlineMs;
+    const deadlineMs = responseMs + limits.delaysPerResponseCount * this.#lateMs;
     tracker.askedAtMs = clock.monotonicMs();
     this.#observe(tracker, { kind: "asked" }, tracker.askedAtMs);
     const { clusterUuid } = view.state;
@@ -229,11 +229,11 @@ export class Prober {
       return;
     }
     const { held } = tracker;
-    // An unexpected number of shards calls for a full report, unless an order to create or delete a
-    // copy may have changed that number during the probe.
+    // An unexpected number of shards calls for a full report, unless a request to create or delete
+    // a copy may have changed that number during the probe.
     const isMiscounted = held !== undefined && held.count !== response.stats.totalShards;
     const isCountComparable =
-      tracker.inFlight.size === 0 && tracker.askedAtMs > tracker.orderEndedAtMs;
+      tracker.inFlight.size === 0 && tracker.askedAtMs > tracker.requestEndedAtMs;
     const mayRecount = isCountComparable && nowMs - tracker.heldAtMs >= limits.recountMs;
     const needsReport = tracker.wantsReport || !wasReachable || (isMiscounted && mayRecount);
     if (needsReport) tracker.requestReport(nowMs);
@@ -279,7 +279,7 @@ export class Prober {
     return this.#session.trackers.get(tracker.nodeId) === tracker;
   }
 
-  /** Returns the reason why the answer is from another node, process or cluster, or "". */
+  /** Returns the reason why the response is from another node, process or cluster, or "". */
   #mismatchOf(tracker: NodeTracker, response: NodeResponse): string {
     if (response.nodeId !== tracker.nodeId)
       return `wrong_node: node [${response.nodeId}] answers at this address`;
@@ -368,8 +368,8 @@ export class ProbeTimes {
   }
 
   /**
-   * Schedules the next probe, and must be called after each answer and when the time of that probe
-   * may have changed.
+   * Schedules the next probe, and must be called after each response and when the time of that
+   * probe may have changed.
    */
   note(tracker: NodeTracker): void {
     if (tracker.probing) return;
@@ -421,14 +421,14 @@ export class ProbeTimes {
 }
 
 /**
- * True if the next probe may request a full report: one is needed, and the node has no unanswered
+ * True if the next probe may request a full report: one is needed, and the node has no pending
  * probes. This keeps silent nodes from occupying the slots for full reports.
  */
 export function mayReport({
   wantsReport,
   liveness,
 }: Pick<NodeTracker, "wantsReport" | "liveness">): boolean {
-  return wantsReport && liveness.unansweredCount === 0;
+  return wantsReport && liveness.noResponseCount === 0;
 }
 
 function pollRecoveries(tracker: NodeTracker, nowMs: number): void {

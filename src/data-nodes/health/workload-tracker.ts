@@ -35,7 +35,7 @@ class NodeEntries implements NodeWorkload {
   /** By shard key. */
   readonly entries = new Map<string, Entry>();
   msPerSec = 0;
-  /** Time that the node's reports cover so far, at most the averaging window `heatSpanMs`. */
+  /** Time that the node's reports cover so far, at most the averaging window `cpuLoadSpanMs`. */
   spanMs = 0;
   reportedAtMs: number;
 
@@ -89,8 +89,8 @@ export class WorkloadTracker {
       summary: {
         timeMs: this.#time.nowMs(),
         typicalMsPerSec: Math.max(0, this.#squares) / Math.max(limits.idleMsPerSec, this.#sum),
-        isSteady: isComplete && nowMs >= this.#busySinceMs + limits.heatKnownAfterMs,
-        doubt: Math.max(0, 1 - (nowMs - this.#busySinceMs) / limits.heatSpanMs),
+        isSteady: isComplete && nowMs >= this.#busySinceMs + limits.cpuLoadKnownAfterMs,
+        doubt: Math.max(0, 1 - (nowMs - this.#busySinceMs) / limits.cpuLoadSpanMs),
         nodeIds: this.#nodeIds,
       },
       ofNode: (nodeId) => this.#nodes.get(nodeId)?.msPerSec,
@@ -172,7 +172,7 @@ export class WorkloadTracker {
       this.#set(node, key, isIdle ? undefined : after);
     }
     node.reportedAtMs = nowMs;
-    node.spanMs = Math.min(limits.heatSpanMs, node.spanMs + passedMs);
+    node.spanMs = Math.min(limits.cpuLoadSpanMs, node.spanMs + passedMs);
     if (node.msPerSec < placementLimits.busyMsPerSecMin) return;
     if (!this.#isBusy) [this.#busySinceMs, this.#plannedAtMs] = [nowMs, -Infinity];
     this.#isBusy = true;
@@ -323,7 +323,7 @@ function averaged(entry: Entry, sample: CopyWorkload, passedMs: number): Entry {
     shard: entry.shard,
     searchMsPerSec: entry.searchMsPerSec + weight * (sample.searchMsPerSec - entry.searchMsPerSec),
     writeMsPerSec: entry.writeMsPerSec + weight * (sample.writeMsPerSec - entry.writeMsPerSec),
-    spanMs: Math.min(limits.heatSpanMs, entry.spanMs + passedMs),
+    spanMs: Math.min(limits.cpuLoadSpanMs, entry.spanMs + passedMs),
     sentMsPerSec: entry.sentMsPerSec,
   };
 }

@@ -1,6 +1,6 @@
 /**
  * The interface through which the leader calls a data node, and the interpretation of the node's
- * response to an order (a request to create, update or delete a copy).
+ * response to a request to create, update or delete a copy.
  */
 import type {
   Leadership,
@@ -36,7 +36,7 @@ export interface DataNodeClient {
   /**
    * Requests the statistics of the node, and optionally its shards. If `leader` is given, a node
    * with the capability `fencing` stores that leader's epoch (term), and from then on rejects the
-   * orders of earlier leaders.
+   * requests of earlier leaders.
    */
   getNodeStats(
     options: {
@@ -62,25 +62,25 @@ export interface DataNodeClient {
 }
 
 export type ShardRequestOutcome =
-  /** The node has carried out the order, or had done so before. */
+  /** The node has carried out the request, or had done so before. */
   | { readonly kind: "done" }
-  /** The node has accepted the order. It reports when the copy is complete. */
+  /** The node has accepted the request. It reports when the copy is complete. */
   | { readonly kind: "recovering" }
   /**
-   * The node cannot carry out the order, so the copy needs another node. If `lasting` is true, this
-   * node does not get the shard again until it restarts.
+   * The node cannot carry out the request, so the copy needs another node. If `lasting` is true,
+   * this node does not get the shard again until it restarts.
    */
   | { readonly kind: "refused"; readonly detail: string; readonly lasting: boolean }
-  /** The result is unclear or temporary. The order can be repeated. */
+  /** The result is unclear or temporary. The request can be repeated. */
   | { readonly kind: "retry"; readonly detail: string }
-  /** The node rejected the order, because it has accepted a newer leader or another cluster. */
+  /** The node rejected the request, because it has accepted a newer leader or another cluster. */
   | { readonly kind: "fenced"; readonly detail: string }
   /** The call was cancelled. The result is unknown. */
   | { readonly kind: "dropped" };
 
 interface ShardRequestCall {
   readonly client: DataNodeClient;
-  readonly order: ShardRequest;
+  readonly shardRequest: ShardRequest;
   readonly authority: ShardRequestAuthority;
   readonly limits: CallLimits;
   /**
@@ -91,12 +91,12 @@ interface ShardRequestCall {
 }
 
 /**
- * Sends an order and interprets the response. The older data nodes, written in Go, respond "already
- * exists" both for a loaded shard and for the files of a deleted one, so a second call finds out
- * which it is.
+ * Sends a request and interprets the response. The older data nodes, written in Go, respond
+ * "already exists" both for a loaded shard and for the files of a deleted one, so a second call
+ * finds out which it is.
  */
 export async function executeShardRequest(call: ShardRequestCall): Promise<ShardRequestOutcome> {
-  const response = await call.client.send(call.order, call.authority, call.limits);
+  const response = await call.client.send(call.shardRequest, call.authority, call.limits);
   if (response.ok) return successOutcome(call);
   const { failure } = response;
   switch (failure.kind) {
@@ -107,15 +107,15 @@ export async function executeShardRequest(call: ShardRequestCall): Promise<Shard
       return { kind: "retry", detail: detailOf(failure) };
     case "unimplemented":
       // An update only carries roles and peers, which a node without this method does not use.
-      if (call.order.kind === "update") return { kind: "done" };
+      if (call.shardRequest.kind === "update") return { kind: "done" };
       return { kind: "refused", detail: detailOf(failure), lasting: true };
     case "answered":
       return await interpret(call, failure);
   }
 }
 
-function successOutcome({ order, peerRecovery }: ShardRequestCall): ShardRequestOutcome {
-  const recovers = order.kind === "create" && order.source === "peer" && peerRecovery;
+function successOutcome({ shardRequest, peerRecovery }: ShardRequestCall): ShardRequestOutcome {
+  const recovers = shardRequest.kind === "create" && shardRequest.source === "peer" && peerRecovery;
   return { kind: recovers ? "recovering" : "done" };
 }
 
@@ -125,7 +125,7 @@ async function interpret(
 ): Promise<ShardRequestOutcome> {
   const detail = detailOf(failure);
   if (failure.code === grpcStatus.failedPrecondition) return { kind: "fenced", detail };
-  switch (call.order.kind) {
+  switch (call.shardRequest.kind) {
     case "create":
       return await interpretCreate(call, failure);
     case "delete":
@@ -147,10 +147,10 @@ async function interpretCreate(
   }
   if (failure.code === grpcStatus.invalidArgument)
     return { kind: "refused", detail, lasting: true };
-  // An order with the source `stale` opens existing files, but the node has no usable ones, so a
+  // A request with the source `stale` opens existing files, but the node has no usable ones, so a
   // retry cannot succeed.
   const isGone = failure.code === grpcStatus.notFound || failure.code === grpcStatus.dataLoss;
-  if (call.order.kind === "create" && call.order.source === "stale" && isGone) {
+  if (call.shardRequest.kind === "create" && call.shardRequest.source === "stale" && isGone) {
     return { kind: "refused", detail, lasting: false };
   }
   return { kind: "retry", detail };
@@ -160,8 +160,8 @@ async function resolveAlreadyExists(
   call: ShardRequestCall,
   detail: string,
 ): Promise<ShardRequestOutcome> {
-  const { client, order, limits } = call;
-  const loaded: CallResult<string> = await client.getShardPhase(order, limits);
+  const { client, shardRequest, limits } = call;
+  const loaded: CallResult<string> = await client.getShardPhase(shardRequest, limits);
   if (loaded.ok)
     return loaded.value === "started" ? successOutcome(call) : { kind: "retry", detail };
   if (loaded.failure.kind === "cancelled") return { kind: "dropped" };

@@ -31,7 +31,7 @@ export function createDataNodeClient(
   const client = new UnaryClient({
     ...dialOptions(address, security),
     clock,
-    answerBytesMax: limits.answerBytesMax,
+    responseBytesMax: limits.responseBytesMax,
     onDisconnect,
     failureOf: ({ code, details }) => failureOf(isStatus(code) ? code : status.UNKNOWN, details),
   });

@@ -1,5 +1,5 @@
 /**
- * Converts between the leader's types for data nodes (data-node.ts: orders to create, update or
+ * Converts between the leader's types for data nodes (data-node.ts: requests to create, update or
  * delete a copy, and reports of statistics and shards) and the protobuf messages of the gRPC
  * service DataService. The transport is a separate interface, so that simulations use the same
  * messages.
@@ -88,8 +88,8 @@ export function clientOver(link: DataNodeLink): DataNodeClient {
       const response = await link.call("GetShardInfo", request, limits);
       return response.ok ? { ok: true, value: phaseOf(response.value.state) } : response;
     },
-    send: async (order, authority, limits) => {
-      const response = await sendOrder(link, { order, authority, limits });
+    send: async (shardRequest, authority, limits) => {
+      const response = await sendShardRequest(link, { shardRequest, authority, limits });
       if (!response.ok) return response;
       return response.value.acknowledged ? { ok: true, value: undefined } : unacknowledged;
     },
@@ -124,29 +124,29 @@ const unacknowledged: CallResult<void> = {
 };
 
 interface ShardRequestCall {
-  readonly order: ShardRequest;
+  readonly shardRequest: ShardRequest;
   readonly authority: ShardRequestAuthority;
   readonly limits: CallLimits;
 }
 
-function sendOrder(
+function sendShardRequest(
   link: DataNodeLink,
   call: ShardRequestCall,
 ): Promise<CallResult<{ readonly acknowledged: boolean }>> {
-  const { order, authority, limits } = call;
-  const shard = { index_name: order.indexName, shard_id: order.shard };
-  const commonFields = { ...shard, order: wireOrder(order, authority) };
-  switch (order.kind) {
+  const { shardRequest, authority, limits } = call;
+  const shard = { index_name: shardRequest.indexName, shard_id: shardRequest.shard };
+  const commonFields = { ...shard, order: wireOrder(shardRequest, authority) };
+  switch (shardRequest.kind) {
     case "create":
-      return link.call("CreateShard", { ...commonFields, ...createFields(order) }, limits);
+      return link.call("CreateShard", { ...commonFields, ...createFields(shardRequest) }, limits);
     case "update": {
       const request = {
         ...commonFields,
-        is_primary: order.primary,
-        peers: order.peers.map(wirePeer),
-        shard_version: order.shardVersion,
-        write_block: order.writeBlocked,
-        ...(order.keepsRole && { keeps_role: true }),
+        is_primary: shardRequest.primary,
+        peers: shardRequest.peers.map(wirePeer),
+        shard_version: shardRequest.shardVersion,
+        write_block: shardRequest.writeBlocked,
+        ...(shardRequest.keepsRole && { keeps_role: true }),
       };
       return link.call("UpdateShard", request, limits);
     }
@@ -229,7 +229,7 @@ export type StatsMessage = Pick<
   | "coordination_call_age_ms"
 > & { readonly connection_problems?: readonly ConnectionProblem__Output[] };
 
-export function answerWith(stats: StatsMessage, shards: readonly ReportedShard[]): NodeResponse {
+export function responseWith(stats: StatsMessage, shards: readonly ReportedShard[]): NodeResponse {
   return {
     nodeId: stats.node_id,
     clusterUuid: stats.cluster_uuid ?? "",
@@ -247,7 +247,7 @@ export function answerWith(stats: StatsMessage, shards: readonly ReportedShard[]
       searchQueriesPerSec: stats.search_queries_per_sec ?? 0,
       indexingRatePerSec: stats.indexing_rate_per_sec ?? 0,
       disk: diskOf(stats),
-      heat: cpuLoadOf(stats),
+      cpuLoad: cpuLoadOf(stats),
     },
     shards,
     workloads: workloadsOf(stats),
@@ -335,16 +335,16 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 const guessesCountMax = 8;
 
 /**
- * Parses the answers of one node to GetNodeStats. Most of a report repeats the previous one. For an
- * unchanged shard, the reader returns the object of the previous report, which saves memory and
+ * Parses the responses of one node to GetNodeStats. Most of a report repeats the previous one. For
+ * an unchanged shard, the reader returns the object of the previous report, which saves memory and
  * makes comparisons fast.
  */
 export class NodeResponseReader {
-  /** Shards of the last answer that contained any. */
+  /** Shards of the last response that contained any. */
   #previousShards: readonly ReportedShard[] = [];
   #nextPosition = 0;
 
-  /** Parses one answer, or throws a RangeError if the message is invalid. */
+  /** Parses one response, or throws a RangeError if the message is invalid. */
   read(bytes: Buffer): NodeResponse {
     const fields = new ProtoBytes(bytes);
     const stats: Mutable<StatsMessage> = emptyStats();
@@ -362,7 +362,7 @@ export class NodeResponseReader {
     mustEndAt(fields, fields.length);
     if (shards.length > 0) this.#previousShards = shards;
     stats.connection_problems = problems;
-    return answerWith(stats, shards);
+    return responseWith(stats, shards);
   }
 
   #readShardEntry(fields: ProtoBytes): ReportedShard {

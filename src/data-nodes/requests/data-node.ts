@@ -1,7 +1,7 @@
 /**
- * Types of the messages between the leader and the data nodes. An order tells a node to create,
- * update or delete a copy. A probe (GetNodeStats) checks that the node is alive, and can request a
- * report of all its shards.
+ * Types of the messages between the leader and the data nodes. A shard request tells a node to
+ * create, update or delete a copy. A probe (GetNodeStats) checks that the node is alive, and can
+ * request a report of all its shards.
  */
 import type {
   CopyWorkload,
@@ -19,7 +19,9 @@ export interface ReportedShard {
   readonly primaryTerm: number;
   readonly isPrimary: boolean;
   readonly phase: "initializing" | "started" | "unknown";
-  /** Version of the shard record in the last order that the node has received, or 0 if unknown. */
+  /**
+   * Version of the shard record in the last request that the node has received, or 0 if unknown.
+   */
   readonly shardVersion: number;
   /** Reason why the copy could not recover, or empty. */
   readonly failure: string;
@@ -61,7 +63,7 @@ export interface NodeResponse {
   readonly nodeId: string;
   readonly stats: ReportedStats;
   /**
-   * Cluster whose orders the node accepts. Empty before the node's first order, or if the node
+   * Cluster whose requests the node accepts. Empty before the node's first request, or if the node
    * lacks the capability `fencing`.
    */
   readonly clusterUuid: string;
@@ -114,7 +116,7 @@ export interface CreateCopyRequest extends ShardRequestBase {
   readonly settings: Readonly<Record<string, string>>;
   /** The primary to copy from. Set if the source is `peer`. */
   readonly from: Peer | undefined;
-  /** Version of the shard record for which the order was created. */
+  /** Version of the shard record for which the request was created. */
   readonly shardVersion: number;
 }
 
@@ -137,7 +139,7 @@ export type ShardRequest = CreateCopyRequest | UpdateCopyRequest | DeleteCopyReq
 
 /**
  * Identifies a leader by its epoch, which increases with each new leader. Nodes with the capability
- * `fencing` reject orders of earlier leaders.
+ * `fencing` reject requests of earlier leaders.
  */
 export interface Leadership {
   readonly clusterUuid: string;
@@ -145,6 +147,6 @@ export interface Leadership {
 }
 
 export interface ShardRequestAuthority extends Leadership {
-  /** Process of the data node that the order is for, or empty if it registered without a UUID. */
+  /** Process of the data node that the request is for, or empty if it registered without a UUID. */
   readonly processUuid: string;
 }

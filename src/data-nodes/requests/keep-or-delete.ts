@@ -34,13 +34,13 @@ export interface NodeContext {
    */
   readonly tombstonesOf: (indexName: string) => readonly Tombstone[];
   /**
-   * Returns true if this or an earlier leader may have ordered the node to create this copy.
+   * Returns true if this or an earlier leader may have requested the node to create this copy.
    * Otherwise, a shard with the same index name and number on the node is not this copy.
    */
-  readonly maybeOrdered: (allocationId: string) => boolean;
+  readonly maybeRequested: (allocationId: string) => boolean;
   /**
    * Returns true if the node reports all files that it has of the deleted index. This holds if its
-   * process started after the deletion, and was not ordered to delete shards of the index since.
+   * process started after the deletion, and was not requested to delete shards of the index since.
    */
   readonly showsFilesOf: (tombstone: Tombstone) => boolean;
   /** Returns true if the recovery of this copy has made no progress for too long. */
@@ -49,7 +49,7 @@ export interface NodeContext {
    * Returns true if the node would exceed its shard limit while it has copies of deleted indices.
    */
   readonly isFullOfDeleted: () => boolean;
-  /** Returns true if this leader has ordered the copy, and it ended before it started. */
+  /** Returns true if this leader has requested the copy, and it ended before it started. */
   readonly wasAbandoned: (allocationId: string) => boolean;
 }
 
@@ -76,7 +76,7 @@ export function shardDispositionOf(context: NodeContext, entry: ReportedShard): 
       (candidate) =>
         candidate.nodeId === node.nodeId && fits(entry.allocationId, candidate.allocationId),
     );
-    if (copy !== undefined && !predatesOrder(context, entry, { shard, copy }))
+    if (copy !== undefined && !predatesRequest(context, entry, { shard, copy }))
       return { kind: "copy", copy };
     if (mayBeDangling(node, entry)) return { kind: "dangling" };
     if (isFormerPrimary(context, entry, shard)) return { kind: "keep" };
@@ -158,17 +158,17 @@ export function isTombstoneDone(context: NodeContext, tombstone: Tombstone): boo
 }
 
 /**
- * Returns true if the reported shard matches the copy only by name, and existed before the order to
- * create the copy.
+ * Returns true if the reported shard matches the copy only by name, and existed before the request
+ * to create the copy.
  */
-function predatesOrder(
+function predatesRequest(
   context: NodeContext,
   entry: ReportedShard,
   { shard, copy }: { readonly shard: ShardRecord; readonly copy: ShardCopy },
 ): boolean {
   if (entry.allocationId !== "" || shard.inSync.includes(copy.allocationId)) return false;
   if (mayBeDangling(context.node, entry)) return true;
-  return copy.state === "INITIALIZING" && !context.maybeOrdered(copy.allocationId);
+  return copy.state === "INITIALIZING" && !context.maybeRequested(copy.allocationId);
 }
 
 /**
@@ -211,7 +211,7 @@ function isLateCopy(context: NodeContext, entry: ReportedShard, shard: ShardReco
 
 /**
  * Returns true if the shard's history (`state.moves`, read newest first) shows that the copy was
- * assigned to this node and then cancelled. A late order can create the copy after the state has
+ * assigned to this node and then cancelled. A late request can create the copy after the state has
  * removed it from `superseded`. As a dangling shard, the copy would keep all copies of its index
  * away from the node.
  *

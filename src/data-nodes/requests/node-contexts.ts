@@ -1,4 +1,4 @@
-/** Creates the input of `reconcileShard` from the state, a node's report, and earlier orders. */
+/** Creates the input of `reconcileShard` from the state, a node's report, and earlier requests. */
 import { ownValue } from "../../base/own-value.js";
 import { shardKey } from "../../placement/view/cluster-view.js";
 import type { Change } from "../../state/changes.js";
@@ -14,17 +14,19 @@ import type { NodeContext } from "./keep-or-delete.js";
 export class NodeContexts {
   readonly #abandoned = new AbandonedCopies();
   readonly #session: Pick<Session, "view" | "clock">;
-  /** Allocation IDs of copies that this or an earlier leader may have ordered a node to create. */
-  readonly #maybeOrdered: Set<string>;
+  /**
+   * Allocation IDs of copies that this or an earlier leader may have requested a node to create.
+   */
+  readonly #maybeRequested: Set<string>;
   /**
    * By index UUID, the state version at which this leader first saw the tombstone (the record of a
    * deleted index). A report that was requested earlier cannot confirm that the files are gone.
    */
   readonly #deletionVersions = new Map<string, number>();
 
-  constructor(session: Pick<Session, "view" | "clock">, maybeOrdered: Set<string>) {
+  constructor(session: Pick<Session, "view" | "clock">, maybeRequested: Set<string>) {
     this.#session = session;
-    this.#maybeOrdered = maybeOrdered;
+    this.#maybeRequested = maybeRequested;
     const { state } = session.view;
     for (const uuid of state.tombstones.keys()) this.#deletionVersions.set(uuid, state.version);
   }
@@ -36,11 +38,11 @@ export class NodeContexts {
     for (const shard of change.before?.shards ?? []) this.#noteShard(shard, undefined);
   }
 
-  /** Records that the copy may exist, and must be called before an order to create it is sent. */
-  noteOrdered({ allocationId, source }: CreateCopyRequest): void {
-    const isFirst = source !== "stale" && !this.#maybeOrdered.has(allocationId);
-    if (isFirst) this.#abandoned.noteFirstOrder(allocationId);
-    this.#maybeOrdered.add(allocationId);
+  /** Records that the copy may exist, and must be called before a request to create it is sent. */
+  noteRequested({ allocationId, source }: CreateCopyRequest): void {
+    const isFirst = source !== "stale" && !this.#maybeRequested.has(allocationId);
+    if (isFirst) this.#abandoned.noteFirstRequest(allocationId);
+    this.#maybeRequested.add(allocationId);
   }
 
   deletedSince(indexUuid: string): number {
@@ -60,7 +62,7 @@ export class NodeContexts {
         [...(deleted.get(indexName) ?? [])]
           .map((uuid) => state.tombstones.get(uuid))
           .filter((tombstone) => tombstone !== undefined),
-      maybeOrdered: (allocationId) => this.#maybeOrdered.has(allocationId),
+      maybeRequested: (allocationId) => this.#maybeRequested.has(allocationId),
       showsFilesOf: ({ indexUuid, indexName, holders }) =>
         this.deletedSince(indexUuid) < tracker.registeredAtVersion &&
         !ownValue(holders, tracker.nodeId)?.some((number) =>
@@ -94,7 +96,7 @@ export class NodeContexts {
     else if (!this.#deletionVersions.has(indexUuid)) this.#deletionVersions.set(indexUuid, version);
   }
 
-  /** Removes copies from `#maybeOrdered` when they are no longer initializing. */
+  /** Removes copies from `#maybeRequested` when they are no longer initializing. */
   #noteShard(before: ShardRecord | undefined, after: ShardRecord | undefined): void {
     for (const copy of before?.copies ?? []) {
       if (copy.state !== "INITIALIZING") continue;
@@ -103,7 +105,7 @@ export class NodeContexts {
         (other) => other.state === "INITIALIZING" && other.allocationId === allocationId,
       );
       if (isStillInitializing === true) continue;
-      this.#maybeOrdered.delete(allocationId);
+      this.#maybeRequested.delete(allocationId);
       this.#abandoned.noteEnd(allocationId, after);
     }
     const isForced = after?.copies.some(

@@ -10,14 +10,14 @@
  *
  * - The records of the shard and its index, and deleted indices. A change marks the shard on every
  *   node that the old or the new record contains.
- * - The copies on the node. A report marks the shards that it changed, and an order to create,
+ * - The copies on the node. A report marks the shards that it changed, and a request to create,
  *   update or delete a copy marks its shard when it ends.
  * - The record of the node. Its status affects copies that are not active, and its list of dangling
  *   shards affects only the shards in that list.
- * - Time, the age of the report, failed orders, and the addresses of other nodes. These inputs only
- *   matter if the result contains an action, or if a copy is not active. Such a shard is open: it
- *   is due again with each report, and whenever a proposal about a started, failed or deleted copy
- *   may have been lost.
+ * - Time, the age of the report, failed requests, and the addresses of other nodes. These inputs
+ * only   matter if the result contains an action, or if a copy is not active. Such a shard is open:
+ * it   is due again with each report, and whenever a proposal about a started, failed or deleted
+ * copy   may have been lost.
  *
  * A periodic review checks all shards and logs those that should have been marked.
  */

@@ -1,12 +1,12 @@
 /**
  * Compares the copies that a node should have with those that it reports, one shard at a time, and
- * returns the necessary changes of the state and orders (to create, update or delete a copy). It
- * has no side effects: the order driver acts on the result. Only an INITIALIZING copy gets a create
- * order. A missing started copy is reported as missing, and never created again. A shard is deleted
- * only if the state lists it as replaced, cancelled or deleted; see keep-or-delete.ts. Below, a
- * `copy` is from the cluster state, and an `entry` is from the node's report (`held`). A node
- * without the capability `peer_recovery` knows shards only by index name and number, and cannot
- * copy them.
+ * returns the necessary changes of the state and requests to create, update or delete a copy. It
+ * has no side effects: the request driver acts on the result. Only an INITIALIZING copy gets a
+ * create request. A missing started copy is reported as missing, and never created again. A shard
+ * is deleted only if the state lists it as replaced, cancelled or deleted; see keep-or-delete.ts.
+ * Below, a `copy` is from the cluster state, and an `entry` is from the node's report (`held`). A
+ * node without the capability `peer_recovery` knows shards only by index name and number, and
+ * cannot copy them.
  */
 import { findShardByKey, shardKey, type IndexAndShard } from "../../placement/view/cluster-view.js";
 import { absentCopyDetails } from "../../state/nodes/shards-by-node.js";
@@ -42,14 +42,16 @@ import {
 } from "./keep-or-delete.js";
 
 export interface Reconciled {
-  readonly order?: ShardRequest;
+  readonly shardRequest?: ShardRequest;
   readonly started?: ShardStartedItem;
   readonly failed?: ShardFailedItem;
   /** Allocation IDs of superseded (replaced) copies that the node has deleted. */
   readonly cleaned?: readonly string[];
   /** The copy is recovering, so another report is needed. */
   readonly recovering?: boolean;
-  /** True if the node is still opening an existing copy, false if only an outdated report says so. */
+  /**
+   * True if the node is still opening an existing copy, false if only an outdated report says so.
+   */
   readonly opening?: boolean;
   /** The node's report is older than the shard's record in the state, so a new report is needed. */
   readonly stale?: boolean;
@@ -57,8 +59,9 @@ export interface Reconciled {
 
 export function reconcileShard(context: NodeContext, key: string): Reconciled {
   const place = findShardByKey(context.state, key);
-  const { ownEntries, cleanupOrder } = sortEntries(context, key);
-  if (place === undefined) return cleanupOrder === undefined ? {} : { order: cleanupOrder };
+  const { ownEntries, cleanupRequest } = sortEntries(context, key);
+  if (place === undefined)
+    return cleanupRequest === undefined ? {} : { shardRequest: cleanupRequest };
   const copy =
     place.shard.copies.find((one) => one.nodeId === context.node.nodeId && isAssigned(one)) ??
     place.shard.copies.find((one) => isWaitingHere(context, one, ownEntries));
@@ -67,11 +70,11 @@ export function reconcileShard(context: NodeContext, key: string): Reconciled {
     (one) => copy !== undefined && fits(one.allocationId, copy.allocationId),
   );
   const copyResult = copy === undefined ? {} : reconcileCopy(context, place, { copy, entry });
-  if (cleanupOrder === undefined && place.shard.superseded.length === 0) return copyResult;
-  const order = copyResult.order ?? cleanupOrder;
+  if (cleanupRequest === undefined && place.shard.superseded.length === 0) return copyResult;
+  const shardRequest = copyResult.shardRequest ?? cleanupRequest;
   return {
     ...copyResult,
-    ...(order === undefined ? {} : { order }),
+    ...(shardRequest === undefined ? {} : { shardRequest }),
     ...cleanedCopies(context, place),
   };
 }
@@ -80,22 +83,23 @@ export function reconcileShard(context: NodeContext, key: string): Reconciled {
 function sortEntries(
   context: NodeContext,
   key: string,
-): { readonly ownEntries: ReportedShard[]; readonly cleanupOrder: ShardRequest | undefined } {
+): { readonly ownEntries: ReportedShard[]; readonly cleanupRequest: ShardRequest | undefined } {
   const ownEntries: ReportedShard[] = [];
-  let cleanupOrder: ShardRequest | undefined;
+  let cleanupRequest: ShardRequest | undefined;
   for (const entry of context.held.of(key)) {
     const fate = shardDispositionOf(context, entry);
     if (fate.kind === "copy") ownEntries.push(entry);
-    if (fate.kind === "delete") cleanupOrder = deleteOrder(context, entry, fate);
-    if (fate.kind === "restorable") cleanupOrder ??= writeBlockOrder(context, entry, fate.index);
+    if (fate.kind === "delete") cleanupRequest = deleteRequest(context, entry, fate);
+    if (fate.kind === "restorable")
+      cleanupRequest ??= writeBlockRequest(context, entry, fate.index);
     if (fate.kind === "dangling" || missesBlock(context, entry, fate))
-      cleanupOrder ??= formerPrimaryBlockOrder(context, entry);
+      cleanupRequest ??= formerPrimaryBlockRequest(context, entry);
   }
-  return { ownEntries, cleanupOrder };
+  return { ownEntries, cleanupRequest };
 }
 
 /**
- * True if writes are blocked, and the copy gets no update orders because it is lost or replaced.
+ * True if writes are blocked, and the copy gets no update requests because it is lost or replaced.
  * Its node may still act as the primary, and clients with an old routing table may still call it.
  */
 function missesBlock(
@@ -186,7 +190,7 @@ function reconcileInitializing(
   if (entry === undefined) return reconcileUncreated(context, place, copy);
   if (!hasCapability(context.node, "peer_recovery")) {
     // A node without this capability reports no IDs, so `entry` has the allocation ID only after
-    // the node has acknowledged an order of this leader. Until then, the order is repeated.
+    // the node has acknowledged a request of this leader. Until then, the request is repeated.
     if (entry.allocationId !== allocationId) return createIfPossible(context, place, copy);
     return { started: { ...ref, allocationId, primaryTerm: 0 } };
   }
@@ -204,8 +208,8 @@ function reconcileInitializing(
     // The data came from an earlier primary, so the recovery restarts.
     return { ...createIfPossible(context, place, copy), recovering: true };
   }
-  const order = updateIfNeeded(context, place, { copy, entry });
-  return order === undefined ? { recovering: true } : { order, recovering: true };
+  const shardRequest = updateIfNeeded(context, place, { copy, entry });
+  return shardRequest === undefined ? { recovering: true } : { shardRequest, recovering: true };
 }
 
 /** For an initializing copy that its node does not report. */
@@ -217,7 +221,7 @@ function reconcileUncreated(
   const { index, shard } = place;
   const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
   const { allocationId } = copy;
-  // Without a source, no order could be sent, and the copy would keep its recovery slot.
+  // Without a source, no request could be sent, and the copy would keep its recovery slot.
   if (copy.source === "peer" && shard.everStarted && hasLostPrimary(shard)) {
     const detail = "the primary was lost before the recovery";
     return { failed: { ...ref, allocationId, reason: "allocation_failed", detail } };
@@ -235,7 +239,9 @@ function hasLostPrimary(shard: ShardRecord): boolean {
   return primaryOf(shard)?.state === "UNASSIGNED";
 }
 
-/** Returns the reason to end a recovery, which would otherwise occupy a recovery slot of its node. */
+/**
+ * Returns the reason to end a recovery, which would otherwise occupy a recovery slot of its node.
+ */
 function stallOf(
   context: NodeContext,
   shard: ShardRecord,
@@ -261,11 +267,11 @@ function reconcileActive(
     if (!isFresh) return { stale: true };
     return { failed: missingCopyFailure(place, copy, entry.failure) };
   }
-  const order = updateIfNeeded(context, place, { copy, entry });
+  const shardRequest = updateIfNeeded(context, place, { copy, entry });
   // After a quick restart, the state has the copy as active while the node still opens it. In an
   // older report, the phase may also be that of a recovery which has ended since.
   const opening = entry.phase === "initializing" ? { recovering: true, opening: isFresh } : {};
-  return order === undefined ? opening : { order, ...opening };
+  return shardRequest === undefined ? opening : { shardRequest, ...opening };
 }
 
 /**
@@ -294,10 +300,10 @@ function createIfPossible(
       ? peerOf(context.state, shard, primary)
       : undefined;
   if (copy.source === "peer" && from === undefined) return {};
-  // Copies of deleted indices keep the node at its shard limit, so the order waits until a newer
+  // Copies of deleted indices keep the node at its shard limit, so the request waits until a newer
   // report shows that they are gone.
   if (context.isFullOfDeleted()) return { stale: true };
-  const order: CreateCopyRequest = {
+  const shardRequest: CreateCopyRequest = {
     kind: "create",
     nodeId: copy.nodeId,
     indexName: index.name,
@@ -307,13 +313,13 @@ function createIfPossible(
     primaryTerm: shard.primaryTerm,
     primary: copy.role === "primary",
     source: copy.source,
-    // After the first start, only an operator can order an empty primary.
+    // After the first start, only an operator can request an empty primary.
     acceptDataLoss: copy.source === "empty" && shard.everStarted,
     settings: index.settings.custom,
     from,
     shardVersion: shard.version,
   };
-  return { order };
+  return { shardRequest };
 }
 
 function updateIfNeeded(
@@ -366,10 +372,10 @@ function isWaitingHere(
 }
 
 /**
- * Returns the order that makes a primary of a deleted index reject writes, which clients with an
+ * Returns the request that makes a primary of a deleted index reject writes, which clients with an
  * old routing table may still send.
  */
-function writeBlockOrder(
+function writeBlockRequest(
   context: NodeContext,
   entry: ReportedShard,
   index: IndexRecord,
@@ -378,17 +384,17 @@ function writeBlockOrder(
   const copy = shard?.copies.find((one) => one.allocationId === entry.allocationId);
   // A node that was away at the deletion has not learned that its primary was lost.
   if (shard === undefined || copy === undefined || !isActive(copy))
-    return formerPrimaryBlockOrder(context, entry);
+    return formerPrimaryBlockRequest(context, entry);
   if (!entry.isPrimary || entry.failure !== "") return undefined;
   return updateIfNeeded(context, { index: { ...index, state: "closed" }, shard }, { copy, entry });
 }
 
 /**
- * Returns the order that makes a dangling, lost or replaced primary reject writes. After a restore,
- * a dangling one would otherwise acknowledge documents that no index of the cluster has. The copy
- * keeps its role and its term, by which a later restore finds the newest copy.
+ * Returns the request that makes a dangling, lost or replaced primary reject writes. After a
+ * restore, a dangling one would otherwise acknowledge documents that no index of the cluster has.
+ * The copy keeps its role and its term, by which a later restore finds the newest copy.
  */
-function formerPrimaryBlockOrder(
+function formerPrimaryBlockRequest(
   { node, state }: NodeContext,
   entry: ReportedShard,
 ): UpdateCopyRequest | undefined {
@@ -412,7 +418,7 @@ function formerPrimaryBlockOrder(
   };
 }
 
-function deleteOrder(
+function deleteRequest(
   context: NodeContext,
   entry: ReportedShard,
   fate: Extract<ShardDisposition, { kind: "delete" }>,

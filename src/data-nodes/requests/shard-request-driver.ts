@@ -1,8 +1,9 @@
 /**
  * Brings the data nodes in line with the cluster state. For each shard that is marked for a check
- * (see shard-marks.ts), it runs the reconciler (shard-reconciler.ts), sends the resulting order (to
- * create, update or delete a copy) to the node, and proposes the resulting changes of the state.
- * A shard is _open_ if it must be checked again with the node's next report, even without a mark.
+ * (see shard-marks.ts), it runs the reconciler (shard-reconciler.ts), sends the resulting request
+ * (to create, update or delete a copy) to the node, and proposes the resulting changes of the
+ * state. A shard is _open_ if it must be checked again with the node's next report, even without a
+ * mark.
  *
  * The leader requests a full report of a node's shards only in these cases:
  *
@@ -10,7 +11,7 @@
  * - The leader must verify that the node has a copy (a started one, or an unassigned one whose node
  *   has returned), and the last report cannot show this: the report is older than the shard's
  *   record in the state, or the node was still opening the copy.
- * - An order had no response, or ended while a report was pending.
+ * - A request had no response, or ended while a report was pending.
  * - A recovery is running. Nodes report its end themselves, so the leader requests reports at
  *   growing intervals.
  * - A node that lacks the capability `fencing` or `peer_recovery` must confirm a deletion. For
@@ -48,12 +49,12 @@ export class ShardRequestDriver {
   constructor(
     session: Session,
     events: ShardEvents,
-    maybeOrdered: Set<string>,
+    maybeRequested: Set<string>,
     options: ControllerOptions,
   ) {
     this.#session = session;
     this.#events = events;
-    this.#contexts = new NodeContexts(session, maybeOrdered);
+    this.#contexts = new NodeContexts(session, maybeRequested);
     this.#sender = new ShardRequestSender(session, { events, contexts: this.#contexts }, options);
     const { view, clock, wake, onLateReplicas: onLate } = session;
     const onReady = (items: readonly ShardStartedItem[]): void => {
@@ -130,7 +131,7 @@ export class ShardRequestDriver {
     const keys = marks.take(countMax, () => tracker.keys(view));
     for (const key of keys) this.#checkShard(tracker, key, { context, cleaned });
     // Deletions are not recorded until a node with `fencing` has accepted this leader's epoch,
-    // because a late order of an earlier leader could recreate a shard.
+    // because a late request of an earlier leader could recreate a shard.
     const mayRecord = !hasCapability(tracker.record, "fencing") || tracker.heldEpoch >= epoch;
     if (marks.hasDue) {
       if (mayRecord) this.#events.cleaned(nodeId, cleaned);
@@ -156,7 +157,7 @@ export class ShardRequestDriver {
     const { reconciled, noted } = this.#reconcile(context, key);
     const hasDanglingChanged = tracker.marks.note(key, noted);
     if (hasDanglingChanged) tracker.danglingSettled = false;
-    // The shard is marked again when its order ends.
+    // The shard is marked again when its request ends.
     if (tracker.inFlight.has(key)) return;
     const { view } = this.#session;
     // An unassigned copy waits for this node to return, so the allocator must check whether the
@@ -198,8 +199,8 @@ export class ShardRequestDriver {
       const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
       cleaned.superseded.push({ ...ref, allocationId });
     }
-    if (reconciled.order !== undefined) {
-      this.#sender.submit(tracker, key, reconciled.order);
+    if (reconciled.shardRequest !== undefined) {
+      this.#sender.submit(tracker, key, reconciled.shardRequest);
       return;
     }
     tracker.retries.delete(key);
@@ -247,7 +248,7 @@ export class ShardRequestDriver {
       const tombstone = assertDefined(view.state.tombstones.get(indexUuid), "the tombstone exists");
       const { indexName, holders } = tombstone;
       const keys = (ownValue(holders, tracker.nodeId) ?? []).map((n) => shardKey(indexName, n));
-      // A running order for the deleted index could create a shard again.
+      // A running request for the deleted index could create a shard again.
       if (keys.some((key) => tracker.inFlight.has(key))) continue;
       if (!isTombstoneDone(context, tombstone)) continue;
       const since = this.#contexts.deletedSince(indexUuid);

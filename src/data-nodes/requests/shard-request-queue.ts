@@ -1,4 +1,4 @@
-/** Limits the number of orders that run at the same time. */
+/** Limits the number of requests that run at the same time. */
 import { assert } from "../../base/assert.js";
 
 interface ShardRequestQueueLimits {

@@ -1,6 +1,6 @@
 /**
- * Sends orders (create, update or delete a copy) to data nodes for shard-request-driver.ts, and
- * retries failed ones. Only one order per shard and node runs at a time. A `tracker` contains the
+ * Sends requests (create, update or delete a copy) to data nodes for shard-request-driver.ts, and
+ * retries failed ones. Only one request per shard and node runs at a time. A `tracker` contains the
  * leader's data about one node, such as its reported shards (`held`), with shards identified by a
  * `key` (index name and number).
  */
@@ -17,7 +17,7 @@ import { ShardRequestQueue } from "./shard-request-queue.js";
 
 interface SentShardRequest {
   readonly key: string;
-  readonly order: ShardRequest;
+  readonly shardRequest: ShardRequest;
 }
 
 export interface ShardRequestSenderDeps {
@@ -26,30 +26,30 @@ export interface ShardRequestSenderDeps {
 }
 
 /**
- * Queues and sends orders, and recomputes an order from the current state if it has waited. A
- * quorum must confirm this leader before each deletion, and before any order after a sign that
- * another leader may exist (see `fence.doubt`).
+ * Queues and sends requests, and recomputes a request from the current state if it has waited. A
+ * quorum must confirm this leader before each deletion, and before any request after a sign that
+ * another leader may exist (see `fence.suspend`).
  */
 export class ShardRequestSender {
   readonly #session: Session;
   readonly #events: ShardEvents;
   readonly #contexts: NodeContexts;
   readonly #queue: ShardRequestQueue;
-  /** Orders that did not fit into the queue, oldest first. */
+  /** Requests that did not fit into the queue, oldest first. */
   readonly #overflow = new Map<string, { readonly tracker: NodeTracker; readonly key: string }>();
 
   constructor(
     session: Session,
     { events, contexts }: ShardRequestSenderDeps,
-    { ordersQueuedCountMax = limits.ordersQueuedCountMax }: ControllerOptions,
+    { requestsQueuedCountMax = limits.requestsQueuedCountMax }: ControllerOptions,
   ) {
     this.#session = session;
     this.#events = events;
     this.#contexts = contexts;
     this.#queue = new ShardRequestQueue({
-      perNodeCountMax: limits.ordersPerNodeCountMax,
-      countMax: limits.ordersCountMax,
-      queuedCountMax: ordersQueuedCountMax,
+      perNodeCountMax: limits.requestsPerNodeCountMax,
+      countMax: limits.requestsCountMax,
+      queuedCountMax: requestsQueuedCountMax,
     });
   }
 
@@ -66,8 +66,8 @@ export class ShardRequestSender {
   }
 
   /**
-   * Makes the order driver check shards again whose orders did not fit into the queue, but only as
-   * many as fit now.
+   * Makes the request driver check shards again whose requests did not fit into the queue, but only
+   * as many as fit now.
    */
   markOverflow(): void {
     let { room } = this.#queue;
@@ -80,14 +80,14 @@ export class ShardRequestSender {
   }
 
   submit(tracker: NodeTracker, key: string, shardRequest: ShardRequest): void {
-    if (!tracker.mayOrder || !this.#session.fence.maySend()) return;
+    if (!tracker.maySendRequests || !this.#session.fence.maySend()) return;
     const retry = tracker.retries.get(key);
     const isEarly = retry !== undefined && retry.notBeforeMs > this.#session.clock.monotonicMs();
-    // A failed order waits for its retry time, but a different order for the shard does not.
-    if (isEarly && retry.marker === orderIdOf(shardRequest)) return;
+    // A failed request waits for its retry time, but a different request for the shard does not.
+    if (isEarly && retry.marker === requestIdOf(shardRequest)) return;
     tracker.inFlight.set(key, shardRequest);
-    // A task that the queue starts at once sends this order. A task that starts later finds
-    // `current` undefined, and recomputes the order.
+    // A task that the queue starts at once sends this request. A task that starts later finds
+    // `current` undefined, and recomputes the request.
     let current: ShardRequest | undefined = shardRequest;
     const task = (): Promise<void> => this.#carryOut(tracker, key, current);
     const isQueued = this.#queue.push(tracker.nodeId, task);
@@ -103,13 +103,13 @@ export class ShardRequestSender {
     current: ShardRequest | undefined,
   ): Promise<void> {
     try {
-      const order = current ?? this.#currentOrder(tracker, key);
-      if (order === undefined) return;
-      const outcome = await this.#send(tracker, key, order);
-      this.#session.onShardRequestFinished(order.kind, outcome.kind);
+      const shardRequest = current ?? this.#currentRequest(tracker, key);
+      if (shardRequest === undefined) return;
+      const outcome = await this.#send(tracker, key, shardRequest);
+      this.#session.onShardRequestFinished(shardRequest.kind, outcome.kind);
       if (this.#session.signal.aborted) return;
-      tracker.noteOrderEnd(key, this.#session.clock.monotonicMs());
-      this.#handleOutcome(tracker, { key, order }, outcome);
+      tracker.noteRequestEnd(key, this.#session.clock.monotonicMs());
+      this.#handleOutcome(tracker, { key, shardRequest }, outcome);
       this.#invalidateNewTracker(tracker, key);
     } finally {
       tracker.inFlight.delete(key);
@@ -118,50 +118,53 @@ export class ShardRequestSender {
     }
   }
 
-  /** A node that has registered again has a new tracker, whose report may predate this order. */
+  /** A node that has registered again has a new tracker, whose report may predate this request. */
   #invalidateNewTracker(tracker: NodeTracker, key: string): void {
     const { trackers, clock } = this.#session;
     const successor = trackers.get(tracker.nodeId);
     if (successor === undefined || successor === tracker) return;
     const nowMs = clock.monotonicMs();
-    successor.noteOrderEnd(key, nowMs);
+    successor.noteRequestEnd(key, nowMs);
     successor.held?.doubt(key);
     successor.requestReport(nowMs);
   }
 
-  #currentOrder(tracker: NodeTracker, key: string): ShardRequest | undefined {
+  #currentRequest(tracker: NodeTracker, key: string): ShardRequest | undefined {
     const { signal, trackers, fence } = this.#session;
     if (signal.aborted || trackers.get(tracker.nodeId) !== tracker) return undefined;
-    if (!tracker.mayOrder || !fence.maySend() || tracker.held === undefined) return undefined;
-    return reconcileShard(this.#contexts.of(tracker, tracker.held), key).order;
+    if (!tracker.maySendRequests || !fence.maySend() || tracker.held === undefined)
+      return undefined;
+    return reconcileShard(this.#contexts.of(tracker, tracker.held), key).shardRequest;
   }
 
   async #send(
     tracker: NodeTracker,
     key: string,
-    order: ShardRequest,
+    shardRequest: ShardRequest,
   ): Promise<ShardRequestOutcome> {
     const { fence, epoch, view, signal } = this.#session;
-    if (order.kind === "delete") {
+    if (shardRequest.kind === "delete") {
       if (!(await fence.confirmNow())) {
         fence.suspend();
         return { kind: "dropped" };
       }
       // The deletion may have become wrong during the wait for the quorum.
-      const recomputed = this.#currentOrder(tracker, key);
-      const isSame = recomputed?.kind === "delete" && orderIdOf(recomputed) === orderIdOf(order);
+      const recomputed = this.#currentRequest(tracker, key);
+      const isSame =
+        recomputed?.kind === "delete" && requestIdOf(recomputed) === requestIdOf(shardRequest);
       if (!isSame) return { kind: "dropped" };
     }
-    if (order.kind === "create") this.#contexts.noteOrdered(order);
+    if (shardRequest.kind === "create") this.#contexts.noteRequested(shardRequest);
     const peerRecovery = hasCapability(tracker.record, "peer_recovery");
-    if (order.kind === "delete" && !peerRecovery) tracker.deleted.add(key);
+    if (shardRequest.kind === "delete" && !peerRecovery) tracker.deleted.add(key);
     const { processUuid } = tracker.record;
     const { clusterUuid } = view.state;
     const authority: ShardRequestAuthority = { clusterUuid, epoch, processUuid };
-    const deadlineMs = order.kind === "update" ? limits.updateDeadlineMs : limits.orderDeadlineMs;
+    const deadlineMs =
+      shardRequest.kind === "update" ? limits.updateDeadlineMs : limits.requestDeadlineMs;
     return await executeShardRequest({
       client: tracker.client,
-      order,
+      shardRequest,
       authority,
       limits: { deadlineMs, signal },
       peerRecovery,
@@ -169,10 +172,14 @@ export class ShardRequestSender {
   }
 
   #handleOutcome(tracker: NodeTracker, sent: SentShardRequest, outcome: ShardRequestOutcome): void {
-    const { key, order } = sent;
+    const { key, shardRequest } = sent;
     const { clock, fence, log } = this.#session;
     const nowMs = clock.monotonicMs();
-    const shard = { nodeId: tracker.nodeId, index: order.indexName, shard: order.shard };
+    const shard = {
+      nodeId: tracker.nodeId,
+      index: shardRequest.indexName,
+      shard: shardRequest.shard,
+    };
     switch (outcome.kind) {
       case "recovering":
         if (isAcceptedButUnreported(tracker, sent)) {
@@ -180,30 +187,30 @@ export class ShardRequestSender {
           this.#retryLater(tracker, sent, detail);
           return;
         }
-        tracker.acceptedRecoveries.set(key, order.allocationId);
+        tracker.acceptedRecoveries.set(key, shardRequest.allocationId);
         tracker.retries.delete(key);
-        tracker.held?.acknowledge(order, false);
+        tracker.held?.acknowledge(shardRequest, false);
         return;
       case "done":
         tracker.retries.delete(key);
-        tracker.held?.acknowledge(order, true);
+        tracker.held?.acknowledge(shardRequest, true);
         // A node without the capability `peer_recovery` only knows index names, so a report must
         // confirm the deletion.
-        if (order.kind === "delete" && !hasCapability(tracker.record, "peer_recovery")) {
+        if (shardRequest.kind === "delete" && !hasCapability(tracker.record, "peer_recovery")) {
           tracker.requestReport(nowMs);
         }
         return;
       case "refused":
         log.warn(
-          { event: "order-refused", order: order.kind, detail: outcome.detail, ...shard },
+          { event: "order-refused", order: shardRequest.kind, detail: outcome.detail, ...shard },
           "data node rejected an order",
         );
         tracker.refuseUntil(key, outcome.lasting ? Infinity : nowMs + limits.refusalMs);
-        if (order.kind === "create") this.#fail(order, outcome.detail);
+        if (shardRequest.kind === "create") this.#fail(shardRequest, outcome.detail);
         return;
       case "fenced":
         log.warn(
-          { event: "order-fenced", order: order.kind, detail: outcome.detail, ...shard },
+          { event: "order-fenced", order: shardRequest.kind, detail: outcome.detail, ...shard },
           "data node rejected the order: stale leader epoch",
         );
         fence.suspend();
@@ -217,28 +224,28 @@ export class ShardRequestSender {
     }
   }
 
-  #retryLater(tracker: NodeTracker, { key, order }: SentShardRequest, detail: string): void {
+  #retryLater(tracker: NodeTracker, { key, shardRequest }: SentShardRequest, detail: string): void {
     const { clock, random, log } = this.#session;
-    const marker = orderIdOf(order);
+    const marker = requestIdOf(shardRequest);
     const known = tracker.retries.get(key);
     const tries = known?.marker === marker ? known.tries + 1 : 1;
     log.debug(
-      { event: "order-retried", nodeId: tracker.nodeId, order: order.kind, tries, detail },
+      { event: "order-retried", nodeId: tracker.nodeId, order: shardRequest.kind, tries, detail },
       "order will be retried",
     );
-    if (order.kind === "create" && tries >= limits.createTriesCountMax) {
-      const { indexName: index, shard } = order;
+    if (shardRequest.kind === "create" && tries >= limits.createTriesCountMax) {
+      const { indexName: index, shard } = shardRequest;
       log.warn(
         { event: "order-given-up", nodeId: tracker.nodeId, index, shard, tries, detail },
         "data node did not create a copy",
       );
       tracker.refuseUntil(key, clock.monotonicMs() + limits.refusalMs);
-      this.#fail(order, detail);
+      this.#fail(shardRequest, detail);
     }
-    // The order may have taken effect despite the error, which only a new report can show.
+    // The request may have taken effect despite the error, which only a new report can show.
     tracker.held?.doubt(key);
     tracker.requestReport(clock.monotonicMs());
-    const maxDelayMs = Math.min(limits.orderRetryBaseMs * 2 ** tries, limits.orderRetryMaxMs);
+    const maxDelayMs = Math.min(limits.requestRetryBaseMs * 2 ** tries, limits.requestRetryMaxMs);
     const delayMs = maxDelayMs / 2 + random.below(maxDelayMs / 2);
     tracker.retries.set(key, { marker, tries, notBeforeMs: clock.monotonicMs() + delayMs });
   }
@@ -252,13 +259,13 @@ export class ShardRequestSender {
 
 function isAcceptedButUnreported(
   { acceptedRecoveries, held }: NodeTracker,
-  { key, order }: SentShardRequest,
+  { key, shardRequest }: SentShardRequest,
 ): boolean {
-  const { allocationId } = order;
+  const { allocationId } = shardRequest;
   if (acceptedRecoveries.get(key) !== allocationId) return false;
   return held?.of(key).every((entry) => entry.allocationId !== allocationId) === true;
 }
 
-function orderIdOf(shardRequest: ShardRequest): string {
+function requestIdOf(shardRequest: ShardRequest): string {
   return `${shardRequest.kind} ${shardRequest.indexUuid} ${shardRequest.allocationId}`;
 }

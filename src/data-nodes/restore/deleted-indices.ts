@@ -55,10 +55,10 @@ class PurgeBatch {
     return this.reasons.size >= purgeIndicesCountMax || this.#shardsCount >= purgeShardsCountMax;
   }
 
-  add(uuid: string, kept: RestorableIndex | undefined, why: string): void {
-    if (kept === undefined || this.isFull || this.reasons.has(uuid)) return;
+  add(uuid: string, restorable: RestorableIndex | undefined, why: string): void {
+    if (restorable === undefined || this.isFull || this.reasons.has(uuid)) return;
     this.reasons.set(uuid, why);
-    this.#shardsCount += kept.shardsCount;
+    this.#shardsCount += restorable.shardsCount;
   }
 }
 
@@ -77,12 +77,15 @@ export class DeletedIndices {
   constructor(deps: DeletedIndicesDeps) {
     this.#deps = deps;
     this.#unplaceableCopies = new StuckCopies(deps);
-    const kept = [...deps.view.state.tombstones.values()].filter((one) => one.kept !== undefined);
-    kept.sort((a, b) => a.deletedAtMs - b.deletedAtMs);
+    const restorable = [...deps.view.state.tombstones.values()].filter(
+      (one) => one.kept !== undefined,
+    );
+    restorable.sort((a, b) => a.deletedAtMs - b.deletedAtMs);
     // Uses the earlier time, because `controlPlane.nowMs()` can be too late if the clock of an
     // earlier leader was ahead.
     const timeMs = Math.min(deps.clock.wallMs(), deps.controlPlane.nowMs());
-    for (const one of kept) this.note(one.indexUuid, one, Math.max(0, timeMs - one.deletedAtMs));
+    for (const one of restorable)
+      this.note(one.indexUuid, one, Math.max(0, timeMs - one.deletedAtMs));
   }
 
   /**
@@ -186,14 +189,14 @@ export class DeletedIndices {
     const keepMs = keepDeletedMs(this.#deps.view.state.settings);
     const purges = new PurgeBatch();
     let shardsLeft = this.#shardsCount;
-    for (const [uuid, kept] of this.#restorable) {
-      const isDue = nowMs - kept.sinceMs >= keepMs;
+    for (const [uuid, restorable] of this.#restorable) {
+      const isDue = nowMs - restorable.sinceMs >= keepMs;
       const isTooMany =
-        this.#restorable.size - purges.reasons.size > limits.keptIndicesCountMax ||
-        shardsLeft > limits.keptShardsCountMax;
+        this.#restorable.size - purges.reasons.size > limits.restorableIndicesCountMax ||
+        shardsLeft > limits.restorableShardsCountMax;
       if ((!isDue && !isTooMany) || purges.isFull) break;
-      purges.add(uuid, kept, isDue ? expired : "too many deleted indices are kept");
-      shardsLeft -= kept.shardsCount;
+      purges.add(uuid, restorable, isDue ? expired : "too many deleted indices are kept");
+      shardsLeft -= restorable.shardsCount;
     }
     return purges;
   }

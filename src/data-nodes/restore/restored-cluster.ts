@@ -7,7 +7,7 @@
  * - A shard keeps its record only if all its copies exist, and its primary reports exactly the
  *   version that the record has.
  * - Otherwise, the primary with the highest known term becomes the only in-sync copy, and the other
- *   copies recover from it. If the node of this primary does not answer, the shard waits for that
+ *   copies recover from it. If the node of this primary does not respond, the shard waits for that
  *   node.
  * - If a node reports a higher term, but no node has the primary of that term, an operator must
  *   choose a copy. The same applies if the state says that the shard never started, but a node may
@@ -15,8 +15,8 @@
  * - Copies that were not reported are removed from the record. If they return later, they are
  *   dangling: the masters list them, but neither use nor delete them. Reported copies beyond the
  *   number that the shard needs are superseded (listed for deletion) only if all nodes have
- *   answered. They are deleted after an in-sync copy has started elsewhere.
- * - A node that has not answered may know a higher term than all others. So the new primary gets a
+ *   responded. They are deleted after an in-sync copy has started elsewhere.
+ * - A node that has not responded may know a higher term than all others. So the new primary gets a
  *   much higher term: no two primaries accept writes in the same term, and an operator can still
  *   choose the copy on the missing node.
  *
@@ -53,7 +53,7 @@ import type { Logger } from "../../base/log.js";
 import type { DataNodeClient } from "../requests/data-node-calls.js";
 import { addressOf, tlsNameOf } from "../../state/nodes/node-attributes.js";
 
-/** A node that did not answer has no entry. */
+/** A node that did not respond has no entry. */
 export type ReportsByNode = ReadonlyMap<string, readonly ReportedShard[]>;
 
 /**
@@ -82,8 +82,8 @@ interface Circumstances {
 
 /**
  * Corrects `cluster` with the reports, and regularly yields the number of shards checked since the
- * last yield, so that other work can run. `isComplete` is true if all expected nodes have answered,
- * and `nowMs` is only for display.
+ * last yield, so that other work can run. `isComplete` is true if all expected nodes have
+ * responded, and `nowMs` is only for display.
  */
 export function* reconcileRestoredState(
   cluster: ClusterState,
@@ -222,8 +222,8 @@ function correctedShard(
   const used = new Set(copies.map((copy) => copy.allocationId));
   const superseded = supersededBy(shard, used, isComplete ? others : []);
   // A copy reports at least the term of each acknowledged write that it has. So the newest primary
-  // has all acknowledged documents of the surplus copies, unless a node that did not answer knows a
-  // higher term.
+  // has all acknowledged documents of the surplus copies, unless a node that did not respond knows
+  // a higher term.
   const before = new Set(shard.superseded.map((old) => old.allocationId));
   assert(
     isComplete || superseded.every((one) => before.has(one.allocationId)),
@@ -358,7 +358,7 @@ interface WaitOptions {
 interface CorrectedCluster {
   readonly cluster: ClusterState;
   /**
-   * Epoch with which the cluster continues, at least as high as that of every node that answered.
+   * Epoch with which the cluster continues, at least as high as that of every node that responded.
    */
   readonly epoch: number;
 }
@@ -368,10 +368,10 @@ interface CorrectedCluster {
  * Waits for missing nodes, up to a limit. Nodes that try to register in the meantime are included,
  * because the state may not know them.
  *
- * Once it has answered, a node with the capability `fencing` rejects the orders of earlier leaders,
- * so its report stays valid. If a node has accepted a later epoch (the number of a leadership), it
- * would reject orders, so the cluster continues with a still higher epoch. The version of the state
- * increases by the same amount as the epoch.
+ * Once it has responded, a node with the capability `fencing` rejects the requests of earlier
+ * leaders, so its report stays valid. If a node has accepted a later epoch (the number of a
+ * leadership), it would reject requests, so the cluster continues with a still higher epoch. The
+ * version of the state increases by the same amount as the epoch.
  *
  * @throws MasterError `stopping` if the signal is aborted.
  */
@@ -393,7 +393,7 @@ export async function reconcileRestoredCluster(
     const probes = [...nodes.values()].map(async (node) => {
       if (reports.has(node.nodeId)) return 0;
       const client = dialDataNode(addressOf(node), tlsNameOf(node));
-      const response = await answerOf(node.nodeId, client, sender, signal);
+      const response = await responseOf(node.nodeId, client, sender, signal);
       client.close();
       foreign.delete(node.nodeId);
       if (response === undefined) return 0;
@@ -437,7 +437,7 @@ export async function reconcileRestoredCluster(
   return { cluster: corrected.cluster, epoch };
 }
 
-/** Runs the steps between other work, so that the process still answers. */
+/** Runs the steps between other work, so that the process still responds. */
 async function runInSlices<T>(steps: Generator<number, T>, clock: Clock): Promise<T> {
   for (let shards = 0; ;) {
     const step = steps.next();
@@ -481,8 +481,10 @@ function expectedNodes(
   return expected;
 }
 
-/** Requests a full report, and returns undefined if there is no answer or it is from another node. */
-async function answerOf(
+/**
+ * Requests a full report, and returns undefined if there is no response or it is from another node.
+ */
+async function responseOf(
   nodeId: NodeRecord["nodeId"],
   client: DataNodeClient,
   leader: Leadership,

@@ -17,7 +17,7 @@ import type { Clock, TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import { CredentialFiles, type KubeAccess } from "./credentials.js";
 import {
-  answerBytesMax,
+  responseBytesMax,
   connectionsMax,
   eventCharsMax,
   urgentConnectionsMax,
@@ -174,7 +174,7 @@ function collect(
   let size = 0;
   message.on("data", (part: Buffer) => {
     size += part.length;
-    if (size > answerBytesMax) onFailure(`the response has more than ${answerBytesMax} bytes`);
+    if (size > responseBytesMax) onFailure(`the response has more than ${responseBytesMax} bytes`);
     else parts.push(part);
   });
   message.on("error", (error) => {

@@ -49,7 +49,7 @@ export class RetryAfterApi implements KubeApi {
     const isHurried = options.isUrgent === true && this.#isOutage();
     const rejection = this.#calls.find(request, isHurried ? restoreMinMs : undefined);
     if (rejection !== undefined) {
-      return { ...rejection.answer, retryAfterMs: rejection.retryAfterMs };
+      return { ...rejection.response, retryAfterMs: rejection.retryAfterMs };
     }
     const response = await this.#kube.call(method, path, options);
     const retryAfterMs = effectiveRetryAfterMs(response.status, response.retryAfterMs);
@@ -81,33 +81,33 @@ export class RetryAfterApi implements KubeApi {
   }
 }
 
-interface Rejection<Answer> {
-  readonly answer: Answer;
+interface Rejection<Result> {
+  readonly response: Result;
   readonly retryAfterMs: number;
 }
 
-class Rejections<Answer> {
+class Rejections<Result> {
   readonly #clock: Pick<Clock, "monotonicMs">;
-  readonly #byRequest = new Map<string, Rejection<Answer> & { readonly atMs: number }>();
+  readonly #byRequest = new Map<string, Rejection<Result> & { readonly atMs: number }>();
 
   constructor(clock: Pick<Clock, "monotonicMs">) {
     this.#clock = clock;
   }
 
-  find(request: string, waitMaxMs = Number.POSITIVE_INFINITY): Rejection<Answer> | undefined {
+  find(request: string, waitMaxMs = Number.POSITIVE_INFINITY): Rejection<Result> | undefined {
     const found = this.#byRequest.get(request);
     if (found === undefined) return undefined;
     const retryAfterMs =
       found.atMs + Math.min(found.retryAfterMs, waitMaxMs) - this.#clock.monotonicMs();
-    return retryAfterMs > 0 ? { answer: found.answer, retryAfterMs } : undefined;
+    return retryAfterMs > 0 ? { response: found.response, retryAfterMs } : undefined;
   }
 
-  add(request: string, answer: Answer, retryAfterMs: number): void {
+  add(request: string, response: Result, retryAfterMs: number): void {
     const nowMs = this.#clock.monotonicMs();
     for (const [other, found] of this.#byRequest) {
       if (found.atMs + found.retryAfterMs <= nowMs) this.#byRequest.delete(other);
     }
-    this.#byRequest.set(request, { answer, retryAfterMs, atMs: nowMs });
+    this.#byRequest.set(request, { response, retryAfterMs, atMs: nowMs });
   }
 
   forget(request: string): void {
@@ -116,7 +116,10 @@ class Rejections<Answer> {
 }
 
 /** Ends the watch asynchronously, as a real connection does. */
-function rejectWatch({ answer, retryAfterMs }: Rejection<number>, sink: KubeWatchSink): () => void {
+function rejectWatch(
+  { response, retryAfterMs }: Rejection<number>,
+  sink: KubeWatchSink,
+): () => void {
   let hasEnded = false;
   const end = (why: number | string): void => {
     if (hasEnded) return;
@@ -124,7 +127,7 @@ function rejectWatch({ answer, retryAfterMs }: Rejection<number>, sink: KubeWatc
     sink.onEnd(why, typeof why === "number" ? retryAfterMs : 0);
   };
   queueMicrotask(() => {
-    end(answer);
+    end(response);
   });
   return () => {
     end("stopped");

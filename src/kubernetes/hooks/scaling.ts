@@ -104,13 +104,13 @@ function whyStuck(nodeId: string, progress: Progress | null | undefined): string
 
 /** Runs the step until it returns true. An election does not end this. */
 async function repeat({ clock }: ScalingDeps, step: () => Promise<boolean>): Promise<void> {
-  for (let answeredAtMs = clock.monotonicMs(); ;) {
+  for (let respondedAtMs = clock.monotonicMs(); ;) {
     try {
       if (await step()) return;
-      answeredAtMs = clock.monotonicMs();
+      respondedAtMs = clock.monotonicMs();
     } catch (thrown) {
       const isTemporary = thrown instanceof FatalError && thrown.exit === exitCode.temporary;
-      if (!isTemporary || clock.monotonicMs() - answeredAtMs > leaderlessMsMax) throw thrown;
+      if (!isTemporary || clock.monotonicMs() - respondedAtMs > leaderlessMsMax) throw thrown;
     }
     await pause(clock, pollMs);
   }

@@ -112,7 +112,7 @@ export class KubernetesAdmin implements MemberAdmin, UpgradeAdmin {
       members: masters.map((master) =>
         memberView(master, isLeader(master, leader), highestPosition),
       ),
-      home: "kubernetes",
+      backend: "kubernetes",
     };
   }
 

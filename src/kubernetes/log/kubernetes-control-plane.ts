@@ -141,7 +141,10 @@ export class KubernetesControlPlane implements ControlPlane {
     );
     this.lease = this.#createLease(kube);
     this.#election = new LeaderElection({
-      ...{ machine, lease: this.lease, memberId: self.memberId, clock },
+      machine,
+      lease: this.lease,
+      memberId: self.memberId,
+      clock,
       leaseDurationMs: options.times.durationMs,
       isFollowing: () => this.#hasStarted && this.follower.damage === undefined,
       claim: () => this.#proposeEpochEntry(),
@@ -151,7 +154,12 @@ export class KubernetesControlPlane implements ControlPlane {
       return !leader.isSelf && leader.grpcAddress !== "";
     });
     this.#snapshotKeeper = new SnapshotKeeper({
-      ...{ snapshots, machine, clock, onFatal, logger: deps.logger, ringSize: ring.size },
+      snapshots,
+      machine,
+      clock,
+      onFatal,
+      logger: deps.logger,
+      ringSize: ring.size,
       place: () => this.follower,
       leads: () => this.leader().isSelf,
       onSaved: (floor) => {
@@ -159,16 +167,29 @@ export class KubernetesControlPlane implements ControlPlane {
       },
     });
     this.#cleaner = new RingCleaner({
-      ...{ ring, clock },
+      ring,
+      clock,
       versionOf: (position) => this.follower.versionOf(position),
       namesNext: (position) => this.#namesNext(position),
       leads: () => this.leader().isSelf,
     });
     this.#completed = new CompletedCommands(machine.commands, () => this.leader());
-    this.writer = new LogWriter({
-      ...{ self, machine, ring, clock, limits, onFatal },
-      ...{ random: deps.random, newUuid: deps.newUuid },
-      ...{ follower: this.follower, others: this.#otherWriters },
+    this.writer = this.#createWriter(limits);
+  }
+
+  #createWriter(limits: WriteLimits): LogWriter {
+    const { clock, random, newUuid, onFatal } = this.#deps;
+    return new LogWriter({
+      self: this.#options.self,
+      machine: this.machine,
+      ring: this.store.ring,
+      clock,
+      limits,
+      onFatal,
+      random,
+      newUuid,
+      follower: this.follower,
+      others: this.#otherWriters,
       nowMs: () => this.nowMs(),
       isOwnEpoch: (epoch) => this.#election.isOwn(epoch),
       namesNext: (position, cluster) => this.#namesNext(position, cluster),
@@ -190,7 +211,9 @@ export class KubernetesControlPlane implements ControlPlane {
     const { clock, onFatal } = this.#deps;
     return new Lease(
       {
-        ...{ kube, clock, onFatal },
+        kube,
+        clock,
+        onFatal,
         position: () => this.#positionToRecord(),
         batch: () => {
           const { position, base, checksum } = this.follower;
@@ -203,10 +226,7 @@ export class KubernetesControlPlane implements ControlPlane {
           this.#snapshotKeeper.onTick();
         },
       },
-      {
-        ...{ namespace, name: cluster, times },
-        identity: identityOf(self),
-      },
+      { namespace, name: cluster, times, identity: identityOf(self) },
     );
   }
 

@@ -205,7 +205,7 @@ export class KubernetesMember implements ClusterMember {
       },
       hashed: () => hashed(state),
       mastersCount: this.#masters.known.length,
-      writes: writer.figures,
+      writes: writer.stats,
     };
   }
 

@@ -78,7 +78,7 @@ export interface NextPlace {
 
 /**
  * A watch reports new positions. To be sure that none is missing, the follower also requests the
- * object for the next position, and the API server answers that request from etcd, not from a
+ * object for the next position, and the API server responds to that request from etcd, not from a
  * cache. If the log differs from what this member has applied, because objects were deleted or etcd
  * was restored from a backup, the follower stops and keeps its state.
  */

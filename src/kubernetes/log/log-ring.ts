@@ -112,21 +112,21 @@ export class LogRing {
    * if the object does not exist.
    */
   async get(position: number): Promise<StoredSlot | undefined> {
-    const answer = await this.#read(`${this.#path}/${this.#nameOf(position)}`, "object");
-    if (answer.status === 404) return undefined;
-    return slotOf(answer.body);
+    const response = await this.#read(`${this.#path}/${this.#nameOf(position)}`, "object");
+    if (response.status === 404) return undefined;
+    return slotOf(response.body);
   }
 
   async versionOf(position: number): Promise<string | undefined> {
     const path = `${this.#path}/${this.#nameOf(position)}`;
-    const answer = await this.#read(path, "object", true);
-    return answer.status === 404 ? undefined : answer.body.metadata?.resourceVersion;
+    const response = await this.#read(path, "object", true);
+    return response.status === 404 ? undefined : response.body.metadata?.resourceVersion;
   }
 
   /** Returns the current `resourceVersion` of the collection, from which a watch can start. */
   async now(): Promise<string> {
-    const answer = await this.#read(`${this.#path}?limit=1`, "list", true);
-    return answer.body.metadata?.resourceVersion ?? "";
+    const response = await this.#read(`${this.#path}?limit=1`, "list", true);
+    return response.body.metadata?.resourceVersion ?? "";
   }
 
   /** Reads the first object that exists after the one for `position`, in the order of the ring. */
@@ -154,10 +154,10 @@ export class LogRing {
     };
     for (let next = ""; ;) {
       const query = `limit=${String(limit)}&continue=${encodeURIComponent(next)}`;
-      const answer = await this.#kube.call("GET", `${this.#path}?${query}`, options);
-      if (answer.status !== 200) throw failure(answer);
-      yield* (answer.body.items ?? []).filter((object) => this.#isOurs(object));
-      next = answer.body.metadata?.continue ?? "";
+      const response = await this.#kube.call("GET", `${this.#path}?${query}`, options);
+      if (response.status !== 200) throw failure(response);
+      yield* (response.body.items ?? []).filter((object) => this.#isOurs(object));
+      next = response.body.metadata?.continue ?? "";
       if (next === "") return;
     }
   }
@@ -185,9 +185,10 @@ export class LogRing {
    * @throws MasterError `no_leader`.
    */
   async reserve(position: number): Promise<NextObject | undefined> {
-    const answer = await this.#write(this.#nameOf(position), reservedSpec, undefined, {});
-    if (answer.kind === "gone" || answer.kind === "refused") throw rejectedError(answer);
-    const found = answer.kind === "taken" ? await this.get(position) : { ...answer, position: 0 };
+    const response = await this.#write(this.#nameOf(position), reservedSpec, undefined, {});
+    if (response.kind === "gone" || response.kind === "refused") throw rejectedError(response);
+    const found =
+      response.kind === "taken" ? await this.get(position) : { ...response, position: 0 };
     if (found === undefined) {
       throw new MasterError("no_leader", "an object of the log was deleted during a write");
     }
@@ -212,11 +213,11 @@ export class LogRing {
       body: { ...object, spec },
       timeoutMs: this.#timeoutMs,
     };
-    const answer =
+    const response =
       over === undefined
         ? await this.#kube.call("POST", this.#path, options)
         : await this.#kube.call("PUT", `${this.#path}/${name}`, options);
-    const { status, body, retryAfterMs } = answer;
+    const { status, body, retryAfterMs } = response;
     if (status === 200 || status === 201) {
       const { resourceVersion = "", uid = "" } = body.metadata ?? {};
       return { kind: "written", resourceVersion, uid };
@@ -226,7 +227,7 @@ export class LogRing {
     if (status === 404) return { kind: "gone", why };
     if (status < 500 || etcdRefusals.test(why)) return { kind: "refused", why, retryAfterMs };
     // The write may have taken effect despite this response.
-    throw failure(answer);
+    throw failure(response);
   }
 
   watch(resourceVersion: string, sink: RingSink): () => void {
@@ -245,9 +246,12 @@ export class LogRing {
 
   async #read(path: string, kind: "object" | "list", metaOnly = false): Promise<KubeResponse> {
     const reduction = metaOnly ? { metadataOf: kind } : {};
-    const answer = await this.#kube.call("GET", path, { timeoutMs: this.#timeoutMs, ...reduction });
-    if (answer.status === 200 || (answer.status === 404 && kind === "object")) return answer;
-    throw failure(answer);
+    const response = await this.#kube.call("GET", path, {
+      timeoutMs: this.#timeoutMs,
+      ...reduction,
+    });
+    if (response.status === 200 || (response.status === 404 && kind === "object")) return response;
+    throw failure(response);
   }
 
   #nameOf(position: number): string {
@@ -391,10 +395,10 @@ export class RingCleaner {
       if (this.#largeTextLength <= textMax / 2 || !leads()) return;
       // Undefined if the object was reused or its version is unknown.
       const version = versionOf(position);
-      const answer = version === undefined ? undefined : await ring.put(position, "", version);
+      const response = version === undefined ? undefined : await ring.put(position, "", version);
       // If the update was rejected, the object stays in `#large`, for a retry after the next
       // snapshot.
-      const isRejected = answer?.kind === "refused";
+      const isRejected = response?.kind === "refused";
       if (!isRejected && this.#large.get(place)?.position === position) this.#forget(place);
       await pause(clock, emptyingPauseMs);
     }

@@ -131,7 +131,7 @@ export class LogWriter {
   #isStopped = false;
   readonly #backoff = new Backoff({ minMs: retryMs, maxMs: slowRetryMs });
   #failed: FailedWrite = { position: 0, untilMs: 0, why: undefined };
-  readonly #figures = {
+  readonly #stats = {
     writtenCount: 0,
     takenCount: 0,
     refusedCount: 0,
@@ -144,8 +144,8 @@ export class LogWriter {
     this.#reservations = new LogReservations(deps.ring);
   }
 
-  get figures(): WriteStats {
-    return { ...this.#figures };
+  get stats(): WriteStats {
+    return { ...this.#stats };
   }
 
   open(): void {
@@ -345,8 +345,8 @@ export class LogWriter {
       if (!mayWrite(machine.state, "kubernetes", one.kind)) {
         // Proposals wait while this log is not writable, for example before the first leader. They
         // fail if the cluster has finished a move to Raft.
-        const home = moveFinishedTo(machine.state, "kubernetes");
-        if (home !== undefined && !this.#mayTakeEffect(one)) this.#end(one, movedError(home));
+        const backend = moveFinishedTo(machine.state, "kubernetes");
+        if (backend !== undefined && !this.#mayTakeEffect(one)) this.#end(one, movedError(backend));
         continue;
       }
       if (one.epoch !== undefined && !isOwnEpoch(one.epoch)) {
@@ -389,19 +389,19 @@ export class LogWriter {
     const offeredBefore = batch.map((one) => one.offeredAt);
     for (const one of batch) one.offeredAt = position;
     limits.onBatch(data.length);
-    this.#figures.writtenBytes += data.length;
+    this.#stats.writtenBytes += data.length;
     const next = this.#reservations.get(position + 1);
     const writing = ring.put(position, data, over, { previous, next });
     // The next write then has no request to wait for.
     if (namesNext(position + 1)) this.#reservations.reserveAhead(position + 2).catch(onFatal);
-    const answer = await writing.catch((thrown: unknown) => {
+    const response = await writing.catch((thrown: unknown) => {
       if (!(thrown instanceof MasterError)) throw thrown;
       return { kind: "unknown", retryAfterMs: retryAfterMsOf(thrown) } as const;
     });
-    if (answer.kind === "written") {
-      this.#figures.writtenCount += 1;
+    if (response.kind === "written") {
+      this.#stats.writtenCount += 1;
       this.#backoff.reset();
-      const { resourceVersion } = answer;
+      const { resourceVersion } = response;
       follower.onWritten({ position, data, resourceVersion, next }, entries);
       // This member learns of its write before other members do and would also get the next
       // position, so it pauses briefly to give other active writers a chance.
@@ -411,25 +411,25 @@ export class LogWriter {
     // A rejected write did not take effect, but an earlier one without a response still may. After
     // a conflict ("taken"), the outcome is unknown until the position is read, because a proxy may
     // have sent this write twice, so that it conflicts with itself.
-    if (answer.kind === "refused" || answer.kind === "gone") {
+    if (response.kind === "refused" || response.kind === "gone") {
       for (const [at, one] of batch.entries()) one.offeredAt = offeredBefore[at] ?? 0;
     }
-    await this.#onFailure(answer, position);
-    if (answer.kind === "taken") this.#onPositionTaken(batch);
+    await this.#onFailure(response, position);
+    if (response.kind === "taken") this.#onPositionTaken(batch);
   }
 
-  async #onFailure(answer: Failure, position: number): Promise<void> {
+  async #onFailure(response: Failure, position: number): Promise<void> {
     const { follower } = this.#deps;
-    if (answer.kind === "taken") this.#figures.takenCount += 1;
+    if (response.kind === "taken") this.#stats.takenCount += 1;
     else {
-      const why = answer.kind === "unknown" ? undefined : rejectedError(answer).message;
-      this.#delayRetry(position, answer.kind === "gone" ? 0 : answer.retryAfterMs, why);
-      if (answer.kind === "unknown") {
-        this.#figures.unknownCount += 1;
+      const why = response.kind === "unknown" ? undefined : rejectedError(response).message;
+      this.#delayRetry(position, response.kind === "gone" ? 0 : response.retryAfterMs, why);
+      if (response.kind === "unknown") {
+        this.#stats.unknownCount += 1;
         follower.onUnknownResult();
       } else {
-        this.#figures.refusedCount += 1;
-        follower.onRejected(position, answer);
+        this.#stats.refusedCount += 1;
+        follower.onRejected(position, response);
       }
     }
     await follower.sync();

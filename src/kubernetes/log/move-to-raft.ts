@@ -69,18 +69,18 @@ export class MoveToRaft implements MoveAdmin {
   async move(to: Backend, { moveId, waitsForMaster, ...options }: MoveOptions): Promise<MoveView> {
     await this.#catchUp(options);
     if (to === "kubernetes") {
-      if (this.#home === "kubernetes") return this.#view();
+      if (this.#backend === "kubernetes") return this.#view();
       throw new MasterError("wrong_state", movedAwayText);
     }
     if (moveId !== undefined) return this.#progressOf(moveId);
     if (waitsForMaster === true && (await this.#lacksMaster())) return notStartedView;
-    if (this.#home === "kubernetes") await this.#propose({ step: "request" }, options);
+    if (this.#backend === "kubernetes") await this.#propose({ step: "request" }, options);
     // A cancellation may have followed the request at once.
-    return this.#home === "raft" ? this.#view() : this.#progressOf(this.#move?.id ?? 0);
+    return this.#backend === "raft" ? this.#view() : this.#progressOf(this.#move?.id ?? 0);
   }
 
   async #lacksMaster(): Promise<boolean> {
-    const isOpen = (): boolean => this.#home === "kubernetes";
+    const isOpen = (): boolean => this.#backend === "kubernetes";
     return isOpen() && !(await this.#deps.notice.isCurrent()) && isOpen();
   }
 
@@ -88,13 +88,14 @@ export class MoveToRaft implements MoveAdmin {
     await this.#catchUp(options);
     if (this.#isLedInRaft) {
       const isArriving =
-        this.#state.cluster.backendMove?.to === "kubernetes" || this.#home === "kubernetes";
+        this.#state.cluster.backendMove?.to === "kubernetes" || this.#backend === "kubernetes";
       throw new MasterError("wrong_state", isArriving ? cancelOnRaftText : this.#ledInRaftText());
     }
     if (this.#move?.id === unrecordedMoveId) {
       await proposeStep(this.#proposer, { kind: "cluster.move", to: "kubernetes" }, options);
     } else if (isEnabled(this.#state.cluster, "moveRecord")) {
-      // This is also written without a known move, because it must follow any request that timed out.
+      // This is also written without a known move, because it must follow any request that timed
+      // out.
       await this.#propose({ step: "cancel" }, options);
     }
     return onKubernetesView;
@@ -114,8 +115,8 @@ export class MoveToRaft implements MoveAdmin {
     return this.#deps.machine.state;
   }
 
-  /** A master that has not read a cluster yet counts as its home. */
-  get #home(): Backend {
+  /** Kubernetes, until this master has read a cluster. */
+  get #backend(): Backend {
     const { cluster } = this.#state;
     return cluster.clusterUuid === "" ? "kubernetes" : backendOf(cluster);
   }
@@ -135,10 +136,10 @@ export class MoveToRaft implements MoveAdmin {
   }
 
   #view(): MoveView {
-    const home = this.#home;
-    if (home === "kubernetes") return this.#isLedInRaft ? arrivingView : onKubernetesView;
+    const backend = this.#backend;
+    if (backend === "kubernetes") return this.#isLedInRaft ? arrivingView : onKubernetesView;
     if (!this.#isLedInRaft) return { ...waitingView, ...idFieldOf(this.#move) };
-    return { home, isDone: true, text: this.#ledInRaftText() };
+    return { backend, isDone: true, text: this.#ledInRaftText() };
   }
 
   #ledInRaftText(): string {
@@ -168,22 +169,22 @@ export class MoveToRaft implements MoveAdmin {
 }
 
 const onKubernetesView: MoveView = {
-  home: "kubernetes",
+  backend: "kubernetes",
   isDone: true,
   text: "the cluster is on the Kubernetes API",
 };
 const arrivingView: MoveView = {
-  home: "kubernetes",
+  backend: "kubernetes",
   isDone: false,
   text: "waiting for a master in Kubernetes mode to lead the cluster",
 };
 const notStartedView: MoveView = {
-  home: "kubernetes",
+  backend: "kubernetes",
   isDone: false,
   text: "waiting until a master with --from-kubernetes runs and has copied the cluster",
 };
 const waitingView: MoveView = {
-  home: "raft",
+  backend: "raft",
   isDone: false,
   text: "waiting for the master that was started with --from-kubernetes",
 };

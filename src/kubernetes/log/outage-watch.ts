@@ -17,7 +17,10 @@ const tooManyRequests = 429;
 export class OutageWatch {
   readonly #clock: Pick<Clock, "monotonicMs">;
   #contactMs = Number.NEGATIVE_INFINITY;
-  /** Start of the newest request that etcd has answered. Its response may have arrived much later. */
+  /**
+   * Start of the newest request to which etcd has responded. Its response may have arrived much
+   * later.
+   */
   #provenMs = Number.NEGATIVE_INFINITY;
   /** Time at which a request last failed or a watch ended. */
   #brokenMs = Number.NEGATIVE_INFINITY;
@@ -53,12 +56,12 @@ export class OutageWatch {
     return {
       call: async (method, path, options) => {
         const sentMs = this.#clock.monotonicMs();
-        const answer = await kube.call(method, path, options).catch((thrown: unknown) => {
+        const response = await kube.call(method, path, options).catch((thrown: unknown) => {
           this.#onBroken();
           throw thrown;
         });
-        this.#onAnswer(answer, sentMs);
-        return answer;
+        this.#onResponse(response, sentMs);
+        return response;
       },
       watch: (path, resourceVersion, sink) => {
         this.#hasWatch = true;
@@ -76,7 +79,7 @@ export class OutageWatch {
     };
   }
 
-  #onAnswer({ status }: KubeResponse, sentMs: number): void {
+  #onResponse({ status }: KubeResponse, sentMs: number): void {
     // A load balancer sends such a status while the API server is down. So does an overloaded
     // server, but its watches stay open.
     if (status >= 500 && !this.#hasWatch) this.#onBroken();

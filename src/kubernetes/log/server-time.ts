@@ -31,7 +31,7 @@ export class ServerTime implements Pick<Clock, "wallMs" | "monotonicMs"> {
       call: async (method, path, options) => {
         const sentMs = this.#clock.monotonicMs();
         const response = await kube.call(method, path, options);
-        if (response.dateMs !== undefined) this.onAnswer(response.dateMs, sentMs);
+        if (response.dateMs !== undefined) this.onResponse(response.dateMs, sentMs);
         return response;
       },
       watch: (path, resourceVersion, sink) => kube.watch(path, resourceVersion, sink),
@@ -46,7 +46,7 @@ export class ServerTime implements Pick<Clock, "wallMs" | "monotonicMs"> {
    * between request and response, the server's time was in the second that starts at `dateMs`. This
    * gives a range of possible offsets, and an offset outside the range moves to its nearest end.
    */
-  onAnswer(dateMs: number, sentMs: number): void {
+  onResponse(dateMs: number, sentMs: number): void {
     const earliestMs = dateMs - this.#clock.monotonicMs();
     const latestMs = dateMs + 999 - sentMs;
     this.#offsetMs = Math.min(latestMs, Math.max(earliestMs, this.#offsetMs));

@@ -27,7 +27,11 @@ import { LogGuard } from "./log-guard.js";
 import { MoveRunner, type MoveRunnerDeps } from "./move-runner.js";
 import { isFinished, unmarkCommand } from "./move-steps.js";
 
-const onRaftView: MoveView = { home: "raft", isDone: true, text: "the cluster is on Raft masters" };
+const onRaftView: MoveView = {
+  backend: "raft",
+  isDone: true,
+  text: "the cluster is on Raft masters",
+};
 
 export class MoveToKubernetes implements MoveAdmin {
   readonly #deps: MoveRunnerDeps;
@@ -112,7 +116,8 @@ export class MoveToKubernetes implements MoveAdmin {
     if (acceptsDataLoss) await this.#requireNoDataNodes();
     if (this.#runner.move?.id === unrecordedMoveId) this.#runner.cancelUnrecorded(acceptsDataLoss);
     else if (isEnabled(side.state().cluster, "moveRecord")) {
-      // This is also written without a known move, because it must follow any request that timed out.
+      // This is also written without a known move, because it must follow any request that timed
+      // out.
       await this.#propose({ step: "cancel", acceptsDataLoss }, { ...options, epoch });
     } else if (!(await side.confirm(epoch, { ...options, deadlineMs }))) throw notLeader();
     this.#runner.wake();
@@ -152,9 +157,9 @@ export class MoveToKubernetes implements MoveAdmin {
   }
 
   #progressOf(move: BackendMove | undefined): MoveView {
-    const home = backendOf(this.#deps.side.state().cluster);
-    if (move?.phase === "finished") return { home, isDone: true, text: finishedText };
-    return { home, isDone: false, text: this.#runner.progressText, ...idFieldOf(move) };
+    const backend = backendOf(this.#deps.side.state().cluster);
+    if (move?.phase === "finished") return { backend, isDone: true, text: finishedText };
+    return { backend, isDone: false, text: this.#runner.progressText, ...idFieldOf(move) };
   }
 
   #requireMovable(): void {

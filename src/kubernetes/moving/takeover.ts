@@ -66,7 +66,9 @@ class Takeover {
   readonly #backoff = new Backoff({ minMs: logRetryMs, maxMs: logRetryMaxMs });
   /** False until the log was read to its end. Earlier entries can describe earlier moves. */
   #isAtEnd = false;
-  /** Monotonic start time of the last read that found no request for a move at the end of the log. */
+  /**
+   * Monotonic start time of the last read that found no request for a move at the end of the log.
+   */
   #openAtMs = Number.NEGATIVE_INFINITY;
   #timer: TimerHandle | undefined;
   #restoresCount = 0;
@@ -258,15 +260,18 @@ class Takeover {
     const isReserving = namesNext(position, log.ring.size, { base, cluster: state.cluster });
     const next = isReserving ? await log.ring.reserve(position + 1) : undefined;
     this.#hasSentEntry = true;
-    const answer = await log.ring.put(position, data, over, { previous, next });
-    if (answer.kind === "written") {
-      const { resourceVersion } = answer;
+    const response = await log.ring.put(position, data, over, { previous, next });
+    if (response.kind === "written") {
+      const { resourceVersion } = response;
       this.#follower.onWritten({ position, data, resourceVersion, next }, [entry]);
       return;
     }
-    if (answer.kind !== "taken") {
+    if (response.kind !== "taken") {
       this.#follower.onUnknownResult();
-      await pause(clock, this.#backoff.nextMs(answer.kind === "refused" ? answer.retryAfterMs : 0));
+      await pause(
+        clock,
+        this.#backoff.nextMs(response.kind === "refused" ? response.retryAfterMs : 0),
+      );
     }
     await this.#follower.sync();
   }

@@ -37,7 +37,7 @@ export interface UnaryClientOptions<Failure> {
   readonly dial: (dialling: ConnectCallbacks) => Duplex;
   /** With many calls, pass a SharedTimer, so that their deadlines share one system timer. */
   readonly clock: Clock;
-  readonly answerBytesMax: number;
+  readonly responseBytesMax: number;
   /** Called when an established connection ends. */
   readonly onDisconnect?: (() => void) | undefined;
   readonly failureOf: (status: CallStatus, stage: CallStage) => Failure;
@@ -88,10 +88,10 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
         settle(message, "waiting");
         return;
       }
-      const { clock, answerBytesMax } = this.#options;
+      const { clock, responseBytesMax } = this.#options;
       const deadlineAtMs = clock.monotonicMs() + deadlineMs;
       const group = cancelGroupOf(signal);
-      const parts = { path, message, answerBytesMax, deadlineAtMs, group, settle };
+      const parts = { path, message, responseBytesMax, deadlineAtMs, group, settle };
       this.#begin(new ClientCall(parts, this), deadlineMs);
     });
   }
@@ -243,7 +243,7 @@ interface CallOwner {
 interface CallParts {
   readonly path: string;
   readonly message: Buffer;
-  readonly answerBytesMax: number;
+  readonly responseBytesMax: number;
   readonly deadlineAtMs: number;
   readonly group: CancelGroup;
   readonly settle: (end: CallResult, stage: CallStage) => void;
@@ -262,9 +262,9 @@ class ClientCall implements ResponseListener {
   wasRetried = false;
   isOver = false;
   bagPosition = -1;
-  #isAnswered = false;
+  #hasResponse = false;
   #reader: MessageReader | undefined;
-  #answer: Buffer | undefined;
+  #response: Buffer | undefined;
 
   constructor(parts: CallParts, owner: CallOwner) {
     this.parts = parts;
@@ -284,11 +284,11 @@ class ClientCall implements ResponseListener {
     if (this.stream !== undefined) this.connection?.cancel(this.stream);
     this.#owner.onOver(this);
     const isConnected = (this.connection?.heardCount ?? 0) > 0;
-    this.parts.settle(end, this.#isAnswered ? "answered" : isConnected ? "waiting" : "connecting");
+    this.parts.settle(end, this.#hasResponse ? "answered" : isConnected ? "waiting" : "connecting");
   }
 
   onHead(httpStatus: number, fields: readonly HeaderField[], isLast: boolean): void {
-    this.#isAnswered = true;
+    this.#hasResponse = true;
     const status = isLast ? statusIn(fields) : undefined;
     const refusal = status ?? refusalIn(httpStatus, fields);
     if (refusal !== undefined) this.#finish(refusal);
@@ -297,13 +297,13 @@ class ClientCall implements ResponseListener {
 
   onData(bytes: Buffer, isLast: boolean): void {
     try {
-      this.#reader ??= new MessageReader(rulesOf(this.parts.answerBytesMax));
+      this.#reader ??= new MessageReader(rulesOf(this.parts.responseBytesMax));
       for (const message of this.#reader.read(bytes)) {
-        if (this.#answer !== undefined) {
+        if (this.#response !== undefined) {
           throw new MessageError(grpcCodes.UNIMPLEMENTED, "Too many responses received");
         }
         // The buffer of the connection is used again, so the message must be copied.
-        this.#answer = message.buffer === bytes.buffer ? Buffer.from(message) : message;
+        this.#response = message.buffer === bytes.buffer ? Buffer.from(message) : message;
       }
     } catch (thrown) {
       if (!(thrown instanceof MessageError)) throw thrown;
@@ -325,7 +325,7 @@ class ClientCall implements ResponseListener {
   #finish(status: CallStatus): void {
     if (status.code !== okCode) this.end(status);
     else if (this.#reader?.isWithinMessage === true) this.end(cutOff);
-    else this.end(this.#answer ?? noMessage);
+    else this.end(this.#response ?? noMessage);
   }
 }
 

@@ -15,7 +15,7 @@ import type { EqualCalls, EqualCallFinder, HandlerResult, ServedCall } from "./e
 import { inflate, MessageError, MessageReader, prefixOf } from "./messages.js";
 import { fieldOf, metadataBytesOf, metadataOf, timeoutMsOf } from "./request-fields.js";
 import {
-  answerHead,
+  responseHead,
   type CallStatus,
   headWith,
   okTail,
@@ -42,7 +42,7 @@ export interface Method {
 export interface CallServer {
   readonly clock: Pick<Clock, "wallMs" | "after">;
   readonly requestBytesMax: number;
-  readonly answerBytesMax: number;
+  readonly responseBytesMax: number;
   readonly equalCallFinder: EqualCallFinder;
   readonly onThrown: (method: string, thrown: unknown) => void;
 }
@@ -157,7 +157,7 @@ export class Call implements StreamListener, ServedCall {
     }
     if (!this.#hasSentHead) {
       this.#hasSentHead = true;
-      this.#stream.sendHeaders(answerHead, false);
+      this.#stream.sendHeaders(responseHead, false);
     }
     this.#stream.sendData(prefixOf(bytes), false);
     this.#stream.sendData(bytes, false, onSent);
@@ -188,7 +188,7 @@ export class Call implements StreamListener, ServedCall {
       trailer === undefined
         ? okTail
         : tailOf({ code: grpcCodes.OK, details: "", metadata: trailer }, false);
-    return { head: answerHead, body: [prefixOf(bytes), bytes], tail };
+    return { head: responseHead, body: [prefixOf(bytes), bytes], tail };
   }
 
   end(outcome: Outcome): void {
@@ -199,7 +199,7 @@ export class Call implements StreamListener, ServedCall {
     }
     this.#isDoneSending = true;
     if (!this.#hasSentHead) {
-      this.#stream.answer(outcome);
+      this.#stream.respond(outcome);
       return;
     }
     for (const part of outcome.body) this.#stream.sendData(part, false);
@@ -313,7 +313,7 @@ export class Call implements StreamListener, ServedCall {
       this.#server.onThrown(this.#method.path, thrown);
       return { code: grpcCodes.INTERNAL, details: "Error serializing response" };
     }
-    const bytesMax = this.#server.answerBytesMax;
+    const bytesMax = this.#server.responseBytesMax;
     if (bytes.length <= bytesMax) return bytes;
     const sizes = `${String(bytes.length)} vs ${String(bytesMax)}`;
     const details = `the response is larger than max (${sizes})`;

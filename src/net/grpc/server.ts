@@ -30,7 +30,7 @@ export interface GrpcServerOptions {
   readonly connection: Omit<ConnectionLimits, "streamWindowBytes">;
   /** Maximum size of a request message, also after decompression. */
   readonly requestBytesMax: number;
-  readonly answerBytesMax: number;
+  readonly responseBytesMax: number;
   readonly onMisbehaviour: (peer: string, text: string) => void;
   /** Identifies the caller before its request is read. Throws a status to reject the call. */
   readonly admit: (call: ArrivingCall) => unknown;
@@ -75,11 +75,17 @@ export class GrpcServer {
 
   constructor(options: GrpcServerOptions) {
     this.#admit = options.admit;
-    const { clock, requestBytesMax, answerBytesMax, onThrown, onMisbehaviour } = options;
+    const { clock, requestBytesMax, responseBytesMax, onThrown, onMisbehaviour } = options;
     // Almost all calls end before their deadline, so they share a timer.
     const timer = new SharedTimer(clock);
     const equalCallFinder = new EqualCallFinder();
-    this.#callServer = { clock: timer, requestBytesMax, answerBytesMax, equalCallFinder, onThrown };
+    this.#callServer = {
+      clock: timer,
+      requestBytesMax,
+      responseBytesMax,
+      equalCallFinder,
+      onThrown,
+    };
     // A complete request must fit into the window of a stream.
     const streamWindowBytes = requestBytesMax + prefixBytes;
     const limits = { ...options.connection, streamWindowBytes };

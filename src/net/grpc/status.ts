@@ -19,12 +19,12 @@ const head: readonly Header[] = [
   [":status", "200"],
   ["content-type", "application/grpc+proto"],
 ];
-export const answerHead: Buffer = encodeHeaders(head);
+export const responseHead: Buffer = encodeHeaders(head);
 export const okTail: Buffer = encodeHeaders([["grpc-status", "0"]]);
 
 export function headWith(metadata: Metadata): Buffer {
   const headers = headersOf(metadata);
-  return headers.length === 0 ? answerHead : encodeHeaders([...head, ...headers]);
+  return headers.length === 0 ? responseHead : encodeHeaders([...head, ...headers]);
 }
 
 /** `isTrailersOnly` must be true if no headers were sent. */

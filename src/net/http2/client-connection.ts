@@ -24,7 +24,7 @@ import {
 } from "./frames.js";
 import { ResponseBlocks, type ResponseBlock } from "./headers.js";
 import type { HeaderField } from "./hpack.js";
-import { answerWindowBytes, requestsAssumedMax, requestsUnsentBytesMax } from "./limits.js";
+import { responseWindowBytes, requestsAssumedMax, requestsUnsentBytesMax } from "./limits.js";
 import { readBytesMax, streamIdMax } from "./limits.js";
 import type { HttpMessage, SendingStream } from "./sender.js";
 
@@ -77,7 +77,7 @@ export class ClientStream implements SendingStream {
   sendWindow: number;
   waiting: SendingStream["waiting"];
   unreadMs = 0;
-  receiveWindow: number = answerWindowBytes;
+  receiveWindow: number = responseWindowBytes;
   hasHead = false;
   isSent = false;
   /**
@@ -290,7 +290,7 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
     this.#isOpen = true;
     const settings = [
       [settingId.enablePush, 0],
-      [settingId.initialWindowBytes, answerWindowBytes],
+      [settingId.initialWindowBytes, responseWindowBytes],
     ] as const;
     this.#endpoint.output.write(Buffer.concat([preface, greeting(settings)]));
     if (this.hasRoom) this.#owner.onRoom(this);
@@ -341,8 +341,8 @@ export class ClientConnection implements EndpointOwner<ClientStream> {
   }
 
   #replenishWindow(stream: ClientStream): void {
-    const missing = answerWindowBytes - stream.receiveWindow;
-    if (missing * 2 < answerWindowBytes) return;
+    const missing = responseWindowBytes - stream.receiveWindow;
+    if (missing * 2 < responseWindowBytes) return;
     stream.receiveWindow += missing;
     this.#endpoint.control(windowUpdateFrame(stream.id, missing));
   }

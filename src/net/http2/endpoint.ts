@@ -1,7 +1,7 @@
 /**
  * The common part of both sides of an HTTP/2 connection (RFC 9113). It reads frames, checks their
- * order, answers SETTINGS and PING, and manages the window of the connection. The other side is not
- * trusted: limits.ts has a limit for every kind of frame.
+ * order, responds to SETTINGS and PING, and manages the window of the connection. The other side is
+ * not trusted: limits.ts has a limit for every kind of frame.
  */
 import type { Duplex } from "node:stream";
 
@@ -314,7 +314,7 @@ export class FrameCounts {
 
   /**
    * Lowers the counts of PING and WINDOW_UPDATE frames after DATA frames were sent. The other side
-   * may answer each DATA frame with a PING and window updates.
+   * may respond to each DATA frame with a PING and window updates.
    */
   sentData(framesCount: number): void {
     const counts = this.#counts;

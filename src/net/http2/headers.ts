@@ -1,5 +1,5 @@
 /**
- * Decodes and checks the headers of requests ("heads") and of responses ("answers"), as defined in
+ * Decodes and checks the headers of requests ("heads") and of responses, as defined in
  * RFC 9113, section 8. Connections often repeat the same header block, so each connection caches
  * the results of its recent blocks.
  */

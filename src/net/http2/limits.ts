@@ -31,7 +31,7 @@ export const repeatedBlockBytesMax = 1024;
 /** Limit of concurrent requests that a client assumes until it receives the limit of the server. */
 export const requestsAssumedMax = 100;
 /** Receive window of a client for each response. */
-export const answerWindowBytes: number = 1024 * 1024;
+export const responseWindowBytes: number = 1024 * 1024;
 export const readBytesMax: number = 64 * 1024;
 /** Maximum total size of the requests that wait for the server to open its flow-control window. */
 export const requestsUnsentBytesMax: number = 128 * 1024 * 1024;
@@ -79,7 +79,7 @@ export const headerBlockMsMax = 10_000;
 /** Maximum time for a client to send the body of a unary request. */
 export const requestMsMax = 60_000;
 /** Maximum time that a complete response waits for the client to open its flow-control window. */
-export const answerUnreadMsMax = 60_000;
+export const responseUnreadMsMax = 60_000;
 /** Time for the client to close a connection after the server has sent its last frame. */
 export const closeMsMax = 2000;
 /** Jitter of the maximum age of a connection, so that connections do not end at the same time. */
@@ -109,8 +109,8 @@ export const frameAllowances: Readonly<Record<LimitedFrame, FrameAllowance>> = {
   // Clients that measure bandwidth change their window up to ten times a second.
   settings: { name: "SETTINGS", burst: 100, perSecond: 50 },
   // After a cancellation or a deadline, a normal client may reset all its streams and start them
-  // again. Such a client resets streams no faster than the server could answer them. An attacker
-  // resets streams many times faster.
+  // again. Such a client resets streams no faster than the server could respond to them. An
+  // attacker resets streams many times faster.
   reset: { name: "RST_STREAM", burst: 10_000, perSecond: 2000 },
   refused: { name: "refused HEADERS", burst: 2000, perSecond: 1000 },
   windowUpdate: { name: "WINDOW_UPDATE", burst: 10_000, perSecond: 1000 },

@@ -15,7 +15,7 @@ import {
 } from "./frames.js";
 import { dynamicTableSizeZero } from "./hpack.js";
 import {
-  answerUnreadMsMax,
+  responseUnreadMsMax,
   dataCopiedBytesMax,
   sentFrameBytesMax,
   windowBytesDefault,
@@ -185,7 +185,7 @@ export class Sender {
     for (const stream of this.#waitingStreams) {
       if (stream.waiting?.at(-1)?.isLast !== true) continue;
       stream.unreadMs += ms;
-      if (stream.unreadMs > answerUnreadMsMax) unread.push(stream);
+      if (stream.unreadMs > responseUnreadMsMax) unread.push(stream);
     }
     return unread;
   }

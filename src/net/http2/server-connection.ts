@@ -171,7 +171,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
     this.#end(stream, true);
   }
 
-  answered(stream: Http2Stream): void {
+  responded(stream: Http2Stream): void {
     // The response is complete, so the client can stop sending the rest of its request.
     if (!stream.isRequestWhole) this.#output.write(resetFrame(stream.id, errorCode.none));
     this.#end(stream, !stream.isRequestWhole);
@@ -429,7 +429,7 @@ interface StreamOwner {
   readonly socket: Duplex;
   readonly sender: Sender;
   reset(stream: Http2Stream, code: ErrorCode): void;
-  answered(stream: Http2Stream): void;
+  responded(stream: Http2Stream): void;
   consumed(stream: Http2Stream, bytes: number): void;
 }
 
@@ -474,7 +474,7 @@ export class Http2Stream implements SendingStream {
     return this.#owner.socket;
   }
 
-  answer(response: HttpMessage): void {
+  respond(response: HttpMessage): void {
     if (!this.isClosed) this.#owner.sender.message(this, response);
   }
 
@@ -499,7 +499,7 @@ export class Http2Stream implements SendingStream {
   }
 
   onSent(): void {
-    this.#owner.answered(this);
+    this.#owner.responded(this);
   }
 }
 

@@ -57,7 +57,9 @@ export function rejectHello(hello: PeerHello, receiver: Receiver): Refusal | und
   return { code, text };
 }
 
-/** Contains advice, because older releases do not know the code `outdated` and only log the text. */
+/**
+ * Contains advice, because older releases do not know the code `outdated` and only log the text.
+ */
 const outdatedText =
   "runs a release that is too old for this cluster: start it with the release of the other members";
 
@@ -93,7 +95,7 @@ function rejectGuest(
   return peerAddress === "" || memberId === selfId ? "malformed" : undefined;
 }
 
-export function answerProbe(notice: ProbeNotice, { handlers }: Receiver): PeerProbeResponse {
+export function respondToProbe(notice: ProbeNotice, { handlers }: Receiver): PeerProbeResponse {
   const { founders = [], cluster, sender, newer } = notice;
   if (sender !== undefined) handlers.meet(sender);
   if (newer !== undefined) handlers.onNewerIncarnation(newer);
@@ -108,14 +110,14 @@ const otherCluster = {
   message: "cluster uuid mismatch",
 } as const;
 
-export async function answerAdminister(
+export async function respondToAdminister(
   call: AdministerCall,
   { cluster, handlers }: Receiver,
 ): Promise<AdministerResult> {
   return cluster?.clusterUuid === call.clusterUuid ? handlers.onAdminister(call) : otherCluster;
 }
 
-export async function answerForward(
+export async function respondToForward(
   clusterUuid: string,
   request: ForwardRequest,
   { cluster, handlers }: Receiver,
@@ -127,7 +129,7 @@ export async function answerForward(
 }
 
 /** Returns undefined if the snapshot does not exist, or the caller is in another cluster. */
-export function answerFetchSnapshot(
+export function respondToFetchSnapshot(
   clusterUuid: string,
   snapshot: SnapshotId,
   { cluster, handlers }: Receiver,

@@ -1,6 +1,6 @@
 /**
  * Limits of the communication between members. Members use gRPC, and for frequent messages a faster
- * "plain" connection without gRPC (see direct/link.ts).
+ * direct connection without gRPC (see direct/link.ts).
  */
 import type { ChannelOptions } from "@grpc/grpc-js";
 
@@ -50,31 +50,31 @@ export const openingStaleMs: number = 1000;
 export const peerKeepaliveTimeoutMs = 2000;
 export const peerKeepaliveIntervalMs = 5000;
 /**
- * Maximum size of a frame on a plain connection: `frameFullBytes`, plus a last message of the
+ * Maximum size of a frame on a direct connection: `frameFullBytes`, plus a last message of the
  * maximum size.
  */
 export const directFrameBytesMax: number = frameFullBytes + peerMessageBytesMax;
-/** Maximum number of entries in an append on a plain connection. */
+/** Maximum number of entries in an append on a direct connection. */
 export const appendEntriesMax = 4096;
-/** Time for an incoming connection to send the first bytes, which show if it is plain or gRPC. */
+/** Time for an incoming connection to send the first bytes, which show if it is direct or gRPC. */
 export const openingBytesTimeoutMs = 5000;
 export const directOpeningTimeoutMs = 2000;
-/** Number of failures in a row after which a member pauses plain connections to a peer. */
-export const plainFailuresMax = 3;
+/** Number of failures in a row after which a member pauses direct connections to a peer. */
+export const directFailuresMax = 3;
 /**
- * Time until the next attempt after `plainFailuresMax` failures, during which all messages use
- * gRPC. A plain connection that lasts this long resets the count of failures.
+ * Time until the next attempt after `directFailuresMax` failures, during which all messages use
+ * gRPC. A direct connection that lasts this long resets the count of failures.
  */
-export const plainPauseMs = 60_000;
+export const directPauseMs = 60_000;
 /**
  * Time for which the leader collects its responses to accepted proposals, to send them together.
  */
 export const confirmationDelayMs = 5;
 /**
- * Maximum number of proposals that wait for a response on a plain connection. Further ones use
+ * Maximum number of proposals that wait for a response on a direct connection. Further ones use
  * gRPC.
  */
-export const plainForwardsMax = 32_768;
+export const directForwardsMax = 32_768;
 
 assert(peerMessageBytesMax < outboxBytesMax, "the outbox must hold at least one message");
 assert(reconnectBackoffMinMs < reconnectBackoffMaxMs, "invalid reconnect back-off range");

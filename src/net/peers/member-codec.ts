@@ -68,7 +68,10 @@ export function encodeProbe(response: PeerProbeResponse): ProbeResponse {
     member_id: response.memberId,
     node_id: response.nodeId,
     peers: [...response.peers],
-    formation: response.formation === undefined ? null : encodeFormation(response.formation),
+    formation:
+      response.bootstrapRecord === undefined
+        ? null
+        : encodeBootstrapRecord(response.bootstrapRecord),
     joining: response.joining,
     replaces: response.replaces?.memberId ?? 0,
     replaces_reason: response.replaces?.reason ?? "",
@@ -96,7 +99,7 @@ export function decodeProbe(wire: ProbeResponse__Output): PeerProbeResponse {
     memberId: memberId(wire.member_id, "member_id"),
     nodeId: text(wire.node_id, "node_id"),
     peers: [...wire.peers],
-    formation: wire.formation === null ? undefined : decodeFormation(wire.formation),
+    bootstrapRecord: wire.formation === null ? undefined : decodeBootstrapRecord(wire.formation),
     joining: wire.joining,
     replaces:
       wire.replaces === 0
@@ -156,17 +159,17 @@ export function decodeNewerMaster(bytes: Buffer): Introduction | undefined {
   }
 }
 
-function encodeFormation(formation: BootstrapRecord): Formation {
-  const { clusterUuid, members, featureVersion } = formation;
+function encodeBootstrapRecord(bootstrapRecord: BootstrapRecord): Formation {
+  const { clusterUuid, members, featureVersion } = bootstrapRecord;
   return {
     cluster_uuid: clusterUuid,
     members: members.map(encodeAddress),
-    incarnation: encodeIncarnation(formation.incarnation),
+    incarnation: encodeIncarnation(bootstrapRecord.incarnation),
     ...(featureVersion === undefined ? {} : { feature_version: featureVersion }),
   };
 }
 
-function decodeFormation(wire: Formation__Output): BootstrapRecord {
+function decodeBootstrapRecord(wire: Formation__Output): BootstrapRecord {
   if (wire.members.length > membersCountMax) {
     throw malformed("formation.members", wire.members.length);
   }

@@ -1,6 +1,6 @@
 /**
  * The outgoing connection to a peer. It has a gRPC stream, which starts with a hello that
- * identifies both members. If the peer supports it, frequent messages use a "plain" connection,
+ * identifies both members. If the peer supports it, frequent messages use a direct connection,
  * which is faster because it does not use gRPC (see direct/link.ts).
  *
  * Messages are dropped while the stream is not open, or while too much data waits to be sent. If
@@ -38,7 +38,7 @@ import { decodeNewerMaster, encodeReport } from "./member-codec.js";
 import { encodeMessage } from "./message-codec.js";
 import { PeerAddresses } from "./peer-addresses.js";
 import { DirectLink } from "./direct/link.js";
-import { plainTokenKey, plainVersion, plainVersionKey } from "./direct/records.js";
+import { directTokenKey, directVersion, directVersionKey } from "./direct/records.js";
 import type {
   DataFacts,
   ForwardRequest,
@@ -62,7 +62,7 @@ export interface SelfFacts {
   readonly featureVersion: number;
   readonly release: string | undefined;
   readonly zone: string | undefined;
-  readonly opensPlain: boolean;
+  readonly opensDirect: boolean;
   readonly describeData: () => DataFacts;
 }
 
@@ -90,8 +90,8 @@ type LinkState =
   | {
       readonly kind: "up";
       readonly stream: ClientWritableStream<PeerFrame>;
-      /** Undefined if the peer does not support plain connections. */
-      readonly plain: DirectLink | undefined;
+      /** Undefined if the peer does not support direct connections. */
+      readonly direct: DirectLink | undefined;
       /** Size of the data that the stream has not sent yet. */
       outstandingBytes: number;
     }
@@ -135,8 +135,8 @@ export class PeerLink {
     return this.isUp ? this.#addresses.current : undefined;
   }
 
-  get isPlain(): boolean {
-    return this.#state.kind === "up" && this.#state.plain?.isUp === true;
+  get isDirect(): boolean {
+    return this.#state.kind === "up" && this.#state.direct?.isUp === true;
   }
 
   get droppedMessages(): number {
@@ -207,10 +207,10 @@ export class PeerLink {
       timer.cancel();
       const reachedAt = stream.getPeer();
       const isSecured = stream.getAuthContext()?.transportSecurityType !== undefined;
-      const plain = this.#openPlain(reachedAt, metadata, isSecured);
+      const direct = this.#openDirect(reachedAt, metadata, isSecured);
       if (/:\d+$/.test(reachedAt))
         this.#addresses.noteReached(hostPortText(splitAddress(reachedAt)));
-      this.#state = { kind: "up", stream, plain, outstandingBytes: 0 };
+      this.#state = { kind: "up", stream, direct, outstandingBytes: 0 };
       this.#resetDelays();
       this.#isLostOnFailure = false;
       this.#log.info({ event: "peer-connected", ...this.#logFields() }, "connected to a peer");
@@ -227,7 +227,7 @@ export class PeerLink {
         peer_address: self.peerAddress,
         boot_count: self.boot.count,
         boot_nonces: [...self.boot.nonces],
-        plain_version: self.opensPlain ? plainVersion : 0,
+        plain_version: self.opensDirect ? directVersion : 0,
         feature_version: self.featureVersion,
         release: self.release ?? "",
         zone: self.zone ?? "",
@@ -239,7 +239,7 @@ export class PeerLink {
 
   send(messages: readonly Message[]): void {
     const state = this.#state;
-    const sent = state.kind === "up" ? state.plain?.send(messages) : undefined;
+    const sent = state.kind === "up" ? state.direct?.send(messages) : undefined;
     if (sent === "taken") return;
     if (sent === "dropped" || state.kind !== "up" || state.outstandingBytes > outboxBytesMax) {
       this.#dropped += messages.length;
@@ -267,8 +267,8 @@ export class PeerLink {
    * @throws MasterError `leader_lost` if the result is unknown.
    */
   forward(request: ForwardRequest, timeoutMs: number): Promise<ForwardResult> {
-    const plain = this.#state.kind === "up" ? this.#state.plain : undefined;
-    return plain?.forward(request, timeoutMs) ?? this.#forwardOverGrpc(request, timeoutMs);
+    const direct = this.#state.kind === "up" ? this.#state.direct : undefined;
+    return direct?.forward(request, timeoutMs) ?? this.#forwardOverGrpc(request, timeoutMs);
   }
 
   async #forwardOverGrpc(request: ForwardRequest, timeoutMs: number): Promise<ForwardResult> {
@@ -318,30 +318,30 @@ export class PeerLink {
     const state = this.#state;
     this.#state = { kind: "closed" };
     if (state.kind === "waiting" || state.kind === "opening") state.timer.cancel();
-    if (state.kind === "up") state.plain?.close();
+    if (state.kind === "up") state.direct?.close();
     if (state.kind === "opening" || state.kind === "up") state.stream.end();
     this.#client.close();
   }
 
-  /** Opens a plain connection if the `metadata` of the peer's response to the hello offers one. */
-  #openPlain(address: string, metadata: Metadata, isSecured: boolean): DirectLink | undefined {
-    const [token] = metadata.get(plainTokenKey);
-    const [version] = metadata.get(plainVersionKey);
-    if (typeof token !== "string" || Number(version) !== plainVersion) return undefined;
+  /** Opens a direct connection if the `metadata` of the peer's response to the hello offers one. */
+  #openDirect(address: string, metadata: Metadata, isSecured: boolean): DirectLink | undefined {
+    const [token] = metadata.get(directTokenKey);
+    const [version] = metadata.get(directVersionKey);
+    if (typeof token !== "string" || Number(version) !== directVersion) return undefined;
     if (!/:\d+$/.test(address)) return undefined;
     const ends = { from: this.#self.memberId, to: this.#peerId };
     const security = isSecured ? this.#security : undefined;
     const deps = { clock: this.#clock, log: this.#log, security };
-    const plain = new DirectLink({ address, token, ends }, deps);
-    plain.open();
-    return plain;
+    const direct = new DirectLink({ address, token, ends }, deps);
+    direct.open();
+    return direct;
   }
 
   #onStreamEnd(stream: ClientWritableStream<PeerFrame>, error: ServiceError | null): void {
     const state = this.#state;
     if (state.kind === "closed" || state.kind === "waiting" || state.stream !== stream) return;
     if (state.kind === "opening") state.timer.cancel();
-    else state.plain?.close();
+    else state.direct?.close();
     if (error?.code === status.FAILED_PRECONDITION) {
       this.#onRefused(error);
       // The event handler may have closed this link.
@@ -414,7 +414,7 @@ export class PeerLink {
     this.#resetDelays();
     this.#addresses.turnTo(address);
     if (state.kind === "up") {
-      state.plain?.close();
+      state.direct?.close();
       state.stream.end();
     } else state.timer.cancel();
     this.#openOnNewClient();

@@ -34,10 +34,10 @@ import type { StreamEnd } from "../../generated/quidditch/raft/StreamEnd.js";
 import { wire } from "../protocol/load.js";
 import type { IncomingSecurity } from "../protocol/security.js";
 import {
-  answerAdminister,
-  answerFetchSnapshot,
-  answerForward,
-  answerProbe,
+  respondToAdminister,
+  respondToFetchSnapshot,
+  respondToForward,
+  respondToProbe,
   type Receiver,
 } from "./greeting.js";
 import {
@@ -57,15 +57,15 @@ import {
 } from "./member-codec.js";
 import { decodeLineage, decodePosition } from "./lineage-codec.js";
 import { decodeForward, decodeMessages, memberId, position } from "./message-codec.js";
-import { plainTokenKey, plainVersion, plainVersionKey } from "./direct/records.js";
+import { directTokenKey, directVersion, directVersionKey } from "./direct/records.js";
 import { DirectAcceptor, SharedPortServer } from "./direct/server.js";
 import type { PeerHandlers, PeerHello, Refusal, RefusalCode } from "./types.js";
 
 export interface PeerServerContext {
   receiver(): Receiver;
   handlers: PeerHandlers;
-  /** True if peers may also open plain connections, which carry messages without gRPC. */
-  readonly takesPlain: boolean;
+  /** True if peers may also open direct connections, which carry messages without gRPC. */
+  readonly takesDirect: boolean;
   onHello(hello: PeerHello): Refusal | undefined;
   onEnded(member: MemberId, how: "broke" | "ended"): void;
   log: Logger;
@@ -76,7 +76,7 @@ export interface PeerServerContext {
 export class PeerServer {
   readonly #context: PeerServerContext;
   readonly #server: SharedPortServer;
-  readonly #plain: DirectAcceptor;
+  readonly #direct: DirectAcceptor;
   readonly #refusersByMember = new Map<MemberId, Set<(refused: Refusal) => void>>();
   /** Functions that end the open streams without an error. */
   readonly #streamClosers = new Set<() => void>();
@@ -84,9 +84,9 @@ export class PeerServer {
 
   constructor(context: PeerServerContext) {
     this.#context = context;
-    this.#plain = new DirectAcceptor(context);
+    this.#direct = new DirectAcceptor(context);
     this.#server = new SharedPortServer(peerServerOptions, context.clock, (socket, token) => {
-      this.#plain.accept(socket, token);
+      this.#direct.accept(socket, token);
     });
     const bounds = { countMax: peerConnectionsMax, perHostCountMax: peerConnectionsPerHostMax };
     this.#listener = new BoundedListener(this.#server, bounds, context);
@@ -158,7 +158,7 @@ export class PeerServer {
     // channelz statistics of grpc-js are disabled.
     this.#listener.stop(0);
     this.#server.forceShutdown();
-    this.#plain.close();
+    this.#direct.close();
   }
 
   #onStream(
@@ -173,7 +173,7 @@ export class PeerServer {
       if (ended) return false;
       ended = true;
       this.#streamClosers.delete(end);
-      if (token !== undefined) this.#plain.revoke(token);
+      if (token !== undefined) this.#direct.revoke(token);
       if (sender === undefined) return true;
       // Reports only the end of the member's last stream, because the end of an old stream can be
       // detected after the member has opened a new one.
@@ -202,10 +202,10 @@ export class PeerServer {
           }
           sender = hello.memberId;
           this.#rememberStream(sender, refuse);
-          if (this.#context.takesPlain && (frame.hello?.plain_version ?? 0) > 0) {
-            token = this.#plain.invite({ from: sender, to: this.#context.receiver().selfId });
+          if (this.#context.takesDirect && (frame.hello?.plain_version ?? 0) > 0) {
+            token = this.#direct.invite({ from: sender, to: this.#context.receiver().selfId });
           }
-          call.sendMetadata(plainTokenMetadata(token));
+          call.sendMetadata(directTokenMetadata(token));
         }
         this.#onFrame(sender, frame);
       } catch (thrown) {
@@ -251,7 +251,7 @@ export class PeerServer {
   #onProbe(request: ProbeRequest__Output, callback: sendUnaryData<ProbeResponse>): void {
     let response: ProbeResponse;
     try {
-      response = encodeProbe(answerProbe(decodeNotice(request), this.#context.receiver()));
+      response = encodeProbe(respondToProbe(decodeNotice(request), this.#context.receiver()));
     } catch (thrown) {
       callback({ code: status.INVALID_ARGUMENT, details: MasterError.from(thrown).message });
       return;
@@ -261,11 +261,11 @@ export class PeerServer {
 
   async #onAdminister(request: AdministerRequest__Output): Promise<AdministerResponse> {
     const call = decodeAdminister(request);
-    return encodeAdministered(await answerAdminister(call, this.#context.receiver()));
+    return encodeAdministered(await respondToAdminister(call, this.#context.receiver()));
   }
 
   async #onForward(request: ForwardProposalRequest__Output): Promise<ForwardProposalResponse> {
-    return answerForward(request.cluster_uuid, decodeForward(request), this.#context.receiver());
+    return respondToForward(request.cluster_uuid, decodeForward(request), this.#context.receiver());
   }
 
   async #onFetchSnapshot(
@@ -273,7 +273,7 @@ export class PeerServer {
   ): Promise<void> {
     const { request } = call;
     const id = { logIndex: request.log_index, term: request.term };
-    const chunks = answerFetchSnapshot(request.cluster_uuid, id, this.#context.receiver());
+    const chunks = respondToFetchSnapshot(request.cluster_uuid, id, this.#context.receiver());
     if (chunks === undefined) {
       call.emit("error", {
         code: status.NOT_FOUND,
@@ -290,11 +290,11 @@ export class PeerServer {
   }
 }
 
-function plainTokenMetadata(token: string | undefined): Metadata {
+function directTokenMetadata(token: string | undefined): Metadata {
   const metadata = new Metadata();
   if (token === undefined) return metadata;
-  metadata.set(plainTokenKey, token);
-  metadata.set(plainVersionKey, String(plainVersion));
+  metadata.set(directTokenKey, token);
+  metadata.set(directVersionKey, String(directVersion));
   return metadata;
 }
 

@@ -71,8 +71,8 @@ export interface GrpcTransportOptions {
   readonly featureVersion: number;
   readonly release?: string | undefined;
   readonly zone?: string | undefined;
-  /** Set to false to disable plain connections, which carry messages without gRPC. */
-  readonly plain?: boolean;
+  /** Set to false to disable direct connections, which carry messages without gRPC. */
+  readonly direct?: boolean;
 }
 
 export interface GrpcTransportDeps {
@@ -109,7 +109,7 @@ export class GrpcTransport implements Transport {
     this.#security = deps.security;
     this.#server = new PeerServer({
       receiver: () => this.#receiver(),
-      takesPlain: options.plain !== false,
+      takesDirect: options.direct !== false,
       handlers: deps.handlers,
       onHello: (hello) => this.#onHello(hello),
       onEnded: (member, how) => {
@@ -248,7 +248,7 @@ export class GrpcTransport implements Transport {
     return {
       droppedMessages: links.reduce((sum, link) => sum + link.droppedMessages, 0),
       connectedPeers: links.filter((link) => link.isUp).length,
-      plainPeers: links.filter((link) => link.isPlain).length,
+      directPeers: links.filter((link) => link.isDirect).length,
     };
   }
 
@@ -292,7 +292,7 @@ export class GrpcTransport implements Transport {
     const { memberId, nodeId, grpcAddress, peerAddress, boot } = this.#options;
     const { featureVersion, release, zone } = this.#options;
     const clusterUuid = this.#cluster?.clusterUuid ?? "";
-    const opensPlain = this.#options.plain !== false;
+    const opensDirect = this.#options.direct !== false;
     const self = {
       clusterUuid,
       memberId,
@@ -303,7 +303,7 @@ export class GrpcTransport implements Transport {
       featureVersion,
       release,
       zone,
-      opensPlain,
+      opensDirect,
       describeData: () => this.#handlers.describeData(),
     };
     const events = {

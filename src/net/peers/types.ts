@@ -94,7 +94,7 @@ export interface PeerProbeResponse {
   /** Configured peer addresses, sorted. */
   readonly peers: readonly string[];
   /** Undefined if the member was never in a cluster. */
-  readonly formation: BootstrapRecord | undefined;
+  readonly bootstrapRecord: BootstrapRecord | undefined;
   /** True if the member waits to be added to an existing cluster. */
   readonly joining: boolean;
   /** Previous identity of this master, which the new `memberId` replaces. */
@@ -396,7 +396,9 @@ export interface PeerHandlers {
   onPeerLost(member: MemberId): void;
   /** Called for a hello from a member that was not removed. Returns a code to reject it. */
   admit(hello: AdmittedHello): RefusalCode | undefined;
-  /** `address` is the one that was called. It differs from the recorded one if `member` has moved. */
+  /**
+   * `address` is the one that was called. It differs from the recorded one if `member` has moved.
+   */
   onRefused(member: MemberId, code: RefusalCode, address: string): void;
   onReport(member: MemberId, report: StateReport): void;
   /** Resolves with the code `not_leader` if this member is not the leader. */
@@ -408,7 +410,7 @@ export type SnapshotId = Pick<SnapshotMeta, "logIndex" | "term">;
 export interface TransportStats {
   readonly droppedMessages: number;
   readonly connectedPeers: number;
-  readonly plainPeers?: number;
+  readonly directPeers?: number;
 }
 
 export interface Transport {

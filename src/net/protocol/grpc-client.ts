@@ -81,7 +81,7 @@ export class FreshConnection<Client extends { close(): void }> {
   readonly #address: string;
   readonly #dial: () => Client;
   #client: Client | undefined;
-  #answersCount = 0;
+  #responsesCount = 0;
   /** True if a call has timed out, and no call has had a response since that call started. */
   #isSilent = false;
   /**
@@ -117,13 +117,13 @@ export class FreshConnection<Client extends { close(): void }> {
    */
   async call<T>(waitMs: number, make: (client: Client) => Promise<T>): Promise<T> {
     const client = await this.ready(waitMs);
-    const answersCountAtStart = this.#answersCount;
+    const responsesCountAtStart = this.#responsesCount;
     try {
       const response = await make(client);
       if (client === this.#client) this.#noteResponse();
       return response;
     } catch (thrown) {
-      if (client === this.#client) this.#noteFailure(codeOf(thrown), answersCountAtStart);
+      if (client === this.#client) this.#noteFailure(codeOf(thrown), responsesCountAtStart);
       throw thrown;
     }
   }
@@ -139,15 +139,15 @@ export class FreshConnection<Client extends { close(): void }> {
   }
 
   #noteResponse(): void {
-    this.#answersCount += 1;
+    this.#responsesCount += 1;
     this.#isSilent = false;
     this.#mayReconnectHelp = true;
   }
 
-  #noteFailure(code: unknown, answersCountAtStart: number): void {
+  #noteFailure(code: unknown, responsesCountAtStart: number): void {
     if (code === status.CANCELLED) return;
     if (code === status.DEADLINE_EXCEEDED)
-      this.#isSilent ||= answersCountAtStart === this.#answersCount;
+      this.#isSilent ||= responsesCountAtStart === this.#responsesCount;
     else if (code === status.UNAVAILABLE) this.#isSilent = false;
     else this.#noteResponse();
   }

@@ -1,8 +1,10 @@
-/** The copies of a node, as the orders of the masters need them, and the names of their folders. */
+/**
+ * The copies of a node, as the requests of the masters need them, and the names of their folders.
+ */
 import { status } from "@grpc/grpc-js";
 
 import { CallError } from "../call-error.js";
-import type { OrderedCopy, ShardRecord } from "./ordered-copy.js";
+import type { ControlledCopy, ShardRecord } from "./controlled-copy.js";
 
 /**
  * Treatment of documents that are already in the folder of a new copy:
@@ -14,7 +16,7 @@ import type { OrderedCopy, ShardRecord } from "./ordered-copy.js";
  */
 export type FoundDocuments = "empty" | "replace" | "peer" | "stale";
 
-export interface CopyRegistry<Copy extends OrderedCopy> {
+export interface CopyRegistry<Copy extends ControlledCopy> {
   readonly size: number;
   all(): readonly Copy[];
   find(indexUuid: string, shard: number): Copy | undefined;
@@ -28,7 +30,7 @@ export interface CopyRegistry<Copy extends OrderedCopy> {
  * Finds a copy by index name. If several indices have had that name, returns the newest of those
  * that the latest leader has confirmed. After a restore, that is not always the newest index.
  */
-export function namedCopy<Copy extends OrderedCopy>(
+export function namedCopy<Copy extends ControlledCopy>(
   copies: readonly Copy[],
   indexName: string,
   shard: number,

@@ -1,8 +1,8 @@
 /**
- * Protects a data node from old leaders. An order is a call with which a leader creates, updates or
- * deletes a shard copy, and it carries the leader's epoch, a number that grows with each new
- * leader. The fence stores the cluster of the node, and the highest epoch that the node has
- * received. Both are on disk before the order is processed, so they survive a restart.
+ * Protects a data node from old leaders. A shard request is a call with which a leader creates,
+ * updates or deletes a shard copy, and it carries the leader's epoch, a number that grows with each
+ * new leader. The fence stores the cluster of the node, and the highest epoch that the node has
+ * received. Both are on disk before the request is processed, so they survive a restart.
  */
 import { join } from "node:path";
 
@@ -54,29 +54,29 @@ export class Fence {
   }
 
   /**
-   * Resolves when the epoch of the order is durable.
+   * Resolves when the epoch of the request is durable.
    *
    * @throws CallError `FAILED_PRECONDITION` if the leader is too old or from another cluster.
    */
-  async admit(order: FenceRecord): Promise<void> {
+  async admit(request: FenceRecord): Promise<void> {
     const { clusterUuid, epoch } = this.#record;
-    if (order.clusterUuid === "") {
+    if (request.clusterUuid === "") {
       throw new CallError(status.INVALID_ARGUMENT, "the order lacks the cluster UUID");
     }
-    if (clusterUuid !== "" && order.clusterUuid !== clusterUuid) {
+    if (clusterUuid !== "" && request.clusterUuid !== clusterUuid) {
       throw new CallError(
         status.FAILED_PRECONDITION,
-        `this node belongs to cluster ${clusterUuid}, but the order is from ${order.clusterUuid}`,
+        `this node belongs to cluster ${clusterUuid}, but the order is from ${request.clusterUuid}`,
       );
     }
-    if (order.epoch < epoch) {
+    if (request.epoch < epoch) {
       throw new CallError(
         status.FAILED_PRECONDITION,
-        `the order has epoch ${order.epoch}, but this node has already received epoch ${epoch}`,
+        `the order has epoch ${request.epoch}, but this node has already received epoch ${epoch}`,
       );
     }
-    if (this.isCurrent(order)) return;
-    const next = { clusterUuid: order.clusterUuid, epoch: order.epoch };
+    if (this.isCurrent(request)) return;
+    const next = { clusterUuid: request.clusterUuid, epoch: request.epoch };
     await writeJsonFile(this.#files, this.#path, next);
     this.#record = next;
   }

@@ -1,4 +1,4 @@
-/** Answers the calls that the masters send to a data node. */
+/** Responds to the calls that the masters send to a data node. */
 import { status } from "@grpc/grpc-js";
 
 import { CallError } from "../call-error.js";
@@ -6,10 +6,10 @@ import type { DataCalls } from "../network/calls.js";
 import { type CopyRegistry, namedCopy } from "./copy-registry.js";
 import type { Fence } from "./fence.js";
 import type { StatsCollector } from "./node-stats.js";
-import type { OrderedCopy } from "./ordered-copy.js";
-import type { ShardOrders } from "./shard-orders.js";
+import type { ControlledCopy } from "./controlled-copy.js";
+import type { ShardRequests } from "./shard-requests.js";
 
-/** The capabilities that a node gets by answering with {@link dataCallsOf}. */
+/** The capabilities that a node gets by responding with {@link dataCallsOf}. */
 export const capabilities: readonly string[] = [
   "empty_replicas",
   "fencing",
@@ -17,28 +17,28 @@ export const capabilities: readonly string[] = [
   "peer_recovery",
 ];
 
-interface Parts<Copy extends OrderedCopy> {
+interface Parts<Copy extends ControlledCopy> {
   readonly registry: CopyRegistry<Copy>;
-  readonly orders: ShardOrders<Copy>;
+  readonly shardRequests: ShardRequests<Copy>;
   readonly stats: StatsCollector<Copy>;
   readonly fence: Fence;
 }
 
-export function dataCallsOf<Copy extends OrderedCopy>(parts: Parts<Copy>): DataCalls {
-  const { registry, orders, stats, fence } = parts;
+export function dataCallsOf<Copy extends ControlledCopy>(parts: Parts<Copy>): DataCalls {
+  const { registry, shardRequests, stats, fence } = parts;
   const named = (request: { readonly index_name: string; readonly shard_id: number }): Copy =>
     namedCopy(registry.all(), request.index_name, request.shard_id);
   return {
     CreateShard: async (request) => {
-      await orders.create(request);
+      await shardRequests.create(request);
       return { acknowledged: true, shard_key: `${request.index_name}:${request.shard_id}` };
     },
     UpdateShard: async (request) => {
-      await orders.update(request);
+      await shardRequests.update(request);
       return { acknowledged: true };
     },
     DeleteShard: async (request) => {
-      await orders.remove(request);
+      await shardRequests.remove(request);
       return { acknowledged: true };
     },
     GetShardInfo: (request) => stats.shardInfo(named(request)),
@@ -57,12 +57,12 @@ export function dataCallsOf<Copy extends OrderedCopy>(parts: Parts<Copy>): DataC
       throw new CallError(status.UNIMPLEMENTED, "this node does not serve Search");
     },
     GetNodeStats: async (request) => {
-      await orders.observeLeader({
+      await shardRequests.observeLeader({
         clusterUuid: request.cluster_uuid ?? "",
         epoch: request.epoch ?? 0,
       });
-      const answer = await stats.nodeStats(request.include_shards, fence.record);
-      return request.include_load === true ? { ...answer, load: stats.load() } : answer;
+      const response = await stats.nodeStats(request.include_shards, fence.record);
+      return request.include_load === true ? { ...response, load: stats.load() } : response;
     },
   };
 }

@@ -14,10 +14,10 @@ import { RateMeter, TimeMeter } from "../meters.js";
 import type { ConnectionProblems } from "../network/connection-problems.js";
 import type { CopyRegistry } from "./copy-registry.js";
 import type { FenceRecord } from "./fence.js";
-import type { OrderedCopy } from "./ordered-copy.js";
+import type { ControlledCopy } from "./controlled-copy.js";
 import type { Reporter } from "./reports.js";
 
-export interface StatsDeps<Copy extends OrderedCopy> {
+export interface StatsDeps<Copy extends ControlledCopy> {
   readonly reporter: Reporter;
   readonly registry: Pick<CopyRegistry<Copy>, "all" | "size">;
   readonly bytesOf: (copy: Copy) => number;
@@ -41,7 +41,7 @@ export interface Totals {
   readonly indexingPerSec: number;
 }
 
-export class StatsCollector<Copy extends OrderedCopy> {
+export class StatsCollector<Copy extends ControlledCopy> {
   readonly #deps: StatsDeps<Copy>;
   readonly #startedMs: number;
   readonly #searches: RateMeter = new RateMeter();
@@ -230,7 +230,7 @@ function diskPercent(totals: Totals): number {
 }
 
 function stateOf(
-  copy: OrderedCopy,
+  copy: ControlledCopy,
 ): "SHARD_STATE_INITIALIZING" | "SHARD_STATE_STARTED" | "SHARD_STATE_CLOSED" {
   if (!copy.readable) return "SHARD_STATE_CLOSED";
   return copy.isFilled ? "SHARD_STATE_STARTED" : "SHARD_STATE_INITIALIZING";

@@ -15,7 +15,7 @@ import {
   refusedMaxMs,
   refusedMinMs,
 } from "../limits.js";
-import type { OrderedCopy, RecoverySource } from "./ordered-copy.js";
+import type { ControlledCopy, RecoverySource } from "./controlled-copy.js";
 import type { Reports } from "./reports.js";
 
 export interface RecoveryAttempt {
@@ -25,7 +25,7 @@ export interface RecoveryAttempt {
   readonly onProgress: () => void;
 }
 
-export interface RecoveryDeps<Copy extends OrderedCopy> {
+export interface RecoveryDeps<Copy extends ControlledCopy> {
   readonly reports: Reports;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -40,7 +40,7 @@ export interface RecoveryDeps<Copy extends OrderedCopy> {
   readonly passStep?: (step: `recovery-${"filled" | "recorded" | "reported"}`) => Promise<void>;
 }
 
-export class Recoveries<Copy extends OrderedCopy> {
+export class Recoveries<Copy extends ControlledCopy> {
   readonly #deps: RecoveryDeps<Copy>;
   readonly #running = new Set<Promise<void>>();
 
@@ -112,7 +112,7 @@ export class Recoveries<Copy extends OrderedCopy> {
 
   /**
    * Reports the copy as started until the masters accept that. A rejection does not invalidate the
-   * documents: the masters then order another recovery, replace the copy, or accept it later.
+   * documents: the masters then request another recovery, replace the copy, or accept it later.
    */
   async #reportStarted(copy: Copy, source: RecoverySource, signal: AbortSignal): Promise<void> {
     for (let pauseMs = refusedMinMs; ; pauseMs = Math.min(pauseMs * 2, refusedMaxMs)) {

@@ -9,7 +9,7 @@ import type { ReportShardFailedRequest } from "../../generated/quidditch/master/
 import { CallError } from "../call-error.js";
 import { failReplicaBudgetMs } from "../limits.js";
 import type { Masters } from "../network/masters.js";
-import type { OrderedCopy, Peer } from "./ordered-copy.js";
+import type { ControlledCopy, Peer } from "./controlled-copy.js";
 
 export interface Reporter {
   readonly nodeId: string;
@@ -29,16 +29,16 @@ export class Reports {
   }
 
   /** Reports that the copy has all documents that its primary had in `term`. */
-  async started(copy: OrderedCopy, term: number, signal: AbortSignal): Promise<void> {
+  async started(copy: ControlledCopy, term: number, signal: AbortSignal): Promise<void> {
     const request = { ...this.#copyFields(copy), primary_term: term };
-    const answer = await this.#masters.callUntilDecided("ReportShardStarted", request, {
+    const response = await this.#masters.callUntilDecided("ReportShardStarted", request, {
       budgetMs: Infinity,
       signal: AbortSignal.any([signal, this.#stopping]),
     });
-    mustBeAcknowledged(answer);
+    mustBeAcknowledged(response);
   }
 
-  async failed(copy: OrderedCopy, detail: string): Promise<void> {
+  async failed(copy: ControlledCopy, detail: string): Promise<void> {
     await this.#reportFailure({ ...this.#copyFields(copy), detail }, Infinity);
   }
 
@@ -47,7 +47,7 @@ export class Reports {
    * the primary must not acknowledge writes that the replica lacks.
    */
   async replicaFailed(
-    copy: OrderedCopy,
+    copy: ControlledCopy,
     term: number,
     replica: Peer,
     detail: string,
@@ -63,14 +63,14 @@ export class Reports {
   }
 
   async #reportFailure(request: ReportShardFailedRequest, budgetMs: number): Promise<void> {
-    const answer = await this.#masters.callUntilDecided("ReportShardFailed", request, {
+    const response = await this.#masters.callUntilDecided("ReportShardFailed", request, {
       budgetMs,
       signal: this.#stopping,
     });
-    mustBeAcknowledged(answer);
+    mustBeAcknowledged(response);
   }
 
-  #copyFields(copy: OrderedCopy): {
+  #copyFields(copy: ControlledCopy): {
     node_id: string;
     process_uuid: string;
     index_name: string;
@@ -90,7 +90,7 @@ export class Reports {
   }
 }
 
-function mustBeAcknowledged(answer: { readonly acknowledged: boolean }): void {
-  if (!answer.acknowledged)
+function mustBeAcknowledged(response: { readonly acknowledged: boolean }): void {
+  if (!response.acknowledged)
     throw new CallError(status.ABORTED, "the master did not acknowledge the report");
 }

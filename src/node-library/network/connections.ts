@@ -40,9 +40,9 @@ async function withProblemTracking<T>(
   call: () => Promise<T>,
 ): Promise<T> {
   try {
-    const answer = await call();
+    const response = await call();
     problems.resolve(target.address);
-    return answer;
+    return response;
   } catch (thrown) {
     throw recordFailure(thrown, target, problems);
   }

@@ -91,7 +91,7 @@ export async function registerOnce(
   signal: AbortSignal,
 ): Promise<void> {
   const request = deps.request();
-  const answer = await deps.masters
+  const response = await deps.masters
     .call("RegisterNode", request, { deadlineMs, signal })
     .catch((error: unknown) => {
       if (!isFromOlderMaster(error, request)) throw error;
@@ -99,9 +99,9 @@ export async function registerOnce(
       throw new Error(olderMasterText, { cause: error });
     });
   // Older masters omit `accepts_plain_text`, which then counts as false.
-  deps.onPlainTextRule?.(answer.accepts_plain_text === true);
+  deps.onPlainTextRule?.(response.accepts_plain_text === true);
   deps.logger.info(
-    { event: "registered", clusterUuid: answer.cluster_uuid, version: answer.cluster_version },
+    { event: "registered", clusterUuid: response.cluster_uuid, version: response.cluster_version },
     "The node is registered",
   );
 }
@@ -131,9 +131,9 @@ async function heartbeatUntilLost(deps: MembershipDeps, signal: AbortSignal): Pr
       masters.checkOther(heartbeat, limits).catch(() => undefined);
     }
     try {
-      const answer = await masters.call("NodeHeartbeat", heartbeat, limits);
-      deps.onPlainTextRule?.(answer.accepts_plain_text === true);
-      if (!answer.acknowledged) return;
+      const response = await masters.call("NodeHeartbeat", heartbeat, limits);
+      deps.onPlainTextRule?.(response.accepts_plain_text === true);
+      if (!response.acknowledged) return;
     } catch (error) {
       // FAILED_PRECONDITION only means that there is no leader, so the registration stays valid.
       if (statusOf(error) !== status.FAILED_PRECONDITION) return;

@@ -84,9 +84,9 @@ export async function openNodeSecurity(
   const clock = nodeClock;
   const namedBy = { ca: "--ca", cert: "--cert", key: "--key" };
   const files = await CertificateFiles.open({ ...paths, namedBy }, () => undefined, { clock, log });
-  const masters = dialerOfClient(() => files.material, clock);
+  const masters = dialerOfClient(() => files.tlsFiles, clock);
   if (nodeId === undefined) return { masters };
-  const { identity } = files.material;
+  const { identity } = files.tlsFiles;
   if (identity?.role !== "node" || identity.name !== nodeId) {
     const text = `${paths.cert ?? ""}: this certificate is not for the node ${nodeId}`;
     throw new FatalError(exitCode.config, text);
@@ -104,7 +104,7 @@ export async function openNodeSecurity(
     },
     clock,
   };
-  const peers = new Dialer(options, () => files.material);
+  const peers = new Dialer(options, () => files.tlsFiles);
   const gateOptions: GateOptions = {
     listener: "data node",
     get isRequired() {

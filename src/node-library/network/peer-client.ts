@@ -18,7 +18,7 @@ export function createPeerClient(
   address: string,
   security: OutgoingSecurity | undefined,
 ): PeerClient {
-  const options = { clock, answerBytesMax: requestBytesMax, failureOf };
+  const options = { clock, responseBytesMax: requestBytesMax, failureOf };
   return new UnaryClient({ ...options, ...dialOptions(address, security) });
 }
 

@@ -36,7 +36,7 @@ export function createNodeServer(logger: Logger, admit: Admit = () => undefined)
   const server = new GrpcServer({
     clock: nodeClock,
     requestBytesMax,
-    answerBytesMax: connectionHeldBytesMax,
+    responseBytesMax: connectionHeldBytesMax,
     connection: {
       streamsCountMax: callsPerConnectionMax,
       heldBytesMax: connectionHeldBytesMax,

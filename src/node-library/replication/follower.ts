@@ -6,7 +6,7 @@ import { status } from "@grpc/grpc-js";
 
 import { pause } from "../../host/pause.js";
 import { CallError, isRejection, statusOf, textOf } from "../call-error.js";
-import type { Peer } from "../copies/ordered-copy.js";
+import type { Peer } from "../copies/controlled-copy.js";
 import { replicateBudgetMs, replicateRetryMs } from "../limits.js";
 import { appendBytesPerSecMin } from "./limits.js";
 import {

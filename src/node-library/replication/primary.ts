@@ -6,7 +6,7 @@ import { status } from "@grpc/grpc-js";
 
 import type { TimerHandle } from "../../base/clock.js";
 import { CallError, textOf } from "../call-error.js";
-import type { Authority } from "../copies/ordered-copy.js";
+import type { Authority } from "../copies/controlled-copy.js";
 import { commitWaitMsMax, trimIntervalMs } from "./limits.js";
 import { bufferOf, type Request, type Response, wireDocument, wireHistory } from "./messages.js";
 import { RecoveringCopies } from "./recovering-copies.js";

@@ -8,7 +8,7 @@
 import { status } from "@grpc/grpc-js";
 
 import { CallError } from "../call-error.js";
-import type { Authority } from "../copies/ordered-copy.js";
+import type { Authority } from "../copies/controlled-copy.js";
 import { Follower, type Sender } from "./follower.js";
 import type { EncodedEntry } from "./messages.js";
 import type { ReplicationDeps } from "./replication-deps.js";

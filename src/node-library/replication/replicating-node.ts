@@ -20,7 +20,7 @@ import { capabilities, dataCallsOf } from "../copies/master-calls.js";
 import { StatsCollector } from "../copies/node-stats.js";
 import { Recoveries } from "../copies/recoveries.js";
 import { Reports } from "../copies/reports.js";
-import { ShardOrders } from "../copies/shard-orders.js";
+import { ShardRequests } from "../copies/shard-requests.js";
 import type { Engine } from "../engine.js";
 import type { NodeFiles } from "../files.js";
 import type { HostLoad } from "../host-load.js";
@@ -71,7 +71,7 @@ export class ReplicatingNode implements NodeBehaviour {
   readonly #nodeId: string;
   readonly #deps: ReplicationDeps;
   readonly #stats: StatsCollector<StoredCopy>;
-  readonly #orders: ShardOrders<StoredCopy>;
+  readonly #shardRequests: ShardRequests<StoredCopy>;
   readonly #recoveries: Recoveries<StoredCopy>;
   readonly #primaries = new Map<StoredCopy, Primary>();
   readonly #stopping = new AbortController();
@@ -114,9 +114,9 @@ export class ReplicatingNode implements NodeBehaviour {
     });
     this.#recoveries = recoveries;
     const onUpdated = (copy: StoredCopy): void => this.#primaries.get(copy)?.update();
-    const orderDeps = { processUuid, registry, fence, recoveries, clock, onUpdated };
-    this.#orders = new ShardOrders(orderDeps, options.maxShards);
-    this.data = dataCallsOf({ registry, orders: this.#orders, stats, fence });
+    const requestDeps = { processUuid, registry, fence, recoveries, clock, onUpdated };
+    this.#shardRequests = new ShardRequests(requestDeps, options.maxShards);
+    this.data = dataCallsOf({ registry, shardRequests: this.#shardRequests, stats, fence });
   }
 
   readonly replication: ReplicationCalls = {
@@ -156,7 +156,7 @@ export class ReplicatingNode implements NodeBehaviour {
 
   async close(): Promise<void> {
     this.halt();
-    await this.#orders.idle();
+    await this.#shardRequests.idle();
     await this.copies.close();
     await this.#recoveries.idle();
     this.#deps.links.close();
@@ -197,7 +197,7 @@ export class ReplicatingNode implements NodeBehaviour {
       !signal.aborted && !copy.removed && !copy.readable && !copy.isDamaged && copy.isFilled;
     while (isWaiting()) {
       await pause(this.#deps.clock, reopenPauseMs, signal);
-      await this.#orders.inTurn(copy, async () => {
+      await this.#shardRequests.inTurn(copy, async () => {
         if (isWaiting()) await copy.open({ mayCreate: false });
       });
     }

@@ -2,7 +2,7 @@
 import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
 import type { StatsCollector } from "../copies/node-stats.js";
-import type { ShardRecord } from "../copies/ordered-copy.js";
+import type { ShardRecord } from "../copies/controlled-copy.js";
 import type { Reports } from "../copies/reports.js";
 import type { Engine } from "../engine.js";
 import type { Tuning } from "./limits.js";

@@ -11,7 +11,7 @@ import {
   type FoundDocuments,
   nothingToOpen,
 } from "../copies/copy-registry.js";
-import type { ShardRecord } from "../copies/ordered-copy.js";
+import type { ShardRecord } from "../copies/controlled-copy.js";
 import { openingCopiesCountMax } from "./limits.js";
 import { type CopyDeps, StoredCopy } from "./stored-copy.js";
 
@@ -80,7 +80,7 @@ export class StoredCopies implements CopyRegistry<StoredCopy> {
     const trash = join(this.#directory, `${trashPrefix}${name}`);
     copy.removed = true;
     await copy.close();
-    // If a step fails, the copy stays listed, and the masters repeat their order.
+    // If a step fails, the copy stays listed, and the masters repeat their request.
     copy.failure = "its deletion has not finished";
     await files.remove(trash);
     await files.rename(copy.folder, trash);

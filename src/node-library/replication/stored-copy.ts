@@ -11,10 +11,10 @@ import { Mutex } from "../async.js";
 import { CallError, textOf } from "../call-error.js";
 import {
   type Authority,
-  OrderedCopy,
+  ControlledCopy,
   parseRecord,
   type ShardRecord,
-} from "../copies/ordered-copy.js";
+} from "../copies/controlled-copy.js";
 import { DamagedStoreError, type Engine } from "../engine.js";
 import { type NodeFiles, readJsonFile, writeJsonFile } from "../files.js";
 import { ShardLog } from "./shard-log.js";
@@ -30,7 +30,7 @@ export interface CopyDeps {
 
 const recordFile = "shard.json";
 
-export class StoredCopy extends OrderedCopy {
+export class StoredCopy extends ControlledCopy {
   readonly folder: string;
   readonly isReloaded: boolean;
   /** True if the files have failed a check, so that opening them again is useless. */

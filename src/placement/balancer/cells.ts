@@ -90,7 +90,7 @@ function writeShard(
       continue;
     }
     assert(at < end, "the shard has no more copies than there are cells");
-    const home = backendOf(copy, numberOf);
+    const home = currentNodeOf(copy, numberOf);
     if (copy.state === "UNASSIGNED" && copy.failedAttempts > 0 && copy.nodeId !== "") {
       onExtra({ kind: "failed", shard: shard.number, node: numberOf(copy.nodeId) });
     }
@@ -103,7 +103,7 @@ function writeShard(
   cells.fill(0, at, end);
 }
 
-function backendOf(copy: ShardCopy, numberOf: NumberOf): number {
+function currentNodeOf(copy: ShardCopy, numberOf: NumberOf): number {
   if (copy.state === "UNASSIGNED" && !isReturning(copy)) return -1;
   return numberOf(copy.nodeId);
 }

@@ -115,10 +115,10 @@ export class Model {
         if (index !== undefined) index.needsCheck = true;
         return;
       }
-      case "figures": {
+      case "stats": {
         const entry = this.#entry(item.nodeId);
         entry.disk = item.disk;
-        entry.heat = item.heat;
+        entry.cpuLoad = item.cpuLoad;
         return;
       }
       default:
@@ -344,7 +344,7 @@ interface NodeEntry {
   record: NodeRecord | undefined;
   ready: boolean;
   disk: DiskStats | undefined;
-  heat: NodeCpuLoad | undefined;
+  cpuLoad: NodeCpuLoad | undefined;
 }
 
 class NodeColumns {
@@ -385,7 +385,7 @@ class NodeColumns {
   add(nodeId: string): void {
     assert(!this.#numbers.has(nodeId), "a node is numbered once");
     this.#numbers.set(nodeId, this.entries.length);
-    const unknown = { record: undefined, disk: undefined, heat: undefined };
+    const unknown = { record: undefined, disk: undefined, cpuLoad: undefined };
     this.entries.push({ nodeId, ready: false, ...unknown });
     if (this.entries.length > this.copies.length) this.#grow(this.copies.length * 2);
   }

@@ -20,8 +20,8 @@ const spreadWeight = 0.25;
  * copies per node) by more than one.
  */
 const crowdingWeight = 2.5;
-/** Weight of the squared CPU usage ("heat") above {@link warmCpuPercent}. */
-const heatWeight = 0.05;
+/** Weight of the squared CPU usage above {@link warmCpuPercent}. */
+const cpuLoadWeight = 0.05;
 const warmCpuPercent = 60;
 const cpuLoadCostPerCopyMax = 8;
 
@@ -103,8 +103,8 @@ export function crowding(indexCopies: number, share: number): number {
 
 /**
  * Cost of adding a copy that uses `perCopy` percent of the CPU to a node that uses `cpuPercent`.
- * CPU figures are late and inexact, so the cost is capped: it can make nodes differ by only a few
- * copies.
+ * CPU statistics are late and inexact, so the cost is capped: it can make nodes differ by only a
+ * few copies.
  */
 export function cpuLoadArrivalCost(cpuPercent: number, perCopy: number): number {
   return Math.min(
@@ -115,5 +115,5 @@ export function cpuLoadArrivalCost(cpuPercent: number, perCopy: number): number 
 
 function cpuLoadCost(cpuPercent: number): number {
   const above = Math.max(0, cpuPercent - warmCpuPercent);
-  return heatWeight * above * above;
+  return cpuLoadWeight * above * above;
 }

@@ -153,11 +153,11 @@ export class PlacementDraft {
     this.load = nodes.bytes.slice(0, nodes.count).map((bytes) => bytes * this.#sizeUnit);
     this.#cpuLoadCost = new Float64Array(nodes.count);
     this.#cpuLoadGain = new Float64Array(nodes.count);
-    for (const [node, { heat }] of nodes.entries.entries()) {
-      if (heat === undefined) continue;
-      const perCopy = heat.cpuPercent / Math.max(1, int(this.copies, node));
-      this.#cpuLoadCost[node] = cpuLoadArrivalCost(heat.cpuPercent, perCopy);
-      this.#cpuLoadGain[node] = cpuLoadArrivalCost(heat.cpuPercent - perCopy, perCopy);
+    for (const [node, { cpuLoad }] of nodes.entries.entries()) {
+      if (cpuLoad === undefined) continue;
+      const perCopy = cpuLoad.cpuPercent / Math.max(1, int(this.copies, node));
+      this.#cpuLoadCost[node] = cpuLoadArrivalCost(cpuLoad.cpuPercent, perCopy);
+      this.#cpuLoadGain[node] = cpuLoadArrivalCost(cpuLoad.cpuPercent - perCopy, perCopy);
     }
     this.#indexHeld = new Int32Array(nodes.count);
     this.#sharedSpread = new Spread(nodes.count);
@@ -474,14 +474,16 @@ export class PlacementDraft {
   }
 
   lacksCpu(node: number): boolean {
-    return this.#isMeanCpuLow && isBusy(this.model.nodes.entries[node]?.heat);
+    return this.#isMeanCpuLow && isBusy(this.model.nodes.entries[node]?.cpuLoad);
   }
 
   #isMeanCpuLowFor(rules: IndexRules): boolean {
     let isCalm = this.#isMeanCpuLowByRules.get(rules);
     if (isCalm === undefined) {
       const { entries } = this.model.nodes;
-      isCalm = areCalm(meanCpuPercent(Array.from(rules.eligible, (node) => entries[node]?.heat)));
+      isCalm = areCalm(
+        meanCpuPercent(Array.from(rules.eligible, (node) => entries[node]?.cpuLoad)),
+      );
       this.#isMeanCpuLowByRules.set(rules, isCalm);
     }
     return isCalm;

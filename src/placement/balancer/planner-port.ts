@@ -51,10 +51,10 @@ export type FeedItem =
   /** True if the node has reported its shards and can get copies. Initially false. */
   | { readonly kind: "ready"; readonly nodeId: string; readonly isReady: boolean }
   | {
-      readonly kind: "figures";
+      readonly kind: "stats";
       readonly nodeId: string;
       readonly disk: DiskStats | undefined;
-      readonly heat: NodeCpuLoad | undefined;
+      readonly cpuLoad: NodeCpuLoad | undefined;
     }
   /** Size of a copy of the shard, or 0 if it is unknown. */
   | {

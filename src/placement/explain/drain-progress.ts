@@ -62,7 +62,10 @@ export interface DrainProgress {
   readonly unjudgedCount: number;
   /** Undefined if the speed is unknown or a copy is stuck. */
   readonly etaSeconds: number | undefined;
-  /** Last complete copies that cannot move: unassigned and dangling ones, and those of deleted indices. */
+  /**
+   * Last complete copies that cannot move: unassigned and dangling ones, and those of deleted
+   * indices.
+   */
   readonly lastCopies: readonly LastCopy[];
   /** True if nothing is lost when the node is destroyed. */
   readonly isEmpty: boolean;
@@ -86,7 +89,7 @@ export function* checkDrainInSteps(
   const { left, bytesLeft } = check;
   const lastCopies = immovableCopies({ view, leaderStats }, nodeId);
   for (const held of left) {
-    yield* check.judge(held);
+    yield* check.checkCopy(held);
     yield;
   }
   const sizes = { copiesLeft: left.length + lastCopies.length, bytesLeft };
@@ -169,7 +172,7 @@ class DrainCheck {
     this.bytesLeft = bytesLeft;
   }
 
-  *judge({ question, leaving }: CopyOnNode): Generator<undefined, void> {
+  *checkCopy({ question, leaving }: CopyOnNode): Generator<undefined, void> {
     const { copy, shard } = question;
     if (copy.state === "RELOCATING") {
       this.movingNow += 1;

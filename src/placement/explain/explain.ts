@@ -1,6 +1,6 @@
 /**
  * Explains the copies of a shard for `shard explain`: the decisions of all rules about all nodes,
- * the figures by which nodes are compared (their weights), and the next step of the allocator,
+ * the statistics by which nodes are compared (their weights), and the next step of the allocator,
  * which assigns copies to nodes. It calls the same rules and cost functions as the allocator. Moves
  * that improve the balance come from the current plan of the leader.
  */
@@ -42,7 +42,7 @@ export interface NodeWeights {
   readonly indexPrimaries: number;
   /** Used disk space, including copies that are arriving, or undefined if unknown. */
   readonly bytes: number | undefined;
-  readonly heat: NodeCpuLoad | undefined;
+  readonly cpuLoad: NodeCpuLoad | undefined;
   /**
    * Amount that the copy adds to the imbalance if it is on this node. The allocator chooses the
    * allowed node with the lowest cost.
@@ -289,7 +289,7 @@ function weightsOf(question: NodeQuestion, cost: number, rank: number): NodeWeig
     primaries: loads.primaries(nodeId),
     indexPrimaries: loads.indexPrimaries(nodeId, index.name),
     bytes: disk === undefined ? undefined : disk.usedBytes + loads.arrivingBytes(nodeId),
-    heat: leaderStats.heat(nodeId),
+    cpuLoad: leaderStats.cpuLoad(nodeId),
     cost,
     rank,
   };

@@ -178,7 +178,7 @@ function simulatedLeaderStats(
     unfencedUntilMs: () => 0,
     disk: (nodeId) => overrides.disks.get(nodeId) ?? actual.disk(nodeId),
     shardBytes: (key) => actual.shardBytes(key),
-    heat: (nodeId) => actual.heat(nodeId),
+    cpuLoad: (nodeId) => actual.cpuLoad(nodeId),
     workloads: actual.workloads,
   };
 }

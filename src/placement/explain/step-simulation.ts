@@ -106,9 +106,9 @@ export class Rehearsal {
     const { view, leaderStats } = this.simulation;
     const items: FeedItem[] = [];
     for (const { nodeId } of view.dataNodes) {
-      const [disk, heat] = [leaderStats.disk(nodeId), leaderStats.heat(nodeId)];
+      const [disk, cpuLoad] = [leaderStats.disk(nodeId), leaderStats.cpuLoad(nodeId)];
       items.push({ kind: "ready", nodeId, isReady: true });
-      items.push({ kind: "figures", nodeId, disk, heat });
+      items.push({ kind: "stats", nodeId, disk, cpuLoad });
     }
     for (const index of view.state.indices.values()) {
       for (const { number: shard } of index.shards) {

@@ -1,6 +1,6 @@
 /**
  * Placement rules about the capacity of a node: its number of shards, its disk and its CPU
- * (`heat`). Rules whose names end in `Remain` decide whether a copy may stay on its node, and the
+ *. Rules whose names end in `Remain` decide whether a copy may stay on its node, and the
  * others whether a node may get a copy.
  */
 import { counted } from "../../base/counted.js";
@@ -148,7 +148,9 @@ export function decideDisk(question: NodeQuestion): Decision {
   });
 }
 
-/** An unassigned copy waits for the next disk usage if the node's newest copies may fill the room. */
+/**
+ * An unassigned copy waits for the next disk usage if the node's newest copies may fill the room.
+ */
 function decideUnmeasured({ copy, node, leaderStats }: NodeQuestion, roomBytes: number): Decision {
   const unmeasuredBytes = leaderStats.unmeasuredBytes?.(node.nodeId) ?? 0;
   if (copy.state !== "UNASSIGNED" || unmeasuredBytes < roomBytes) return yes;
@@ -234,10 +236,10 @@ export function areCalm(meanPercent: number): boolean {
   return meanPercent < limits.calmCpuPercentMax;
 }
 
-export function meanCpuPercent(heats: Iterable<NodeCpuLoad | undefined>): number {
+export function meanCpuPercent(cpuLoads: Iterable<NodeCpuLoad | undefined>): number {
   let sum = 0;
   let count = 0;
-  for (const cpuLoad of heats) {
+  for (const cpuLoad of cpuLoads) {
     if (cpuLoad === undefined) continue;
     sum += cpuLoad.cpuPercent;
     count += 1;
@@ -251,7 +253,7 @@ export function meanCpuPercent(heats: Iterable<NodeCpuLoad | undefined>): number
  */
 export function decideNodeCpuLoad(question: NodeQuestion): Decision {
   const { node, leaderStats, loads } = question;
-  const cpuLoad = leaderStats.heat(node.nodeId);
+  const cpuLoad = leaderStats.cpuLoad(node.nodeId);
   if (cpuLoad === undefined || !isBusy(cpuLoad)) return yes;
   const mean = cachedMean(loads, eligibleNodes(question), leaderStats);
   if (!areCalm(mean)) return yes;
@@ -271,7 +273,7 @@ function cachedMean(loads: Loads, eligible: EligibleNodes, leaderStats: LeaderSt
   }
   let mean = byNodes.get(eligible);
   if (mean === undefined) {
-    mean = meanCpuPercent(eligible.nodes.map(({ nodeId }) => leaderStats.heat(nodeId)));
+    mean = meanCpuPercent(eligible.nodes.map(({ nodeId }) => leaderStats.cpuLoad(nodeId)));
     byNodes.set(eligible, mean);
   }
   return mean;

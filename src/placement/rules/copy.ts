@@ -120,9 +120,9 @@ export function retryDelayMs(failedAttempts: number, allocationId: string): numb
 /**
  * A replica whose node left waits for that node to return, because a restart is faster than
  * building a new copy. The normal delay (`delayed_timeout`) starts again after a change of leader,
- * but the longer delay after the loss of many nodes at once (state/nodes/mass-loss.ts) does not. If an
- * operator announced a restart of the node, the replica waits until the announcement expires or is
- * cancelled. Each of these waits ends early when the node has returned and reported its shards.
+ * but the longer delay after the loss of many nodes at once (state/nodes/mass-loss.ts) does not. If
+ * an operator announced a restart of the node, the replica waits until the announcement expires or
+ * is cancelled. Each of these waits ends early when the node has returned and reported its shards.
  */
 export function decideDelayed(question: CopyQuestion): Decision {
   const { copy, view } = question;
@@ -162,7 +162,7 @@ function awaitNode(question: CopyQuestion): Decision {
 /**
  * A primary gives up on a replica before the leader gives up on its node. So the copy waits until
  * the node responds or is lost. A node that
- * sends heartbeats but answers no call is never lost, so the wait has a limit.
+ * sends heartbeats but responds to no call is never lost, so the wait has a limit.
  */
 function awaitProbe({ copy, view, index, key, leaderStats }: CopyQuestion): Decision {
   const { nodeId, slot } = copy;

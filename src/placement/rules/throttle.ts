@@ -1,6 +1,6 @@
 /**
  * Placement rules that delay copies. They limit concurrent recoveries, which slow down the normal
- * work of data nodes, and wait until the previous leader's orders (requests to data nodes) have
+ * work of data nodes, and wait until the previous leader's shard requests have
  * expired.
  */
 import { counted } from "../../base/counted.js";
@@ -86,8 +86,8 @@ export function decideConcurrentRebalance({ view, loads }: CopyQuestion): SoftDe
 /**
  * A node without the capability `fencing` does not reject outdated leaders, so it may still carry
  * out an order of the previous leader to create or delete a copy. Until the deadline of such an
- * order, the allocator does not assign a copy that the order may create, and gives the node no
- * copies of an index whose shards the order may delete.
+ * request, the allocator does not assign a copy that the request may create, and gives the node no
+ * copies of an index whose shards the request may delete.
  */
 export function decideUnfencedNodeDelay({
   node,

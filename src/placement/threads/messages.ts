@@ -94,7 +94,7 @@ interface NodeStats {
   readonly nodeId: string;
   readonly disk: DiskStats | undefined;
   readonly deletedBytes: number;
-  readonly heat: NodeCpuLoad | undefined;
+  readonly cpuLoad: NodeCpuLoad | undefined;
   readonly workload: number | undefined;
   /** Keys of shards that the node rejected. */
   readonly refused: readonly string[];
@@ -136,7 +136,7 @@ export function* encodePlacement(
       nodeId,
       disk: leaderStats.disk(nodeId),
       deletedBytes,
-      heat: leaderStats.heat(nodeId),
+      cpuLoad: leaderStats.cpuLoad(nodeId),
       workload: leaderStats.workloads?.ofNode(nodeId),
       refused: [...leaderStats.refusedBy(nodeId)],
     });
@@ -208,7 +208,7 @@ export class PlacementDecoder {
       refusedBy: (nodeId) => this.#refused.get(nodeId) ?? [],
       disk: (nodeId) => this.#nodes.get(nodeId)?.disk,
       deletedBytes: (nodeId) => this.#nodes.get(nodeId)?.deletedBytes ?? 0,
-      heat: (nodeId) => this.#nodes.get(nodeId)?.heat,
+      cpuLoad: (nodeId) => this.#nodes.get(nodeId)?.cpuLoad,
       shardBytes: (key) => this.#sizes.get(key) ?? 0,
       workloads: this.#summary && {
         summary: this.#summary,

@@ -96,7 +96,7 @@ export class WhatIfThreads {
     }
   }
 
-  async #runForOperator<Answer>(request: ThreadRequest, signal: CancelSignal): Promise<Answer> {
+  async #runForOperator<Result>(request: ThreadRequest, signal: CancelSignal): Promise<Result> {
     if (this.#operatorThreadsCount >= threadsCountMax) {
       const text = `${String(threadsCountMax)} plans are already running, the maximum; try again later`;
       throw new MasterError("overloaded", text);
@@ -110,21 +110,21 @@ export class WhatIfThreads {
     }
   }
 
-  async #inThread<Answer>(request: ThreadRequest, signal: CancelSignal): Promise<Answer> {
+  async #inThread<Result>(request: ThreadRequest, signal: CancelSignal): Promise<Result> {
     const { url, options } = threadProgram("what-if-worker", import.meta.url);
     const worker = new Worker(url, options);
     try {
-      return await this.#awaitResult<Answer>(worker, request, signal);
+      return await this.#awaitResult<Result>(worker, request, signal);
     } finally {
       await worker.terminate();
     }
   }
 
-  #awaitResult<Answer>(
+  #awaitResult<Result>(
     worker: Worker,
     request: ThreadRequest,
     signal: CancelSignal,
-  ): Promise<Answer> {
+  ): Promise<Result> {
     return new Promise((resolve, reject) => {
       const onAbort = (): void => {
         reject(new MasterError("cancelled", "the calculation was cancelled"));

@@ -1,6 +1,6 @@
 /**
  * Program of a thread that what-if-threads.ts starts for a long placement calculation: it receives
- * the cluster state and statistics in portions, answers one request, and ends.
+ * the cluster state and statistics in portions, responds to one request, and ends.
  */
 import { parentPort } from "node:worker_threads";
 import { Planner } from "../balancer/planner.js";
@@ -29,11 +29,11 @@ port.on("message", (message: WhatIfMessage) => {
     decoder.take(message.portion);
     return;
   }
-  port.postMessage(answerTo(message));
+  port.postMessage(responseTo(message));
   port.close();
 });
 
-function answerTo(question: LongQuestion): unknown {
+function responseTo(question: LongQuestion): unknown {
   const view = decoder.view();
   if (question.kind === "rebalance") return planRebalance(view.state, question.indexNames);
   if (question.kind === "losses") return checkLosses(view, decoder.leaderStats(), question.history);

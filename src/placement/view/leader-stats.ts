@@ -35,13 +35,13 @@ export interface NodeWorkload {
   busiest(): readonly CopyWorkload[];
 }
 
-/** Workload figures of the whole cluster, as plain data that can be sent to another thread. */
+/** Workload statistics of the whole cluster, as plain data that can be sent to another thread. */
 export interface WorkloadSummary {
   /** Current wall-clock time, comparable with the times in the cluster state. */
   readonly timeMs: number;
   /** Workload of a typical busy copy: the mean of all copies, weighted by their workloads. */
   readonly typicalMsPerSec: number;
-  /** False while the figures are too new or incomplete to justify moving a copy. */
+  /** False while the statistics are too new or incomplete to justify moving a copy. */
   readonly isSteady: boolean;
   /**
    * Uncertainty of the average workloads: 1 when the cluster becomes busy, falling to 0 once it has
@@ -104,14 +104,15 @@ export interface NodeConnectionProblem {
 
 export interface ReportedNodeStats {
   /**
-   * True if the node answers the leader's probes, and so can receive orders: requests to create,
+   * True if the node responds to the leader's probes, and so can receive requests to create,
    * update or delete a copy.
    */
   readonly isReachable: boolean;
   /** True if the node has reported its shards and may get copies. */
   readonly isReady: boolean;
   /**
-   * Wall-clock time of the last heartbeat or answer, or undefined if this leader has received none.
+   * Wall-clock time of the last heartbeat or response, or undefined if this leader has received
+   * none.
    */
   readonly lastSeenMs: number | undefined;
   readonly silentMs: number;
@@ -119,7 +120,7 @@ export interface ReportedNodeStats {
   readonly suspectAfterMs: number;
   readonly lostAfterMs: number;
   readonly disk: DiskStats | undefined;
-  readonly heat: NodeCpuLoad | undefined;
+  readonly cpuLoad: NodeCpuLoad | undefined;
   /**
    * Time since the last heartbeat. Before the first heartbeat, time since this leader first saw the
    * node's process. Undefined for nodes that send no heartbeats.
@@ -133,7 +134,7 @@ export interface ReportedNodeStats {
   readonly unopenedCount?: number;
 }
 
-/** Finite numbers that a node reports about itself. Only `disk` and `heat` affect placement. */
+/** Finite numbers that a node reports about itself. Only `disk` and `cpuLoad` affect placement. */
 export interface ReportedStats {
   readonly totalShards: number;
   readonly docsCount: number;
@@ -144,7 +145,7 @@ export interface ReportedStats {
   readonly searchQueriesPerSec: number;
   readonly indexingRatePerSec: number;
   readonly disk: DiskStats | undefined;
-  readonly heat: NodeCpuLoad | undefined;
+  readonly cpuLoad: NodeCpuLoad | undefined;
 }
 
 /**
@@ -156,7 +157,7 @@ export interface LeaderStats {
   /** Time on the leader's monotonic clock. */
   readonly nowMs: number;
   /**
-   * Returns true if the node has reported its shards since it registered and can receive orders.
+   * Returns true if the node has reported its shards since it registered and can receive requests.
    */
   isReady(nodeId: string): boolean;
   /**
@@ -164,11 +165,13 @@ export interface LeaderStats {
    * last change of the shard's record.
    */
   holds(nodeId: string, shard: ShardRef & { readonly allocationId: string }): boolean;
-  /** Returns true while the node reports that it is opening its copy of the shard (`index/shard`). */
+  /**
+   * Returns true while the node reports that it is opening its copy of the shard (`index/shard`).
+   */
   readonly isOpening?: (nodeId: string, key: string) => boolean;
   /** Returns true if the node is not offline, and its shards are not yet known or recorded. */
   readonly awaitsReport?: (nodeId: string) => boolean;
-  /** Returns true if the node has not answered a probe since this time. */
+  /** Returns true if the node has not responded to a probe since this time. */
   readonly isSilentSince?: (nodeId: string, sinceMs: number) => boolean;
   /** Returns true if the node has reported its shards, and has no usable copy of this one. */
   readonly lacks?: (nodeId: string, shard: ShardRef) => boolean;
@@ -190,7 +193,7 @@ export interface LeaderStats {
   /**
    * Returns the monotonic time until which an order of the previous leader may still affect this
    * copy or node, or 0 if none can. Only nodes without the capability `fencing` carry out such
-   * orders, because the others reject outdated leaders.
+   * requests, because the others reject outdated leaders.
    */
   unfencedUntilMs(place: {
     readonly nodeId: string;
@@ -204,7 +207,7 @@ export interface LeaderStats {
    * Returns the mean CPU usage and request rates of the last minutes, or undefined if they are
    * unknown.
    */
-  heat(nodeId: string): NodeCpuLoad | undefined;
+  cpuLoad(nodeId: string): NodeCpuLoad | undefined;
   /**
    * Undefined, so that placement ignores workloads, unless the workload of a node has recently
    * reached `limits.busyMsPerSecMin`.
@@ -221,5 +224,5 @@ export const noLeaderStats: LeaderStats = {
   unfencedUntilMs: () => 0,
   disk: () => undefined,
   shardBytes: () => 0,
-  heat: () => undefined,
+  cpuLoad: () => undefined,
 };

@@ -1,6 +1,6 @@
 /**
  * Checks the certificates of this process, to report problems before peers reject them: the path to
- * a trusted CA, the permitted usage, revocation and the time of validity. `Material` is the parsed
+ * a trusted CA, the permitted usage, revocation and the time of validity. `TlsFiles` is the parsed
  * content of the TLS files.
  *
  * An expired certificate does not prevent a start. So `checkMasterCertificate` and

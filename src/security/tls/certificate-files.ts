@@ -1,6 +1,6 @@
 /**
  * Loads the certificate files of a listener, and reloads them every 10 s and on request. New
- * connections use the newest files that passed the checks, in parsed form (`Material`).
+ * connections use the newest files that passed the checks, in parsed form (`TlsFiles`).
  * `certificateFindings` describes the problems of the files for `quidditch-admin status`.
  */
 import type { Clock, TimerHandle } from "../../base/clock.js";
@@ -56,7 +56,7 @@ export class CertificateFiles {
   readonly #check: Check;
   readonly #deps: FilesDeps;
   readonly #listeners: (() => void)[] = [];
-  #material: TlsFiles;
+  #tlsFiles: TlsFiles;
   #rejection: Rejection | undefined;
   #loggedReasons: ReadonlySet<string> = new Set();
   /**
@@ -73,7 +73,7 @@ export class CertificateFiles {
     this.paths = paths;
     this.#check = check;
     this.#deps = deps;
-    this.#material = tlsFiles;
+    this.#tlsFiles = tlsFiles;
   }
 
   /**
@@ -90,8 +90,8 @@ export class CertificateFiles {
     return files;
   }
 
-  get material(): TlsFiles {
-    return this.#material;
+  get tlsFiles(): TlsFiles {
+    return this.#tlsFiles;
   }
 
   /** The reason why the newest files were rejected, or undefined if they are in use. */
@@ -100,7 +100,7 @@ export class CertificateFiles {
   }
 
   get problems(): readonly ValidityProblem[] {
-    return validityProblems(this.paths, this.#material, this.#deps.clock.wallMs());
+    return validityProblems(this.paths, this.#tlsFiles, this.#deps.clock.wallMs());
   }
 
   get leftMs(): number {
@@ -108,7 +108,7 @@ export class CertificateFiles {
   }
 
   get endMs(): number {
-    return this.#material.chain?.[0].validToDate.getTime() ?? Infinity;
+    return this.#tlsFiles.chain?.[0].validToDate.getTime() ?? Infinity;
   }
 
   onChange(listener: () => void): void {
@@ -129,7 +129,7 @@ export class CertificateFiles {
   async #reload(): Promise<void> {
     try {
       const texts = await readTexts(this.paths);
-      if (!areSame(texts, this.#material)) await this.#replace(texts);
+      if (!areSame(texts, this.#tlsFiles)) await this.#replace(texts);
       this.#rejection = undefined;
     } catch (thrown) {
       if (!(thrown instanceof RejectedFile)) throw thrown;
@@ -148,7 +148,7 @@ export class CertificateFiles {
     // is on the new revocation list.
     if (
       problem !== undefined &&
-      this.#blockingProblems({ ...this.#material, revokedSerials }).length === 0
+      this.#blockingProblems({ ...this.#tlsFiles, revokedSerials }).length === 0
     ) {
       throw new RejectedFile(problem.path, problem);
     }
@@ -165,15 +165,15 @@ export class CertificateFiles {
   }
 
   #use(tlsFiles: TlsFiles): void {
-    this.#material = tlsFiles;
+    this.#tlsFiles = tlsFiles;
     for (const listener of this.#listeners) listener();
   }
 
   /** A revocation takes effect even if another file is rejected. */
   async #reloadRevocations(): Promise<void> {
     try {
-      const tlsFiles = await withNewRevocations(this.paths, this.#material);
-      if (tlsFiles !== this.#material) this.#use(tlsFiles);
+      const tlsFiles = await withNewRevocations(this.paths, this.#tlsFiles);
+      if (tlsFiles !== this.#tlsFiles) this.#use(tlsFiles);
     } catch (thrown) {
       if (!(thrown instanceof RejectedFile)) throw thrown;
     }
@@ -193,7 +193,7 @@ export class CertificateFiles {
   #logProblems(): void {
     this.#warnOfExpiry();
     // `#warnOfExpiry` has already logged an expired certificate.
-    const distrust = this.#blockingProblems(this.#material).filter(
+    const distrust = this.#blockingProblems(this.#tlsFiles).filter(
       ({ kind }) => kind !== "certificate_expired",
     );
     for (const problem of distrust) {
@@ -211,7 +211,7 @@ export class CertificateFiles {
     const reached = leftDays <= 0 ? 0 : thresholdDays;
     if (reached >= this.#warnedDays) return;
     this.#warnedDays = reached;
-    const expires = this.#material.chain?.[0].validToDate.toISOString();
+    const expires = this.#tlsFiles.chain?.[0].validToDate.toISOString();
     const fields = { event: "tls-certificate-ends", file: this.paths.cert, expires };
     const expired = "a certificate has expired: renew it, or correct the clock of this machine";
     if (reached === 0) this.#deps.log.error(fields, expired);

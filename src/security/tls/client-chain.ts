@@ -28,13 +28,13 @@ export function chainOfPeer(connection: TLSSocket): string {
 /** Returns undefined if the master does not accept this result of {@link chainOfPeer}. */
 export function callerOfChain(
   text: string,
-  { material, cluster }: { readonly material: TlsFiles; readonly cluster: string },
+  { tlsFiles, cluster }: { readonly tlsFiles: TlsFiles; readonly cluster: string },
   nowMs: number,
 ): Caller | undefined {
   const [first, ...issuers] = certificatesOf(text);
   if (first === undefined || !hasUsage(first, "clientAuth")) return undefined;
-  if (!isTrustedAt([first, ...issuers], material.cas, nowMs)) return undefined;
-  if (refusalOf(first, { cluster, roles: clientRoles }, material) !== undefined) return undefined;
+  if (!isTrustedAt([first, ...issuers], tlsFiles.cas, nowMs)) return undefined;
+  if (refusalOf(first, { cluster, roles: clientRoles }, tlsFiles) !== undefined) return undefined;
   const identity = identityOf(first);
   return identity && certifiedCaller(identity);
 }

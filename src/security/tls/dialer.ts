@@ -1,6 +1,6 @@
 /**
  * Opens outgoing TLS connections, directly or as the credentials of a gRPC channel. Each connection
- * uses the current content of the certificate files (`Material`).
+ * uses the current content of the certificate files (`TlsFiles`).
  *
  * If `tls.mode` is `optional`, and the other end does not speak TLS, a gRPC channel falls back to
  * plain text (direct connections do not). It never does so if the other end speaks TLS, even with
@@ -47,12 +47,12 @@ export interface DialerOptions {
 
 export class Dialer extends ChannelCredentials implements OutgoingSecurity {
   readonly #options: DialerOptions;
-  readonly #material: () => TlsFiles;
+  readonly #tlsFiles: () => TlsFiles;
 
   constructor(options: DialerOptions, tlsFiles: () => TlsFiles) {
     super();
     this.#options = options;
-    this.#material = tlsFiles;
+    this.#tlsFiles = tlsFiles;
   }
 
   get credentials(): ChannelCredentials {
@@ -71,7 +71,7 @@ export class Dialer extends ChannelCredentials implements OutgoingSecurity {
 
   handshakeOptions(host: string): ConnectionOptions {
     return {
-      secureContext: this.#material().context,
+      secureContext: this.#tlsFiles().context,
       ...(isIP(host) === 0 && { servername: host }),
       checkServerIdentity: (_name, presented) =>
         this.#identityError(new X509Certificate(presented.raw), host),
@@ -139,7 +139,7 @@ export class Dialer extends ChannelCredentials implements OutgoingSecurity {
 
   #identityError(certificate: X509Certificate, host: string): Error | undefined {
     const { expected, trustsHostNames } = this.#options;
-    const tlsFiles = this.#material();
+    const tlsFiles = this.#tlsFiles();
     const refusal = refusalOf(certificate, expected, tlsFiles);
     if (refusal === undefined) return undefined;
     const matchesHostName =
@@ -178,9 +178,9 @@ function isNotTls(thrown: unknown): boolean {
  * master's certificate at any address, if it names the same cluster as the client's certificate
  * (any cluster, if the client has no certificate that names one).
  */
-export function dialerOfClient(material: () => TlsFiles, clock: Pick<Clock, "after">): Dialer {
-  const expected = { cluster: material().identity?.cluster, roles: ["master"] } as const;
-  return new Dialer({ expected, trustsHostNames: true, onPlain: undefined, clock }, material);
+export function dialerOfClient(tlsFiles: () => TlsFiles, clock: Pick<Clock, "after">): Dialer {
+  const expected = { cluster: tlsFiles().identity?.cluster, roles: ["master"] } as const;
+  return new Dialer({ expected, trustsHostNames: true, onPlain: undefined, clock }, tlsFiles);
 }
 
 /**

@@ -80,7 +80,7 @@ export class TlsGate implements Gate {
     const { protocol } = options;
     // The handshake succeeds with any certificate, and `#authenticate` checks it afterwards, so
     // that the log can contain the reason for a rejection.
-    this.#server = newTlsServer(files.material.context, { ALPNProtocols: [protocol] });
+    this.#server = newTlsServer(files.tlsFiles.context, { ALPNProtocols: [protocol] });
     this.#server.on("secureConnection", (connection) => {
       this.#onSecured(connection);
     });
@@ -90,8 +90,8 @@ export class TlsGate implements Gate {
       if (reason !== "ECONNRESET") this.#refusals.add(remoteAddress, { reason });
     });
     files.onChange(() => {
-      useContext(this.#server, files.material.context);
-      this.#holders.endRevoked(files.material);
+      useContext(this.#server, files.tlsFiles.context);
+      this.#holders.endRevoked(files.tlsFiles);
     });
   }
 
@@ -174,10 +174,10 @@ export class TlsGate implements Gate {
       return {
         reason: code,
         subject,
-        ...distrustOfClient(code, certificate, this.#files.material),
+        ...distrustOfClient(code, certificate, this.#files.tlsFiles),
       };
     }
-    const refusal = refusalOf(certificate, this.#options.expected, this.#files.material);
+    const refusal = refusalOf(certificate, this.#options.expected, this.#files.tlsFiles);
     if (refusal !== undefined) return refusal;
     const identity = identityOf(certificate);
     setConnectionCaller(connection, identity === undefined ? nobody : certifiedCaller(identity));

@@ -1,4 +1,6 @@
-/** Lets a master answer all requests that are not for documents, so clients need one address. */
+/**
+ * Lets a master respond to all requests that are not for documents, so clients need one address.
+ */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 

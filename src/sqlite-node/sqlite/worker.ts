@@ -1,4 +1,4 @@
-/** A thread that runs SQLite. It answers each call before it reads the next one. */
+/** A thread that runs SQLite. It responds to each call before it reads the next one. */
 import { parentPort } from "node:worker_threads";
 import { failureOf } from "./failures.js";
 import { noteDamage } from "./notes.js";

@@ -200,7 +200,12 @@ function insert(connection: Connection, document: StoredDocument): number {
   const { id, sequence, term, version, body } = document;
   return connection.run(
     "INSERT INTO documents VALUES (NULL, ?, ?, ?, ?, ?, ?)",
-    ...[Buffer.from(id), sequence, term, version, documentChecksum(document), body ?? null],
+    Buffer.from(id),
+    sequence,
+    term,
+    version,
+    documentChecksum(document),
+    body ?? null,
   );
 }
 

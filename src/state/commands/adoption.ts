@@ -287,8 +287,8 @@ function discardConflict(
 
 /**
  * Rejects a node without the capability `peer_recovery`. Such a node identifies shards only by
- * name, so an order to delete the dangling shard would stop the shard with that number in any index
- * of this name, and would not delete the files.
+ * name, so a request to delete the dangling shard would stop the shard with that number in any
+ * index of this name, and would not delete the files.
  */
 function strayNodeProblem(
   draft: Draft,

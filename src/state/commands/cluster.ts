@@ -37,9 +37,9 @@ export interface ClusterUpgrade {
 }
 
 /**
- * Sets the backend (`Home`) of the cluster: Raft or the Kubernetes API. Masters on the other backend
- * then reject all changes. Releases up to 0.5 move a cluster with this command. This release
- * proposes it only to cancel such a move.
+ * Sets the backend of the cluster: Raft or the Kubernetes API. Masters on the other
+ * backend then reject all changes. Releases up to 0.5 move a cluster with this command. This
+ * release proposes it only to cancel such a move.
  */
 export interface ClusterMove {
   readonly kind: "cluster.move";

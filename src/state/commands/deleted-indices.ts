@@ -165,12 +165,14 @@ function noteMissing(draft: Draft, command: ShardMissing): CommandResult {
 
 function undelete(draft: Draft, { uuid, withoutAliases }: IndexUndelete): CommandResult {
   const tombstone = draft.tombstones.get(uuid);
-  const kept = tombstone?.kept;
-  if (tombstone === undefined || kept === undefined) {
+  const restorable = tombstone?.kept;
+  if (tombstone === undefined || restorable === undefined) {
     const text = `deleted index not found: ${uuid}; it was purged or restored`;
     return rejected(rejection("index_not_found", text, { indexUuid: uuid }));
   }
-  const index = withoutAliases ? { ...kept, aliases: {}, aliasOptions: undefined } : kept;
+  const index = withoutAliases
+    ? { ...restorable, aliases: {}, aliasOptions: undefined }
+    : restorable;
   const why = restoreConflict(draft, index);
   if (why !== undefined) return rejected(why);
   const histories = new Map<number, History>();

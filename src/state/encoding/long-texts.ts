@@ -27,18 +27,23 @@ export function tombstoneText(tombstone: Tombstone): ValueText {
 
 function* tombstonePieces(
   tombstone: Tombstone,
-  kept: IndexRecord,
+  restorable: IndexRecord,
   shardsCount: number,
 ): Generator<string> {
   const textWith = (count: number): string =>
-    tombstoneCodec.text({ ...tombstone, kept: { ...kept, shards: kept.shards.slice(0, count) } });
+    tombstoneCodec.text({
+      ...tombstone,
+      kept: { ...restorable, shards: restorable.shards.slice(0, count) },
+    });
   const [frame, withOne] = [textWith(0), textWith(1)];
   // The two texts first differ where the shards begin.
   let at = 0;
   while (frame.charCodeAt(at) === withOne.charCodeAt(at)) at += 1;
   yield frame.slice(0, at);
-  for (let from = 0; from < kept.shards.length; from += shardsCount) {
-    const texts = kept.shards.slice(from, from + shardsCount).map((one) => shardCodec.text(one));
+  for (let from = 0; from < restorable.shards.length; from += shardsCount) {
+    const texts = restorable.shards
+      .slice(from, from + shardsCount)
+      .map((one) => shardCodec.text(one));
     yield `${from === 0 ? "" : ","}${texts.join(",")}`;
   }
   yield frame.slice(at);

@@ -652,8 +652,8 @@ export function backendOf({ home }: WithBackend): Backend {
   return home ?? "raft";
 }
 
-export function backendField(home: Backend): Required<WithBackend> {
-  return { home: home === "raft" ? undefined : home };
+export function backendField(backend: Backend): Required<WithBackend> {
+  return { home: backend === "raft" ? undefined : backend };
 }
 
 /** A node has at most one intent of each kind. */

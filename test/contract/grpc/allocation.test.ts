@@ -247,7 +247,7 @@ describe("data nodes", () => {
       suspectAfterMs: 4_000,
       lostAfterMs: Infinity,
       disk: { totalBytes: 100, usedBytes: 40 },
-      heat: { cpuPercent: 12.5, searchPerSec: 3, indexingPerSec: 4 },
+      cpuLoad: { cpuPercent: 12.5, searchPerSec: 3, indexingPerSec: 4 },
     });
     await client.ok("SetNodeIntent", {
       node_id: "n2",
@@ -320,7 +320,7 @@ describe("RemoveNode", () => {
     scene.nodes("n1");
     scene.lose("n1");
     const { nodeReports } = harness.deps;
-    nodeReports.answers = (nodeId) => {
+    nodeReports.responds = (nodeId) => {
       harness.controlPlane.accept(nodeRegister(nodeId));
       return Promise.resolve(false);
     };

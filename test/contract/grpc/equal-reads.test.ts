@@ -8,7 +8,7 @@ import {
   windowUpdateFrame,
 } from "../../../src/net/http2/frames.js";
 import { windowBytesDefault, windowBytesMax } from "../../../src/net/http2/limits.js";
-import { largeAnswerBytes, unsentPerConnectionBytesMax } from "../../../src/api/limits.js";
+import { largeResponseBytes, unsentPerConnectionBytesMax } from "../../../src/api/limits.js";
 import { messages, wire } from "../../../src/net/protocol/load.js";
 import { RawClient, frame, request } from "../../support/net/http2/raw-client.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
@@ -60,7 +60,7 @@ it.each([
   const bytes = Buffer.from(first, "latin1").subarray(prefixBytes);
   const state = messages.ClusterStateResponse.deserialize(bytes);
   expect(Object.keys(state.routing_table?.indices ?? {})).toHaveLength(indicesCount);
-  expect(bytes.length >= largeAnswerBytes).toBe(size === "large");
+  expect(bytes.length >= largeResponseBytes).toBe(size === "large");
   expect(bytes.length * callsCount > unsentPerConnectionBytesMax).toBe(size === "large");
   const metrics = await harness.deps.metrics.registry.metrics();
   const counted = `requests_total{method="GetClusterState",status="OK"} ${String(callsCount)}`;

@@ -25,7 +25,7 @@ import { runAdmin } from "../../support/cli/run-admin.js";
 import { eventually } from "../../support/processes.js";
 import { indexCreate } from "../../support/state/commands.js";
 
-const view = { home: "raft", isDone: true, text: "done" } as const;
+const view = { backend: "raft", isDone: true, text: "done" } as const;
 const moveAdmin = {
   isMoving: false,
   move: () => Promise.resolve(view),

@@ -192,7 +192,7 @@ export class Job {
           stateHash: "",
           isSuspect: false,
           waitsBecause: member.waitsBecause,
-          care: undefined,
+          selfCheck: undefined,
         }),
         passOn: () => Promise.reject(new Error("AdminService forwards no call")),
       });

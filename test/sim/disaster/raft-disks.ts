@@ -96,8 +96,9 @@ export async function revivableState(disk: MemoryDisk): Promise<MachineState | u
   const deps = { disk: copy, logger: silentLogger, openKeyValue: memoryKeyValue(copy), soon };
   try {
     finishIdentityReplacement(copy, dataDir);
-    const { identity, formation } = readOfflineMemberData(copy, dataDir);
-    return (await readRestartState(paths, { formation, formerId: identity.memberId }, deps)).state;
+    const { identity, bootstrapRecord } = readOfflineMemberData(copy, dataDir);
+    return (await readRestartState(paths, { bootstrapRecord, formerId: identity.memberId }, deps))
+      .state;
   } catch (thrown) {
     if (thrown instanceof FatalError || thrown instanceof MasterError) return undefined;
     throw thrown;

@@ -7,7 +7,7 @@ import { between, streamOf } from "../seeded.js";
 import type { Site } from "../site/site.js";
 import { orderMethods } from "./raft-fencing.js";
 
-const ordersCountMax = 8;
+const requestsCountMax = 8;
 /** A revival waits 10 s for the other masters before it contacts the data nodes. */
 const delayMsMax = 25_000;
 
@@ -26,7 +26,7 @@ export class LateOrders {
       this.#recent.push(() => {
         site.masterDeps.routes.call(place, loop, call).catch(() => undefined);
       });
-      if (this.#recent.length > ordersCountMax) this.#recent.shift();
+      if (this.#recent.length > requestsCountMax) this.#recent.shift();
     });
   }
 

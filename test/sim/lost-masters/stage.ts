@@ -127,7 +127,7 @@ export class Stage {
       assertDefined(view, "there is a leader").members.map((one) => ({
         ...one,
         isVoter: one.suffrage === "voter",
-        isAnswering: (one.lastContactMs ?? Infinity) < silentMs,
+        isResponding: (one.lastContactMs ?? Infinity) < silentMs,
       })),
     );
   }

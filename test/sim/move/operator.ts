@@ -124,10 +124,11 @@ export class Operator {
           ? moveAdmin.cancel(options)
           : moveAdmin.move(home, { ...options, moveId, waitsForMaster }),
       onDone: (view) => {
-        const isConfirmed = command === "cancel" ? view.isDone : !view.isDone && view.home !== home;
+        const isConfirmed =
+          command === "cancel" ? view.isDone : !view.isDone && view.backend !== home;
         call.moveId = view.moveId;
         const isWaiting =
-          home === "raft" && view.home !== home && command === "move" && waitsForMaster;
+          home === "raft" && view.backend !== home && command === "move" && waitsForMaster;
         const outcome = isConfirmed ? "confirmed" : "unknown";
         end(isWaiting ? "rejected" : outcome, JSON.stringify(view));
         if (!view.isDone) site.noteMessage(master, view.text);

@@ -44,7 +44,7 @@ export const incarnationMutants: readonly Mutant[] = [
     name: "data-node-obeys-old-master",
     foundBy: "fencing",
     file: "node-library/copies/fence.ts",
-    find: "if (order.epoch < epoch) {",
+    find: "if (request.epoch < epoch) {",
     replace: "if (false) {",
     seedsMax: 300,
   },

@@ -52,8 +52,8 @@ const bugs: readonly Omit<Mutant, "mode">[] = [
   {
     name: "kube-read-from-a-cache",
     file: `${folder}/log-ring.ts`,
-    find: 'const answer = await this.#read(path, "object", true);',
-    replace: 'const answer = await this.#read(`${path}?resourceVersion=0`, "object", true);',
+    find: 'const response = await this.#read(path, "object", true);',
+    replace: 'const response = await this.#read(`${path}?resourceVersion=0`, "object", true);',
     seedsMax: 20,
   },
   {

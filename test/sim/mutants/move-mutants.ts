@@ -124,7 +124,7 @@ export const moveMutants: readonly Mutant[] = [
     replace: "",
     also: {
       find: "if (hasStartedTakeover) endTakeover(disk, dataDir);",
-      replace: "if (hasStartedTakeover) return formation;",
+      replace: "if (hasStartedTakeover) return bootstrapRecord;",
     },
     foundBy: "equal entries",
     seedsMax: 200,

@@ -123,8 +123,8 @@ export const shellMutants: readonly Mutant[] = [
     // The read misses committed writes that the member has not applied yet.
     name: "read-before-applied",
     file: "cluster/raft-backend/replica/reads.ts",
-    find: "if (answer.logIndex <= (this.#driver?.appliedLogIndex ?? 0)) {",
-    replace: "if (answer.logIndex > 0) {",
+    find: "if (response.logIndex <= (this.#driver?.appliedLogIndex ?? 0)) {",
+    replace: "if (response.logIndex > 0) {",
     seedsMax: 50,
   },
   {
@@ -197,7 +197,7 @@ export const shellMutants: readonly Mutant[] = [
   },
   {
     name: "primary-accepts-before-it-knows-its-replicas",
-    file: "node-library/copies/shard-orders.ts",
+    file: "node-library/copies/shard-requests.ts",
     find: "    if (source !== null) this.#deps.recoveries.recover(copy, source);\n",
     replace:
       "    if (source !== null) this.#deps.recoveries.recover(copy, source);\n" +

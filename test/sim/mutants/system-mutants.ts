@@ -6,7 +6,7 @@ type Bug = Omit<Mutant, "mode" | "seedsMax">;
 const bugs: readonly Bug[] = [
   {
     name: "restarted-primary-forgets-recoveries",
-    file: "node-library/copies/shard-orders.ts",
+    file: "node-library/copies/shard-requests.ts",
     find: "hasServed ? peers : []",
     replace: "[]",
     foundBy: "documents",
@@ -50,7 +50,7 @@ const bugs: readonly Bug[] = [
   {
     name: "dangling-primary-accepts-writes",
     file: "data-nodes/requests/shard-reconciler.ts",
-    find: "cleanupOrder ??= formerPrimaryBlockOrder(context, entry);",
+    find: "cleanupRequest ??= formerPrimaryBlockRequest(context, entry);",
     replace: "void entry;",
     foundBy: "name",
   },

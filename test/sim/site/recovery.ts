@@ -167,7 +167,7 @@ function movedAdvice({ member, moveAdmin }: SiteMaster): string | undefined {
   if (state === undefined || leader?.movedTo === undefined) return undefined;
   const facts: Partial<ClusterFacts> = {
     state,
-    home: backendOf(state),
+    backend: backendOf(state),
     movedTo: leader.movedTo,
     ...(moveAdmin?.isMoving === true && {
       pendingMove: { blockedBecause: moveAdmin.blockedBecause },
@@ -187,7 +187,7 @@ function noLeaderAdvice({ member, side }: SiteMaster): string | undefined {
   const masters = view.members.map(({ nodeId, suffrage }) => ({
     nodeId,
     isVoter: suffrage === "voter",
-    isAnswering: nodeId === view.seenBy,
+    isResponding: nodeId === view.seenBy,
     silence: "",
     isSpare: false,
     hasSilentApi: false,
@@ -196,6 +196,6 @@ function noLeaderAdvice({ member, side }: SiteMaster): string | undefined {
     disk: "unknown" as const,
     own: undefined,
   }));
-  const facts: Partial<ClusterFacts> = { leaderId: "", home: "raft", masters };
+  const facts: Partial<ClusterFacts> = { leaderId: "", backend: "raft", masters };
   return masterFindings(facts as ClusterFacts).find(({ kind }) => kind === "no_leader")?.advice;
 }

@@ -248,7 +248,8 @@ export class Site extends WorldRun<SiteConfig> implements SiteContext {
     const running = machine.member?.running;
     if (running === undefined) return;
     if (machine.lineage === undefined) {
-      const founder = machine.transport?.handlers.describe().formation?.members[0]?.memberId ?? 0;
+      const founder =
+        machine.transport?.handlers.describe().bootstrapRecord?.members[0]?.memberId ?? 0;
       machine.lineage = this.#firstVersions.has(founder) ? founder : 0;
     }
     const { to, phase } = running.machine.state.cluster.backendMove ?? {};

@@ -63,7 +63,7 @@ type Handler = (call: object, done: (error: ServiceError | null, value?: object)
 export function createDirectService(given: DirectServiceDeps): DirectCall {
   const self = { nodeId: "", version: given.release ?? "", grpcAddress: "", httpAddress: "" };
   const deps = { ...given, whatIf: inlineWhatIf, self: { ...self, dataDirectory: undefined } };
-  const gate = { stopping: false, largeAnswers: { waitToSend: () => undefined } };
+  const gate = { stopping: false, largeResponses: { waitToSend: () => undefined } };
   const fragments = new Fragments();
   const reader = new Reader(deps, () => {
     deps.metrics.staleRead();
@@ -84,7 +84,7 @@ export function createDirectService(given: DirectServiceDeps): DirectCall {
     lateCapabilities: new LateCapabilities(),
     watches: new Watches(deps, gate),
     admission: new Admission({ plainRoles: ["admin"] }),
-    answers: new StateResponses({ ...deps, fragments }),
+    responses: new StateResponses({ ...deps, fragments }),
   };
   const drains = new DrainWatches(answering, gate);
   const handlers = serviceImplementation({ ...answering, drains }, gate);

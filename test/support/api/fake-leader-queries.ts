@@ -12,13 +12,13 @@ import {
   type NodeReportedCopy,
 } from "../../../src/placement/view/leader-stats.js";
 import type { LeaderQueries } from "../../../src/data-nodes/controller.js";
-import { type MovesOutlook, noMoves } from "../../../src/data-nodes/allocation/moves-outlook.js";
+import { type PendingMoves, noMoves } from "../../../src/data-nodes/allocation/pending-moves.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
 export class FakeLeaderQueries implements LeaderQueries {
   /** Data that the leader keeps in memory, outside the state. */
   facts: Partial<LeaderStats> = {};
-  outlook: MovesOutlook = noMoves;
+  outlook: PendingMoves = noMoves;
   readonly figures: Map<string, ReportedNodeStats> = new Map<string, ReportedNodeStats>();
   /** Recovered bytes by node and shard, such as `n1 logs/0`. */
   readonly recovered: Map<string, number> = new Map<string, number>();
@@ -48,7 +48,7 @@ export class FakeLeaderQueries implements LeaderQueries {
     return { upcoming: () => undefined };
   }
 
-  movesOutlook(): MovesOutlook {
+  pendingMoves(): PendingMoves {
     return this.outlook;
   }
 
@@ -56,7 +56,7 @@ export class FakeLeaderQueries implements LeaderQueries {
     return { ...noLeaderStats, nowMs: 1_000, ...this.facts };
   }
 
-  nodeFigures(nodeId: string): ReportedNodeStats | undefined {
+  nodeStats(nodeId: string): ReportedNodeStats | undefined {
     return this.figures.get(nodeId);
   }
 

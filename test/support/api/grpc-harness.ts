@@ -61,7 +61,7 @@ export class FakeNodeReports {
     { indexName: "logs", shard: 1, docsCount: 7, sizeBytes: 300 },
   ];
 
-  shardFigures(): Iterable<readonly ReportedShardStats[]> {
+  shardStats(): Iterable<readonly ReportedShardStats[]> {
     return [this.figures];
   }
 
@@ -73,7 +73,7 @@ export class FakeNodeReports {
     return this.lastSeen.get(nodeId);
   }
 
-  answers(nodeId: string): Promise<boolean> {
+  responds(nodeId: string): Promise<boolean> {
     return Promise.resolve(this.alive.has(nodeId));
   }
 
@@ -143,7 +143,7 @@ export function testDeps(
     droppedMessages: 0,
     isSuspect: false,
     waitsBecause: undefined,
-    care: {
+    selfCheck: {
       diskFreeBytes: 5000,
       diskLow: false,
       diskCritical: false,
@@ -230,17 +230,17 @@ export class GrpcHarness {
       admission?: Admission;
       audit?: Audit | undefined;
       /** Self-check results of this member. The default reports a state that differs. */
-      care?: SelfCheckStats;
+      selfCheck?: SelfCheckStats;
       logLevels?: LogLevels;
       ownFindings?: () => readonly Finding[];
     } = {},
   ) {
-    const { care, memberAdmin, upgradeAdmin, logAdmin, clock = this.clock } = options;
+    const { selfCheck, memberAdmin, upgradeAdmin, logAdmin, clock = this.clock } = options;
     this.controlPlane = new FakeControlPlane(clock);
     const deps = testDeps(this.controlPlane, clock, options.security);
     const all = {
       ...deps,
-      ...(care && { memberStatus: () => ({ ...deps.memberStatus(), care }) }),
+      ...(selfCheck && { memberStatus: () => ({ ...deps.memberStatus(), selfCheck }) }),
       audit: options.audit,
       ...(memberAdmin === undefined ? {} : { memberAdmin }),
       ...(upgradeAdmin === undefined ? {} : { upgradeAdmin }),

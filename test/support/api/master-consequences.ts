@@ -5,7 +5,7 @@ import { initialState } from "../../../src/state/model/model.js";
 interface Master {
   readonly nodeId: string;
   readonly isVoter: boolean;
-  readonly isAnswering: boolean;
+  readonly isResponding: boolean;
   readonly spare?: boolean | undefined;
   readonly promotes: boolean;
 }
@@ -20,15 +20,15 @@ export function consequencesOf(masters: readonly Master[]): string[] {
     dataNodes: new Map(),
     leaderId: "leader",
     leaderLostMs: undefined,
-    home: "raft",
+    backend: "raft",
     movedTo: undefined,
     waitsBecause: undefined,
     canFinishUpgrade: false,
     dangling: { indexNames: [], indicesCount: 0, unusedCount: 0, unusedExample: undefined },
-    masters: masters.map(({ nodeId, isVoter, isAnswering, spare = false, promotes }) => ({
+    masters: masters.map(({ nodeId, isVoter, isResponding, spare = false, promotes }) => ({
       nodeId,
       isVoter,
-      isAnswering,
+      isResponding,
       isSpare: spare && !promotes,
       silence: "",
       hasSilentApi: false,

@@ -4,10 +4,10 @@ import { MasterError } from "../../../src/base/errors.js";
 import type { Clock } from "../../../src/base/clock.js";
 import type { MemberId, Message } from "../../../src/raft/types.js";
 import {
-  answerAdminister,
-  answerFetchSnapshot,
-  answerForward,
-  answerProbe,
+  respondToAdminister,
+  respondToFetchSnapshot,
+  respondToForward,
+  respondToProbe,
   type Receiver,
   rejectHello,
   reportRefusal,
@@ -142,7 +142,7 @@ export class FakeTransport implements Transport {
       address,
       timeoutMs,
       lost,
-      serve: (other) => answerForward(this.#clusterUuid, request, other.#receiver),
+      serve: (other) => respondToForward(this.#clusterUuid, request, other.#receiver),
     });
   }
 
@@ -152,7 +152,7 @@ export class FakeTransport implements Transport {
       address,
       timeoutMs: call.budgetMs + 500,
       lost: () => new MasterError("leader_lost", `no answer from ${address}`),
-      serve: (other) => answerAdminister(this.#encoded(call, callThroughWire), other.#receiver),
+      serve: (other) => respondToAdminister(this.#encoded(call, callThroughWire), other.#receiver),
     });
     return this.#encoded(result, resultThroughWire);
   }
@@ -171,7 +171,7 @@ export class FakeTransport implements Transport {
         if (notice.sender !== undefined) this.#network.onContact(receiver, this);
         return Promise.resolve({
           other: receiver,
-          answer: answerProbe(notice, receiver.#receiver),
+          answer: respondToProbe(notice, receiver.#receiver),
         });
       },
     });
@@ -189,7 +189,7 @@ export class FakeTransport implements Transport {
       ...call,
       kind: "openSnapshot",
       serve: (other) => {
-        const opened = answerFetchSnapshot(this.#clusterUuid, snapshot, other.#receiver);
+        const opened = respondToFetchSnapshot(this.#clusterUuid, snapshot, other.#receiver);
         if (opened === undefined) throw new MasterError("internal", "no such snapshot");
         return Promise.resolve(opened[Symbol.asyncIterator]());
       },

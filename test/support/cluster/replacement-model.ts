@@ -22,9 +22,9 @@ import {
 } from "../../../src/cluster/raft-backend/membership/replacement.js";
 import { emptyDiskProblem } from "../../../src/cluster/raft-backend/membership/spare-rules.js";
 import {
-  decideFormation,
-  type FormationStep,
-} from "../../../src/cluster/raft-backend/recovery/formation.js";
+  decideBootstrap,
+  type BootstrapStep,
+} from "../../../src/cluster/raft-backend/recovery/cluster-bootstrap.js";
 import type { ProbedAddress } from "../../../src/cluster/raft-backend/recovery/probe-peers.js";
 import { steadyChecksMin } from "../../../src/cluster/limits.js";
 import type {
@@ -58,7 +58,7 @@ export class ReplacementModel {
   /** Members that write everything, but always two entries late. */
   readonly slow: Set<number> = new Set<number>();
   /** Results of all searches for a cluster on machines with empty disks. */
-  readonly formationSteps: FormationStep[] = [];
+  readonly formationSteps: BootstrapStep[] = [];
   decision: Decision = { kind: "none" };
   featureVersion = 9;
   isBusy = false;
@@ -69,7 +69,7 @@ export class ReplacementModel {
   readonly #match = new Map<number, number>();
   #leader: number | undefined;
   #watch = new MemberWatch();
-  readonly #formation: BootstrapRecord;
+  readonly #bootstrapRecord: BootstrapRecord;
   /** Processes with empty disks that are not members yet. */
   readonly #waiting = new Set<PeerAddress>();
 
@@ -81,8 +81,8 @@ export class ReplacementModel {
       const spare = spares.includes(memberId) ? { spare: true } : {};
       return { ...assertDefined(record, "one record"), ...spare, ...(zone && { zone }) };
     });
-    this.#formation = { clusterUuid: "c", members: voters.map(peer) };
-    const { membership } = foundingDirectory(this.#formation.members);
+    this.#bootstrapRecord = { clusterUuid: "c", members: voters.map(peer) };
+    const { membership } = foundingDirectory(this.#bootstrapRecord.members);
     this.directory = {
       membership: { ...membership, learners: spares },
       members: records.sort((a, b) => a.memberId - b.memberId),
@@ -163,12 +163,12 @@ export class ReplacementModel {
     const { memberId: newMemberId, nodeId, address } = process;
     const probe = (one: PeerAddress): ProbedAddress => ({
       address: one.address,
-      answer: this.#probe(one.address),
+      response: this.#probe(one.address),
     });
-    const { members: founders } = this.#formation;
+    const { members: founders } = this.#bootstrapRecord;
     const peers = founders.map((one) => one.address);
     const self = { ...process, nonce: newMemberId, peers, joining: false, clusterUuid: undefined };
-    const step = decideFormation(founders.map(probe), self, this.directory.members.map(probe));
+    const step = decideBootstrap(founders.map(probe), self, this.directory.members.map(probe));
     this.formationSteps.push(step);
     if (step.kind !== "wait" || step.memberToReplace === undefined) return;
     const { memberId, reason } = step.memberToReplace;
@@ -200,7 +200,7 @@ export class ReplacementModel {
       nonce: memberId,
       memberId,
       nodeId,
-      formation: undefined,
+      bootstrapRecord: undefined,
       joining: false,
       replaces: undefined,
       members: [],
@@ -209,20 +209,20 @@ export class ReplacementModel {
       leavesIfInvited: false,
       wantedClusterUuid: undefined,
       featureVersion: this.featureVersion,
-      peers: this.#formation.members.map((one) => one.address),
+      peers: this.#bootstrapRecord.members.map((one) => one.address),
     };
     if (waiting !== undefined) return empty;
     const current = members.map((one) => {
       const suffrage = membership.voters.includes(one.memberId) ? "voter" : "learner";
       return { ...one, suffrage } as const;
     });
-    const cluster = { formation: this.#formation, members: current, removed };
+    const cluster = { bootstrapRecord: this.#bootstrapRecord, members: current, removed };
     return { ...empty, ...cluster, takesEmptyDisks: true };
   }
 
   #viewOf(selfId: number): PlanView {
     const { directory, featureVersion } = this;
-    return { directory, selfId, clusterUuid: this.#formation.clusterUuid, featureVersion };
+    return { directory, selfId, clusterUuid: this.#bootstrapRecord.clusterUuid, featureVersion };
   }
 
   #changeAutomatically(sight: ReplacementInput): void {

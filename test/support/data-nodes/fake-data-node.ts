@@ -37,7 +37,7 @@ export class FakeDataNode {
   engineKind: string | undefined;
   coordinationCallAgeMs: number | undefined;
   disk: DiskStats | undefined;
-  heat: NodeCpuLoad | undefined;
+  cpuLoad: NodeCpuLoad | undefined;
   /** Returns the reported size of a shard, in bytes. */
   bytesOf: (shard: ReportedShard) => number = () => 0;
   /** Milliseconds per second that a started copy spends on searches. Undefined: not measured. */
@@ -179,10 +179,10 @@ export class FakeDataNode {
         cpuUsagePercent: 0,
         memoryUsagePercent: 0,
         diskUsagePercent: 0,
-        searchQueriesPerSec: this.heat?.searchPerSec ?? 0,
-        indexingRatePerSec: this.heat?.indexingPerSec ?? 0,
+        searchQueriesPerSec: this.cpuLoad?.searchPerSec ?? 0,
+        indexingRatePerSec: this.cpuLoad?.indexingPerSec ?? 0,
         disk: this.disk,
-        heat: this.heat,
+        cpuLoad: this.cpuLoad,
       },
       shards: includeShards
         ? shards.map((shard) => ({ ...shard, sizeBytes: this.bytesOf(shard) }))

@@ -86,10 +86,10 @@ export class LeaderFixture {
     /** All members run this version, and capable nodes create empty replicas. */
     readonly isUpgraded?: boolean;
     readonly startPlanner?: () => PlannerPort;
-    readonly ordersQueuedCountMax?: number;
+    readonly requestsQueuedCountMax?: number;
   }): Promise<LeaderFixture> {
-    const { startPlanner, ordersQueuedCountMax = limits.ordersQueuedCountMax } = options;
-    const harness = new LeaderFixture(startPlanner, { ordersQueuedCountMax });
+    const { startPlanner, requestsQueuedCountMax = limits.requestsQueuedCountMax } = options;
+    const harness = new LeaderFixture(startPlanner, { requestsQueuedCountMax });
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     if (options.isUpgraded === true) {
       await harness.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });

@@ -54,7 +54,7 @@ export class ManualLeader {
     const scan = new InitialScan(plane.cluster.state, clock.nowMs);
     let scanned = scan.scanSome();
     while (scanned === undefined) scanned = scan.scanSome();
-    const { view, unfencedDelays, maybeOrdered: begun } = scanned;
+    const { view, unfencedDelays, maybeRequested: begun } = scanned;
     const { epoch } = plane.cluster;
     const { signal } = this.#abort;
     const trackers = new Map<string, NodeTracker>();
@@ -84,7 +84,7 @@ export class ManualLeader {
       readiness: new Readiness(),
       sizes,
       workloads,
-      figures: new ChangedStats(),
+      changedStats: new ChangedStats(),
       leaderStats: (nowMs) =>
         leaderStatsOf(
           { view, trackers, sizes, workloads, unfencedDelays, controlPlane: plane },

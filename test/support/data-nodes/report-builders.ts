@@ -152,7 +152,7 @@ export function pictureOf(
       state.tombstones
         .sortedValues()
         .filter(({ indexName, holders }) => indexName === name && Object.hasOwn(holders, nodeId)),
-    maybeOrdered: (allocationId) => more.ordered?.includes(allocationId) ?? true,
+    maybeRequested: (allocationId) => more.ordered?.includes(allocationId) ?? true,
     showsFilesOf: () => more.showsFiles ?? false,
     isIdle: (allocationId) => more.idle?.includes(allocationId) === true,
     isFullOfDeleted: () => false,

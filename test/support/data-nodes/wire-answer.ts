@@ -1,6 +1,6 @@
 /** Converts a decoded response of GetNodeStats to the controller's types. */
 import type { NodeResponse, ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
-import { answerWith } from "../../../src/data-nodes/requests/data-node-wire.js";
+import { responseWith } from "../../../src/data-nodes/requests/data-node-wire.js";
 import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import type { ShardStats__Output } from "../../../src/generated/quidditch/data/ShardStats.js";
 
@@ -11,7 +11,7 @@ const phases = new Map<string | undefined, ReportedShard["phase"]>([
 ]);
 
 export function answerOf(stats: DataNodeStats__Output): NodeResponse {
-  return answerWith(stats, stats.shards.map(reportedOf));
+  return responseWith(stats, stats.shards.map(reportedOf));
 }
 
 function reportedOf(stats: ShardStats__Output): ReportedShard {

@@ -23,7 +23,10 @@ import type { RecoverRequest__Output } from "../../../src/generated/quidditch/de
 import type { HostLoad } from "../../../src/node-library/host-load.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { CallError } from "../../../src/node-library/call-error.js";
-import type { OrderedCopy, ShardRecord } from "../../../src/node-library/copies/ordered-copy.js";
+import type {
+  ControlledCopy,
+  ShardRecord,
+} from "../../../src/node-library/copies/controlled-copy.js";
 import type { DataCalls, UnaryCall } from "../../../src/node-library/network/calls.js";
 import { Masters } from "../../../src/node-library/network/masters.js";
 import {
@@ -371,7 +374,7 @@ class Node implements SimulatedNode {
   }
 }
 
-export function heldShardOf(copy: OrderedCopy): HeldShard {
+export function heldShardOf(copy: ControlledCopy): HeldShard {
   return {
     indexName: copy.record.indexName,
     indexUuid: copy.record.indexUuid,

@@ -56,7 +56,7 @@ export class PlannedCluster {
   readonly indices: Map<string, IndexRecord> = new Map<string, IndexRecord>();
   readonly intents: Map<string, NodeIntent> = new Map<string, NodeIntent>();
   readonly disks: Map<string, DiskStats> = new Map<string, DiskStats>();
-  readonly heat: Map<string, NodeCpuLoad> = new Map<string, NodeCpuLoad>();
+  readonly cpuLoad: Map<string, NodeCpuLoad> = new Map<string, NodeCpuLoad>();
   readonly sizes: Map<string, number> = new Map<string, number>();
   readonly silent: Set<string> = new Set<string>();
   /** Nodes that have rejected the first shard of the index i0. */
@@ -289,7 +289,7 @@ export class PlannedCluster {
       isRefused: (nodeId, { indexName, shard }) =>
         indexName === "i0" && shard === 0 && this.refusing.has(nodeId),
       disk: (nodeId) => this.disks.get(nodeId),
-      heat: (nodeId) => this.heat.get(nodeId),
+      cpuLoad: (nodeId) => this.cpuLoad.get(nodeId),
       shardBytes: (key) => this.sizes.get(key) ?? 0,
     };
   }
@@ -313,10 +313,10 @@ export class PlannedCluster {
 
   /** Returns the leader's in-memory data about a node. */
   knownOf(nodeId: string): FeedItem[] {
-    const [disk, heat] = [this.disks.get(nodeId), this.heat.get(nodeId)];
+    const [disk, cpuLoad] = [this.disks.get(nodeId), this.cpuLoad.get(nodeId)];
     return [
       { kind: "ready", nodeId, isReady: !this.silent.has(nodeId) },
-      { kind: "figures", nodeId, disk, heat },
+      { kind: "stats", nodeId, disk, cpuLoad },
     ];
   }
 

@@ -86,8 +86,8 @@ export function mixedCluster(random: Random, kinds: Kinds = [undefined]): Planne
   if (withDisks) spreadDisks(cluster, random);
   for (const nodeId of nodeIds) {
     if (random.below(8) === 0) {
-      const heat = { searchPerSec: 0, indexingPerSec: 0 };
-      cluster.heat.set(nodeId, { cpuPercent: random.below(100), ...heat });
+      const cpuLoad = { searchPerSec: 0, indexingPerSec: 0 };
+      cluster.cpuLoad.set(nodeId, { cpuPercent: random.below(100), ...cpuLoad });
     }
     if (random.below(12) === 0) cluster.silent.add(nodeId);
     const kind = (["drain", "exclude", "restart", "replace"] as const)[random.below(4)] ?? "drain";

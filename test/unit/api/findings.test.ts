@@ -29,16 +29,16 @@ beforeEach(() => {
 function master(nodeId: string, rest: Partial<MasterFacts> = {}): MasterFacts {
   return {
     ...{ nodeId, isVoter: rest.isSpare !== true, isSpare: false },
-    ...{ isAnswering: true, silence: "", hasSilentApi: false },
+    ...{ isResponding: true, silence: "", hasSilentApi: false },
     ...{ isPlaceholder: false, lagEntriesCount: 0, disk: "ok", own: [], ...rest },
   };
 }
 
-const lostSpare = { isSpare: true, isVoter: false, isAnswering: false } as const;
+const lostSpare = { isSpare: true, isVoter: false, isResponding: false } as const;
 const threeMasters = ["m1", "m2", "m3"].map((nodeId) => master(nodeId));
 const lostWithSpare = [
   ...["m1", "m2"].map((nodeId) => master(nodeId)),
-  master("m3", { isAnswering: false }),
+  master("m3", { isResponding: false }),
   master("m4", { isSpare: true }),
 ];
 
@@ -55,7 +55,7 @@ function factsNow(rest: Partial<ClusterFacts> = {}): ClusterFacts {
   const dangling = resultOf(findDanglingShards(state));
   return {
     ...{ state, nowMs, missing, dangling, advice: new Map(), dataNodes: new Map() },
-    ...{ leaderId: "m1", leaderLostMs: undefined, home: "raft", movedTo: undefined },
+    ...{ leaderId: "m1", leaderLostMs: undefined, backend: "raft", movedTo: undefined },
     ...{ waitsBecause: undefined, masters: threeMasters, canFinishUpgrade: false },
     ...rest,
   };
@@ -89,7 +89,7 @@ const rows: readonly Row[] = [
     },
     facts: () => ({
       leaderId: "",
-      masters: [master("m1"), ...["m3", "m2"].map((id) => master(id, { isAnswering: false }))],
+      masters: [master("m1"), ...["m3", "m2"].map((id) => master(id, { isResponding: false }))],
     }),
     finds: ["critical no_leader", "warning node_lost"],
     says: [
@@ -268,7 +268,7 @@ const rows: readonly Row[] = [
   {
     name: "a lost master, with what the next loss means",
     facts: () => ({
-      masters: [master("m1"), master("m2"), master("m3", { isAnswering: false })],
+      masters: [master("m1"), master("m2"), master("m3", { isResponding: false })],
     }),
     finds: ["warning master_lost"],
     says: ["The cluster stops if one more master is lost", "member replace m3 HOST:9300"],
@@ -295,21 +295,21 @@ const rows: readonly Row[] = [
   {
     name: "a lost spare, which needs no action",
     facts: () => ({
-      masters: [...threeMasters, master("m4", { isSpare: true, isAnswering: false })],
+      masters: [...threeMasters, master("m4", { isSpare: true, isResponding: false })],
     }),
     finds: ["info master_lost"],
   },
   {
     name: "that the next lost master stops the cluster, beside a lost spare",
     facts: () => ({
-      masters: [master("m1"), master("m2"), master("m3", { isSpare: true, isAnswering: false })],
+      masters: [master("m1"), master("m2"), master("m3", { isSpare: true, isResponding: false })],
     }),
     finds: ["warning no_spare_master", "info master_lost"],
   },
   {
     name: "the last and the next automatic change while a master is lost",
     facts: () => ({
-      masters: [master("m1"), master("m2"), master("m3", { isAnswering: false })],
+      masters: [master("m1"), master("m2"), master("m3", { isResponding: false })],
       automaticChanges: [
         "Last automatic change, 12 minutes ago: moving the vote of m4 to m3.",
         "Next automatic change in 3 minutes: m3 does not respond, and 1 of 1 spare can replace it.",
@@ -329,7 +329,7 @@ const rows: readonly Row[] = [
   {
     name: "that a lost master is not replaced during an upgrade",
     facts: () => ({
-      masters: [master("m1"), master("m2"), master("m3", { isAnswering: false })],
+      masters: [master("m1"), master("m2"), master("m3", { isResponding: false })],
       waitsForUpgrade: true,
     }),
     finds: ["warning master_lost", "warning replacement_waits_for_upgrade"],
@@ -340,7 +340,7 @@ const rows: readonly Row[] = [
     facts: () => ({
       masters: [
         ...["m1", "m2"].map((id) => master(id, lostSpare)),
-        ...[master("m3", { isAnswering: false }), master("m4"), master("m5")],
+        ...[master("m3", { isResponding: false }), master("m4"), master("m5")],
       ],
     }),
     finds: ["warning master_lost", "info master_lost", "info master_lost"],
@@ -352,7 +352,7 @@ const rows: readonly Row[] = [
       masters: [
         master("m1"),
         master("m2"),
-        master("m3", { isAnswering: false, silence: "its certificate has expired" }),
+        master("m3", { isResponding: false, silence: "its certificate has expired" }),
       ],
     }),
     finds: ["warning master_lost"],
@@ -366,7 +366,7 @@ const rows: readonly Row[] = [
         ...{ text: "It expired", advice: "Renew it", commands: ["tls issue master m1"] },
       };
       const silence = "its certificate has expired";
-      const others = ["m2", "m3"].map((id) => master(id, { isAnswering: false, silence }));
+      const others = ["m2", "m3"].map((id) => master(id, { isResponding: false, silence }));
       return { leaderId: "", masters: [master("m1", { own: [expired] }), ...others] };
     },
     finds: ["critical no_leader", "warning certificate_expired"],
@@ -418,7 +418,7 @@ const rows: readonly Row[] = [
   {
     name: "a move that needs an operator, with the reason",
     facts: () => ({
-      home: "kubernetes",
+      backend: "kubernetes",
       movedTo: "moved",
       pendingMove: { blockedBecause: "objects were deleted" },
     }),

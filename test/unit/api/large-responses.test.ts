@@ -4,7 +4,7 @@ import { connect, constants } from "node:http2";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
 import { LargeResponses } from "../../../src/api/grpc/large-responses.js";
-import { answerUnreadMaxMs, largeAnswerBytes } from "../../../src/api/limits.js";
+import { responseUnreadMaxMs, largeResponseBytes } from "../../../src/api/limits.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { largeState } from "../../support/api/large-state.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
@@ -46,7 +46,7 @@ async function turn(): Promise<void> {
 describe("large responses", () => {
   it("do not delay small responses, unencoded responses or cancelled calls", () => {
     const call = { origin: "a", signal: new AbortController().signal };
-    expect(answers.waitToSend(Buffer.alloc(largeAnswerBytes - 1), call)).toBeUndefined();
+    expect(answers.waitToSend(Buffer.alloc(largeResponseBytes - 1), call)).toBeUndefined();
     expect(answers.waitToSend({ acknowledged: true }, call)).toBeUndefined();
     expect(answers.waitToSend(large, { ...call, signal: AbortSignal.abort() })).toBeUndefined();
   });
@@ -63,7 +63,7 @@ describe("large responses", () => {
   });
 
   it("are sent together if they are small enough for one iteration", async () => {
-    for (let n = 0; n < 10; n += 1) answer("a", Buffer.alloc(largeAnswerBytes));
+    for (let n = 0; n < 10; n += 1) answer("a", Buffer.alloc(largeResponseBytes));
     await Promise.resolve();
     expect(gone).toHaveLength(10);
   });
@@ -83,7 +83,7 @@ describe("large responses", () => {
   it("cause a disconnect if the client does not read them in time", async () => {
     const [slow] = [answer("slow"), answer("dead")];
     for (let n = 0; n < 5; n += 1) await turn();
-    clock.advanceSync(answerUnreadMaxMs - 1);
+    clock.advanceSync(responseUnreadMaxMs - 1);
     slow();
     expect(cut).toEqual([]);
     clock.advanceSync(1);
@@ -136,7 +136,7 @@ describe("a client that does not read", () => {
       expect(Object.keys(routing?.indices ?? {})).toHaveLength(500);
     }
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(60 * megabyte);
-    harness.clock.advanceSync(answerUnreadMaxMs);
+    harness.clock.advanceSync(responseUnreadMaxMs);
     await closed;
   });
 });

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import type { Piece } from "../../../src/api/rest/lazy-json.js";
 import { ChunkBuffer } from "../../../src/api/rest/long-responses.js";
-import { answerPortionLength, portionTextLength } from "../../../src/api/limits.js";
+import { responsePortionLength, portionTextLength } from "../../../src/api/limits.js";
 
 const long = "ü€😀x".repeat(portionTextLength);
 
@@ -38,7 +38,7 @@ describe("the chunks of a ChunkBuffer", () => {
   it("are sent only when they are full", () => {
     const line = "x".repeat(1_000);
     const lines = Array.from({ length: 1_000 }, () => line);
-    const most = Math.ceil((lines.length * line.length) / answerPortionLength);
+    const most = Math.ceil((lines.length * line.length) / responsePortionLength);
     expect(sent(lines).count).toBe(most);
   });
 

@@ -18,7 +18,7 @@ function recoveriesIn(situation: string, then: (cluster: StateFixture) => void):
   const { state } = cluster;
   const index = state.indices.get("logs");
   if (index === undefined) throw new Error("every situation has the index");
-  return [...recoveriesOf(index, { state, figures: new Map() })].map(textOf);
+  return [...recoveriesOf(index, { state, stats: new Map() })].map(textOf);
 }
 
 const completeMove = (cluster: StateFixture): void => {

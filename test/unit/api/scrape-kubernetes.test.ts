@@ -22,7 +22,7 @@ const figures: KubernetesStats = {
 /** Names and values of the samples that begin with `prefix`. */
 async function samples(
   prefix: string,
-  own: Pick<ServerDeps, "raftStatus" | "kubernetesFigures">,
+  own: Pick<ServerDeps, "raftStatus" | "kubernetesStats">,
 ): Promise<string[]> {
   const clock = new VirtualClock();
   const deps = testDeps(new FakeControlPlane(clock), clock);
@@ -34,7 +34,7 @@ async function samples(
 }
 
 it("Kubernetes mode exports its own metrics, and none of Raft, the WAL or the disk", async () => {
-  const own = { kubernetesFigures: () => figures };
+  const own = { kubernetesStats: () => figures };
   for (const prefix of ["quidditch_master_raft", "quidditch_master_wal", "quidditch_data_disk"]) {
     expect(await samples(prefix, own)).toEqual([]);
   }
@@ -51,6 +51,6 @@ it("Kubernetes mode exports its own metrics, and none of Raft, the WAL or the di
 });
 
 it("the Kubernetes metrics have no samples before the master has joined", async () => {
-  const own = { kubernetesFigures: () => undefined };
+  const own = { kubernetesStats: () => undefined };
   expect(await samples("quidditch_master_kubernetes", own)).toEqual([]);
 });

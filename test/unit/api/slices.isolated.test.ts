@@ -24,7 +24,7 @@ beforeAll(async () => {
   controlPlane.state = surfacesState(nodesCount, 9_000);
   const deps = testDeps(controlPlane, clock);
   Object.assign(deps.nodeReports, {
-    *shardFigures(names: Iterable<string> = controlPlane.state.indices.keys()) {
+    *shardStats(names: Iterable<string> = controlPlane.state.indices.keys()) {
       for (const indexName of names) yield [{ indexName, shard: 0, docsCount: 1, sizeBytes: 2 }];
     },
   });

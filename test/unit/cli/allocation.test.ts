@@ -90,7 +90,7 @@ describe("node", () => {
       suspectAfterMs: 4_000,
       lostAfterMs: 10_000,
       disk: { totalBytes: 4 * 1024 ** 3, usedBytes: 1024 ** 3 },
-      heat: { cpuPercent: 12.4, searchPerSec: 0, indexingPerSec: 0 },
+      cpuLoad: { cpuPercent: 12.4, searchPerSec: 0, indexingPerSec: 0 },
     });
     await run("node exclude n2");
     const text = await run("node list");
@@ -129,7 +129,7 @@ describe("node", () => {
         suspectAfterMs: 4_000,
         lostAfterMs: 10_000,
         disk: undefined,
-        heat: undefined,
+        cpuLoad: undefined,
         workload: { msPerSec, busiest: () => copies },
       });
     };

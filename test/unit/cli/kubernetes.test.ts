@@ -14,7 +14,7 @@ let terminal: RecordedTerminal;
 
 beforeEach(() => {
   admin = new FakeMemberAdmin();
-  admin.view = { ...admin.view, home: "kubernetes", removed: [] };
+  admin.view = { ...admin.view, backend: "kubernetes", removed: [] };
   terminal = new RecordedTerminal();
 });
 
@@ -103,7 +103,7 @@ describe("cluster move", () => {
   /** Records each call, and finishes at the third one. */
   function recording(calls: unknown[]): MoveAdmin {
     const respond = (call: unknown): Promise<MoveView> =>
-      Promise.resolve({ home: "raft", isDone: calls.push(call) === 3, text: "text", moveId: 7 });
+      Promise.resolve({ backend: "raft", isDone: calls.push(call) === 3, text: "text", moveId: 7 });
     return {
       isMoving: false,
       move: (_, { moveId }) => respond(moveId),
@@ -132,7 +132,7 @@ describe("cluster move", () => {
       ...recording([]),
       move: (_, { waitsForMaster }) => {
         calls.add(waitsForMaster);
-        return Promise.resolve({ home: "kubernetes", isDone: false, text: "waiting" });
+        return Promise.resolve({ backend: "kubernetes", isDone: false, text: "waiting" });
       },
     };
     await expect(

@@ -20,7 +20,7 @@ beforeEach(async () => {
   // Only the harness is reachable.
   for (const memberId of [101, 102, 103]) admin.edit(memberId, { grpcAddress: "" });
   admin.edit(103, { lastContactMs: 900 });
-  harness = new GrpcHarness({ memberAdmin: admin, care: healthySelfCheck() });
+  harness = new GrpcHarness({ memberAdmin: admin, selfCheck: healthySelfCheck() });
   scene = new AllocationScene(harness.controlPlane);
   await harness.start();
   onTestFinished(() => harness.stop());
@@ -174,8 +174,8 @@ describe("status", () => {
   it("shows a problem that a master other than the given endpoint reports", async () => {
     const other = new FakeMemberAdmin();
     other.known = () => ({ ...other.view, seenBy: "m3" });
-    const care = healthySelfCheck({ differingMembersCount: 2 });
-    const third = new GrpcHarness({ memberAdmin: other, care });
+    const selfCheck = healthySelfCheck({ differingMembersCount: 2 });
+    const third = new GrpcHarness({ memberAdmin: other, selfCheck });
     await third.start();
     onTestFinished(() => third.stop());
     admin.edit(103, { grpcAddress: `127.0.0.1:${String(third.port)}` });
@@ -186,7 +186,10 @@ describe("status", () => {
     const other = new FakeMemberAdmin();
     other.known = () => ({ ...other.view, seenBy: "m3" });
     const oldMasters = [{ nodeId: "m7", address: "10.0.0.7:9300", rejoins: false }];
-    const third = new GrpcHarness({ memberAdmin: other, care: healthySelfCheck({ oldMasters }) });
+    const third = new GrpcHarness({
+      memberAdmin: other,
+      selfCheck: healthySelfCheck({ oldMasters }),
+    });
     await third.start();
     onTestFinished(() => third.stop());
     admin.edit(103, { grpcAddress: `127.0.0.1:${String(third.port)}` });

@@ -32,14 +32,14 @@ class FakeUpgradeAdmin implements UpgradeAdmin {
 async function start(): Promise<{
   readonly admin: FakeUpgradeAdmin;
   readonly members: FakeMemberAdmin;
-  readonly care: { diskLow: boolean };
+  readonly selfCheck: { diskLow: boolean };
   readonly run: (line: string) => Promise<string>;
 }> {
   const admin = new FakeUpgradeAdmin();
   const members = new FakeMemberAdmin();
   // Only the harness is reachable.
   for (const memberId of [101, 102, 103]) members.edit(memberId, { grpcAddress: "" });
-  const care = {
+  const selfCheck = {
     diskFreeBytes: 5000,
     diskLow: false,
     diskCritical: false,
@@ -48,7 +48,7 @@ async function start(): Promise<{
     differingMembersCount: 0,
     lags: [],
   };
-  const harness = new GrpcHarness({ memberAdmin: members, upgradeAdmin: admin, care });
+  const harness = new GrpcHarness({ memberAdmin: members, upgradeAdmin: admin, selfCheck });
   await harness.start();
   onTestFinished(() => harness.stop());
   const run = async (line: string): Promise<string> => {
@@ -58,7 +58,7 @@ async function start(): Promise<{
     await runAdmin(args, { clock: VirtualClock.skippingWaits(), terminal });
     return terminal.stdout.join("\n");
   };
-  return { admin, members, care, run };
+  return { admin, members, selfCheck, run };
 }
 
 it("upgrade finish is rejected while a member is not connected, and names the member", async () => {
@@ -122,13 +122,13 @@ describe("upgrade check", () => {
   });
 
   it("exits with status 1 and lists the obstacles", async () => {
-    const { run, members, care } = await settled();
+    const { run, members, selfCheck } = await settled();
     members.edit(103, { lastContactMs: 60_000 });
     expect(await refusal(run("upgrade check"))).toContain("1 m2 cannot be stopped now:\nm3 does");
     members.edit(103, { lastContactMs: 9, lagEntriesCount: 5_000 });
     expect(await refusal(run("upgrade check"))).toContain("m3 is 5000 entries behind");
     members.edit(103, { lagEntriesCount: 0 });
-    care.diskLow = true;
+    selfCheck.diskLow = true;
     expect(await refusal(run("upgrade check"))).toContain("m1: The disk of its data directory is");
     expect(await refusal(run("upgrade check m9"))).toContain("1 there is no member m9");
   });

@@ -89,7 +89,7 @@ it("the leader remembers only the newest abandoned copies, and only those it ord
   const abandoned = new AbandonedCopies();
   const count = limits.abandonedCopiesCount;
   for (let n = 0; n <= 2 * count; n += 1) {
-    abandoned.noteFirstOrder(String(n));
+    abandoned.noteFirstRequest(String(n));
     abandoned.noteEnd(String(n), undefined);
   }
   abandoned.noteEnd("inherited", undefined);

@@ -65,7 +65,7 @@ function run(
   };
   return executeShardRequest({
     client,
-    order,
+    shardRequest: order,
     authority: { clusterUuid: "c", epoch: 1, processUuid: "" },
     limits: { deadlineMs: 1, signal: new AbortController().signal },
     peerRecovery: more.peerRecovery ?? false,

@@ -185,14 +185,14 @@ describe("the data-node client", () => {
       undefined,
       undefined,
     ],
-  ] as const)("reads the figures of a node %s", async (_name, said, disk, heat) => {
+  ] as const)("reads the figures of a node %s", async (_name, said, disk, cpuLoad) => {
     figures = { ...said, process_uuid: "p7" };
     const client = createDataNodeClient(address);
     const answer = await client.getNodeStats({ includeShards: false }, limits);
     if (!answer.ok) throw new Error(answer.failure.message);
     expect(answer.value.processUuid).toBe("p7");
     expect(answer.value.stats.disk).toEqual(disk);
-    expect(answer.value.stats.heat).toEqual(heat);
+    expect(answer.value.stats.cpuLoad).toEqual(cpuLoad);
     client.close();
   });
 

@@ -97,7 +97,7 @@ describe("a deleted index", () => {
     await cluster.clock.advance(10_000);
     await cluster.createIndex("logs", 1, 0);
     await cluster.clock.advance(10_000);
-    expect([...cluster.controller.shardFigures()].flat()).toMatchObject([{ docsCount: 0 }]);
+    expect([...cluster.controller.shardStats()].flat()).toMatchObject([{ docsCount: 0 }]);
     const later = await propose(cluster, { kind: "index.delete", name: "logs" });
     await propose(cluster, { kind: "index.purge", uuids: [later] });
     await cluster.clock.advance(100);
@@ -268,7 +268,7 @@ describe("deleted indices", () => {
     if (first === undefined) throw new Error("there is no tombstone");
     const surplus = 3 * limits.purgeIndicesCountMax + 1;
     let { tombstones } = state;
-    for (let n = 1; n < limits.keptIndicesCountMax + surplus; n += 1) {
+    for (let n = 1; n < limits.restorableIndicesCountMax + surplus; n += 1) {
       const indexUuid = `later${String(n)}`;
       const later = { indexUuid, indexName: indexUuid, deletedAtMs: first.deletedAtMs + 1 };
       tombstones = tombstones.set(indexUuid, { ...first, ...later });

@@ -60,7 +60,7 @@ describe("a forced primary", () => {
   it("opens the stale copy on its node, and starts or fails as the node reports", () => {
     const forced = force("stalePrimary", "n2");
     const { cluster, allocationId, old } = forced;
-    expect(look(forced, "n2", [old]).order).toMatchObject({
+    expect(look(forced, "n2", [old]).shardRequest).toMatchObject({
       kind: "create",
       source: "stale",
       primary: true,
@@ -79,12 +79,15 @@ describe("a forced primary", () => {
 
   it("is created empty with acceptDataLoss, unlike the primary of a new index", () => {
     const forced = force("emptyPrimary", "n3");
-    expect(look(forced, "n3", []).order).toMatchObject({ source: "empty", acceptDataLoss: true });
+    expect(look(forced, "n3", []).shardRequest).toMatchObject({
+      source: "empty",
+      acceptDataLoss: true,
+    });
     const fresh = StateFixture.withNodes(1);
     createIndex(fresh, "new");
     fresh.assign("new", 0, "n1");
-    const { order } = reconcileShard(pictureOf(fresh, "n1", []), "new/0");
-    expect(order).toMatchObject({ source: "empty", acceptDataLoss: false });
+    const { shardRequest } = reconcileShard(pictureOf(fresh, "n1", []), "new/0");
+    expect(shardRequest).toMatchObject({ source: "empty", acceptDataLoss: false });
   });
 
   it("keeps the old primary's copy until it has started, then deletes the old copy", () => {
@@ -94,9 +97,9 @@ describe("a forced primary", () => {
     const before = pictureOf(cluster, "n1", [lost]);
     expect(shardDispositionOf(before, lost)).toEqual({ kind: "keep" });
     expect(danglingOf(before, [lost])).toEqual([]);
-    expect(look(forced, "n1", [lost]).order).toBeUndefined();
+    expect(look(forced, "n1", [lost]).shardRequest).toBeUndefined();
     cluster.start("logs", 0);
-    expect(look(forced, "n1", [lost]).order).toMatchObject({
+    expect(look(forced, "n1", [lost]).shardRequest).toMatchObject({
       kind: "delete",
       allocationId: lost.allocationId,
     });
@@ -111,7 +114,7 @@ describe("a forced primary", () => {
     expect(shardDispositionOf(pictureOf(cluster, "n1", [lost]), lost)).toMatchObject({
       kind: "copy",
     });
-    expect(look(forced, "n1", [lost]).order).toBeUndefined();
+    expect(look(forced, "n1", [lost]).shardRequest).toBeUndefined();
   });
 
   it("fails if its node registers again without capabilities", () => {
@@ -143,13 +146,15 @@ describe("a write block", () => {
     expect(isBlockChange({ before, after: cluster.index("logs") })).toBe(true);
     const orders = (held: ReportedShard): Reconciled =>
       reconcileShard(pictureOf(cluster, held === replica ? "n2" : "n1", [held]), "logs/0");
-    expect(orders(primary).order).toMatchObject({ kind: "update", writeBlocked: true });
+    expect(orders(primary).shardRequest).toMatchObject({ kind: "update", writeBlocked: true });
     expect(orders(replica)).toEqual({});
     expect(orders({ ...primary, writeBlocked: true })).toEqual({});
     expect(orders(reportedCopy(cluster, "logs", 0))).toEqual({});
     set("false");
     expect(isWriteBlocked(cluster.index("logs"))).toBe(false);
-    expect(orders({ ...primary, writeBlocked: true }).order).toMatchObject({ writeBlocked: false });
+    expect(orders({ ...primary, writeBlocked: true }).shardRequest).toMatchObject({
+      writeBlocked: false,
+    });
   });
 
   const blockers: Readonly<Record<string, Command>> = {
@@ -170,8 +175,8 @@ describe("a write block", () => {
     const lost = reportedCopy(cluster, "logs", 0, { writeBlocked: false });
     cluster.ok(nodeOffline("n1"));
     cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
-    const orderFor = (held: ReportedShard): Reconciled["order"] =>
-      reconcileShard(pictureOf(cluster, "n1", [held]), "logs/0").order;
+    const orderFor = (held: ReportedShard): Reconciled["shardRequest"] =>
+      reconcileShard(pictureOf(cluster, "n1", [held]), "logs/0").shardRequest;
     expect(orderFor(lost)).toBeUndefined();
     cluster.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     cluster.ok(blocker);
@@ -184,7 +189,9 @@ describe("a write block", () => {
     forced.cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
     forced.cluster.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     forced.cluster.ok(blocker);
-    expect(look(forced, "n1", [{ ...forced.lost, writeBlocked: false }]).order).toMatchObject({
+    expect(
+      look(forced, "n1", [{ ...forced.lost, writeBlocked: false }]).shardRequest,
+    ).toMatchObject({
       allocationId: forced.lost.allocationId,
       writeBlocked: true,
       keepsRole: true,

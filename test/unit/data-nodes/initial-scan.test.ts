@@ -60,6 +60,6 @@ describe("the first scan of a new leader", () => {
       ),
     );
     const { scanned } = takeAll(new InitialScan(cluster.state, 0));
-    expect([...scanned.maybeOrdered].sort()).toEqual(ids.sort());
+    expect([...scanned.maybeRequested].sort()).toEqual(ids.sort());
   });
 });

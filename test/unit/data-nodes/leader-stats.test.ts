@@ -19,7 +19,7 @@ const disk = (usedBytes: number, totalBytes = 1_000): Parameters<typeof isDiskCh
   totalBytes,
   usedBytes,
 });
-const heat = (
+const cpuLoad = (
   cpuPercent: number,
   searchPerSec = 0,
   indexingPerSec = 0,
@@ -39,13 +39,13 @@ describe("a change in statistics", () => {
 
   it.each([
     [undefined, undefined, false],
-    [undefined, heat(1), true],
-    [heat(50), heat(59), false],
-    [heat(50), heat(60), true],
-    [heat(50, 1), heat(50, 9), false],
-    [heat(50, 100), heat(50, 180), false],
-    [heat(50, 100), heat(50, 201), true],
-    [heat(50, 0, 100), heat(50, 0, 10), true],
+    [undefined, cpuLoad(1), true],
+    [cpuLoad(50), cpuLoad(59), false],
+    [cpuLoad(50), cpuLoad(60), true],
+    [cpuLoad(50, 1), cpuLoad(50, 9), false],
+    [cpuLoad(50, 100), cpuLoad(50, 180), false],
+    [cpuLoad(50, 100), cpuLoad(50, 201), true],
+    [cpuLoad(50, 0, 100), cpuLoad(50, 0, 10), true],
   ])("load from %o to %o is reported: %s", (told, now, isNews) => {
     expect(isCpuLoadChanged(told, now)).toBe(isNews);
   });
@@ -59,7 +59,7 @@ describe("a change in statistics", () => {
     expect(news).toBe(8);
   });
 
-  it("becomes due once after figuresQuietMs, and take() returns it only once", () => {
+  it("becomes due once after statsQuietMs, and take() returns it only once", () => {
     const news = new ChangedStats();
     expect(news.isDue(0)).toBe(false);
     news.noteNode("n1", 100);
@@ -67,9 +67,9 @@ describe("a change in statistics", () => {
     news.noteShard("logs/0", 600);
     news.noteShard("gone/0", 600);
     news.forgetShard("gone/0");
-    expect(news.isDue(99 + limits.figuresQuietMs)).toBe(false);
-    expect(news.isDue(100 + limits.figuresQuietMs)).toBe(true);
-    expect(news.isDue(100 + limits.figuresQuietMs)).toBe(false);
+    expect(news.isDue(99 + limits.statsQuietMs)).toBe(false);
+    expect(news.isDue(100 + limits.statsQuietMs)).toBe(true);
+    expect(news.isDue(100 + limits.statsQuietMs)).toBe(false);
     expect(news.take()).toEqual({ nodeIds: ["n1"], shardKeys: ["logs/0"] });
     expect(news.take()).toEqual({ nodeIds: [], shardKeys: [] });
   });

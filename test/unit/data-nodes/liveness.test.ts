@@ -4,7 +4,7 @@ import { limits } from "../../../src/data-nodes/limits.js";
 import {
   initialLiveness,
   isNewVerdict,
-  judge,
+  verdictOf,
   observe,
   type Liveness,
   type Sign,
@@ -64,19 +64,21 @@ describe("the health status of a data node", () => {
       "degraded",
     ],
   ] as const)("%s", (_name, liveness, nowMs, status) => {
-    expect(judge(liveness, capable, nowMs).status).toBe(status);
+    expect(verdictOf(liveness, capable, nowMs).status).toBe(status);
   });
 
   it("becomes offline later for a silent node without peer recovery", () => {
     const silent = after([0, "answered"]);
-    expect(judge(silent, plain, limits.lostAfterMs).status).toBe("unhealthy");
-    expect(judge(silent, plain, limits.lostWithoutRecoveryAfterMs - 1).status).toBe("unhealthy");
-    expect(judge(silent, plain, limits.lostWithoutRecoveryAfterMs).status).toBe("offline");
+    expect(verdictOf(silent, plain, limits.lostAfterMs).status).toBe("unhealthy");
+    expect(verdictOf(silent, plain, limits.lostWithoutRecoveryAfterMs - 1).status).toBe(
+      "unhealthy",
+    );
+    expect(verdictOf(silent, plain, limits.lostWithoutRecoveryAfterMs).status).toBe("offline");
   });
 
   it("starts as healthy under a new leader, unless the node was offline", () => {
-    expect(judge(initialLiveness(7, "healthy"), capable, 7).status).toBe("healthy");
-    expect(judge(initialLiveness(7, "offline"), capable, 7).status).toBe("offline");
+    expect(verdictOf(initialLiveness(7, "healthy"), capable, 7).status).toBe("healthy");
+    expect(verdictOf(initialLiveness(7, "offline"), capable, 7).status).toBe("offline");
   });
 
   it("is reachable after an answer, but not after a refusal, a timeout or a wrong node", () => {

@@ -40,14 +40,18 @@ describe("the leader's statistics", () => {
     const harness = await withNodes(2);
     const leaderStats = harness.controller.leader().leaderStats();
     expect(leaderStats?.disk("n1")).toEqual({ totalBytes, usedBytes: 100 });
-    expect(leaderStats?.heat("n1")).toBeUndefined();
+    expect(leaderStats?.cpuLoad("n1")).toBeUndefined();
     expect(leaderStats?.disk("n3")).toBeUndefined();
-    harness.node("n1").heat = { cpuPercent: 40, searchPerSec: 5, indexingPerSec: 6 };
-    await harness.clock.advance(limits.heatKnownAfterMs + 3_000);
+    harness.node("n1").cpuLoad = { cpuPercent: 40, searchPerSec: 5, indexingPerSec: 6 };
+    await harness.clock.advance(limits.cpuLoadKnownAfterMs + 3_000);
     harness.node("n1").disk = undefined;
     await harness.clock.advance(2_000);
     expect(leaderStats?.disk("n1")).toEqual({ totalBytes, usedBytes: 100 });
-    expect(leaderStats?.heat("n1")).toEqual({ cpuPercent: 40, searchPerSec: 5, indexingPerSec: 6 });
+    expect(leaderStats?.cpuLoad("n1")).toEqual({
+      cpuPercent: 40,
+      searchPerSec: 5,
+      indexingPerSec: 6,
+    });
   });
 
   it("give a shard the size of its largest copy, even after its nodes are lost", async () => {

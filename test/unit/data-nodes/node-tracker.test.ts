@@ -14,11 +14,11 @@ function newTracker(): NodeTracker {
 
 it("keeps the disk usage and CPU load from a probe if a later heartbeat omits them", () => {
   const tracker = newTracker();
-  const heat = { cpuPercent: 7, searchPerSec: 1, indexingPerSec: 2 };
+  const cpuLoad = { cpuPercent: 7, searchPerSec: 1, indexingPerSec: 2 };
   const disk = { totalBytes: 100, usedBytes: 10 };
-  tracker.applyStats({ ...toStats(null), heat, disk }, 0);
+  tracker.applyStats({ ...toStats(null), cpuLoad, disk }, 0);
   tracker.applyStats(toStats(null), 1);
-  expect(tracker).toMatchObject({ lastCpuLoad: heat, disk });
+  expect(tracker).toMatchObject({ lastCpuLoad: cpuLoad, disk });
 });
 
 it.each([60_000, Infinity])("a later failure does not shorten a refusal until %d", (untilMs) => {

@@ -31,7 +31,7 @@ const silentStats: ReportedStats = {
   searchQueriesPerSec: 0,
   indexingRatePerSec: 0,
   disk: undefined,
-  heat: undefined,
+  cpuLoad: undefined,
 };
 
 /** Verdicts that were proposed about data nodes. */
@@ -122,9 +122,9 @@ describe("a node that is lost", () => {
   it("shows its time of silence and its silence limits in the leader's node figures", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const leader = harness.controller.leader();
-    expect(leader.nodeFigures("n9")).toBeUndefined();
+    expect(leader.nodeStats("n9")).toBeUndefined();
     await harness.clock.advance(1_000);
-    expect(leader.nodeFigures("n1")).toMatchObject({
+    expect(leader.nodeStats("n1")).toMatchObject({
       isReachable: true,
       isReady: true,
       suspectAfterMs: limits.suspectAfterMs,
@@ -132,11 +132,11 @@ describe("a node that is lost", () => {
     });
     harness.node("n1").condition = "silent";
     await harness.clock.advance(4_000);
-    const figures = assertDefined(leader.nodeFigures("n1"), "a registered node");
+    const figures = assertDefined(leader.nodeStats("n1"), "a registered node");
     expect(figures.isReachable).toBe(false);
     expect(figures.silentMs).toBeGreaterThan(2_900);
     harness.plane.lead(false);
-    expect(leader.nodeFigures("n1")).toBeUndefined();
+    expect(leader.nodeStats("n1")).toBeUndefined();
     expect(leader.leaderStats()).toBeUndefined();
     expect(leader.view()).toBeUndefined();
   });
@@ -166,7 +166,7 @@ describe("a zone that stops responding", () => {
     await harness.clock.advance(5_000);
     expect(offline()).toEqual([]);
     const leader = harness.controller.leader();
-    expect(leader.nodeFigures("n1")?.isReady).toBe(true);
+    expect(leader.nodeStats("n1")?.isReady).toBe(true);
   });
 });
 

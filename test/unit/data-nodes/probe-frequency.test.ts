@@ -16,7 +16,7 @@ const stats: ReportedStats = {
   searchQueriesPerSec: 0,
   indexingRatePerSec: 0,
   disk: undefined,
-  heat: undefined,
+  cpuLoad: undefined,
 };
 
 /** Lets time pass, while node n1 sends heartbeats at this interval as long as it is up. */

@@ -32,7 +32,7 @@ describe("four capable nodes and an index of 10 shards and 1 replica", () => {
   });
 
   it("starts all of 100 shards even if the order queue holds only one order", async () => {
-    const harness = await LeaderFixture.start({ capable: 1, ordersQueuedCountMax: 1 });
+    const harness = await LeaderFixture.start({ capable: 1, requestsQueuedCountMax: 1 });
     await harness.createIndex("logs", { numberOfShards: 100 });
     await harness.clock.advance(1_000);
     expect(harness.states("logs")).toBe("STARTED 100");

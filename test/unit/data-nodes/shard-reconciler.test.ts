@@ -22,8 +22,13 @@ describe("creating", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "n1");
-    const { order } = reconcileShard(pictureOf(cluster, "n1", []), "logs/0");
-    expect(order).toMatchObject({ kind: "create", source: "empty", primary: true, allocationId });
+    const { shardRequest } = reconcileShard(pictureOf(cluster, "n1", []), "logs/0");
+    expect(shardRequest).toMatchObject({
+      kind: "create",
+      source: "empty",
+      primary: true,
+      allocationId,
+    });
   });
 
   it("orders a replica to recover from the address of its primary", () => {
@@ -32,8 +37,8 @@ describe("creating", () => {
     cluster.assign("logs", 0, "n1");
     cluster.start("logs", 0);
     cluster.assign("logs", 1, "n2");
-    const { order } = reconcileShard(pictureOf(cluster, "n2", []), "logs/0");
-    expect(order).toMatchObject({
+    const { shardRequest } = reconcileShard(pictureOf(cluster, "n2", []), "logs/0");
+    expect(shardRequest).toMatchObject({
       kind: "create",
       source: "peer",
       from: { nodeId: "n1", address: "10.0.0.1:9303", inSync: true },
@@ -43,8 +48,8 @@ describe("creating", () => {
   it("fails a started copy with copy_missing if the node lacks it, and orders nothing", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
-    const { order, failed } = reconcileShard(pictureOf(cluster, "n1", []), "logs/0");
-    expect(order).toBeUndefined();
+    const { shardRequest, failed } = reconcileShard(pictureOf(cluster, "n1", []), "logs/0");
+    expect(shardRequest).toBeUndefined();
     expect(failed).toMatchObject({ reason: "copy_missing" });
   });
 
@@ -63,7 +68,7 @@ describe("creating", () => {
     expect(away).toEqual({});
     cluster.ok(nodeOffline("g1", { status: "healthy", reason: "" }));
     const back = reconcileShard(pictureOf(cluster, "g1", []), "logs/0");
-    expect(back.order).toBeUndefined();
+    expect(back.shardRequest).toBeUndefined();
     expect(back.failed).toMatchObject({ reason: "copy_missing" });
     const found = reconcileShard(pictureOf(cluster, "g1", [reported("logs", 0)]), "logs/0");
     expect(found).toEqual({});
@@ -111,7 +116,7 @@ describe("starting", () => {
     const older = pictureOf(cluster, "n2", [{ ...ready, primaryTerm: 0 }]);
     const again = reconcileShard(older, "logs/0");
     expect(again.started).toBeUndefined();
-    expect(again.order).toMatchObject({ kind: "create", source: "peer" });
+    expect(again.shardRequest).toMatchObject({ kind: "create", source: "peer" });
   });
 
   it("orders a recovery if the node holds the shard under another allocation ID", () => {
@@ -130,7 +135,7 @@ describe("starting", () => {
     );
     expect(found.started).toBeUndefined();
     expect(found.failed).toBeUndefined();
-    expect(found.order).toMatchObject({ kind: "create", source: "peer", allocationId });
+    expect(found.shardRequest).toMatchObject({ kind: "create", source: "peer", allocationId });
   });
 
   it("waits for a recovering copy, and fails a copy whose node reports a failure", () => {
@@ -170,8 +175,8 @@ describe("sending role, term and peers", () => {
     const current = reportedCopy(cluster, "logs", 0);
     expect(reconcileShard(pictureOf(cluster, "n1", [current]), "logs/0")).toEqual({});
     const behind = { ...current, shardVersion: current.shardVersion - 1 };
-    const { order } = reconcileShard(pictureOf(cluster, "n1", [behind]), "logs/0");
-    expect(order).toMatchObject({
+    const { shardRequest } = reconcileShard(pictureOf(cluster, "n1", [behind]), "logs/0");
+    expect(shardRequest).toMatchObject({
       kind: "update",
       primary: true,
       peers: [{ nodeId: "n2", inSync: true }],
@@ -207,7 +212,7 @@ describe("deleting", () => {
     const mine = reportedCopy(cluster, "logs", 0);
     cluster.ok({ kind: "index.delete", name: "logs" });
     const picture = pictureOf(cluster, "n1", [mine]);
-    expect(reconcileShard(picture, "logs/0").order).toMatchObject({ kind: "delete" });
+    expect(reconcileShard(picture, "logs/0").shardRequest).toMatchObject({ kind: "delete" });
     expect(shardDispositionOf(picture, { ...mine, indexUuid: "other" })).toEqual({
       kind: "dangling",
     });
@@ -216,7 +221,7 @@ describe("deleting", () => {
     startedOn(go, "logs", "g1");
     go.ok({ kind: "index.delete", name: "logs" });
     const goPicture = pictureOf(go, "g1", [reported("logs", 0)]);
-    expect(reconcileShard(goPicture, "logs/0").order).toMatchObject({ kind: "delete" });
+    expect(reconcileShard(goPicture, "logs/0").shardRequest).toMatchObject({ kind: "delete" });
     expect(shardDispositionOf(goPicture, reported("logs", 7))).toEqual({ kind: "dangling" });
     expect(shardDispositionOf(goPicture, reported("other", 0))).toEqual({ kind: "dangling" });
   });
@@ -229,14 +234,14 @@ describe("deleting", () => {
     cluster.assign("logs", 1, "n3");
     cluster.ok(nodeOffline("n2", { status: "healthy", reason: "" }));
     const picture = pictureOf(cluster, "n2", [old]);
-    expect(reconcileShard(picture, "logs/0").order).toMatchObject({
+    expect(reconcileShard(picture, "logs/0").shardRequest).toMatchObject({
       kind: "delete",
       allocationId: old.allocationId,
     });
     cluster.ok(nodeOffline("n1"));
     const unsafe = pictureOf(cluster, "n2", [old]);
     expect(shardDispositionOf(unsafe, old)).toEqual({ kind: "keep" });
-    expect(reconcileShard(unsafe, "logs/0").order).toBeUndefined();
+    expect(reconcileShard(unsafe, "logs/0").shardRequest).toBeUndefined();
   });
 
   it("keeps an old copy's files if a new copy is assigned to the same node", () => {
@@ -249,7 +254,7 @@ describe("deleting", () => {
     const picture = pictureOf(cluster, "n2", [old]);
     expect(shardDispositionOf(picture, old)).toEqual({ kind: "keep" });
     expect(danglingOf(picture, [old])).toEqual([]);
-    expect(reconcileShard(picture, "logs/0").order).toMatchObject({
+    expect(reconcileShard(picture, "logs/0").shardRequest).toMatchObject({
       kind: "create",
       allocationId,
     });
@@ -282,7 +287,7 @@ describe("deleting", () => {
     cluster.start("logs", 0);
     expect(cluster.shard("logs").superseded).toHaveLength(1);
     const picture = pictureOf(cluster, "g1", [reported("logs", 0)]);
-    expect(reconcileShard(picture, "logs/0").order).toBeUndefined();
+    expect(reconcileShard(picture, "logs/0").shardRequest).toBeUndefined();
   });
 });
 

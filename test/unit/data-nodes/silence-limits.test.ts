@@ -6,7 +6,7 @@ import {
   discountPause,
   initialLiveness,
   isSilentSince,
-  judge,
+  verdictOf,
   type Liveness,
   newGapHistory,
   noteGap,
@@ -67,13 +67,13 @@ describe("the silence limits of a node", () => {
     let liveness = steady(120);
     const silentMs = limits.lostFloorMs + 100;
     const lastMs = liveness.heardAtMs;
-    expect(judge(liveness, capable, lastMs + silentMs).status).toBe("healthy");
+    expect(verdictOf(liveness, capable, lastMs + silentMs).status).toBe("healthy");
     liveness = observe(liveness, { kind: "asked" }, lastMs + 1000);
-    expect(judge(liveness, capable, lastMs + silentMs).status).toBe("healthy");
+    expect(verdictOf(liveness, capable, lastMs + silentMs).status).toBe("healthy");
     liveness = observe(liveness, { kind: "asked" }, lastMs + 3000);
-    expect(judge(liveness, capable, lastMs + silentMs).status).toBe("offline");
-    expect(judge(liveness, { peerRecovery: false }, lastMs + silentMs).status).toBe("healthy");
-    expect(judge(steady(120), capable, lastMs + limits.lostAfterMs).status).toBe("offline");
+    expect(verdictOf(liveness, capable, lastMs + silentMs).status).toBe("offline");
+    expect(verdictOf(liveness, { peerRecovery: false }, lastMs + silentMs).status).toBe("healthy");
+    expect(verdictOf(steady(120), capable, lastMs + limits.lostAfterMs).status).toBe("offline");
   });
 
   it.each([100, 1500, 30_000])("do not treat a leader pause of %i ms as an answer", (ms) => {
@@ -86,15 +86,15 @@ describe("the silence limits of a node", () => {
     const before = observe(steady(120), { kind: "asked" }, 121_000);
     const after = discountPause(before, 30_000, 151_500);
     expect(after.heardAtMs - before.heardAtMs).toBe(30_000);
-    expect(after.answeredAtMs - before.answeredAtMs).toBe(30_000);
-    expect(after.unansweredSinceMs - before.unansweredSinceMs).toBe(30_000);
-    expect(judge(before, capable, 151_500).status).toBe("offline");
-    expect(judge(after, capable, 151_500).status).toBe("healthy");
+    expect(after.respondedAtMs - before.respondedAtMs).toBe(30_000);
+    expect(after.noResponseSinceMs - before.noResponseSinceMs).toBe(30_000);
+    expect(verdictOf(before, capable, 151_500).status).toBe("offline");
+    expect(verdictOf(after, capable, 151_500).status).toBe("healthy");
     // Never in the future, and a node that never answered is not affected.
     expect(discountPause(before, 90_000, 151_500).heardAtMs).toBe(151_500);
     const never = discountPause(initialLiveness(5, "offline"), 9000, 9000);
     expect(never.heardAtMs).toBe(-Infinity);
-    expect(never.unansweredSinceMs).toBe(Infinity);
+    expect(never.noResponseSinceMs).toBe(Infinity);
   });
 });
 
@@ -132,7 +132,7 @@ function watch(seed: number, probesCount: number, answers: Answers): Watched {
   let busyUntilMs = 0;
   const judgeUntil = (endMs: number): void => {
     for (; nowMs < endMs; nowMs += limits.tickMs) {
-      const { status } = judge(liveness, capable, nowMs);
+      const { status } = verdictOf(liveness, capable, nowMs);
       if (status === "offline") offlineCount += 1;
       if (status === "unhealthy") suspectCount += 1;
     }
@@ -167,7 +167,7 @@ function lostAfter(watched: Watched): number {
       liveness = observe(liveness, { kind: "asked" }, nowMs);
       nextProbeMs = nowMs + limits.probeDeadlineMs;
     }
-    if (judge(liveness, capable, nowMs).status === "offline") return nowMs - heardAtMs;
+    if (verdictOf(liveness, capable, nowMs).status === "offline") return nowMs - heardAtMs;
   }
   return Infinity;
 }

@@ -36,7 +36,7 @@ describe("a dangling shard that does not fit in the node's dangling list", () =>
     cluster.assign("logs", 0, "g1");
     learn(cluster, [...others, logs]);
     const found = reconcileShard(pictureOf(cluster, "g1", [...others, logs]), "logs/0");
-    expect(found.order).toBeUndefined();
+    expect(found.shardRequest).toBeUndefined();
     expect(found.failed).toMatchObject({ reason: "allocation_failed" });
   });
 
@@ -64,7 +64,7 @@ describe("a dangling shard that does not fit in the node's dangling list", () =>
     cluster.start("logs", 0);
     expect(cluster.shard("logs").superseded).toHaveLength(1);
     const picture = pictureOf(cluster, "g1", [...others, logs]);
-    expect(reconcileShard(picture, "logs/0").order).toBeUndefined();
+    expect(reconcileShard(picture, "logs/0").shardRequest).toBeUndefined();
   });
 
   it("does not affect a copy that was already started on the node", () => {

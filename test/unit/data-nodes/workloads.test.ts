@@ -158,9 +158,9 @@ describe("no copy moves", () => {
   it("if the load is light, however uneven", async () => {
     const { cluster } = await withBusyNode(100);
     await cluster.pass(6 * minuteMs);
-    expect(
-      cluster.harness.controller.leader().nodeFigures("n1")?.workload?.msPerSec,
-    ).toBeGreaterThan(100);
+    expect(cluster.harness.controller.leader().nodeStats("n1")?.workload?.msPerSec).toBeGreaterThan(
+      100,
+    );
     expect(leaderOf(cluster).leaderStats.workloads).toBeUndefined();
     expect(cluster.moves()).toEqual([]);
   });

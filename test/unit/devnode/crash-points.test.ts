@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
 import type { NodeFiles } from "../../../src/node-library/files.js";
-import type { ShardRecord } from "../../../src/node-library/copies/ordered-copy.js";
+import type { ShardRecord } from "../../../src/node-library/copies/controlled-copy.js";
 import type { ShardCopy } from "../../../src/devnode/shard-copy.js";
 import { ShardRegistry } from "../../../src/devnode/shard-registry.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";

@@ -1,6 +1,6 @@
 /** The newest of the copies with one name is used, whatever the clocks showed at their creation. */
 import { expect, it } from "vitest";
-import { creationMs } from "../../../src/node-library/copies/shard-orders.js";
+import { creationMs } from "../../../src/node-library/copies/shard-requests.js";
 
 it("a new copy gets a later creation time than all others, even if the clock went back", () => {
   expect(creationMs(1000, [])).toBe(1000);

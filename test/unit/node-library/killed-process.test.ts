@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
 import { Fence } from "../../../src/node-library/copies/fence.js";
-import type { ShardRecord } from "../../../src/node-library/copies/ordered-copy.js";
+import type { ShardRecord } from "../../../src/node-library/copies/controlled-copy.js";
 import type { NodeFiles } from "../../../src/node-library/files.js";
 import { StoredCopies } from "../../../src/node-library/replication/stored-copies.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";

@@ -123,11 +123,11 @@ function objectionable(kinds: readonly Verdict[]): NodeQuestion {
   }
   if (kinds.includes("no")) intend(cluster, "n2", "drain");
   const hottest = kinds.includes("not_preferred") ? "n2" : "";
-  const heat = (nodeId: string): NodeCpuLoad => {
+  const cpuLoad = (nodeId: string): NodeCpuLoad => {
     const cpuPercent = nodeId === hottest ? 95 : 5;
     return { cpuPercent, searchPerSec: 0, indexingPerSec: 0 };
   };
-  return askNode(cluster, "n2", { slot: 1, leaderStats: { heat } });
+  return askNode(cluster, "n2", { slot: 1, leaderStats: { cpuLoad } });
 }
 
 interface SeverityCase {

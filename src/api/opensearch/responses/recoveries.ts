@@ -45,13 +45,13 @@ export interface Recovery {
   /** Node that sends the data, or undefined if no data is copied. */
   readonly source: RecoveryNode | undefined;
   readonly target: RecoveryNode;
-  /** Size of the shard, if the statistics from data nodes (`figures`) include it. */
+  /** Size of the shard, if the statistics from data nodes include it. */
   readonly bytes: number | undefined;
 }
 
 export interface KnownCopies {
   readonly state: ClusterState;
-  readonly figures: ShardStatsByIndex;
+  readonly stats: ShardStatsByIndex;
 }
 
 type RecoveryDetails = Pick<Recovery, "type" | "isPrimary" | "startMs" | "stopMs"> & {
@@ -62,7 +62,7 @@ type RecoveryDetails = Pick<Recovery, "type" | "isPrimary" | "startMs" | "stopMs
 /** Yields the recoveries of an index, sorted by shard and then by target node. */
 export function* recoveriesOf(
   { name, shards }: IndexRecord,
-  { state, figures }: KnownCopies,
+  { state, stats }: KnownCopies,
 ): Generator<Recovery, undefined> {
   const nodeOf = (id: string): RecoveryNode => {
     const node = state.nodes.get(id);
@@ -81,7 +81,7 @@ export function* recoveriesOf(
         isDone,
         source: fromNode === "" ? undefined : nodeOf(fromNode),
         target: nodeOf(copy.nodeId),
-        bytes: figures.get(name)?.get(shard.number)?.bytes,
+        bytes: stats.get(name)?.get(shard.number)?.bytes,
         ...common,
       };
     }

@@ -114,7 +114,7 @@ async function explain(request: ReadRequest, deps: HttpDeps): Promise<RouteRespo
     });
   const copy = copyOf(explained, requested && { ...requested, node });
   const nodes = new Map(listed.map((one) => [one.id, one]));
-  const stats = flagOf(query, "include_disk_info") ? await deps.figures.nodes(context) : undefined;
+  const stats = flagOf(query, "include_disk_info") ? await deps.stats.nodes(context) : undefined;
   const withYes = flagOf(query, "include_yes_decisions");
   const explainContext = { state: view.state, explained, nodes, withYes };
   return {

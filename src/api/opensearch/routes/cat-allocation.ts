@@ -1,5 +1,5 @@
 /**
- * `/_cat/allocation`: the number of shard copies on each data node, and the disk usage (`figures`)
+ * `/_cat/allocation`: the number of shard copies on each data node, and the disk usage
  * that the node reports.
  */
 import { clusterHealth } from "../../../state/health.js";
@@ -37,9 +37,9 @@ export const catAllocation: ApiRoute = tableRoute({
   ],
   find: async (request, deps) => {
     const { view, context, part } = request;
-    const stats = await deps.figures.nodes(context);
+    const stats = await deps.stats.nodes(context);
     const usage = await request.slicer.runAll(
-      usageByNode(request, await deps.figures.shards(context)),
+      usageByNode(request, await deps.stats.shards(context)),
     );
     const dataNodes = listedNodes(view, deps).filter(({ roles }) => roles.includes("data"));
     const selected = await request.slicer.runAll(selectNodes(dataNodes, part("nodes")));

@@ -88,10 +88,8 @@ const snapshots = emptyTable(
   [
     "id id snapshot: unique snapshot",
     "status s status: state of the snapshot",
-    ...[
-      "start_epoch ste startEpoch: start time in epoch seconds",
-      "start_time sti startTime: start time",
-    ],
+    "start_epoch ste startEpoch: start time in epoch seconds",
+    "start_time sti startTime: start time",
     "end_epoch ete endEpoch: end time in epoch seconds",
     "end_time eti endTime: end time",
     right("duration dur duration: duration"),
@@ -214,10 +212,8 @@ export const catEmptyRoutes: readonly ApiRoute[] = [
         "checkpoints_behind cpb: checkpoint lag",
         "bytes_behind bb: lag in bytes",
         "current_lag clag: replication lag",
-        ...[
-          "last_completed_lag lcl: lag of the last completed replication",
-          "rejected_requests rr: rejected requests",
-        ],
+        "last_completed_lag lcl: lag of the last completed replication",
+        "rejected_requests rr: rejected requests",
       ],
       [],
       selectedIndices,

@@ -1,5 +1,5 @@
 /**
- * `/_cat/indices` and `/_cat/count`: indices with the sizes and document counts (`figures`) that
+ * `/_cat/indices` and `/_cat/count`: indices with the sizes and document counts that
  * data nodes report.
  */
 import { MasterError } from "../../../base/errors.js";
@@ -97,14 +97,14 @@ const statuses: readonly string[] = ["green", "yellow", "red"];
 export async function indexRows(
   indices: readonly IndexRecord[],
   { query, context }: Pick<ReadRequest, "query" | "context">,
-  { figures, controlPlane }: HttpDeps,
+  { stats, controlPlane }: HttpDeps,
 ): Promise<Rows<IndexRow>> {
   const filter = query["health"]?.toLowerCase();
   if (filter !== undefined && !statuses.includes(filter)) {
     const text = `unknown cluster health status [${filter}]; use one of [${statuses.join(", ")}]`;
     throw new MasterError("invalid_argument", text);
   }
-  const known = { figures: await figures.shards(context), nowMs: controlPlane.nowMs() };
+  const known = { stats: await stats.shards(context), nowMs: controlPlane.nowMs() };
   return function* (): Generator<IndexRow | undefined, undefined> {
     for (const index of indices) {
       const health = indexHealth(index).status.toLowerCase();
@@ -132,13 +132,13 @@ export const catCount: ApiRoute = tableRoute({
     "count dc docs.count docsCount: number of documents",
   ],
   defaultColumns: ["epoch", "timestamp", "count"],
-  find: async (request, { figures, clock, coordinationUrl }) => {
+  find: async (request, { stats, clock, coordinationUrl }) => {
     const { q = "*" } = request.query;
     if (!["", "*", "*:*"].includes(q)) {
       throw coordinationError(`masters cannot search for [${q}]`, coordinationUrl);
     }
     const indices = await selectedOpenIndices(request);
-    const known = await figures.shards(request.context);
+    const known = await stats.shards(request.context);
     const count = await request.slicer.runAll(countDocuments(indices, known));
     return listed([{ ...timeCells(clock), count }]);
   },

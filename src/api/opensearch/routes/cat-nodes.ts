@@ -25,7 +25,7 @@ interface NodeRow {
    * Statistics that the node has reported, undefined for masters and for data nodes that the leader
    * does not know.
    */
-  readonly figures: DataNode__Output | undefined;
+  readonly stats: DataNode__Output | undefined;
   /** Defined only in the row of the responding master. */
   readonly own: ProcessStats | undefined;
   readonly self: HttpDeps["self"];
@@ -64,12 +64,12 @@ function ofDisk(cellOf: (disk: Disk) => Cell): (row: NodeRow) => Cell {
   };
 }
 
-function diskOf({ figures, own }: NodeRow): Disk | undefined {
+function diskOf({ stats, own }: NodeRow): Disk | undefined {
   if (own?.disk !== undefined) {
     const { totalBytes, freeBytes } = own.disk;
     return { totalBytes, usedBytes: totalBytes - freeBytes };
   }
-  const { disk_total_bytes: totalBytes = 0, disk_used_bytes: usedBytes = 0 } = figures ?? {};
+  const { disk_total_bytes: totalBytes = 0, disk_used_bytes: usedBytes = 0 } = stats ?? {};
   return totalBytes === 0 ? undefined : { totalBytes, usedBytes };
 }
 
@@ -141,8 +141,8 @@ export const catNodes: ApiRoute = tableRoute<NodeRow>({
       "file_desc.max fdm fileDescriptorMax: maximum number of open files",
       ofProcess(({ files }) => files.maxCount),
     ),
-    right("cpu cpu: CPU usage in percent", ({ own, figures }) => {
-      return own?.cpuPercent ?? Math.round(figures?.cpu_percent ?? 0);
+    right("cpu cpu: CPU usage in percent", ({ own, stats }) => {
+      return own?.cpuPercent ?? Math.round(stats?.cpu_percent ?? 0);
     }),
     loadColumn("load_1m l", 0, "1 minute"),
     loadColumn("load_5m l", 1, "5 minutes"),
@@ -193,14 +193,14 @@ export const catNodes: ApiRoute = tableRoute<NodeRow>({
   ],
   find: async ({ view, context }, deps) => {
     const { self, controlPlane } = deps;
-    const figures = await deps.figures.nodes(context);
+    const reported = await deps.stats.nodes(context);
     const own = await measureProcess(deps);
     const nodes = listedNodes(view, deps);
     const nowMs = controlPlane.nowMs();
     return function* (): Generator<NodeRow, undefined> {
       for (const node of nodes) {
         const stats = node.isSelf ? own : undefined;
-        yield { node, figures: figures.get(node.id), own: stats, self, nowMs };
+        yield { node, stats: reported.get(node.id), own: stats, self, nowMs };
       }
       return undefined;
     };

@@ -80,14 +80,14 @@ export const catRecovery: ApiRoute = tableRoute<RecoveryRow>({
   ],
   find: async (request, deps) => {
     const indices = await selectedIndices(request, "read");
-    const figures = await deps.figures.shards(request.context);
+    const stats = await deps.stats.shards(request.context);
     const { state } = request.view;
-    const reported = await deps.figures.recoveries(state, request.context);
+    const reported = await deps.stats.recoveries(state, request.context);
     const nowMs = deps.controlPlane.nowMs();
     const includesDone = !flagOf(request.query, "active_only");
     return function* (): Generator<RecoveryRow | undefined, undefined> {
       for (const index of indices) {
-        for (const recovery of recoveriesOf(index, { state, figures })) {
+        for (const recovery of recoveriesOf(index, { state, stats })) {
           if (!includesDone && recovery.isDone) continue;
           const key = recoveryKey(recovery.index, recovery.shard, recovery.target.id);
           yield { ...recovery, reportedBytes: reported.get(key) ?? 0, nowMs };

@@ -1,4 +1,4 @@
-/** `/_cat/shards`: all copies of all shards, with the sizes (`figures`) that data nodes report. */
+/** `/_cat/shards`: all copies of all shards, with the sizes that data nodes report. */
 import {
   type ClusterState,
   type IndexRecord,
@@ -19,7 +19,7 @@ import {
   type Rows,
   type Table,
 } from "../responses/cat-table.js";
-import { shownFigures, type CopyStats, type KnownStats } from "../../rest/stats.js";
+import { shownStats, type CopyStats, type KnownStats } from "../../rest/stats.js";
 import { selectedIndices, selectedOpenIndices } from "../requests/index-selection.js";
 import type { ApiRoute, HttpDeps, ReadRequest } from "../../rest/route.js";
 import { reasonNames, recoverySources } from "../responses/shard-routing.js";
@@ -126,17 +126,17 @@ export const catShards: ApiRoute = tableRoute({
 export async function shardRows(
   indices: readonly IndexRecord[],
   { context, view: { state } }: Pick<ReadRequest, "context" | "view">,
-  { figures, controlPlane }: HttpDeps,
+  { stats, controlPlane }: HttpDeps,
   isAllIndices = false,
 ): Promise<Rows<ShardRow>> {
-  const known = { figures: await figures.shards(context), nowMs: controlPlane.nowMs(), state };
+  const known = { stats: await stats.shards(context), nowMs: controlPlane.nowMs(), state };
   return function* (): Generator<ShardRow, undefined> {
     for (const index of indices) {
       const isHidden = isAllIndices && index.settings.custom["index.hidden"] === "true";
       const hasSizes = index.state === "open" && !isHidden;
-      const figuresOf = shownFigures(index, known);
+      const statsOf = shownStats(index, known);
       for (const shard of index.shards) {
-        const sizes = hasSizes ? sizeOf(figuresOf(shard.number)) : undefined;
+        const sizes = hasSizes ? sizeOf(statsOf(shard.number)) : undefined;
         for (const copy of shard.copies) {
           // The target of a move appears in the row of its source.
           if (isRelocationTarget(copy)) continue;

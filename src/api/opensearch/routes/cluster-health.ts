@@ -21,7 +21,7 @@ import {
 } from "../../../state/model/model.js";
 import { scanMassLoss } from "../../../state/nodes/mass-loss.js";
 import { allocationSettings } from "../../../state/settings/allocation-settings.js";
-import { type Awaited, awaitState, type Judge } from "../../await-state.js";
+import { type Awaited, awaitState, type StateCheck } from "../../await-state.js";
 import {
   callBudgetDefaultMs,
   healthWaitDefaultMs,
@@ -162,10 +162,10 @@ async function respondHealth(
       continue;
     }
     const isOutdated = outdatedTest(select.expression, view.state);
-    const judge: Judge<true> = (state, delta) =>
+    const check: StateCheck<true> = (state, delta) =>
       (scope !== undefined && isOutdated(state, delta)) || isMet(state) || undefined;
     const isLate = deadlineMs <= clock.monotonicMs();
-    const wait = (): Promise<Awaited<true>> => awaitState(judge, { deadlineMs, signal }, deps);
+    const wait = (): Promise<Awaited<true>> => awaitState(check, { deadlineMs, signal }, deps);
     timedOut = isLate || (await asWaiter(waiters, wait)).kind !== "met";
     view = await reader.read("local", { deadlineMs, signal });
     scope = await slicer.runAll(scopeOf(view.state, select));

@@ -1,6 +1,6 @@
 /**
  * `/_cluster/stats`: totals of indices, shards, documents and nodes, from the cluster state and the
- * statistics (`figures`) that data nodes report.
+ * statistics that data nodes report.
  */
 import { ExactNumber } from "../../../base/exact-number.js";
 import { clusterHealth, indexHealth } from "../../../state/health.js";
@@ -63,7 +63,7 @@ export const clusterStatsRoutes: readonly ApiRoute[] = [
       "/_cluster/stats/:metric/:index_metric/nodes/:nodeId",
     ],
     summary: "Totals of indices, shards, documents and nodes",
-    hasFigures: true,
+    hasStats: true,
     parameters: ["metric", "index_metric", "timeout", "flat_settings"],
     response: responseBody(
       "ClusterStats",
@@ -105,7 +105,7 @@ export const clusterStatsRoutes: readonly ApiRoute[] = [
       const indices = metrics.ofIndices.size > 0 && {
         indices: await slicer.runAll(
           indicesBody([...state.indices.values()], {
-            figures: await deps.figures.shards(context),
+            stats: await deps.stats.shards(context),
             nodeIds: isAllNodes ? undefined : new Set(nodes.map(({ id }) => id)),
             metrics: metrics.ofIndices,
           }),
@@ -113,7 +113,7 @@ export const clusterStatsRoutes: readonly ApiRoute[] = [
       };
       const nodesPart = metrics.ofNodes.size > 0 && {
         nodes: nodesBody(nodes, {
-          nodeFigures: await deps.figures.nodes(context),
+          nodeStats: await deps.stats.nodes(context),
           own: await measureProcess(deps),
           version: deps.self.version,
           metrics: metrics.ofNodes,
@@ -176,7 +176,7 @@ interface MinMaxSum {
 }
 
 interface IndexScope {
-  readonly figures: ShardStatsByIndex;
+  readonly stats: ShardStatsByIndex;
   /** Counts only copies on these nodes. Undefined for all. */
   readonly nodeIds: ReadonlySet<string> | undefined;
   readonly metrics: Metrics;
@@ -184,7 +184,7 @@ interface IndexScope {
 
 function* indicesBody(
   indices: readonly IndexRecord[],
-  { figures, nodeIds, metrics }: IndexScope,
+  { stats, nodeIds, metrics }: IndexScope,
 ): Generator<undefined, object> {
   const distributions = {
     shards: emptyMinMaxSum(),
@@ -199,7 +199,7 @@ function* indicesBody(
   for (const index of indices) {
     if (countsMappings) mappings.add(index);
     const counts =
-      nodeIds === undefined ? countsOnAll(index, figures) : countsOn(nodeIds, index, figures);
+      nodeIds === undefined ? countsOnAll(index, stats) : countsOn(nodeIds, index, stats);
     if (nodeIds === undefined || counts.shards > 0) {
       const { shards, primaries } = counts;
       count += 1;
@@ -349,7 +349,7 @@ function minMaxAvg({ min, max, sum }: MinMaxSum, count: number): object {
 }
 
 interface NodeScope {
-  readonly nodeFigures: NodeStatsById;
+  readonly nodeStats: NodeStatsById;
   readonly own: ProcessStats;
   readonly version: string;
   readonly metrics: Metrics;
@@ -380,7 +380,7 @@ function nodesBody(nodes: readonly ListedNode[], known: NodeScope): object {
     ...selected(
       {
         ...(total === 0 ? noProcess : processBody(known.own, total)),
-        fs: diskBody(nodes, known.nodeFigures),
+        fs: diskBody(nodes, known.nodeStats),
         plugins: [],
         network_types: { transport_types: {}, http_types: {} },
         discovery_types: {},

@@ -77,7 +77,7 @@ export const emptyRoutes: readonly ApiRoute[] = [
     paths: ["/_data_stream/_stats", "/_data_stream/:name/_stats"],
     summary: "Statistics of data streams. Always empty",
     parameters: selectionParameters,
-    hasFigures: true,
+    hasStats: true,
     response: responseBody(
       "DataStreamStats",
       object({ _shards: outcomeCountsSchema, data_streams: listOf(open) }),

@@ -1,5 +1,5 @@
 /**
- * `/_stats` and `/_segments`: statistics (`figures`) of indices and their copies, as data nodes
+ * `/_stats` and `/_segments`: statistics of indices and their copies, as data nodes
  * report them.
  */
 import { indexHealth } from "../../../state/health.js";
@@ -46,7 +46,7 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_stats", "/_stats/:metric", "/:index/_stats", "/:index/_stats/:metric"],
     summary: "Documents and sizes of indices",
-    hasFigures: true,
+    hasStats: true,
     parameters: [
       ...selectionParameters,
       "level",
@@ -67,15 +67,15 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
         "indices?": mapOf(object({ uuid: text, primaries: usage, total: usage, "shards?": open })),
       }),
     ),
-    respond: async (request, { figures }) => {
+    respond: async (request, { stats }) => {
       const { query, slicer } = request;
       const level = choiceOf(query, "level", ["cluster", "indices", "shards"]) ?? "indices";
       const metrics = selectMetrics(request.part("metric"), indexMetrics);
       const options = { hasCopies: true, hasFields: hasFields(query) };
       const statistics = new IndexStatistics(metrics, options);
       const indices = await selectIndicesForStats(request);
-      const shardFigures = await figures.shards(request.context);
-      const sum = await slicer.runAll(sumOf(indices, shardFigures));
+      const shardStats = await stats.shards(request.context);
+      const sum = await slicer.runAll(sumOf(indices, shardStats));
       const toBody = (of: CopyStats): LazyJson => new LazyJson("{}", statistics.ofIndex(of));
       const ofAll = (of: CopyStats): LazyJson =>
         sum.activeCount === 0 ? new LazyJson("{}", []) : toBody(of);
@@ -91,12 +91,12 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
       ];
       if (level !== "cluster") {
         const bodies = indexBodies(indices, (index) => {
-          const { primaries, total } = indexTotals(index, shardFigures) ?? noTotals;
+          const { primaries, total } = indexTotals(index, shardStats) ?? noTotals;
           return [
             ["uuid", index.uuid],
             ["primaries", toBody(primaries)],
             ["total", toBody(total)],
-            ...(level === "shards" ? [shardsOf(index, shardFigures, statistics)] : []),
+            ...(level === "shards" ? [shardsOf(index, shardStats, statistics)] : []),
           ];
         });
         members.push(["indices", new LazyJson("{}", bodies)]);
@@ -107,7 +107,7 @@ export const indexStatsRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_segments", "/:index/_segments"],
     summary: "Copies of indices. Data nodes do not report their segments",
-    hasFigures: true,
+    hasStats: true,
     parameters: [...selectionParameters, "verbose"],
     response: responseBody(
       "Segments",
@@ -152,11 +152,11 @@ interface Sum extends IndexTotals {
 
 function* sumOf(
   indices: readonly IndexRecord[],
-  shardFigures: ShardStatsByIndex,
+  shardStats: ShardStatsByIndex,
 ): Generator<undefined, Sum> {
   let sum: Sum = { ...noTotals, copiesCount: 0, activeCount: 0 };
   for (const index of indices) {
-    const { primaries, total } = indexTotals(index, shardFigures) ?? noTotals;
+    const { primaries, total } = indexTotals(index, shardStats) ?? noTotals;
     const { numberOfShards, numberOfReplicas } = index.settings;
     sum = {
       primaries: added(sum.primaries, primaries),
@@ -190,10 +190,10 @@ function* indexBodies(
 
 function shardsOf(
   { name, shards }: IndexRecord,
-  shardFigures: ShardStatsByIndex,
+  shardStats: ShardStatsByIndex,
   statistics: IndexStatistics,
 ): Member {
-  const ofIndex = shardFigures.get(name);
+  const ofIndex = shardStats.get(name);
   function* members(): Generator<Step, undefined> {
     for (const shard of shards) {
       const copies = statistics.ofShard(shard, ofIndex?.get(shard.number) ?? none);

@@ -1,6 +1,6 @@
 /**
  * `/_nodes/stats`: load, memory and disks of nodes, and statistics of their copies, measured by
- * this master (`own`) or reported by data nodes (`figures`).
+ * this master (`own`) or reported by data nodes.
  */
 import { MasterError } from "../../../base/errors.js";
 import type { DataNode__Output } from "../../../generated/quidditch/master/DataNode.js";
@@ -51,7 +51,7 @@ export const nodeStatsRoutes: readonly ApiRoute[] = [
       "/_nodes/:nodeId/stats/:metric/:index_metric",
     ],
     summary: "Load, memory and disks of nodes",
-    hasFigures: true,
+    hasStats: true,
     parameters: [
       "timeout",
       "level",
@@ -95,7 +95,7 @@ async function statsResponse(request: ReadRequest, deps: HttpDeps): Promise<Rout
   if (ofIndices !== undefined && !["node", "indices", "shards"].includes(level)) {
     return unknownLevelResponse(request, deps, level);
   }
-  const stats = await deps.figures.nodes(context);
+  const stats = await deps.stats.nodes(context);
   const own: NodeMeasures = {
     process: await measureProcess(deps),
     machine: await measureMachine(deps.self.dataDirectory),
@@ -169,7 +169,7 @@ async function indicesOfNodes(
   deps: HttpDeps,
   { metrics, level }: { readonly metrics: readonly string[]; readonly level: string },
 ): Promise<(nodeId: string) => Member> {
-  const known = await deps.figures.shards(context);
+  const known = await deps.stats.shards(context);
   const sums = await slicer.runAll(sumsByNode(state.indices.values(), known));
   const hasCopies = state.indices.size > 0;
   const statistics = new IndexStatistics(metrics, { hasCopies, hasFields: hasFields(query) });

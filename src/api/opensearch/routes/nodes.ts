@@ -51,7 +51,7 @@ export const nodeRoutes: readonly ApiRoute[] = [
       "/_nodes/:nodeId/info/:metrics",
     ],
     summary: "Name, address, roles and version of nodes",
-    hasFigures: true,
+    hasStats: true,
     parameters: ["timeout", "flat_settings"],
     response: responseBody(
       "Nodes",

@@ -12,20 +12,20 @@ export const recoveryRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_recovery", "/:index/_recovery"],
     summary: "Running and completed recoveries",
-    hasFigures: true,
+    hasStats: true,
     parameters: [...selectionParameters, "active_only", "detailed"],
     response: responseBody(
       "Recoveries",
       mapOf(object({ shards: listOf(object({ id: count, type: text, stage: text })) })),
     ),
-    respond: async (request, { figures, controlPlane }) => {
+    respond: async (request, { stats, controlPlane }) => {
       const { query, context, view } = request;
       const isActiveOnly = flagOf(query, "active_only");
       const indices = await selectedIndices(request, "read");
-      const known = { state: view.state, figures: await figures.shards(context) };
+      const known = { state: view.state, stats: await stats.shards(context) };
       const recoveryContext: RecoveryContext = {
         nowMs: controlPlane.nowMs(),
-        recovered: await figures.recoveries(view.state, context),
+        recovered: await stats.recoveries(view.state, context),
         isDetailed: flagOf(query, "detailed"),
       };
       function* members(): Generator<Step, undefined> {

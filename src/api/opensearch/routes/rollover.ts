@@ -155,7 +155,7 @@ async function amountsOf(
   { context }: ChangeRequest,
   deps: HttpDeps,
 ): Promise<IndexAmounts> {
-  const totals = indexTotals(index, await deps.figures.shards(context));
+  const totals = indexTotals(index, await deps.stats.shards(context));
   const { docsCount = 0, bytes = 0 } = totals?.primaries ?? {};
   // An index without documents counts as 0 bytes, because OpenSearch counts only the size of
   // documents.

@@ -59,7 +59,7 @@ export const searchRoutes: readonly ApiRoute[] = [
 
 async function countDocuments(
   request: ReadRequest,
-  { figures, coordinationUrl }: HttpDeps,
+  { stats, coordinationUrl }: HttpDeps,
 ): Promise<RouteResponse> {
   const { body, context, slicer, query } = request;
   const isCount = isJsonObject(body) && asInteger(body["size"]) === 0 && keysOf(body).length === 1;
@@ -67,7 +67,7 @@ async function countDocuments(
     const text = `masters only serve [POST /_search] with {"size": 0}, which counts all documents`;
     throw coordinationError(text, coordinationUrl);
   }
-  const reported = await figures.shards(context);
+  const reported = await stats.shards(context);
   let value = 0;
   let shards = 0;
   for (const index of await selectedIndices(withDefaultWildcards(request, "open"))) {

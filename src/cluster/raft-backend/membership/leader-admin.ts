@@ -144,8 +144,6 @@ export class LeaderAdmin {
         ...this.#deps.disks.diskOf(memberId),
       };
     });
-    const isJoint = directory.membership.votersOutgoing.length > 0;
-    const { removed } = directory;
     const waitingMasters = this.#emptyDisks.waitingIn(directory, (id) => this.#isReachable(id));
     const automaticChanges = replica.leader().isSelf ? this.#describeChanges(waitingMasters) : [];
     const waitsForUpgrade =
@@ -153,7 +151,12 @@ export class LeaderAdmin {
       this.#lastDecision.reason === mixedReleasesReason &&
       !this.#areAllVotersReachable;
     return {
-      ...{ clusterUuid, epoch: view.term, members, isJoint, removed, automaticChanges },
+      clusterUuid,
+      epoch: view.term,
+      members,
+      isJoint: directory.membership.votersOutgoing.length > 0,
+      removed: directory.removed,
+      automaticChanges,
       ...(waitsForUpgrade && { waitsForUpgrade }),
       ...(waitingMasters.length > 0 && { waitingMasters }),
     };

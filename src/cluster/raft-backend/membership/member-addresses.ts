@@ -1,7 +1,7 @@
 /**
  * Handles members whose address has changed. Each member searches for its disconnected peers, and
  * the leader records their new addresses in the log. A probe is a call that returns the identity
- * and the cluster (`formation`) of the process at an address.
+ * and the cluster (`bootstrapRecord`) of the process at an address.
  */
 import { isIP } from "node:net";
 
@@ -104,7 +104,7 @@ export class MemberFinder {
     const found = (await probe.probe(searched, notice)) ?? [];
     if (this.#isClosed) return;
     const ofThisCluster = found.filter(
-      ({ answer }) => answer.formation?.clusterUuid === clusterUuid,
+      ({ response }) => response.bootstrapRecord?.clusterUuid === clusterUuid,
     );
     for (const one of ofThisCluster) this.#onMember(one);
     // Later searches may skip this address only if all hosts that responded under its name belong
@@ -112,11 +112,11 @@ export class MemberFinder {
     if (ofThisCluster.length === 0 || ofThisCluster.length < found.length) return;
     this.#respondersAt.set(
       searched,
-      ofThisCluster.map(({ answer }) => answer.memberId),
+      ofThisCluster.map(({ response }) => response.memberId),
     );
   }
 
-  #onMember({ address, answer: { memberId, nodeId } }: Found): void {
+  #onMember({ address, response: { memberId, nodeId } }: Found): void {
     const { selfId, transport } = this.#deps;
     if (memberId !== selfId && transport.connectedAt(memberId) === undefined) {
       transport.onFound({ memberId, nodeId, address });
@@ -226,8 +226,9 @@ export class AddressUpdater {
   async #isMemberAt(address: string, memberId: MemberId): Promise<boolean | undefined> {
     const found = await this.#deps.probe.probe(address);
     return found?.some(
-      ({ answer }) =>
-        answer.memberId === memberId && answer.formation?.clusterUuid === this.#deps.clusterUuid,
+      ({ response }) =>
+        response.memberId === memberId &&
+        response.bootstrapRecord?.clusterUuid === this.#deps.clusterUuid,
     );
   }
 }
@@ -240,7 +241,7 @@ interface AddressProbeDeps {
 
 interface Found {
   readonly address: string;
-  readonly answer: PeerProbeResponse;
+  readonly response: PeerProbeResponse;
 }
 
 /**
@@ -267,7 +268,7 @@ export class AddressProbe {
       const exact = hostPortText({ host: one, port });
       const probing = this.#deps.transport.probe(exact, memberProbeTimeoutMs, notice);
       return probing.then(
-        (answer) => [{ address: exact, answer }],
+        (response) => [{ address: exact, response }],
         () => [],
       );
     });

@@ -372,7 +372,7 @@ function refuseNewcomer(
 ): Extract<Plan, { kind: "refuse" }> | undefined {
   const { directory, clusterUuid } = view;
   const { address, old } = at;
-  const { memberId, nodeId, formation } = newcomer;
+  const { memberId, nodeId, bootstrapRecord } = newcomer;
   const refuse = (code: ErrorCode, message: string): Extract<Plan, { kind: "refuse" }> => ({
     kind: "refuse",
     code,
@@ -385,9 +385,11 @@ function refuseNewcomer(
     );
   }
   if (directory.removed.includes(memberId)) return removedNewcomer(memberId, address);
-  if (formation !== undefined) {
+  if (bootstrapRecord !== undefined) {
     const whose =
-      formation.clusterUuid === clusterUuid ? "this cluster" : `cluster ${formation.clusterUuid}`;
+      bootstrapRecord.clusterUuid === clusterUuid
+        ? "this cluster"
+        : `cluster ${bootstrapRecord.clusterUuid}`;
     return refuse(
       "invalid_argument",
       `${nodeId} at ${address} already belongs to ${whose}: give it an empty data directory`,

@@ -169,7 +169,7 @@ export interface StoresDeps {
 
 export async function openStores(
   paths: DataPaths,
-  formation: BootstrapRecord,
+  bootstrapRecord: BootstrapRecord,
   deps: StoresDeps,
 ): Promise<Stores> {
   const { disk, logger, openKeyValue, soon } = deps;
@@ -183,10 +183,14 @@ export async function openStores(
     readLarge: openKeyValue === openLevel ? (path) => new ThreadedReading(path) : undefined,
   });
   const directory = paths.snapshots;
-  const snapshots = new SnapshotStore({ disk, directory, clusterUuid: formation.clusterUuid });
+  const snapshots = new SnapshotStore({
+    disk,
+    directory,
+    clusterUuid: bootstrapRecord.clusterUuid,
+  });
   return new Stores(
     { store, snapshots },
-    { founders: formation.members, pause: pauseBy(soon) },
+    { founders: bootstrapRecord.members, pause: pauseBy(soon) },
     logger,
   );
 }

@@ -39,14 +39,16 @@ export async function requestAdmission(
   let lastRejection = "";
   while (!deps.signal.aborted) {
     const probed = await probeAll(sortedStrings(knownAddresses), deps);
-    const ofCluster = probed.filter(({ answer }) => answer?.formation?.clusterUuid === clusterUuid);
-    for (const { answer } of ofCluster) {
-      for (const { address } of answer?.members ?? []) knownAddresses.add(address);
+    const ofCluster = probed.filter(
+      ({ response }) => response?.bootstrapRecord?.clusterUuid === clusterUuid,
+    );
+    for (const { response } of ofCluster) {
+      for (const { address } of response?.members ?? []) knownAddresses.add(address);
     }
-    const leader = ofCluster.find(({ answer }) => (answer?.leaderEpoch ?? 0) > 0);
-    const isListed = leader?.answer?.members.some(({ memberId }) => memberId === selfId);
-    if (leader?.answer !== undefined && isListed !== true) {
-      const request = buildRequest(leader.answer, probed);
+    const leader = ofCluster.find(({ response }) => (response?.leaderEpoch ?? 0) > 0);
+    const isListed = leader?.response?.members.some(({ memberId }) => memberId === selfId);
+    if (leader?.response !== undefined && isListed !== true) {
+      const request = buildRequest(leader.response, probed);
       const call = { clusterUuid, request, budgetMs: rejoinBudgetMs };
       const rejection = await deps.transport.administer(leader.address, call).then(
         (result) => (result.accepted ? "" : result.message),

@@ -40,10 +40,11 @@ export function recordedCluster(disk: Disk, dataDir: string): BootstrapRecord | 
 export function recordCluster(
   disk: Disk,
   dataDir: string,
-  formation: BootstrapRecord & { readonly logCreated?: boolean },
+  bootstrapRecord: BootstrapRecord & { readonly logCreated?: boolean },
   hints?: readonly string[],
 ): void {
-  const { clusterUuid, members, featureVersion, logCreated, incarnation, joinTerm } = formation;
+  const { clusterUuid, members, featureVersion, logCreated, incarnation, joinTerm } =
+    bootstrapRecord;
   const record = { clusterUuid, hints, members, featureVersion, logCreated, incarnation, joinTerm };
   writeBootstrapRecord(disk, dataDir, record);
 }

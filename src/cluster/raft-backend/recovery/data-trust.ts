@@ -128,8 +128,8 @@ export async function healDirectory(
   const { identity, suspicion, nonce } = damaged;
   const { dataDir, nodeId, peerAddress } = options;
   const { disk, clock, logger } = deps;
-  const formation = readBootstrapRecord(disk, dataDir);
-  const clusterUuid = formation?.clusterUuid ?? identity.replaces?.clusterUuid;
+  const bootstrapRecord = readBootstrapRecord(disk, dataDir);
+  const clusterUuid = bootstrapRecord?.clusterUuid ?? identity.replaces?.clusterUuid;
   if (clusterUuid === undefined) throw noPeersError(dataDir, suspicion);
   const memberId = knownIdOf(identity, disk, dataDir);
   const old = {
@@ -137,7 +137,7 @@ export async function healDirectory(
     nodeId,
     clusterUuid,
     suspicion,
-    incarnationId: formation?.incarnation?.id ?? 0,
+    incarnationId: bootstrapRecord?.incarnation?.id ?? 0,
     addresses: otherAddresses(options, identity, disk),
   };
   const step = await announceCluster({ identity, options }, deps, () =>
@@ -178,17 +178,18 @@ function knownIdOf(identity: Identity, disk: Disk, dataDir: string): MemberId {
 }
 
 /**
- * Possible addresses of the other members, from the cluster record (`formation`), the previous
- * identity and `peers`. The log and the state are not read: they may be damaged.
+ * Possible addresses of the other members, from the cluster record (`bootstrapRecord`), the
+ * previous identity and `peers`. The log and the state are not read: they may be damaged.
  */
 function otherAddresses(options: MemberOptions, identity: Identity, disk: Disk): readonly string[] {
-  const formation = readBootstrapRecord(disk, options.dataDir);
-  if (formation === undefined && identity.replaces === undefined) return [];
-  const known = formation?.hints ?? formation?.members.map((member) => member.address) ?? [];
+  const bootstrapRecord = readBootstrapRecord(disk, options.dataDir);
+  if (bootstrapRecord === undefined && identity.replaces === undefined) return [];
+  const known =
+    bootstrapRecord?.hints ?? bootstrapRecord?.members.map((member) => member.address) ?? [];
   const all = new Set([...known, ...(identity.replaces?.addresses ?? []), ...options.peers]);
   // This member's own address in the cluster record must be excluded too, and may differ from
   // `peerAddress`.
-  const own = formation?.members.find(({ memberId }) => memberId === identity.memberId);
+  const own = bootstrapRecord?.members.find(({ memberId }) => memberId === identity.memberId);
   const { peers, peerAddress } = options;
   all.delete(peerAddress);
   // If `peers` lists both the recorded and the current address of this member, the recorded address
@@ -229,23 +230,23 @@ export async function refuseCopy(
   const recorded = members.find((member) => member.memberId === memberId)?.address;
   if (recorded === undefined || isSame(recorded, peerAddress)) return;
   const atRecorded = await probeAll([recorded], { transport });
-  if (atRecorded.some(({ answer }) => answer?.nonce === nonce)) return;
+  if (atRecorded.some(({ response }) => response?.nonce === nonce)) return;
   // The other members may know a newer address than the copy does.
   const others = members.filter((member) => member.memberId !== memberId);
-  const answers = await probeAll(addressesOf(others), { transport });
-  const known = answers.flatMap(({ answer }) => answer?.members ?? []);
+  const responses = await probeAll(addressesOf(others), { transport });
+  const known = responses.flatMap(({ response }) => response?.members ?? []);
   const newer = known.filter((member) => member.memberId === memberId);
   const atNewer = await probeAll(addressesOf(newer), { transport });
-  throwIfRunsElsewhere(self, [...atRecorded, ...answers, ...atNewer]);
+  throwIfRunsElsewhere(self, [...atRecorded, ...responses, ...atNewer]);
 }
 
 function throwIfRunsElsewhere(
   { memberId, nonce, peerAddress, dataDir }: OwnProcess,
   probed: readonly ProbedAddress[],
 ): void {
-  for (const { address, answer } of probed) {
-    if (answer?.memberId !== memberId || answer.nonce === nonce) continue;
-    const text = copyText({ nodeId: answer.nodeId, address }, peerAddress);
+  for (const { address, response } of probed) {
+    if (response?.memberId !== memberId || response.nonce === nonce) continue;
+    const text = copyText({ nodeId: response.nodeId, address }, peerAddress);
     throw new FatalError(exitCode.dataRefused, text, { directory: dataDir });
   }
 }

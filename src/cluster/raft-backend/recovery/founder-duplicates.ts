@@ -3,10 +3,12 @@ import type { PeerAddress } from "../../../net/peers/types.js";
 import type { ProbedAddress } from "./probe-peers.js";
 
 export function findCopiedDirectory(probed: readonly ProbedAddress[]): string | undefined {
-  for (const [i, { address, answer }] of probed.entries()) {
-    const twin = probed.slice(0, i).find((other) => other.answer?.memberId === answer?.memberId);
-    if (answer === undefined || twin?.answer === undefined) continue;
-    if (twin.answer.nonce === answer.nonce) continue;
+  for (const [i, { address, response }] of probed.entries()) {
+    const twin = probed
+      .slice(0, i)
+      .find((other) => other.response?.memberId === response?.memberId);
+    if (response === undefined || twin?.response === undefined) continue;
+    if (twin.response.nonce === response.nonce) continue;
     return (
       `${twin.address} and ${address} run on copies of one data directory: ` +
       "stop one of them and empty its data directory"

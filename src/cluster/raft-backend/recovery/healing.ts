@@ -45,32 +45,34 @@ export interface DamagedMember extends DependentMember {
 }
 
 export function decideHealing(probed: readonly ProbedAddress[], old: DamagedMember): HealingStep {
-  const answering: string[] = [];
+  const respondingAddresses: string[] = [];
   let unsupported: string | undefined;
-  for (const { address, answer } of probed) {
-    if (answer?.formation?.clusterUuid !== old.clusterUuid) continue;
-    answering.push(address);
-    if (answer.leaderEpoch === 0) continue;
-    if (answer.removed.includes(old.memberId)) return { kind: "removed", leader: address };
-    const memberId = placeOf(old, answer, probed);
+  for (const { address, response } of probed) {
+    if (response?.bootstrapRecord?.clusterUuid !== old.clusterUuid) continue;
+    respondingAddresses.push(address);
+    if (response.leaderEpoch === 0) continue;
+    if (response.removed.includes(old.memberId)) return { kind: "removed", leader: address };
+    const memberId = placeOf(old, response, probed);
     if (memberId === undefined) {
       if (old.supersededName !== undefined) return { kind: "removed", leader: address };
       // A new leader may not have applied all membership changes yet.
       unsupported = unknownMemberText(address);
       continue;
     }
-    const support = supportOf(answer, probed, old);
+    const support = supportOf(response, probed, old);
     if (support.missingCount > 0) {
       unsupported = missingSupportText(address, support);
       continue;
     }
-    const addresses = sortedStrings(answer.members.map((member) => member.address));
+    const addresses = sortedStrings(response.members.map((member) => member.address));
     return { kind: "heal", leader: address, memberId, addresses, processes: support.processes };
   }
   const responding =
-    answering.length === 0 ? "no member of its cluster responds" : answering.join(", ");
+    respondingAddresses.length === 0
+      ? "no member of its cluster responds"
+      : respondingAddresses.join(", ");
   const status =
-    answering.length === 0
+    respondingAddresses.length === 0
       ? responding
       : (unsupported ?? `${responding} responded, but none is the leader`);
   const silence = noResponseText(probed);
@@ -99,7 +101,7 @@ function placeOf(
       member.nodeId === supersededName &&
       member.suffrage === "learner" &&
       !isPlaceholderId(member.memberId) &&
-      !probed.some(({ answer }) => answer?.memberId === member.memberId),
+      !probed.some(({ response }) => response?.memberId === member.memberId),
   )?.memberId;
 }
 
@@ -172,9 +174,9 @@ function decideOrThrow(
 ): Exclude<HealingStep, { kind: "removed" }> {
   const isSuperseded =
     old.suspicion.reason === "superseded" ||
-    probed.some(({ answer }) => {
-      const incarnation = answer?.formation?.incarnation;
-      const isOfCluster = answer?.formation?.clusterUuid === old.clusterUuid;
+    probed.some(({ response }) => {
+      const incarnation = response?.bootstrapRecord?.incarnation;
+      const isOfCluster = response?.bootstrapRecord?.clusterUuid === old.clusterUuid;
       return isOfCluster && incarnation !== undefined && incarnation.id !== old.incarnationId;
     });
   const supersededName = isSuperseded ? old.nodeId : undefined;
@@ -218,7 +220,7 @@ function ownAddress(
   former: string | undefined,
   { probed, mayHaveMoved }: { readonly probed: readonly ProbedAddress[]; mayHaveMoved: boolean },
 ): string {
-  const respondingId = probed.find(({ address }) => address === former)?.answer?.memberId;
+  const respondingId = probed.find(({ address }) => address === former)?.response?.memberId;
   const isElsewhere = respondingId === undefined ? mayHaveMoved : respondingId !== self.memberId;
   return former === undefined || isElsewhere ? self.peerAddress : former;
 }

@@ -120,9 +120,9 @@ export class IncarnationWatch {
   ): Promise<PeerProbeResponse> => {
     const introductions = { sender: this.#deps.self(), newer: this.newer };
     const response = await this.#deps.probe(address, timeoutMs, { ...notice, ...introductions });
-    const { formation, lineage, memberId, nodeId } = response;
-    if (formation === undefined) return response;
-    const master = { clusterUuid: formation.clusterUuid, memberId, nodeId, address };
+    const { bootstrapRecord, lineage, memberId, nodeId } = response;
+    if (bootstrapRecord === undefined) return response;
+    const master = { clusterUuid: bootstrapRecord.clusterUuid, memberId, nodeId, address };
     if (lineage === undefined) {
       if (this.#isReplacedByRestore(response))
         this.#remember({ ...master, ...lineageOf(undefined, 0) });
@@ -174,7 +174,9 @@ export class IncarnationWatch {
     return directory && currentMembers(directory).find((member) => member.nodeId === nodeId);
   }
 
-  /** True for a master of an older release that a restore has removed, and that does not know it. */
+  /**
+   * True for a master of an older release that a restore has removed, and that does not know it.
+   */
   #isReplacedByRestore({ memberId, members }: PeerProbeResponse): boolean {
     const self = this.#deps.self();
     if (self === undefined || self.incarnationId === 0 || members.length === 0) return false;
@@ -195,7 +197,7 @@ export function supersededSuspicion(newer: Introduction): Suspicion {
 
 interface OwnData {
   readonly identity: Identity;
-  readonly formation: BootstrapRecord | undefined;
+  readonly bootstrapRecord: BootstrapRecord | undefined;
   readonly suspicion: Suspicion | undefined;
   readonly nodeId: string;
   readonly address: string;
@@ -206,17 +208,26 @@ interface OwnData {
  * while the log is not open.
  */
 export function introductionOf(
-  { identity, formation, suspicion, nodeId, address }: OwnData,
+  { identity, bootstrapRecord, suspicion, nodeId, address }: OwnData,
   log: Pick<DurablePosition, "logTerm"> | undefined,
 ): Introduction | undefined {
   const { memberId, replaces } = identity;
-  const clusterUuid = formation?.clusterUuid ?? replaces?.clusterUuid;
+  const clusterUuid = bootstrapRecord?.clusterUuid ?? replaces?.clusterUuid;
   if (clusterUuid === undefined) return undefined;
   const logTerm =
     log === undefined
       ? Number(suspicion?.reason === "superseded")
-      : Math.max(log.logTerm, formation === undefined ? 0 : leastTermOf(formation, memberId));
-  return { ...lineageOf(formation?.incarnation, logTerm), clusterUuid, memberId, nodeId, address };
+      : Math.max(
+          log.logTerm,
+          bootstrapRecord === undefined ? 0 : leastTermOf(bootstrapRecord, memberId),
+        );
+  return {
+    ...lineageOf(bootstrapRecord?.incarnation, logTerm),
+    clusterUuid,
+    memberId,
+    nodeId,
+    address,
+  };
 }
 
 /** Returns the term that stands for an empty log. A founder can be elected with such a log. */

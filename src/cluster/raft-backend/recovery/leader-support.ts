@@ -40,8 +40,8 @@ export function supportOf(
 ): LeaderSupport {
   const voters = leader.members.filter(({ suffrage }) => suffrage === "voter");
   const processes = new Map<MemberId, number>();
-  for (const { answer } of otherMembersOf(probed, self)) {
-    const { memberId, members, nonce } = answer;
+  for (const { response } of otherMembersOf(probed, self)) {
+    const { memberId, members, nonce } = response;
     const isVoter = voters.some((voter) => voter.memberId === memberId);
     if (isVoter && members.length > 0) processes.set(memberId, nonce);
   }
@@ -62,17 +62,17 @@ export function knownAddresses(
   probed: readonly ProbedAddress[],
   self: DependentMember,
 ): readonly string[] {
-  return otherMembersOf(probed, self).flatMap(({ answer }) =>
-    answer.members.flatMap((one) => (one.memberId === self.memberId ? [] : one.address)),
+  return otherMembersOf(probed, self).flatMap(({ response }) =>
+    response.members.flatMap((one) => (one.memberId === self.memberId ? [] : one.address)),
   );
 }
 
 function otherMembersOf(
   probed: readonly ProbedAddress[],
   { memberId, clusterUuid }: DependentMember,
-): readonly { readonly answer: PeerProbeResponse }[] {
-  return probed.flatMap(({ answer }) => {
-    const isOther = answer?.memberId !== memberId;
-    return answer?.formation?.clusterUuid === clusterUuid && isOther ? [{ answer }] : [];
+): readonly { readonly response: PeerProbeResponse }[] {
+  return probed.flatMap(({ response }) => {
+    const isOther = response?.memberId !== memberId;
+    return response?.bootstrapRecord?.clusterUuid === clusterUuid && isOther ? [{ response }] : [];
   });
 }

@@ -18,12 +18,12 @@ export async function foundAlone(
   const why = whyNotFound && (await whyNotFound());
   if (why !== undefined) throw new FatalError(exitCode.config, why);
   const members = [{ memberId, nodeId, address: peerAddress }];
-  const formation = { clusterUuid: clusterUuid ?? newClusterUuid(), members, featureVersion };
-  recordCluster(disk, dataDir, formation);
+  const bootstrapRecord = { clusterUuid: clusterUuid ?? newClusterUuid(), members, featureVersion };
+  recordCluster(disk, dataDir, bootstrapRecord);
   logger.warn(
-    { event: "founded-alone", clusterUuid: formation.clusterUuid, dataDir },
+    { event: "founded-alone", clusterUuid: bootstrapRecord.clusterUuid, dataDir },
     "no peers are configured, so this member has founded its own cluster. While it is empty, other " +
       `masters that list this member can replace it. For more members later, ${addMembersHint}`,
   );
-  return formation;
+  return bootstrapRecord;
 }

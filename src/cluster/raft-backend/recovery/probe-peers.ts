@@ -4,11 +4,11 @@
  */
 import { MasterError } from "../../../base/errors.js";
 import type { PeerProbeResponse, ProbeNotice, Transport } from "../../../net/peers/types.js";
-import { formationProbeTimeoutMs } from "../../limits.js";
+import { bootstrapProbeTimeoutMs } from "../../limits.js";
 
 export interface ProbedAddress {
   readonly address: string;
-  readonly answer: PeerProbeResponse | undefined;
+  readonly response: PeerProbeResponse | undefined;
   /** Name of the service that responded instead of a Raft port, if known. */
   readonly service?: string | undefined;
 }
@@ -19,19 +19,19 @@ export async function probeAll(
   notice: ProbeNotice = {},
 ): Promise<ProbedAddress[]> {
   const probe = async (address: string): Promise<ProbedAddress> => {
-    const probing = transport.probe(address, formationProbeTimeoutMs, notice);
+    const probing = transport.probe(address, bootstrapProbeTimeoutMs, notice);
     try {
-      return { address, answer: await probing };
+      return { address, response: await probing };
     } catch (thrown) {
       const service = thrown instanceof MasterError ? thrown.details["service"] : undefined;
-      return { address, answer: undefined, service: service?.toString() };
+      return { address, response: undefined, service: service?.toString() };
     }
   };
   return Promise.all(addresses.map(probe));
 }
 
 export function noResponseText(probed: readonly ProbedAddress[]): string {
-  const silent = probed.filter((one) => one.answer === undefined && one.service === undefined);
+  const silent = probed.filter((one) => one.response === undefined && one.service === undefined);
   const silence = `no response from ${silent.map(({ address }) => address).join(", ")}`;
   const parts = [wrongPortsText(probed), silent.length === 0 ? "" : silence];
   return parts.filter((part) => part !== "").join("; ");

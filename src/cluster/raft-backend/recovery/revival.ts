@@ -119,14 +119,17 @@ export function decideRevival(
 ): RevivalStep {
   const present = new Map<MemberId, string>();
   let rival: string | undefined;
-  for (const { address, answer } of probed) {
-    if (answer === undefined || answer.memberId === selfId) continue;
-    const { formation, replaces, leaderEpoch, memberId, nodeId } = answer;
+  for (const { address, response } of probed) {
+    if (response === undefined || response.memberId === selfId) continue;
+    const { bootstrapRecord, replaces, leaderEpoch, memberId, nodeId } = response;
     const isRestarting = replaces?.reason === revivalReason || replaces?.reason === restoreReason;
-    if (formation === undefined && isRestarting) rival ??= `${nodeId} at ${address}`;
-    if (formation?.clusterUuid !== former.clusterUuid) continue;
+    if (bootstrapRecord === undefined && isRestarting) rival ??= `${nodeId} at ${address}`;
+    if (bootstrapRecord?.clusterUuid !== former.clusterUuid) continue;
     if (leaderEpoch > 0) {
-      return decideWithLeader(address, supportOf(answer, probed, { ...former, memberId: selfId }));
+      return decideWithLeader(
+        address,
+        supportOf(response, probed, { ...former, memberId: selfId }),
+      );
     }
     present.set(memberId, nodeId);
   }
@@ -187,17 +190,17 @@ async function restartCluster(
   const paths = dataPaths(dataDir);
   requireCompleteRestore(disk, dataDir);
   const source = dataPaths(join(paths.setAside, self.revives));
-  const formation = recordedCluster(disk, source.directory);
+  const bootstrapRecord = recordedCluster(disk, source.directory);
   const formerId = self.replaces?.memberId;
-  if (formation === undefined || formerId === undefined) {
+  if (bootstrapRecord === undefined || formerId === undefined) {
     throw noStateError(source.directory, "it belongs to no cluster");
   }
   const { memberId } = self;
-  const { state, termMax } = await readRestartState(source, { formation, formerId }, deps);
-  const { clusterUuid } = formation;
+  const { state, termMax } = await readRestartState(source, { bootstrapRecord, formerId }, deps);
+  const { clusterUuid } = bootstrapRecord;
   const isBackup = self.replaces?.reason === restoreReason;
   const own = { memberId, nodeId, address: ownAddress(state.directory, formerId, options) };
-  const lineage = lineageOf(formation.incarnation, state.term);
+  const lineage = lineageOf(bootstrapRecord.incarnation, state.term);
   deps.incarnations.learn({ ...own, ...lineage, clusterUuid });
   const { newer } = readSuspicion(disk, source.directory) ?? {};
   if (newer !== undefined) deps.incarnations.learn(newer);
@@ -219,12 +222,12 @@ async function restartCluster(
       };
   const usedTerm = Math.max(termMax, interrupted?.incarnation?.firstTerm ?? 0);
   const revived = await reconcileWithDataNodes(skipAhead(next, usedTerm, deps), deps);
-  const addresses = new Set([...probed, ...(formation.incarnation?.formerAddresses ?? [])]);
+  const addresses = new Set([...probed, ...(bootstrapRecord.incarnation?.formerAddresses ?? [])]);
   const formerAddresses = [...addresses].slice(0, formerAddressesMax);
   const incarnation = { id: deps.newId(), firstTerm: revived.term, formerAddresses };
   const hash = await hashGradually(revived.cluster, pauseBy(deps.soon));
   const initialLog = { paths, state: { ...revived, hash }, memberId, clusterUuid };
-  await writeRevived({ ...initialLog, formation, incarnation }, options, disk);
+  await writeRevived({ ...initialLog, bootstrapRecord, incarnation }, options, disk);
   logger.warn(
     {
       event: "revived",
@@ -236,7 +239,7 @@ async function restartCluster(
     "restarted the cluster from this member's data; data that only other members had is lost",
   );
   forgetRevival(disk, dataDir, nodeId);
-  return { ...formation, incarnation };
+  return { ...bootstrapRecord, incarnation };
 }
 
 /**
@@ -377,15 +380,18 @@ function skipAhead(
 }
 
 async function writeRevived(
-  what: InitialLog & { readonly formation: BootstrapRecord; readonly incarnation: Incarnation },
+  what: InitialLog & {
+    readonly bootstrapRecord: BootstrapRecord;
+    readonly incarnation: Incarnation;
+  },
   options: MemberOptions,
   disk: Disk,
 ): Promise<void> {
-  const { paths, formation, incarnation, state } = what;
+  const { paths, bootstrapRecord, incarnation, state } = what;
   const { directory } = paths;
   if (recordedCluster(disk, directory) === undefined) {
     const addresses = state.directory.members.map((one) => one.address);
-    recordCluster(disk, directory, { ...formation, incarnation }, addresses);
+    recordCluster(disk, directory, { ...bootstrapRecord, incarnation }, addresses);
   } else replaceIncarnation(disk, directory, incarnation);
   await writeInitialLog(what, options, disk);
 }
@@ -409,15 +415,18 @@ export interface RestartState {
  */
 export async function readRestartState(
   source: DataPaths,
-  { formation, formerId }: { readonly formation: BootstrapRecord; readonly formerId: MemberId },
+  {
+    bootstrapRecord,
+    formerId,
+  }: { readonly bootstrapRecord: BootstrapRecord; readonly formerId: MemberId },
   deps: StoresDeps,
 ): Promise<RestartState> {
-  const stores = await openStores(source, formation, deps);
+  const stores = await openStores(source, bootstrapRecord, deps);
   const saved = await stores.load().finally(() => stores.close());
-  const [base = emptyMachineState(formation.members)] = [saved.stored, saved.snapshot?.state]
+  const [base = emptyMachineState(bootstrapRecord.members)] = [saved.stored, saved.snapshot?.state]
     .filter((state) => state !== undefined)
     .sort((a, b) => b.logIndex - a.logIndex);
-  const identity = { memberId: formerId, clusterUuid: formation.clusterUuid };
+  const identity = { memberId: formerId, clusterUuid: bootstrapRecord.clusterUuid };
   const log = salvageLog({ disk: deps.disk, directory: source.wal, identity }, base);
   if (log.last.logIndex === 0) throw noStateError(source.directory, saved.lacking);
   const machine = new Machine(base, hashText);

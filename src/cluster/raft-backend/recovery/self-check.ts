@@ -111,7 +111,7 @@ export class SelfCheck {
     return { diskLow: disk.isLow, diskCritical: disk.isCritical };
   }
 
-  figures(): SelfCheckStats {
+  stats(): SelfCheckStats {
     const { disk } = this.#deps;
     return {
       diskFreeBytes: disk.freeBytes,

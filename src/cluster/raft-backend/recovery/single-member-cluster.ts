@@ -20,7 +20,7 @@ import type { Transport } from "../../../net/peers/types.js";
 import { Machine, type MachineState } from "../../machine/machine.js";
 import { hashText } from "../../machine/machine-codec.js";
 import type { MemberOptions } from "../member-options.js";
-import { decideFormation, type FormingMember } from "./formation.js";
+import { decideBootstrap, type FormingMember } from "./cluster-bootstrap.js";
 import { probeAll } from "./probe-peers.js";
 
 /**
@@ -95,7 +95,7 @@ export class FounderInvitations {
   ): Promise<void> {
     const { probe, logger, leavesIfInvited, follow } = this.#deps;
     const probed = await probeAll(founders, { transport: { probe } });
-    const step = decideFormation(probed, { ...self, peers: founders, joining: false });
+    const step = decideBootstrap(probed, { ...self, peers: founders, joining: false });
     // `invites` is set if the founders agree, and wait only for members like this one to leave
     // their empty clusters.
     if (step.kind === "wait" && step.invites !== undefined && leavesIfInvited()) {

@@ -62,7 +62,7 @@ export interface DriverEvents {
    * would return to the old configuration and could need the vote of the removed member.
    */
   onMembershipDurable(logIndex: number): void;
-  onReadState(answer: ReadState): void;
+  onReadState(response: ReadState): void;
   /**
    * The leader offers a snapshot. The handler of this event must fetch and verify its data, then
    * call {@link Driver.installSnapshot}.
@@ -409,7 +409,7 @@ export class Driver {
     this.#unapplied.push(...ready.committed);
     writeTimer.onCommitted(ready.committed.at(-1)?.logIndex ?? 0);
     this.#applyEntries();
-    for (const answer of ready.readStates) events.onReadState(answer);
+    for (const response of ready.readStates) events.onReadState(response);
     // Precomputes the next entry's result while waiting for the disk and the other members.
     const next = ready.entries[0];
     if (next !== undefined) machine.prepare(next, this.#applyBudget());

@@ -97,7 +97,7 @@ export class Reads {
     const budget = new Budget(options, this.#clock);
     if (this.#stopped) budget.expire();
     this.#budgets.add(budget);
-    const answer = await budget.wait<true>((resolve) => {
+    const response = await budget.wait<true>((resolve) => {
       const cancel = this.request(() => {
         resolve(true);
       });
@@ -107,7 +107,7 @@ export class Reads {
     });
     this.#budgets.delete(budget);
     budget.close();
-    return !isExpired(answer);
+    return !isExpired(response);
   }
 
   get waitingCount(): number {
@@ -149,18 +149,18 @@ export class Reads {
     this.#nextRound = new Set();
   }
 
-  onReadState(answer: ReadState): void {
-    const round = this.#rounds.get(answer.requestId);
+  onReadState(response: ReadState): void {
+    const round = this.#rounds.get(response.requestId);
     if (round === undefined) return;
-    this.#rounds.delete(answer.requestId);
+    this.#rounds.delete(response.requestId);
     if (this.#nextRound.size > 0) this.#driver?.wake();
-    if (answer.logIndex <= (this.#driver?.appliedLogIndex ?? 0)) {
+    if (response.logIndex <= (this.#driver?.appliedLogIndex ?? 0)) {
       this.#release(round.waiters);
       return;
     }
-    const batch = this.#waitingApply.get(answer.logIndex) ?? new Set();
+    const batch = this.#waitingApply.get(response.logIndex) ?? new Set();
     for (const waiter of round.waiters) enter(batch, waiter);
-    if (batch.size > 0) this.#waitingApply.set(answer.logIndex, batch);
+    if (batch.size > 0) this.#waitingApply.set(response.logIndex, batch);
   }
 
   onApplied(logIndex: number): void {

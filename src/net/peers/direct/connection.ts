@@ -1,5 +1,5 @@
 /**
- * One side of a plain connection, which links two members without gRPC (see link.ts). It batches
+ * One side of a direct connection, which links two members without gRPC (see link.ts). It batches
  * outgoing records (Raft messages, forwarded proposals, their results and keepalives) into frames
  * and decodes incoming ones. Invalid data closes the connection.
  */

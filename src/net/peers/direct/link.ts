@@ -1,10 +1,10 @@
 /**
- * The sending side of a plain connection: a TCP or TLS connection that carries Raft messages and
+ * The sending side of a direct connection: a TCP or TLS connection that carries Raft messages and
  * proposals to a peer in a compact binary format, without gRPC.
  *
  * When the peer accepts a gRPC stream, it responds with a token (the invitation) that permits a
- * plain connection while that stream lasts. If the plain connection fails, messages use gRPC until
- * the plain connection is open again. Only the gRPC stream shows whether the peer is lost.
+ * direct connection while that stream lasts. If the direct connection fails, messages use gRPC
+ * until the direct connection is open again. Only the gRPC stream shows whether the peer is lost.
  */
 import { connect } from "node:net";
 
@@ -17,16 +17,16 @@ import type { OutgoingSecurity } from "../../protocol/security.js";
 import {
   peerKeepaliveIntervalMs,
   peerKeepaliveTimeoutMs,
-  plainFailuresMax,
-  plainForwardsMax,
+  directFailuresMax,
+  directForwardsMax,
   directOpeningTimeoutMs,
-  plainPauseMs,
+  directPauseMs,
   reconnectBackoffMinMs,
 } from "../limits.js";
 import { malformed, memberId, position } from "../message-codec.js";
 import type { ForwardRequest, ForwardResult } from "../types.js";
 import { DirectConnection, type ForwardRecord } from "./connection.js";
-import { encodeOpening, type Ends, isPlain, type DirectMessage } from "./records.js";
+import { encodeOpening, type Ends, isDirectMessage, type DirectMessage } from "./records.js";
 
 export interface DirectInvitation {
   /** Address of the gRPC stream, as `host:port`. */
@@ -113,7 +113,8 @@ export class DirectLink {
     if (this.#state.kind !== "up") return "notPlain";
     const { connection } = this.#state;
     const self = this.#invitation.ends.from;
-    const isSendable = (message: Message): message is DirectMessage => isPlain(message, self);
+    const isSendable = (message: Message): message is DirectMessage =>
+      isDirectMessage(message, self);
     if (!messages.every(isSendable)) return "notPlain";
     if (connection.isFull) return "dropped";
     connection.sendNow(messages);
@@ -124,14 +125,14 @@ export class DirectLink {
   forward(request: ForwardRequest, timeoutMs: number): Promise<ForwardResult> | undefined {
     const state = this.#state;
     if (state.kind !== "up" || state.connection.isFull) return undefined;
-    if (this.#forwards.size >= plainForwardsMax) return undefined;
+    if (this.#forwards.size >= directForwardsMax) return undefined;
     return new Promise((resolve, reject) => {
       checkNumbers(request);
       this.#lastForwardId += 1;
       const id = this.#lastForwardId;
       const timer = this.#clock.after(timeoutMs, () => {
         this.#forwards.delete(id);
-        reject(unanswered("the request timed out"));
+        reject(noResponseError("the request timed out"));
       });
       this.#forwards.set(id, { resolve, reject, timer });
       state.connection.sendWithOthers({ kind: "forward", id, request });
@@ -166,14 +167,14 @@ export class DirectLink {
   #onEnd(reason: string, isFault: boolean): void {
     const state = this.#state;
     const upMs = state.kind === "up" ? this.#clock.monotonicMs() - state.sinceMs : 0;
-    this.#failuresCount = upMs >= plainPauseMs ? 1 : this.#failuresCount + 1;
+    this.#failuresCount = upMs >= directPauseMs ? 1 : this.#failuresCount + 1;
     this.#markDown(reason);
     const fields = { event: "peer-plain-lost", reason, failuresCount: this.#failuresCount };
-    if (isFault || this.#failuresCount === plainFailuresMax) {
+    if (isFault || this.#failuresCount === directFailuresMax) {
       this.#log.warn(fields, "lost the plain connection to a peer; messages go over gRPC");
     } else this.#log.debug(fields, "lost the plain connection to a peer");
-    const isPaused = this.#failuresCount >= plainFailuresMax;
-    const delayMs = isPaused ? plainPauseMs : reconnectBackoffMinMs * 2 ** this.#failuresCount;
+    const isPaused = this.#failuresCount >= directFailuresMax;
+    const delayMs = isPaused ? directPauseMs : reconnectBackoffMinMs * 2 ** this.#failuresCount;
     this.#setTimer(delayMs, () => {
       this.open();
     });
@@ -186,7 +187,7 @@ export class DirectLink {
     this.#forwards.clear();
     for (const { timer, reject } of waiting) {
       timer.cancel();
-      reject(unanswered(reason));
+      reject(noResponseError(reason));
     }
   }
 
@@ -204,6 +205,6 @@ function checkNumbers({ epoch, tag }: ForwardRequest): void {
   position(tag.sequence, "tag_sequence");
 }
 
-function unanswered(why: string): MasterError {
+function noResponseError(why: string): MasterError {
   return new MasterError("leader_lost", `the leader did not answer: ${why}`);
 }

@@ -1,5 +1,5 @@
 /**
- * The binary format of plain connections, which link members without gRPC (see link.ts). A frame
+ * The binary format of direct connections, which link members without gRPC (see link.ts). A frame
  * has the length and the CRC-32 of its body, then the body with one or more records. A record has
  * its kind, a flag and four numbers, then parts of variable length. All numbers are little-endian.
  * Records do not contain the sender and the receiver, because the connection identifies both.
@@ -58,8 +58,8 @@ const entryHeadBytes = 8 + 1 + 4;
 const wordRange = 2 ** 32;
 const safeHighWordEnd = 2 ** 21;
 
-/** True if the member `self` can send the message over a plain connection. */
-export function isPlain(message: Message, self: MemberId): message is DirectMessage {
+/** True if the member `self` can send the message over a direct connection. */
+export function isDirectMessage(message: Message, self: MemberId): message is DirectMessage {
   if (message.kind === "snapshot") return false;
   if (message.from !== self) return false;
   return message.kind !== "append" || message.entries.length <= appendEntriesMax;
@@ -402,18 +402,18 @@ function readMessage(reader: Reader, kind: FixedKind, { from, to }: Ends): Direc
 
 /**
  * Version of this format, which a member announces in its hello, the first message of its gRPC
- * stream to a peer. A member that opens no plain connections announces 0.
+ * stream to a peer. A member that opens no direct connections announces 0.
  */
-export const plainVersion = 1;
+export const directVersion = 1;
 /**
- * Metadata keys in the response to an accepted hello: the token that permits a plain connection, in
- * hexadecimal digits, and the version.
+ * Metadata keys in the response to an accepted hello: the token that permits a direct connection,
+ * in hexadecimal digits, and the version.
  */
-export const plainTokenKey = "quidditch-plain-token";
-export const plainVersionKey = "quidditch-plain-version";
+export const directTokenKey = "quidditch-plain-token";
+export const directVersionKey = "quidditch-plain-version";
 
 /**
- * First byte of a plain connection, which distinguishes it from HTTP/2, which starts with "P", and
+ * First byte of a direct connection, which distinguishes it from HTTP/2, which starts with "P", and
  * from HTTP/1, which starts with a byte below 128.
  */
 export const directFirstByte = 0xd1;
@@ -426,7 +426,7 @@ export const openingBytes: number = 4 + tokenBytes;
 
 /** The receiver responds to the opening with an `alive` record, or closes the connection. */
 export function encodeOpening(token: string): Buffer {
-  const opening = Buffer.from([directFirstByte, 0x51, 0x44, plainVersion]);
+  const opening = Buffer.from([directFirstByte, 0x51, 0x44, directVersion]);
   const bytes = Buffer.concat([opening, Buffer.from(token, "hex")]);
   assert(bytes.length === openingBytes, "invalid connection token length");
   return bytes;

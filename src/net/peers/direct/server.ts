@@ -1,5 +1,5 @@
 /**
- * The receiving side of plain connections, which carry Raft messages and proposals between members
+ * The receiving side of direct connections, which carry Raft messages and proposals between members
  * without gRPC (see link.ts). They share port 9300 with gRPC.
  */
 import { randomBytes } from "node:crypto";
@@ -18,20 +18,20 @@ import { decodeOpening, type Ends, openingBytes, directFirstByte, tokenBytes } f
 
 type Injector = ReturnType<Server["createConnectionInjector"]>;
 
-/** A gRPC server that also accepts plain connections. */
+/** A gRPC server that also accepts direct connections. */
 export class SharedPortServer extends Server {
   readonly #clock: Clock;
-  readonly #onPlain: (socket: Duplex, token: string) => void;
+  readonly #onDirect: (socket: Duplex, token: string) => void;
   readonly #unrouted = new Set<Duplex>();
 
   constructor(
     options: ChannelOptions,
     clock: Clock,
-    onPlain: (socket: Duplex, token: string) => void,
+    onDirect: (socket: Duplex, token: string) => void,
   ) {
     super(options);
     this.#clock = clock;
-    this.#onPlain = onPlain;
+    this.#onDirect = onDirect;
   }
 
   override createConnectionInjector(credentials: ServerCredentials): Injector {
@@ -78,7 +78,7 @@ export class SharedPortServer extends Server {
         return;
       }
       if (opening.length > openingBytes) socket.unshift(opening.subarray(openingBytes));
-      this.#onPlain(socket, token);
+      this.#onDirect(socket, token);
     };
     const timer = this.#clock.after(openingBytesTimeoutMs, () => socket.destroy());
     this.#unrouted.add(socket);
@@ -94,9 +94,9 @@ interface Invitation {
 }
 
 /**
- * Accepts a plain connection only with a token (an invitation) that the peer has received on its
- * gRPC stream. The token is valid until that stream ends. So plain connections have the same access
- * control as gRPC.
+ * Accepts a direct connection only with a token (an invitation) that the peer has received on its
+ * gRPC stream. The token is valid until that stream ends. So direct connections have the same
+ * access control as gRPC.
  */
 export class DirectAcceptor {
   readonly #deps: ServedDeps;

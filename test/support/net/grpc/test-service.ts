@@ -48,7 +48,7 @@ export interface TestHandlers {
 }
 
 export const requestBytesMax: number = 128 * 1024;
-export const answerBytesMax: number = 256 * 1024;
+export const responseBytesMax: number = 256 * 1024;
 
 export interface Ended {
   readonly code: number;
@@ -187,7 +187,7 @@ export class TestService {
       clock,
       connection: testLimits,
       requestBytesMax,
-      answerBytesMax,
+      responseBytesMax,
       admit: () => undefined,
       onMisbehaviour: (_peer, text) => {
         this.misbehaviours.push(text);
@@ -202,6 +202,6 @@ export class TestService {
 
 const libraryOptions = {
   "grpc.max_receive_message_length": requestBytesMax,
-  "grpc.max_send_message_length": answerBytesMax,
+  "grpc.max_send_message_length": responseBytesMax,
   "grpc.enable_channelz": 0,
 };

@@ -95,7 +95,7 @@ export class EchoServer {
         parts.push(bytes);
         if (!isLast) return;
         const body = Buffer.concat(parts);
-        stream.answer({ head, body: [body.length > 0 ? body : Buffer.from(path)], tail });
+        stream.respond({ head, body: [body.length > 0 ? body : Buffer.from(path)], tail });
       },
       onClosed: () => {
         this.openCount -= 1;

@@ -32,7 +32,7 @@ export interface PeerOptions {
   /** All other members reject the value 13. */
   readonly bootCount?: number;
   /** If false, the member neither opens nor accepts direct (`plain`) connections. */
-  readonly plain?: boolean;
+  readonly direct?: boolean;
   /** Advertised address. Default: the listening address. */
   readonly peerAddress?: string;
   /** All other members reject the value 13 as too old. */
@@ -67,7 +67,7 @@ export async function listen(
   address: string,
   given: PeerOptions = {},
 ): Promise<Peer> {
-  const { bootCount = 1, plain = true, featureVersion = 2, security } = given;
+  const { bootCount = 1, direct = true, featureVersion = 2, security } = given;
   const { peerAddress = address } = given;
   const told: Told = { received: [], lost: [], refused: [], reports: [], logged: [] };
   const clock = new VirtualClock();
@@ -79,7 +79,7 @@ export async function listen(
     listenAddress: address,
     peerAddress,
     boot: { count: bootCount, nonces: [3] },
-    plain,
+    direct,
     featureVersion,
   };
   const handlers = { ...handlersOf(memberId, told), ...given.handlers };
@@ -110,7 +110,7 @@ function handlersOf(memberId: number, { received, lost, refused, reports }: Told
       memberId,
       nodeId: "m",
       peers: ["x"],
-      formation: undefined,
+      bootstrapRecord: undefined,
       joining: false,
       replaces: undefined,
       members: [],
@@ -179,7 +179,7 @@ export async function pair(
   const two = await listen(2, addressOf(formation, 1), optionsOfTwo);
   one.transport.join(formation);
   two.transport.join(formation);
-  const isPlain = options.plain !== false && optionsOfTwo.plain !== false;
+  const isPlain = options.direct !== false && optionsOfTwo.direct !== false;
   await connected(one, isPlain);
   await connected(two, isPlain);
   return { one, two, formation };
@@ -188,8 +188,8 @@ export async function pair(
 /** Resolves when `peer` is connected to one other member, on a plain connection or without one. */
 export function connected(peer: Peer, isPlain = true): Promise<true> {
   return eventually("connected", () => {
-    const { connectedPeers, plainPeers } = peer.transport.stats();
-    return connectedPeers === 1 && plainPeers === (isPlain ? 1 : 0) ? true : undefined;
+    const { connectedPeers, directPeers } = peer.transport.stats();
+    return connectedPeers === 1 && directPeers === (isPlain ? 1 : 0) ? true : undefined;
   });
 }
 

@@ -58,8 +58,8 @@ function findings({
       nodes.map(({ nodeId }) => [nodeId, { access: { ...healthy, ...access[nodeId] } }]),
     ),
     masters: [
-      { nodeId: "m1", isAnswering: true, own },
-      { nodeId: "m2", isAnswering: !isMasterLost, own },
+      { nodeId: "m1", isResponding: true, own },
+      { nodeId: "m2", isResponding: !isMasterLost, own },
     ],
     missing: [{ failures: new Map(failures.map((failure, at) => [String(at), failure])) }],
   });

@@ -227,7 +227,7 @@ describe("a cluster whose masters all lost their data", { timeout }, () => {
     await backUp(members, 0);
     for (const at of members.members) await members.stop(at);
     members.wipe(0);
-    const living = { endpoint: "m1:9301", answer: { members: null } };
+    const living = { endpoint: "m1:9301", response: { members: null } };
     const said = await restore(
       members,
       0,
@@ -264,7 +264,7 @@ describe("a restored cluster", { timeout }, () => {
       expect(error).toMatchObject({ exit: 79 });
       expect(String(error)).toMatch(/restored from a backup.*Nothing was deleted/);
     }
-    const reported = members.status(5).care.oldMasters ?? [];
+    const reported = members.status(5).selfCheck.oldMasters ?? [];
     expect(reported.map(({ address }) => address).sort()).toEqual(
       members.members.map((at) => members.addressOf(at)),
     );
@@ -279,7 +279,7 @@ describe("a restored cluster", { timeout }, () => {
     for (const at of members.members) await members.stop(at);
     await restoreElsewhere(members);
     expect(greetAsOlderRelease(members, 5, old)).toBe("removed");
-    expect(members.status(5).care.oldMasters).toEqual([
+    expect(members.status(5).selfCheck.oldMasters).toEqual([
       { nodeId: "m2", address: old.address, rejoins: false },
     ]);
   });
@@ -396,8 +396,8 @@ describe("a backup is not restored", { timeout }, () => {
     const answers = (said: MasterOutcome): Partial<RestoreDeps> => ({
       askMasters: () => Promise.resolve([said]),
     });
-    const list = { cluster_uuid: clusterUuid } as NonNullable<MasterOutcome["answer"]>["members"];
-    const living = { endpoint: "m2:9301", answer: { members: list } };
+    const list = { cluster_uuid: clusterUuid } as NonNullable<MasterOutcome["response"]>["members"];
+    const living = { endpoint: "m2:9301", response: { members: list } };
     await expect(restore(members, 0, {}, answers(living))).rejects.toThrow(/answers at m2:9301/);
     // A master that is only slow must not count as stopped.
     const details = { details: "Deadline exceeded", metadata: new Metadata() };

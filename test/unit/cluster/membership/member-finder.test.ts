@@ -29,9 +29,9 @@ it("keeps probing a peer address at which a removed member responds", async () =
       probe: (address) => {
         probed.push(address);
         const memberId = Number(address.charAt("master-".length));
-        const formation = { clusterUuid: "c", members: [] };
-        const answer = { memberId, formation } as unknown as PeerProbeResponse;
-        return Promise.resolve([{ address, answer }]);
+        const bootstrapRecord = { clusterUuid: "c", members: [] };
+        const response = { memberId, bootstrapRecord } as unknown as PeerProbeResponse;
+        return Promise.resolve([{ address, response }]);
       },
     },
     clock,

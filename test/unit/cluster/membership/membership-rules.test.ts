@@ -52,7 +52,7 @@ function newcomer(memberId: number, more: Partial<PeerProbeResponse> = {}): Peer
     memberId,
     nodeId: `m${String(memberId)}`,
     peers: [],
-    formation: undefined,
+    bootstrapRecord: undefined,
     joining: true,
     replaces: undefined,
     members: [],
@@ -116,7 +116,7 @@ describe("a newcomer", () => {
     [
       "one of another cluster",
       three,
-      newcomer(4, { formation: elsewhere }),
+      newcomer(4, { bootstrapRecord: elsewhere }),
       "h4:1",
       "invalid_argument: m4 at h4:1 already belongs to cluster d",
     ],

@@ -19,7 +19,13 @@ const directory = {
 function answerOf(memberId: number, voters: readonly number[]): PeerProbeResponse {
   const learners = [4, 5].filter((id) => !voters.includes(id));
   return {
-    ...{ nonce: 1, memberId, nodeId: `m${String(memberId)}`, peers: [], formation: undefined },
+    ...{
+      nonce: 1,
+      memberId,
+      nodeId: `m${String(memberId)}`,
+      peers: [],
+      bootstrapRecord: undefined,
+    },
     ...{ joining: false, replaces: undefined, leaderEpoch: 0, removed: [1] },
     ...{ wantedClusterUuid: undefined, leavesIfInvited: false },
     members: [

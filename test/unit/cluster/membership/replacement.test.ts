@@ -69,7 +69,7 @@ function warnings(model: ReplacementModel): string[] {
     members.map((one) => ({
       ...one,
       isVoter: membership.voters.includes(one.memberId),
-      isAnswering: !model.isAway(one.memberId),
+      isResponding: !model.isAway(one.memberId),
     })),
   );
 }
@@ -190,7 +190,14 @@ describe("scenarios", () => {
     model.stop(3);
     const view = { directory: model.directory, selfId: 1, clusterUuid: "c", featureVersion: 9 };
     const newcomer = {
-      ...{ nonce: 1, memberId: 6, nodeId: "m6", peers: [], formation: undefined, joining: true },
+      ...{
+        nonce: 1,
+        memberId: 6,
+        nodeId: "m6",
+        peers: [],
+        bootstrapRecord: undefined,
+        joining: true,
+      },
       ...{ replaces: undefined, members: [], removed: [], leaderEpoch: 0, leavesIfInvited: false },
       ...{ wantedClusterUuid: undefined, featureVersion: 9 },
     };

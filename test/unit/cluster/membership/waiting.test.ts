@@ -90,6 +90,9 @@ it("a member with a full disk still lists the members", async () => {
   const leader = await cluster.leader();
   const [full = 0] = cluster.others(leader);
   cluster.freeBytes.set(full, 1000);
-  await cluster.until("it falls behind", () => cluster?.status(full).care.fallsBehind === true);
+  await cluster.until(
+    "it falls behind",
+    () => cluster?.status(full).selfCheck.fallsBehind === true,
+  );
   expect(await refusalOf(cluster, full)).toBe("none");
 });

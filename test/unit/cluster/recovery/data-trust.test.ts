@@ -64,7 +64,7 @@ async function heal(disk: MemoryDisk, { identity, suspicion }: OpenedDirectory):
     peers: [],
     joining: false,
     replaces: undefined,
-    formation: { clusterUuid: "c", members },
+    bootstrapRecord: { clusterUuid: "c", members },
     members,
     removed: [],
     leaderEpoch: 3,

@@ -24,7 +24,7 @@ function at(address: string, answer: Partial<PeerProbeResponse> = {}): ProbedAdd
   const memberId = Number(address.charAt(1));
   return {
     address,
-    answer: {
+    response: {
       nonce: 100 + memberId,
       memberId,
       nodeId: `m${String(memberId)}`,
@@ -36,14 +36,14 @@ function at(address: string, answer: Partial<PeerProbeResponse> = {}): ProbedAdd
       leaderEpoch: 0,
       wantedClusterUuid: undefined,
       leavesIfInvited: false,
-      formation: { clusterUuid: "c", members },
+      bootstrapRecord: { clusterUuid: "c", members },
       ...answer,
     },
   };
 }
 
 function silent(address: string): ProbedAddress {
-  return { address, answer: undefined };
+  return { address, response: undefined };
 }
 
 describe("a member that is not trusted", () => {
@@ -63,7 +63,10 @@ describe("a member that is not trusted", () => {
   it.each([
     ["does not respond", [leader, silent("m3:1")]],
     ["is starting, or damaged too", [leader, at("m3:1", { members: [] })]],
-    ["has another cluster", [leader, at("m3:1", { formation: { clusterUuid: "d", members } })]],
+    [
+      "has another cluster",
+      [leader, at("m3:1", { bootstrapRecord: { clusterUuid: "d", members } })],
+    ],
     ["is a new process in its place", [leader, at("m3:1", { memberId: 9 })]],
     ["is this member", [leader, at("m1:1")]],
     ["is the leader, at another address", [leader, { ...leader, address: "master-2:1" }]],
@@ -82,8 +85,10 @@ describe("a member that is not trusted", () => {
       if (address === "m2:1") roundsCount += 1;
       // The other member restarts after the second round.
       const more = address === "m2:1" ? { leaderEpoch: 4 } : { nonce: roundsCount > 2 ? 203 : 103 };
-      const { answer } = at(address, more);
-      return answer === undefined ? Promise.reject(new Error("silent")) : Promise.resolve(answer);
+      const { response } = at(address, more);
+      return response === undefined
+        ? Promise.reject(new Error("silent"))
+        : Promise.resolve(response);
     };
     const suspicion = { reason: "suspect-tail", detail: "at 5" } as const;
     let found: readonly string[] | undefined;
@@ -132,12 +137,12 @@ describe("a member that is not trusted", () => {
     ],
     [
       "another cluster's leader answers",
-      [at("m2:1", { leaderEpoch: 4, formation: { clusterUuid: "d", members } })],
+      [at("m2:1", { leaderEpoch: 4, bootstrapRecord: { clusterUuid: "d", members } })],
       /no member of its cluster/,
     ],
     [
       "a member without a cluster answers",
-      [at("m2:1", { leaderEpoch: 4, formation: undefined })],
+      [at("m2:1", { leaderEpoch: 4, bootstrapRecord: undefined })],
       /no member of its cluster/,
     ],
     [

@@ -92,7 +92,7 @@ describe("an old majority that runs during a revival", { timeout: 60_000 }, () =
   it("stops at the first contact, is reported, and rejoins without a restart", async () => {
     await split(3);
     members.network.heal();
-    const oldMasters = (): readonly unknown[] => members.status(0).care.oldMasters ?? [];
+    const oldMasters = (): readonly unknown[] => members.status(0).selfCheck.oldMasters ?? [];
     await members.until("both are reported", () => oldMasters().length === 2);
     expect(oldMasters()).toContainEqual({
       nodeId: "m2",
@@ -204,7 +204,7 @@ describe("a removed master of release 0.5", { timeout: 60_000 }, () => {
     const old = await reviveWithLearner();
     await remove(old, 0);
     expect(greetAsOlderRelease(members, 0, old)).toBe("removed");
-    expect(members.status(0).care.oldMasters).toEqual([
+    expect(members.status(0).selfCheck.oldMasters).toEqual([
       { nodeId: "m2", address: old.address, rejoins: false },
     ]);
   });
@@ -214,7 +214,7 @@ describe("a removed master of release 0.5", { timeout: 60_000 }, () => {
     expect(greetAsOlderRelease(members, 0, old)).toBeUndefined();
     await remove(old, 0);
     expect(greetAsOlderRelease(members, 0, old)).toBe("removed");
-    expect(members.status(0).care.oldMasters).toEqual([]);
+    expect(members.status(0).selfCheck.oldMasters).toEqual([]);
   });
 
   it("is not reported by a cluster that was never revived", async () => {
@@ -232,6 +232,6 @@ describe("a removed master of release 0.5", { timeout: 60_000 }, () => {
     await members.settle(members.admin(0).administer(addition, { budgetMs: 8000 }));
     await members.until("the removal is applied", () => members.knows(3)?.removed.length === 1);
     expect(greetAsOlderRelease(members, 3, old)).toBe("removed");
-    expect(members.status(3).care.oldMasters).toEqual([]);
+    expect(members.status(3).selfCheck.oldMasters).toEqual([]);
   });
 });

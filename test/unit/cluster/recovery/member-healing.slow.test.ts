@@ -408,7 +408,7 @@ describe("a state that does not match the log", () => {
     await members.pass(10_000);
     expect(members.fatal).toEqual([]);
     expect(eventsNamed(members, "states-differ").length).toBeGreaterThan(0);
-    expect(members.status(at).care.differingMembersCount).toBe(1);
+    expect(members.status(at).selfCheck.differingMembersCount).toBe(1);
     // The third one decides when it is back.
     await members.restart(third);
     await members.until("it is stopped", () => members.fatal.length > 0);
@@ -433,7 +433,7 @@ describe("a state that does not match the log", () => {
     expect(members.fatal).toEqual([]);
     expect(eventsNamed(members, "states-differ")).toEqual([]);
     for (const at of members.members) {
-      expect(members.status(at).care.differingMembersCount).toBe(0);
+      expect(members.status(at).selfCheck.differingMembersCount).toBe(0);
     }
   });
 });

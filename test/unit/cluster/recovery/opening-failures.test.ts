@@ -5,7 +5,7 @@
 import { describe, expect, it } from "vitest";
 import { exitCode, type FatalError } from "../../../../src/base/errors.js";
 import { createRandom } from "../../../../src/base/random.js";
-import { formationProbeIntervalMs } from "../../../../src/cluster/limits.js";
+import { bootstrapProbeIntervalMs } from "../../../../src/cluster/limits.js";
 import type {
   MemberOptions,
   OpenDeps,
@@ -83,7 +83,7 @@ async function lifeOn(disk: MemoryDisk): Promise<void> {
     });
     joining.catch(() => undefined);
     while (!progress.isOver) {
-      clock.advanceSync(formationProbeIntervalMs);
+      clock.advanceSync(bootstrapProbeIntervalMs);
       await new Promise((resolve) => {
         setImmediate(resolve);
       });

@@ -437,7 +437,7 @@ describe("the choice between reviving, waiting and rejoining", () => {
   const former = { clusterUuid: "c", directory: foundingDirectory(founders) };
   const at = (memberId: number, answer: Partial<PeerProbeResponse> = {}): ProbedAddress => ({
     address: `m${String(memberId)}:1`,
-    answer: {
+    response: {
       nonce: 1,
       memberId,
       nodeId: `m${String(memberId)}`,
@@ -449,13 +449,13 @@ describe("the choice between reviving, waiting and rejoining", () => {
       leaderEpoch: 0,
       wantedClusterUuid: undefined,
       leavesIfInvited: false,
-      formation: { clusterUuid: "c", members: founders },
+      bootstrapRecord: { clusterUuid: "c", members: founders },
       ...answer,
     },
   });
   const voters = founders.map((one) => ({ ...one, suffrage: "voter" as const }));
   const leader = at(2, { leaderEpoch: 7, members: voters });
-  const silent: ProbedAddress = { address: "m3:1", answer: undefined };
+  const silent: ProbedAddress = { address: "m3:1", response: undefined };
   const replaces = { memberId: 3, reason: "revival" };
 
   it.each([
@@ -466,18 +466,18 @@ describe("the choice between reviving, waiting and rejoining", () => {
     ["a leader may have lost its followers", [leader, silent], "wait"],
     [
       "another cluster's members answer",
-      [2, 3].map((id) => at(id, { formation: { clusterUuid: "d", members: founders } })),
+      [2, 3].map((id) => at(id, { bootstrapRecord: { clusterUuid: "d", members: founders } })),
       "begin",
     ],
     [
       "another one is to begin, too",
-      [at(3, { formation: undefined, joining: true, replaces })],
+      [at(3, { bootstrapRecord: undefined, joining: true, replaces })],
       "wait",
     ],
     [
       "another one is to begin, but there is a leader with a majority",
       [
-        at(4, { formation: undefined, joining: true, replaces }),
+        at(4, { bootstrapRecord: undefined, joining: true, replaces }),
         leader,
         at(3, { members: voters }),
       ],
@@ -485,7 +485,7 @@ describe("the choice between reviving, waiting and rejoining", () => {
     ],
     [
       "only this member answers, under the name that the others have for it",
-      [at(9, { formation: undefined, joining: true, replaces }), silent],
+      [at(9, { bootstrapRecord: undefined, joining: true, replaces }), silent],
       "begin",
     ],
   ] as const)("when %s", (_, probed, kind) => {

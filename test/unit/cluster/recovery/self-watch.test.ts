@@ -224,13 +224,13 @@ describe("a different state hash", () => {
     one.told(2, 6);
     one.told(3, 6, stateAt(6, "wrong"));
     expect(one.eventsNamed("peer-state-differs")).toHaveLength(1);
-    expect(one.watch.figures().differingMembersCount).toBe(1);
+    expect(one.watch.stats().differingMembersCount).toBe(1);
     expect(one.suspicions).toEqual([]);
     // That member starts over and reports the same as the others.
     one.apply(7);
     one.told(2, 7);
     one.told(3, 7);
-    expect(one.watch.figures().differingMembersCount).toBe(0);
+    expect(one.watch.stats().differingMembersCount).toBe(0);
     one.apply(8);
     one.told(2, 8);
     one.told(3, 8, stateAt(8, "wrong"));
@@ -252,7 +252,7 @@ describe("a different state hash", () => {
     stays.clock.advanceSync(1000 * undecidedChecksCount);
     stays.clock.advanceSync(10_000);
     expect(stays.eventsNamed("states-differ")).toHaveLength(1);
-    expect(stays.watch.figures().differingMembersCount).toBe(1);
+    expect(stays.watch.stats().differingMembersCount).toBe(1);
   });
 
   it("from a former member is discarded", () => {
@@ -279,11 +279,11 @@ describe("the lag of members", () => {
       { member: 3, match: 10 },
     ];
     one.clock.advanceSync(5000);
-    expect(one.watch.figures().lags).toEqual([
+    expect(one.watch.stats().lags).toEqual([
       { memberId: 2, entriesCount: 0, seconds: 0 },
       { memberId: 3, entriesCount: 20, seconds: 5 },
     ]);
     one.role = "follower";
-    expect(one.watch.figures().lags).toEqual([]);
+    expect(one.watch.stats().lags).toEqual([]);
   });
 });

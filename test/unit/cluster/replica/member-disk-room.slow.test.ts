@@ -56,7 +56,7 @@ describe("a nearly full disk", () => {
       expect((await write(members, writer, `i-${String(n)}`)).result.ok).toBe(true);
       await members.pass(20);
     }
-    expect(members.status(leader).care).toMatchObject({ diskLow: true });
+    expect(members.status(leader).selfCheck).toMatchObject({ diskLow: true });
     expect(members.status(leader).role).toBe("follower");
     for (const at of others) {
       expect((await write(members, at, `late-${String(at)}`)).result.ok).toBe(true);
@@ -78,13 +78,13 @@ describe("a nearly full disk", () => {
     for (let n = 0; n < 20; n += 1) await write(members, other, `i-${String(n)}`);
     await members.pass(3000);
     expect(members.status(full).lastLogIndex).toBe(before);
-    expect(members.status(full).care.droppedAppendsCount).toBeGreaterThan(0);
+    expect(members.status(full).selfCheck.droppedAppendsCount).toBeGreaterThan(0);
     // Its own callers would never learn the outcome of their writes. Other members can accept them.
     const refusal = await refusalOf(members, full, "never");
     expect(refusal.code).toBe("falling_behind");
     expect(refusal.message).toContain(members.paths(full).directory);
     // Its readers do not wait either: it reports at once that it is behind.
-    expect(members.status(full).care.fallsBehind).toBe(true);
+    expect(members.status(full).selfCheck.fallsBehind).toBe(true);
     const known = members.admin(other).known()?.members ?? [];
     expect(known.filter(({ diskLow }) => diskLow).map((one) => one.memberId)).toEqual([
       members.idOf(full),
@@ -100,7 +100,7 @@ describe("a nearly full disk", () => {
     members.freeBytes.delete(full);
     await members.agreement();
     await members.pass(2000);
-    expect(members.status(full).care.diskLow).toBe(false);
+    expect(members.status(full).selfCheck.diskLow).toBe(false);
     expect((await write(members, full, "after")).result.ok).toBe(true);
     expect(await read(members, full)).toBeDefined();
   });

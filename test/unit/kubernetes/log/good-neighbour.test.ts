@@ -85,7 +85,7 @@ describe("the server's time", () => {
       clock.advanceSync(7);
       const dateMs = second(wallMs + clock.monotonicMs() - startMs);
       clock.advanceSync(6);
-      time.onAnswer(dateMs, askedMs);
+      time.onResponse(dateMs, askedMs);
       clock.advanceSync(131);
     }
     const trueMs = wallMs + clock.monotonicMs() - startMs;
@@ -96,7 +96,7 @@ describe("the server's time", () => {
     const clock = new VirtualClock();
     const time = new ServerTime(clock);
     const before = time.wallMs();
-    time.onAnswer(second(before), clock.monotonicMs());
+    time.onResponse(second(before), clock.monotonicMs());
     expect(time.wallMs()).toBe(before);
   });
 });

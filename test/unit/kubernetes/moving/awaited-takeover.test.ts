@@ -37,7 +37,7 @@ async function startReady(): Promise<void> {
 
 async function expectNoMove(): Promise<void> {
   expect(await requestMove()).toEqual({
-    home: "kubernetes",
+    backend: "kubernetes",
     isDone: false,
     text: expect.stringContaining("--from-kubernetes") as string,
   });
@@ -51,7 +51,7 @@ it("the move starts once the Raft master is ready, which is not listed as a memb
   await homes.pass(takeoverNoticeMs + 2000);
   const { members } = await homes.raft.settle(homes.kubernetes.member(0).admin.members(noDeadline));
   expect(members).toHaveLength(2);
-  expect((await requestMove()).home).toBe("raft");
+  expect((await requestMove()).backend).toBe("raft");
   await homes.raft.leader([arriving]);
   await homes.until("the notice is removed", () => notices().length === 0);
   expect((await requestMove()).isDone).toBe(true);

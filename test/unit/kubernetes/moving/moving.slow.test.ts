@@ -64,7 +64,7 @@ describe("a cluster in Raft masters", () => {
     const view = await homes.raft.settle(
       homes.kubernetes.member(at).move.move("raft", { deadlineMs: undefined }),
     );
-    expect(view.home).toBe("raft");
+    expect(view.backend).toBe("raft");
     await homes.raft.settle(homes.raft.joined(5));
     const back = homes.raft.plane(await homes.raft.leader([5]));
     await homes.pass(500);
@@ -217,7 +217,7 @@ describe("the cancellation of a move", () => {
     const { move } = homes.kubernetes.member(await homes.kubernetes.leader());
     const ask = (): Promise<unknown> =>
       homes.raft.settle(move.move("raft", { deadlineMs: undefined }));
-    expect(await ask()).toMatchObject({ home: "raft", isDone: false });
+    expect(await ask()).toMatchObject({ backend: "raft", isDone: false });
     await homes.pass(12_000);
     await homes.change(await kubernetesPlane(), indexCreate("after"));
     await expect(ask()).rejects.toMatchObject({ code: "wrong_state" });

@@ -153,7 +153,7 @@ describe("a move to Raft without a master that takes over", () => {
     kubernetes.kill(1);
     await kubernetes.restart(1);
     const view = await homes.raft.settle(kubernetes.member(1).move.cancel(noDeadline));
-    expect(view).toMatchObject({ home: "kubernetes", isDone: true });
+    expect(view).toMatchObject({ backend: "kubernetes", isDone: true });
     await homes.change(kubernetes.plane(1), indexCreate("after"));
   });
 

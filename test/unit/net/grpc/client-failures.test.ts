@@ -17,7 +17,7 @@ import {
   packed,
 } from "../../../support/net/http2/scripted-server.js";
 
-const answerBytesMax = 1000;
+const responseBytesMax = 1000;
 const deadlineMs = 5_000;
 const path = "/test.Bytes/One";
 const same = (bytes: Buffer): Buffer => bytes;
@@ -56,7 +56,7 @@ function newClient(): UnaryClient<Failure> {
     scheme: "http",
     dial: ({ onOpen, onread }) => connect({ port, host: "127.0.0.1", onread }, onOpen),
     clock: systemClock,
-    answerBytesMax,
+    responseBytesMax,
     failureOf: (status) => status,
   });
 }
@@ -70,7 +70,7 @@ async function ours(): Promise<Failure | undefined> {
 
 function theirs(): Promise<Failure | undefined> {
   const client = new Client(`127.0.0.1:${String(port)}`, credentials.createInsecure(), {
-    "grpc.max_receive_message_length": answerBytesMax,
+    "grpc.max_receive_message_length": responseBytesMax,
     "grpc.use_local_subchannel_pool": 1,
     "grpc.enable_retries": 0,
   });
@@ -139,7 +139,7 @@ const shared: readonly Row[] = [
   ["no message", (id) => [good(id), end(id, ok)], status.UNIMPLEMENTED, "No message received"],
   [
     "a message that is too large",
-    (id) => [good(id), data(id, packed(Buffer.alloc(answerBytesMax + 1))), end(id, ok)],
+    (id) => [good(id), data(id, packed(Buffer.alloc(responseBytesMax + 1))), end(id, ok)],
     status.RESOURCE_EXHAUSTED,
     "the answer message is larger than max (1001 vs 1000)",
   ],

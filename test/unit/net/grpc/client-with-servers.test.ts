@@ -8,7 +8,7 @@ import { UnaryClient, type UnaryResult } from "../../../../src/net/grpc/client.j
 import { systemClock } from "../../../../src/host/system-clock.js";
 import {
   TestService,
-  answerBytesMax,
+  responseBytesMax,
   requestBytesMax,
 } from "../../../support/net/grpc/test-service.js";
 
@@ -28,7 +28,7 @@ describe.each(["native", "grpc-js"] as const)("the unary client with the %s serv
       dial: ({ onOpen, onread }) =>
         connect({ port: service.port, host: "127.0.0.1", onread }, onOpen),
       clock: systemClock,
-      answerBytesMax,
+      responseBytesMax,
       failureOf: ({ code }) => code,
     });
   });

@@ -19,7 +19,7 @@ import {
   windowUpdateFrame,
 } from "../../../../src/net/http2/frames.js";
 import { encodeHeaders } from "../../../../src/net/http2/hpack.js";
-import { answerWindowBytes, connectionWindowBytes } from "../../../../src/net/http2/limits.js";
+import { responseWindowBytes, connectionWindowBytes } from "../../../../src/net/http2/limits.js";
 import { frame } from "../../../support/net/http2/raw-client.js";
 import {
   ScriptedServer,
@@ -43,10 +43,10 @@ beforeEach(() => {
   server = new ScriptedServer();
   clock = new VirtualClock();
   session = new AbortController();
-  const answerBytesMax = 8 * 1024 * 1024;
+  const responseBytesMax = 8 * 1024 * 1024;
   const { dial } = server;
   const where = { authority: "n1:9400", scheme: "http", dial } as const;
-  client = new UnaryClient({ ...where, clock, answerBytesMax, failureOf: (status) => status });
+  client = new UnaryClient({ ...where, clock, responseBytesMax, failureOf: (status) => status });
 });
 
 afterEach(() => {
@@ -185,8 +185,8 @@ describe("large messages", () => {
     const asked = ask();
     await settled();
     server.link.send(headers(1, goodHead));
-    for (let at = 0; at < bytes.length; at += answerWindowBytes / 2) {
-      for (let piece = at; piece < at + answerWindowBytes / 2; piece += pieceBytes) {
+    for (let at = 0; at < bytes.length; at += responseWindowBytes / 2) {
+      for (let piece = at; piece < at + responseWindowBytes / 2; piece += pieceBytes) {
         server.link.send(frame(frameType.data, 0, 1, bytes.subarray(piece, piece + pieceBytes)));
       }
       await settled();
@@ -197,7 +197,7 @@ describe("large messages", () => {
       server.link.frames
         .filter((one) => one.type === frameType.windowUpdate && one.streamId === streamId)
         .reduce((sum, { payload }) => sum + payload.readUInt32BE(0), 0);
-    expect(taken(1) + answerWindowBytes).toBeGreaterThanOrEqual(bytes.length);
+    expect(taken(1) + responseWindowBytes).toBeGreaterThanOrEqual(bytes.length);
     expect(taken(0) + 65_535).toBeGreaterThanOrEqual(bytes.length);
   });
 });

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import {
   TestService,
-  answerBytesMax,
+  responseBytesMax,
   requestBytesMax,
 } from "../../../support/net/grpc/test-service.js";
 
@@ -109,7 +109,7 @@ describe("the server", () => {
     expect(larger).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
     expect(larger.details).toContain("larger than max");
     service.handlers.one = (_call, respond) => {
-      respond(null, Buffer.alloc(answerBytesMax + 1));
+      respond(null, Buffer.alloc(responseBytesMax + 1));
     };
     const tooLong = await service.one(Buffer.alloc(1));
     expect(tooLong).toMatchObject({ code: status.RESOURCE_EXHAUSTED });

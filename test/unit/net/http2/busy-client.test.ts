@@ -161,7 +161,7 @@ describe("a client that stops reading one response", () => {
   it("has only that stream reset, and keeps its other calls", async () => {
     const client = new MemoryClient([[settingId.initialWindowBytes, 0]]);
     await client.send(request(1, true, [], silent), request(3, true));
-    for (let ms = 0; ms <= limits.answerUnreadMsMax; ms += limits.sweepMs) {
+    for (let ms = 0; ms <= limits.responseUnreadMsMax; ms += limits.sweepMs) {
       await client.send(pingFrame(Buffer.alloc(8), true));
       server.clock.advanceSync(limits.sweepMs);
     }

@@ -209,7 +209,7 @@ describe("a client that is slow", () => {
     const client = greeted([[settingId.initialWindowBytes, 0]]);
     client.send(request(1, true));
     await client.find(({ type }) => type === frameType.headers);
-    for (let ms = 0; ms <= limits.answerUnreadMsMax; ms += limits.sweepMs) {
+    for (let ms = 0; ms <= limits.responseUnreadMsMax; ms += limits.sweepMs) {
       client.send(pingFrame(Buffer.alloc(8), true));
       await server.hasRead(client.socket);
       expect(server.openCount).toBe(1);

@@ -175,8 +175,8 @@ describe.each([
   ["plain connections beside gRPC streams", true],
 ])("members over %s", (_, isPlain) => {
   const listen = (memberId: number, address: string, bootCount = 1): Promise<Peer> =>
-    members.listen(memberId, address, { bootCount, plain: isPlain });
-  const pair = (): ReturnType<typeof members.pair> => members.pair({ plain: isPlain });
+    members.listen(memberId, address, { bootCount, direct: isPlain });
+  const pair = (): ReturnType<typeof members.pair> => members.pair({ direct: isPlain });
   const connected = (peer: Peer): Promise<true> => members.connected(peer, isPlain);
 
   it("connect to a new or returned member as soon as it sends a message", async () => {
@@ -358,7 +358,7 @@ describe.each([
     const one = await listen(1, addressOf(formation, 0));
     const old = await members.listen(2, addressOf(formation, 1), {
       featureVersion: 13,
-      plain: isPlain,
+      direct: isPlain,
     });
     one.transport.join(formation);
     old.transport.join(formation);
@@ -447,7 +447,7 @@ describe.each([
     before.transport.join({ ...cluster, members: known });
     await arrivesAt(before);
     await before.transport.close();
-    const options = { plain: isPlain, peerAddress: addressOf(cluster, 3) };
+    const options = { direct: isPlain, peerAddress: addressOf(cluster, 3) };
     const after = await members.listen(2, second.address, options);
     after.transport.join({ ...cluster, members: known });
     await arrivesAt(after);

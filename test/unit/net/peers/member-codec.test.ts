@@ -37,7 +37,7 @@ const probe: fc.Arbitrary<PeerProbeResponse> = fc.record({
   memberId: id,
   nodeId: text,
   peers: fc.array(text, { maxLength: 4 }),
-  formation: fc.option(
+  bootstrapRecord: fc.option(
     fc.record({ clusterUuid: text, members: fc.array(address, { maxLength: 4 }), featureVersion }),
     { nil: undefined },
   ),
@@ -163,7 +163,7 @@ describe("a membership message", () => {
     memberId: 1,
     nodeId: "m",
     peers: [],
-    formation: undefined,
+    bootstrapRecord: undefined,
     joining: false,
     replaces: undefined,
     members: [],

@@ -275,7 +275,7 @@ describe("balancing", () => {
     const { cluster, planner } = settled(4, indices);
     const idle = { searchPerSec: 0, indexingPerSec: 0 };
     for (const nodeId of cluster.nodes.keys()) {
-      cluster.heat.set(nodeId, { cpuPercent: nodeId === "n002" ? 97 : 30, ...idle });
+      cluster.cpuLoad.set(nodeId, { cpuPercent: nodeId === "n002" ? 97 : 30, ...idle });
       planner.feed(cluster.knownOf(nodeId));
     }
     const moves = settle(cluster, planner);

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { ClusterView } from "../../../../src/placement/view/cluster-view.js";
 import type { NextStep, ShardExplanation } from "../../../../src/placement/explain/explain.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { planPlacement } from "../../../../src/placement/assignment/operator-orders.js";
+import { planPlacement } from "../../../../src/placement/assignment/operator-requests.js";
 import { nextDecisions } from "../../../../src/placement/assignment/plan.js";
 import { planRebalance } from "../../../../src/placement/explain/what-if.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";

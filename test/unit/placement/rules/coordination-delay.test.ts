@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { OperatorOrderChecker } from "../../../../src/placement/assignment/operator-orders.js";
+import { OperatorRequestChecker } from "../../../../src/placement/assignment/operator-requests.js";
 import { decideCoordinationDelay } from "../../../../src/placement/rules/coordination.js";
 import { askCopy, askNode, said } from "../../../support/placement/questions.js";
 import { indexCreate } from "../../../support/state/commands.js";
@@ -41,8 +41,8 @@ describe("coordination_delay", () => {
     ["warns if it names the node", "n2", "n2", wait],
   ])("an operator's swap %s", (...[, nodeId, toNode, text]) => {
     const question = askCopy(cluster(), { leaderStats });
-    const checker = new OperatorOrderChecker(question.view, question.leaderStats, () => "a");
-    const result = checker.judge({ kind: "swapPrimary", indexName: "logs", shard: 0, nodeId });
+    const checker = new OperatorRequestChecker(question.view, question.leaderStats, () => "a");
+    const result = checker.check({ kind: "swapPrimary", indexName: "logs", shard: 0, nodeId });
     expect(result).toMatchObject({ assignment: { action: "swapPrimary" }, toNode, text });
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { runToEnd } from "../../../../src/base/steps.js";
 import { checkDrainInSteps } from "../../../../src/placement/explain/drain-progress.js";
-import { OperatorOrderChecker } from "../../../../src/placement/assignment/operator-orders.js";
+import { OperatorRequestChecker } from "../../../../src/placement/assignment/operator-requests.js";
 import { decideEngineKind } from "../../../../src/placement/rules/node-selection.js";
 import { assertDefined } from "../../../../src/base/assert.js";
 import type { IndexSettings } from "../../../../src/state/model/model.js";
@@ -97,11 +97,11 @@ describe("an existing index", () => {
     const world = worldWith("e1", "n1");
     nodesOfNewIndex(world, { numberOfShards: 1, numberOfReplicas: 0 });
     world.ok(nodeOffline("e1"));
-    const { assignment, text } = new OperatorOrderChecker(
+    const { assignment, text } = new OperatorRequestChecker(
       world.view,
       world.leaderStats,
       () => "a",
-    ).judge({
+    ).check({
       kind: "emptyPrimary",
       indexName: "logs",
       shard: 0,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { OperatorOrderChecker } from "../../../../src/placement/assignment/operator-orders.js";
+import { OperatorRequestChecker } from "../../../../src/placement/assignment/operator-requests.js";
 import { decideMaxShards } from "../../../../src/placement/rules/capacity.js";
 import { askCopy, askNode, register, said } from "../../../support/placement/questions.js";
 import { createIndex, startedOn } from "../../../support/data-nodes/report-builders.js";
@@ -42,9 +42,9 @@ describe("max_shards", () => {
     const target = { shard: 0, nodeId: "n3" };
     const forced = { ...target, kind, indexName: "lost", replacesActive: false };
     for (const acceptDataLoss of [false, true]) {
-      const checker = new OperatorOrderChecker(view, leaderStats, () => "new");
-      const primary = checker.judge({ ...forced, acceptDataLoss });
-      const replica = checker.judge({ ...target, kind: "allocateReplica", indexName: "logs" });
+      const checker = new OperatorRequestChecker(view, leaderStats, () => "new");
+      const primary = checker.check({ ...forced, acceptDataLoss });
+      const replica = checker.check({ ...target, kind: "allocateReplica", indexName: "logs" });
       expect(primary.assignment !== undefined).toBe(acceptDataLoss);
       expect(replica.assignment === undefined).toBe(acceptDataLoss);
       expect(replica.text.includes("max_shards=1")).toBe(acceptDataLoss);

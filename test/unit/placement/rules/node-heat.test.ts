@@ -8,7 +8,7 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 /** Processor use of n1, n2, … in percent; undefined = not known. */
 function heats(...percents: readonly (number | undefined)[]): Partial<LeaderStats> {
   return {
-    heat: (nodeId) => {
+    cpuLoad: (nodeId) => {
       const cpuPercent = percents[Number(nodeId.slice(1)) - 1];
       return cpuPercent === undefined
         ? undefined
@@ -52,11 +52,11 @@ describe("node_heat", () => {
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs");
     const asked: string[] = [];
-    const { heat } = heats(95, 5, 5);
+    const { cpuLoad } = heats(95, 5, 5);
     const leaderStats: Partial<LeaderStats> = {
-      heat: (nodeId) => {
+      cpuLoad: (nodeId) => {
         asked.push(nodeId);
-        return heat?.(nodeId);
+        return cpuLoad?.(nodeId);
       },
     };
     const question = askNode(cluster, "n1", { leaderStats });

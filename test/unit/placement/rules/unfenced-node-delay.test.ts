@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { OperatorOrderChecker } from "../../../../src/placement/assignment/operator-orders.js";
+import { OperatorRequestChecker } from "../../../../src/placement/assignment/operator-requests.js";
 import { decideUnfencedNodeDelay } from "../../../../src/placement/rules/throttle.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { askCopy, askNode, said } from "../../../support/placement/questions.js";
@@ -28,12 +28,12 @@ describe("held_back", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1"));
-    const resultAt = (nowMs: number): ReturnType<OperatorOrderChecker["judge"]> => {
+    const resultAt = (nowMs: number): ReturnType<OperatorRequestChecker["check"]> => {
       const stats = { nowMs, unfencedUntilMs: (): number => 50 };
       const { view, leaderStats } = askCopy(cluster, { leaderStats: stats });
       const target = { indexName: "logs", shard: 0, nodeId: "n2" };
       const order = { ...target, kind, acceptDataLoss: true, replacesActive: false };
-      return new OperatorOrderChecker(view, leaderStats, () => "new").judge(order);
+      return new OperatorRequestChecker(view, leaderStats, () => "new").check(order);
     };
     expect(resultAt(49).assignment).toBeUndefined();
     expect(resultAt(49).text).toBe("n2 may still carry out an order of the previous leader");

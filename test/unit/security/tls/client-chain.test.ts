@@ -11,7 +11,7 @@ import {
 } from "../../../support/security/tls/certificate-maker.js";
 import { intermediateCa, rootCa } from "../../../support/security/tls/master-files.js";
 
-const material = parseTlsFiles(
+const tlsFiles = parseTlsFiles(
   { ca: "ca.crt" },
   { ca: rootCa.cert, cert: "", key: "", revoked: "" },
 );
@@ -27,7 +27,7 @@ function client(traits: Partial<CertificateTraits> = {}): MadeCertificate {
 
 function callerOf(chain: readonly MadeCertificate[]): unknown {
   const texts = chain.map(({ cert }) => new X509Certificate(cert).raw.toString("base64"));
-  return callerOfChain(texts.join(), { material, cluster: "c" }, Date.now());
+  return callerOfChain(texts.join(), { tlsFiles, cluster: "c" }, Date.now());
 }
 
 it("accepts a client of the CA or of an intermediate CA", () => {

@@ -17,8 +17,8 @@ it.each([
   ["127.0.0.2", "2", "127.0.0.2 is not trusted: its certificate names no role in a cluster"],
   ["127.0.0.1", "1", "127.0.0.1 is not trusted: its certificate was revoked"],
 ])("a master without a role at %s, with serial %s revoked, gives %s", (host, revoked, error) => {
-  const material = { revokedSerials: new Set([revoked]), context: createSecureContext() };
-  const dialer = dialerOfClient(() => material as unknown as TlsFiles, systemClock);
+  const tlsFiles = { revokedSerials: new Set([revoked]), context: createSecureContext() };
+  const dialer = dialerOfClient(() => tlsFiles as unknown as TlsFiles, systemClock);
   const { checkServerIdentity } = dialer.handshakeOptions(host);
   expect(checkServerIdentity?.(host, certificate.toLegacyObject())?.message).toBe(error);
 });

@@ -14,9 +14,9 @@ import {
   openingBytesTimeoutMs,
   peerKeepaliveIntervalMs,
   peerKeepaliveTimeoutMs,
-  plainFailuresMax,
+  directFailuresMax,
   directOpeningTimeoutMs,
-  plainPauseMs,
+  directPauseMs,
   reconnectBackoffMaxMs,
 } from "../../../../../src/net/peers/limits.js";
 import { DirectConnection } from "../../../../../src/net/peers/direct/connection.js";
@@ -25,7 +25,7 @@ import {
   encodeFrame,
   encodeOpening,
   frameHeadBytes,
-  plainTokenKey,
+  directTokenKey,
 } from "../../../../../src/net/peers/direct/records.js";
 import { wire } from "../../../../../src/net/protocol/load.js";
 import { silentLogger } from "../../../../support/cluster/silent-logger.js";
@@ -101,7 +101,7 @@ async function greet(
     });
     stream.on("error", () => undefined);
     stream.on("metadata", (metadata) => {
-      resolve(metadata.get(plainTokenKey)[0]?.toString());
+      resolve(metadata.get(directTokenKey)[0]?.toString());
     });
     const names = { node_id: "m1", peer_address: "127.0.0.1:1" };
     const hello = { cluster_uuid: "c", ...ends, ...names, boot_count: bootCount };
@@ -125,8 +125,8 @@ async function memberTwo(): Promise<{ two: Peer; address: string }> {
 
 describe("members of different releases", () => {
   it.each([
-    ["the newer one speaks", 1, {}, { plain: false }],
-    ["the older one speaks", 1, { plain: false }, {}],
+    ["the newer one speaks", 1, {}, { direct: false }],
+    ["the older one speaks", 1, { direct: false }, {}],
   ])("use only gRPC if one lacks plain: %s", async (_, commit, optionsOfOne, optionsOfTwo) => {
     const { one, two } = await pair(optionsOfOne, optionsOfTwo);
     one.transport.send([heartbeat(commit)]);
@@ -266,19 +266,19 @@ describe("the link to a peer", () => {
       socket.write(alive);
       socket.write(Buffer.alloc(100, 0xff));
     });
-    for (let attempt = 1; attempt <= plainFailuresMax; attempt += 1) {
+    for (let attempt = 1; attempt <= directFailuresMax; attempt += 1) {
       await eventually("it ends", () =>
         taken[attempt - 1]?.destroyed === true ? true : undefined,
       );
       expect(link.isUp).toBe(false);
-      if (attempt < plainFailuresMax) clock.advanceSync(reconnectBackoffMaxMs);
+      if (attempt < directFailuresMax) clock.advanceSync(reconnectBackoffMaxMs);
     }
-    clock.advanceSync(plainPauseMs - 1);
+    clock.advanceSync(directPauseMs - 1);
     expect(link.send([heartbeat(1)])).toBe("notPlain");
     expect(link.forward(request, 100)).toBeUndefined();
     clock.advanceSync(1);
     await eventually("it is tried again", () =>
-      taken.length === plainFailuresMax + 1 ? true : undefined,
+      taken.length === directFailuresMax + 1 ? true : undefined,
     );
     link.close();
   });

@@ -17,7 +17,7 @@ import {
   decodeBody,
   encodeFrame,
   frameHeadBytes,
-  isPlain,
+  isDirectMessage,
   type DirectRecord,
 } from "../../../../../src/net/peers/direct/records.js";
 import { throughWire } from "../../../../support/cluster/through-wire.js";
@@ -29,7 +29,7 @@ const id = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
 const text = fc.string({ unit: "grapheme", maxLength: 20 });
 const message = anyMessage
   .map((one): Message => ({ ...one, ...ends }))
-  .filter((one) => isPlain(one, ends.from));
+  .filter((one) => isDirectMessage(one, ends.from));
 
 const record: fc.Arbitrary<DirectRecord> = fc.oneof(
   message as fc.Arbitrary<DirectRecord>,
@@ -189,7 +189,7 @@ describe("the limits of a plain connection", () => {
     expect(receive([frameOf([append(appendEntriesMax)])])).toHaveLength(1);
     const tooMany = append(appendEntriesMax + 1);
     expect(refusedField(() => receive([frameOf([tooMany])]))).toBe("entries");
-    expect(isPlain(tooMany as Message, ends.from)).toBe(false);
+    expect(isDirectMessage(tooMany as Message, ends.from)).toBe(false);
   });
 
   it("reject a log position that is not a safe integer", () => {
@@ -203,10 +203,10 @@ describe("the limits of a plain connection", () => {
 
   it("leave snapshots and messages from another sender to gRPC", () => {
     const transfer: Message = { kind: "transferLeader", from: 3, to: 2, term: 0 };
-    expect(isPlain(transfer, 1)).toBe(false);
-    expect(isPlain({ ...transfer, from: 1 }, 1)).toBe(true);
+    expect(isDirectMessage(transfer, 1)).toBe(false);
+    expect(isDirectMessage({ ...transfer, from: 1 }, 1)).toBe(true);
     const membership = { voters: [1], votersOutgoing: [], learners: [], learnersNext: [] };
     const snapshot = { logIndex: 1, term: 1, membership: { ...membership, autoLeave: false } };
-    expect(isPlain({ kind: "snapshot", from: 1, to: 2, term: 1, snapshot }, 1)).toBe(false);
+    expect(isDirectMessage({ kind: "snapshot", from: 1, to: 2, term: 1, snapshot }, 1)).toBe(false);
   });
 });

@@ -4,7 +4,7 @@
  * Runs steps for different shards concurrently, and those for one shard in order. A step for the
  * whole node runs alone. If a step throws, later steps still run.
  */
-export class OrderTurns {
+export class ShardRequestTurns {
   /** Last step for each shard since the last step that ran alone. */
   readonly #shards = new Map<string, Promise<void>>();
   #alone: Promise<void> = Promise.resolve();

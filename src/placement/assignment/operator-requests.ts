@@ -1,9 +1,9 @@
 /**
- * Checks orders: manual commands of operators about single copies, such as those of the API call
- * `Reroute`. Converts them into assignments, which the caller proposes to the Raft log. Orders may
- * override preferences and delays, but not rules that protect data. {@link planPlacement} serves
- * the API call `AllocateShard`, which, unlike an order, names a copy by its role and may leave the
- * choice of the node to the master.
+ * Checks operator requests: manual commands of operators about single copies, such as those of the
+ * API call `Reroute`. Converts them into assignments, which the caller proposes to the Raft log.
+ * Requests may override preferences and delays, but not rules that protect data. {@link
+ * planPlacement} serves the API call `AllocateShard`, which, unlike a request, names a copy by its
+ * role and may leave the choice of the node to the master.
  */
 import { counted } from "../../base/counted.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
@@ -29,7 +29,7 @@ import {
 } from "../../state/model/model.js";
 import { bestOf } from "./placement.js";
 
-export type Order = {
+export type OperatorRequest = {
   readonly indexName: string;
   readonly shard: number;
 } & (
@@ -50,11 +50,11 @@ export type Order = {
   | { readonly kind: "swapPrimary"; readonly nodeId: string }
 );
 
-export interface OrderResult {
-  readonly order: Order;
-  /** Undefined if the order is rejected. */
+export interface RequestResult {
+  readonly request: OperatorRequest;
+  /** Undefined if the request is rejected. */
   readonly assignment: Assignment | undefined;
-  /** Reason for the rejection or, for an accepted order, a warning or an empty string. */
+  /** Reason for the rejection or, for an accepted request, a warning or an empty string. */
   readonly text: string;
   /** Decision of each placement rule about the target node, or empty if none was checked. */
   readonly answers: readonly Answer[];
@@ -62,15 +62,15 @@ export interface OrderResult {
   readonly toNode: string;
 }
 
-interface OrderContext {
-  readonly order: Order;
+interface RequestContext {
+  readonly request: OperatorRequest;
   readonly index: IndexRecord;
   readonly shard: ShardRecord;
   readonly key: string;
 }
 
-/** Checks the orders of one request, counting the copies of its earlier orders as placed. */
-export class OperatorOrderChecker {
+/** Checks the requests of one call, counting the copies of its earlier requests as placed. */
+export class OperatorRequestChecker {
   readonly #view: ClusterView;
   readonly #leaderStats: LeaderStats;
   readonly #newId: () => string;
@@ -84,65 +84,68 @@ export class OperatorOrderChecker {
     this.#loads = new Loads(view, leaderStats);
   }
 
-  judge(order: Order): OrderResult {
-    const { indexName, shard: number } = order;
+  check(request: OperatorRequest): RequestResult {
+    const { indexName, shard: number } = request;
     const index = this.#view.state.indices.get(indexName);
-    if (index === undefined) return refused(order, `index not found: ${indexName}`);
+    if (index === undefined) return refused(request, `index not found: ${indexName}`);
     const shard = index.shards[number];
     if (shard === undefined) {
       const count = counted(index.shards.length, "shard");
-      return refused(order, `index ${indexName} has no shard ${String(number)}, only ${count}`);
+      return refused(request, `index ${indexName} has no shard ${String(number)}, only ${count}`);
     }
     const key = shardKey(indexName, number);
     if (this.#usedShardKeys.has(key)) {
       return refused(
-        order,
+        request,
         "another order in this request is for the same shard; send it separately",
       );
     }
     this.#usedShardKeys.add(key);
-    return this.#judge({ order, index, shard, key });
+    return this.#check({ request, index, shard, key });
   }
 
-  #judge(context: OrderContext): OrderResult {
-    const { order } = context;
-    switch (order.kind) {
+  #check(context: RequestContext): RequestResult {
+    const { request } = context;
+    switch (request.kind) {
       case "move":
-        return this.#move(context, order);
+        return this.#move(context, request);
       case "cancel":
-        return cancel(context, order.nodeId);
+        return cancel(context, request.nodeId);
       case "allocateReplica":
-        return this.#allocateReplica(context, order);
+        return this.#allocateReplica(context, request);
       case "stalePrimary":
       case "emptyPrimary":
-        return this.#allocatePrimary(context, order);
+        return this.#allocatePrimary(context, request);
       case "swapPrimary":
-        return swapPrimary(context, order.nodeId, this.#leaderStats);
+        return swapPrimary(context, request.nodeId, this.#leaderStats);
     }
   }
 
-  #move(context: OrderContext, order: Extract<Order, { kind: "move" }>): OrderResult {
+  #move(
+    context: RequestContext,
+    request: Extract<OperatorRequest, { kind: "move" }>,
+  ): RequestResult {
     const { shard, index, key } = context;
-    const { fromNode, toNode } = order;
+    const { fromNode, toNode } = request;
     const copy = shard.copies.find((one) => one.nodeId === fromNode && one.state !== "UNASSIGNED");
-    if (copy === undefined) return refused(order, `no copy of the shard is on node ${fromNode}`);
+    if (copy === undefined) return refused(request, `no copy of the shard is on node ${fromNode}`);
     if (copy.state !== "STARTED") {
       const text = `the copy on node ${fromNode} is ${copy.state}; only a started one can be moved`;
-      return refused(order, text);
+      return refused(request, text);
     }
     const node = this.#view.state.nodes.get(toNode);
-    if (node === undefined) return refused(order, unknownNode(toNode));
+    if (node === undefined) return refused(request, unknownNode(toNode));
     const question = { ...this.#question(context, copy), node };
     const answers = allAnswers(question);
     const decision = decideNode(question);
-    if (decision.verdict === "no") return refused(order, decision.text, answers);
+    if (decision.verdict === "no") return refused(request, decision.text, answers);
     const placed = { indexName: index.name, key, primary: copy.role === "primary" };
     this.#loads.leave({ ...placed, nodeId: fromNode });
     this.#loads.place({ ...placed, nodeId: toNode, empty: false });
     const allocationId = this.#newId();
     const move = { slot: copy.slot, nodeId: toNode, allocationId };
     return {
-      ...accepted(order, { ...refOf(context), action: "relocate", ...move }, decision),
+      ...accepted(request, { ...refOf(context), action: "relocate", ...move }, decision),
       answers,
       fromNode,
       toNode,
@@ -150,67 +153,67 @@ export class OperatorOrderChecker {
   }
 
   #allocateReplica(
-    context: OrderContext,
-    order: Extract<Order, { kind: "allocateReplica" }>,
-  ): OrderResult {
+    context: RequestContext,
+    request: Extract<OperatorRequest, { kind: "allocateReplica" }>,
+  ): RequestResult {
     const { shard, index, key } = context;
-    const { nodeId } = order;
+    const { nodeId } = request;
     const copy = shard.copies.find((one) => one.role === "replica" && one.state === "UNASSIGNED");
-    if (copy === undefined) return refused(order, "no replica of the shard is unassigned");
+    if (copy === undefined) return refused(request, "no replica of the shard is unassigned");
     const node = this.#view.state.nodes.get(nodeId);
-    if (node === undefined) return refused(order, unknownNode(nodeId));
+    if (node === undefined) return refused(request, unknownNode(nodeId));
     const question = this.#question(context, copy);
     const copyDecision = decideCopy(question);
     const onNode = { ...question, node };
     const answers = allAnswers(onNode);
     if (copyDecision.verdict === "no" && reasonOf(copyDecision.code).kind !== "delay") {
-      return refused(order, copyDecision.text, answers);
+      return refused(request, copyDecision.text, answers);
     }
     const decision = decideNode(onNode);
-    if (decision.verdict === "no") return refused(order, decision.text, answers);
+    if (decision.verdict === "no") return refused(request, decision.text, answers);
     this.#loads.place({ nodeId, indexName: index.name, key, primary: false, empty: false });
     const target = { slot: copy.slot, nodeId, allocationId: this.#newId() };
     const assignment = { ...refOf(context), action: "assign" as const, ...target };
-    const result = accepted(order, { ...assignment, source: "peer" }, decision);
+    const result = accepted(request, { ...assignment, source: "peer" }, decision);
     return { ...result, answers, toNode: nodeId };
   }
 
   #allocatePrimary(
-    context: OrderContext,
-    order: Extract<Order, { kind: "stalePrimary" | "emptyPrimary" }>,
-  ): OrderResult {
+    context: RequestContext,
+    request: Extract<OperatorRequest, { kind: "stalePrimary" | "emptyPrimary" }>,
+  ): RequestResult {
     const { shard, index, key } = context;
-    const { nodeId, kind, acceptDataLoss, replacesActive } = order;
+    const { nodeId, kind, acceptDataLoss, replacesActive } = request;
     const copy = primaryOf(shard);
     const isDangling = this.#isDangling(context, nodeId);
     if (replacesActive && (kind === "emptyPrimary" || !isDangling)) {
       const text =
         `only a dangling copy can replace copies in use, and ${nodeId} has none; ` +
         "to list dangling copies: quidditch-admin shard explain";
-      return refused(order, text);
+      return refused(request, text);
     }
     if (copy === undefined || (copy.state !== "UNASSIGNED" && !replacesActive)) {
       const where = copy === undefined ? "" : ` on node ${copy.nodeId}`;
       const text = `the primary is not unassigned: it is ${copy?.state ?? "gone"}${where}`;
       const hint = "; to replace it: quidditch-admin shard allocate-stale-primary --replace-active";
-      return refused(order, isDangling ? `${text}${hint}` : text);
+      return refused(request, isDangling ? `${text}${hint}` : text);
     }
     if (!acceptDataLoss) {
       const text =
         "this discards documents that exist only on the lost copies; " +
         "if none of these copies can return, set accept_data_loss";
-      return refused(order, text);
+      return refused(request, text);
     }
     const node = this.#view.state.nodes.get(nodeId);
-    if (node === undefined) return refused(order, unknownNode(nodeId));
+    if (node === undefined) return refused(request, unknownNode(nodeId));
     const answers = allAnswers({ ...this.#question(context, copy), node });
     const rejection = mandatoryRejection(answers, kind);
-    if (rejection !== undefined) return refused(order, rejection.text, answers);
+    if (rejection !== undefined) return refused(request, rejection.text, answers);
     this.#loads.place({ nodeId, indexName: index.name, key, primary: true, empty: true });
     const target = { slot: copy.slot, nodeId, allocationId: this.#newId(), acceptDataLoss };
     const assignment = { ...refOf(context), ...target };
     const result = accepted(
-      order,
+      request,
       replacesActive
         ? { ...assignment, action: "stalePrimary", replacesActive }
         : { ...assignment, action: kind },
@@ -218,18 +221,20 @@ export class OperatorOrderChecker {
     return { ...result, answers, text: overrideWarning(answers), toNode: nodeId };
   }
 
-  #isDangling({ index, shard }: OrderContext, nodeId: string): boolean {
+  #isDangling({ index, shard }: RequestContext, nodeId: string): boolean {
     const dangling = this.#view.state.nodes.get(nodeId)?.dangling ?? [];
     return dangling.some((one) => one.indexUuid === index.uuid && one.shard === shard.number);
   }
 
-  #question({ index, shard, key }: OrderContext, copy: ShardCopy): CopyQuestion {
+  #question({ index, shard, key }: RequestContext, copy: ShardCopy): CopyQuestion {
     const view = this.#view;
     return { view, loads: this.#loads, leaderStats: this.#leaderStats, key, index, shard, copy };
   }
 }
 
-/** If an order for a lost primary overrides another rule, the allocator may move the copy later. */
+/**
+ * If a request for a lost primary overrides another rule, the allocator may move the copy later.
+ */
 function mandatoryRejection(
   answers: readonly Answer[],
   kind: "stalePrimary" | "emptyPrimary",
@@ -249,24 +254,28 @@ function overrideWarning(answers: readonly Answer[]): string {
 }
 
 /** Cancels the recovery on a node. For a move, `nodeId` can be the source or the target. */
-function cancel(context: OrderContext, nodeId: string): OrderResult {
-  const { order, shard } = context;
+function cancel(context: RequestContext, nodeId: string): RequestResult {
+  const { request, shard } = context;
   const copy = shard.copies.find((one) => one.nodeId === nodeId && one.state !== "UNASSIGNED");
-  if (copy === undefined) return refused(order, `no copy of the shard is on node ${nodeId}`);
+  if (copy === undefined) return refused(request, `no copy of the shard is on node ${nodeId}`);
   if (copy.state === "STARTED") {
-    return refused(order, `the copy on node ${nodeId} is started, so there is nothing to cancel`);
+    return refused(request, `the copy on node ${nodeId} is started, so there is nothing to cancel`);
   }
   const slot = copy.state === "RELOCATING" ? copy.targetSlot : copy.slot;
   const target = shard.copies.find((one) => one.slot === slot);
-  const result = accepted(order, { ...refOf(context), action: "cancel", slot });
+  const result = accepted(request, { ...refOf(context), action: "cancel", slot });
   return { ...result, fromNode: target?.nodeId ?? nodeId };
 }
 
-function swapPrimary(context: OrderContext, nodeId: string, leaderStats: LeaderStats): OrderResult {
-  const { order, shard } = context;
+function swapPrimary(
+  context: RequestContext,
+  nodeId: string,
+  leaderStats: LeaderStats,
+): RequestResult {
+  const { request, shard } = context;
   const primary = primaryOf(shard);
   if (primary === undefined || !isActive(primary)) {
-    return refused(order, "the shard has no active primary");
+    return refused(request, "the shard has no active primary");
   }
   const candidates = shard.copies.filter(
     (one) =>
@@ -279,17 +288,17 @@ function swapPrimary(context: OrderContext, nodeId: string, leaderStats: LeaderS
     candidates.find((one) => decidePrimaryOn(leaderStats, one.nodeId) === yes) ?? candidates[0];
   if (copy === undefined) {
     const where = nodeId === "" ? "" : ` on node ${nodeId}`;
-    return refused(order, `the shard has no started in-sync replica${where}`);
+    return refused(request, `the shard has no started in-sync replica${where}`);
   }
   const result = accepted(
-    order,
+    request,
     { ...refOf(context), action: "swapPrimary", slot: copy.slot },
     decidePrimaryOn(leaderStats, copy.nodeId),
   );
   return { ...result, fromNode: primary.nodeId, toNode: copy.nodeId };
 }
 
-function refOf({ index, shard }: OrderContext): {
+function refOf({ index, shard }: RequestContext): {
   readonly indexName: string;
   readonly indexUuid: string;
   readonly shard: number;
@@ -303,13 +312,21 @@ function refOf({ index, shard }: OrderContext): {
   };
 }
 
-function refused(order: Order, text: string, answers: readonly Answer[] = []): OrderResult {
-  return { order, assignment: undefined, text, answers, fromNode: "", toNode: "" };
+function refused(
+  request: OperatorRequest,
+  text: string,
+  answers: readonly Answer[] = [],
+): RequestResult {
+  return { request, assignment: undefined, text, answers, fromNode: "", toNode: "" };
 }
 
-function accepted(order: Order, assignment: Assignment, decision?: Decision): OrderResult {
+function accepted(
+  request: OperatorRequest,
+  assignment: Assignment,
+  decision?: Decision,
+): RequestResult {
   const text = decision === undefined || decision.verdict === "yes" ? "" : decision.text;
-  return { order, assignment, text, answers: [], fromNode: "", toNode: "" };
+  return { request, assignment, text, answers: [], fromNode: "", toNode: "" };
 }
 
 function unknownNode(nodeId: string): string {

@@ -3,14 +3,14 @@
  * must also wait for these.
  */
 
-export interface MovesOutlook {
+export interface PendingMoves {
   /** Oldest version that changed nodes or settings, and whose effects may not have started. */
   readonly unplannedVersion: number | undefined;
   /** Indices with planned moves that wait for other recoveries. */
   readonly indexNames: ReadonlySet<string>;
 }
 
-export const noMoves: MovesOutlook = { unplannedVersion: undefined, indexNames: new Set() };
+export const noMoves: PendingMoves = { unplannedVersion: undefined, indexNames: new Set() };
 
 /**
  * Follows changes through three stages: before a plan, during a plan, and until the first moves of

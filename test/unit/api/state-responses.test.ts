@@ -9,7 +9,7 @@ import {
   StateResponses,
   type StateQuery,
 } from "../../../src/api/operations/cluster-state.js";
-import { answerBytesMax } from "../../../src/api/limits.js";
+import { responseBytesMax } from "../../../src/api/limits.js";
 import type { ClusterState, IndexRecord, ShardCopy } from "../../../src/state/model/model.js";
 import { messages } from "../../../src/net/protocol/load.js";
 import { largeState, indexNameOf, withMovedShard } from "../../support/api/large-state.js";
@@ -41,7 +41,7 @@ function newAnswers(): { readonly answers: StateResponses; readonly near: boolea
     clock: new VirtualClock(),
     nodeReports: { lastSeenMs: () => undefined },
     metrics: {
-      stateAnswer: (_bytes, isNear) => {
+      stateResponse: (_bytes, isNear) => {
         near.push(isNear);
       },
     },
@@ -114,19 +114,19 @@ describe("a GetClusterState response", () => {
   ])("fits the clients' limit with %i indices of %i shards", async (indices, shardsPerIndex) => {
     const state = largeState({ indices, shardsPerIndex, nodes: 100 });
     const { answers, near } = newAnswers();
-    const bytes = await answers.answer(viewOf(state), all);
-    expect(bytes.length).toBeLessThan(answerBytesMax);
+    const bytes = await answers.response(viewOf(state), all);
+    expect(bytes.length).toBeLessThan(responseBytesMax);
     expect(bytes.length).toBeGreaterThan(2_000_000);
     const list = { ...all, routing: false, indices: true, nodes: true };
-    expect((await answers.answer(viewOf(state), list)).length).toBeLessThan(answerBytesMax);
-    expect(near.some((isNear) => isNear)).toBe(bytes.length >= answerBytesMax * 0.8);
+    expect((await answers.response(viewOf(state), list)).length).toBeLessThan(responseBytesMax);
+    expect(near.some((isNear) => isNear)).toBe(bytes.length >= responseBytesMax * 0.8);
   });
 
   it("that is too large fails with a hint at page_token, and can be read in pages", async () => {
     const state = largeState({ indices: 300, shardsPerIndex: 1_000, nodes: 100 });
     const { answers } = newAnswers();
     for (let tries = 0; tries < 2; tries += 1) {
-      const refused = await answers.answer(viewOf(state), all).catch((error: unknown) => error);
+      const refused = await answers.response(viewOf(state), all).catch((error: unknown) => error);
       expect(refused).toBeInstanceOf(MasterError);
       expect(refused).toMatchObject({ code: "limit_exceeded" });
       expect(String(refused)).toContain("page_token");
@@ -137,7 +137,7 @@ describe("a GetClusterState response", () => {
       expect(pages).toBeLessThan(100);
       const pageAfter = pageAfterOf(token);
       const query: StateQuery = { ...all, indices: true, pageAfter };
-      const bytes = await answers.answer(viewOf(state), query);
+      const bytes = await answers.response(viewOf(state), query);
       expect(bytes.length).toBeLessThan(2 * 1024 * 1024);
       const page = messages.ClusterStateResponse.deserialize(bytes);
       const names = page.indices.map((index) => index.index_name);
@@ -156,18 +156,18 @@ describe("a cached GetClusterState response", () => {
   it("is reused until the state or the stale flag changes", async () => {
     const state = largeState({ indices: 5, shardsPerIndex: 3, nodes: 2 });
     const { answers } = newAnswers();
-    const first = await answers.answer(viewOf(state), all);
-    expect(await answers.answer(viewOf(state), all)).toBe(first);
+    const first = await answers.response(viewOf(state), all);
+    expect(await answers.response(viewOf(state), all)).toBe(first);
     const moved = withMovedShard(state, 2);
     const second = messages.ClusterStateResponse.deserialize(
-      await answers.answer(viewOf(moved), all),
+      await answers.response(viewOf(moved), all),
     );
     expect(second.version).toBe(state.version + 1);
     const shard = moved.indices.get(indexNameOf(2))?.shards[0]?.copies[0];
     const shown = second.routing_table?.indices[indexNameOf(2)]?.shards[0]?.allocation;
     expect(shown?.node_id).toBe(shard?.nodeId);
     const stale = { ...viewOf(moved), stale: true };
-    const marked = messages.ClusterStateResponse.deserialize(await answers.answer(stale, all));
+    const marked = messages.ClusterStateResponse.deserialize(await answers.response(stale, all));
     expect(marked.stale).toBe(true);
   });
 });

@@ -6,11 +6,11 @@ import { MeanNodeLoad } from "../../../src/data-nodes/health/node-tracker.js";
 
 /** The processor use after figures that came once a second. */
 function after(...figures: readonly number[]): number | undefined {
-  const heat = new MeanNodeLoad();
+  const cpuLoad = new MeanNodeLoad();
   for (const [second, cpuPercent] of figures.entries()) {
-    heat.note({ cpuPercent, searchPerSec: 7, indexingPerSec: 0 }, 5_000 + second * 1_000);
+    cpuLoad.note({ cpuPercent, searchPerSec: 7, indexingPerSec: 0 }, 5_000 + second * 1_000);
   }
-  return heat.value?.cpuPercent;
+  return cpuLoad.value?.cpuPercent;
 }
 
 function steady(cpuPercent: number, ms: number): number[] {
@@ -18,7 +18,7 @@ function steady(cpuPercent: number, ms: number): number[] {
 }
 
 describe("the mean load of a node", () => {
-  const known = steady(40, limits.heatKnownAfterMs);
+  const known = steady(40, limits.cpuLoadKnownAfterMs);
 
   it("is unknown at first, then equals a constant load", () => {
     expect(after()).toBeUndefined();
@@ -27,10 +27,10 @@ describe("the mean load of a node", () => {
   });
 
   it("hardly reacts to a spike, and follows a lasting change", () => {
-    const long = steady(40, limits.heatSpanMs);
+    const long = steady(40, limits.cpuLoadSpanMs);
     expect(after(...long, 100)).toBeLessThan(41);
-    expect(after(...long, ...steady(100, limits.heatSpanMs))).toBeGreaterThan(75);
-    expect(after(...long, ...steady(100, 4 * limits.heatSpanMs))).toBeGreaterThan(98);
+    expect(after(...long, ...steady(100, limits.cpuLoadSpanMs))).toBeGreaterThan(75);
+    expect(after(...long, ...steady(100, 4 * limits.cpuLoadSpanMs))).toBeGreaterThan(98);
   });
 
   it("weights all figures equally until its window is full", () => {
@@ -41,10 +41,10 @@ describe("the mean load of a node", () => {
   });
 
   it("discards figures from before a long silence", () => {
-    const heat = new MeanNodeLoad();
+    const cpuLoad = new MeanNodeLoad();
     const idle = { searchPerSec: 0, indexingPerSec: 0 };
-    heat.note({ cpuPercent: 90, ...idle }, 0);
-    heat.note({ cpuPercent: 10, ...idle }, 100 * limits.heatSpanMs);
-    expect(heat.value?.cpuPercent).toBeLessThan(11);
+    cpuLoad.note({ cpuPercent: 90, ...idle }, 0);
+    cpuLoad.note({ cpuPercent: 10, ...idle }, 100 * limits.cpuLoadSpanMs);
+    expect(cpuLoad.value?.cpuPercent).toBeLessThan(11);
   });
 });

@@ -1,6 +1,7 @@
 /**
- * The part of a shard copy that the masters control with orders: the calls CreateShard, UpdateShard
- * and DeleteShard, which shard-orders.ts handles. Each kind of data node adds its documents.
+ * The part of a shard copy that the masters control with shard requests: the calls CreateShard,
+ * UpdateShard and DeleteShard, which shard-requests.ts handles. Each kind of data node adds its
+ * documents.
  */
 
 export interface RecoverySource {
@@ -21,7 +22,7 @@ export interface ShardRecord {
   readonly primaryTerm: number;
   readonly role: "primary" | "replica";
   readonly state: "INITIALIZING" | "STARTED";
-  /** Shard version in the last UpdateShard order. Older orders are ignored. */
+  /** Shard version in the last UpdateShard request. Older requests are ignored. */
   readonly shardVersion: number;
   /** True if the copy was ever started. Then it may contain acknowledged documents. */
   readonly everStarted: boolean;
@@ -38,8 +39,8 @@ export interface Peer {
 }
 
 /**
- * Permission to act as primary. Only an order of a leader grants it, and it ends with the process.
- * It is revoked by an order that demotes or replaces the copy, by a higher term, or if a master
+ * Permission to act as primary. Only a request of a leader grants it, and it ends with the process.
+ * It is revoked by a request that demotes or replaces the copy, by a higher term, or if a master
  * rejects a request of this primary.
  */
 export interface Authority {
@@ -51,23 +52,23 @@ export interface Authority {
   readonly removals: Map<string, Promise<void>>;
 }
 
-export abstract class OrderedCopy {
+export abstract class ControlledCopy {
   /**
-   * Authority from an order that arrived before the copy has started. It becomes effective at the
+   * Authority from a request that arrived before the copy has started. It becomes effective at the
    * start.
    */
   authorityWhenStarted: Authority | undefined;
   recovery: AbortController | undefined;
-  /** True if the last order blocks writes of clients. */
+  /** True if the last request blocks writes of clients. */
   writeBlocked = false;
-  /** Epoch of the last order that this process has carried out without a write block, or 0. */
+  /** Epoch of the last request that this process has carried out without a write block, or 0. */
   confirmedEpoch = 0;
   /** Numbers of reads and of writes that this process has served on this copy. */
   searchesCount = 0;
   writesCount = 0;
   /**
-   * Shard version in the last UpdateShard order that this process has carried out. 0 makes the
-   * masters repeat the order.
+   * Shard version in the last UpdateShard request that this process has carried out. 0 makes the
+   * masters repeat the request.
    */
   obeyedVersion = 0;
   /** Reason why the copy cannot be used, or empty. */
@@ -89,7 +90,7 @@ export abstract class OrderedCopy {
   abstract change(patch: Partial<ShardRecord>): Promise<void>;
   /**
    * Changes the record in memory. The change is durable before the next document is acknowledged.
-   * Until then, a crash loses nothing, because the master repeats its order.
+   * Until then, a crash loses nothing, because the master repeats its request.
    */
   abstract changeWithNextDocument(patch: Partial<ShardRecord>): void;
   /** Deletes all documents, but keeps the record. */
@@ -126,7 +127,7 @@ export abstract class OrderedCopy {
     this.changeWithNextDocument({ state: "STARTED", everStarted: true, source: null });
   }
 
-  /** Stops acting as primary until a leader sends another order. */
+  /** Stops acting as primary until a leader sends another request. */
   standDown(): void {
     this.authority = undefined;
     this.authorityWhenStarted = undefined;

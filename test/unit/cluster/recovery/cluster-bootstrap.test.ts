@@ -3,15 +3,15 @@ import { afterEach, describe, expect, it } from "vitest";
 
 import { FatalError, MasterError } from "../../../../src/base/errors.js";
 import {
-  awaitFormation,
-  decideFormation,
+  awaitBootstrap,
+  decideBootstrap,
   findCluster,
-} from "../../../../src/cluster/raft-backend/recovery/formation.js";
+} from "../../../../src/cluster/raft-backend/recovery/cluster-bootstrap.js";
 import type { ProbedAddress } from "../../../../src/cluster/raft-backend/recovery/probe-peers.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { readBootstrapRecord } from "../../../../src/storage/data-directory.js";
 import type { BootstrapRecord, PeerProbeResponse } from "../../../../src/net/peers/types.js";
-import { formationProbeIntervalMs, foundingDelayMs } from "../../../../src/cluster/limits.js";
+import { bootstrapProbeIntervalMs, foundingDelayMs } from "../../../../src/cluster/limits.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
@@ -30,7 +30,7 @@ const self = {
 function answer(memberId: number, more: Partial<PeerProbeResponse> = {}): PeerProbeResponse {
   const nodeId = `m${String(memberId)}`;
   const nothing = {
-    formation: undefined,
+    bootstrapRecord: undefined,
     joining: false,
     replaces: undefined,
     members: [],
@@ -43,7 +43,7 @@ function answer(memberId: number, more: Partial<PeerProbeResponse> = {}): PeerPr
 }
 
 function probes(...answers: (PeerProbeResponse | undefined)[]): ProbedAddress[] {
-  return answers.map((one, at) => ({ address: peers[at] ?? "?", answer: one }));
+  return answers.map((one, at) => ({ address: peers[at] ?? "?", response: one }));
 }
 
 function formationOf(...members: number[]): BootstrapRecord {
@@ -66,14 +66,14 @@ function current(
 
 /** Another service at a:1, and nothing at b:1. */
 const otherServices: readonly ProbedAddress[] = [
-  { address: "a:1", answer: undefined, service: "a gRPC port" },
-  { address: "b:1", answer: undefined },
+  { address: "a:1", response: undefined, service: "a gRPC port" },
+  { address: "b:1", response: undefined },
 ];
 
 describe("one probe round of a member that is configured to join", () => {
   const joiner = { ...self, joining: true };
-  const formation = formationOf(7, 8, 9);
-  const theirs = { formation, members: [current("voter", 7)] };
+  const bootstrapRecord = formationOf(7, 8, 9);
+  const theirs = { bootstrapRecord, members: [current("voter", 7)] };
   const other = { ...current("voter", 7), nodeId: "m7", address: "b:1" };
 
   it.each([
@@ -82,13 +82,13 @@ describe("one probe round of a member that is configured to join", () => {
     ["masters of another cluster", "another", 9, "wait"],
   ])("joins or waits after %s have added the member", (_, clusterUuid, logTerm, kind) => {
     const lineage = { incarnationId: 0, firstTerm: 0, logTerm: 5 };
-    const peer = answer(7, { formation, members: [other], lineage });
+    const peer = answer(7, { bootstrapRecord, members: [other], lineage });
     const adding = answer(20, {
-      formation: { ...formationOf(20), clusterUuid },
+      bootstrapRecord: { ...formationOf(20), clusterUuid },
       members: [current("learner")],
       lineage: { ...lineage, logTerm },
     });
-    const step = decideFormation(probes(peer), joiner, [{ address: "z:1", answer: adding }]);
+    const step = decideBootstrap(probes(peer), joiner, [{ address: "z:1", response: adding }]);
     expect(step.kind).toBe(kind);
   });
 
@@ -103,42 +103,54 @@ describe("one probe round of a member that is configured to join", () => {
     ["others wait, too", probes(answer(2), answer(3)), "no member of a cluster responds"],
     [
       "it was not added",
-      probes(answer(7, { formation, members: [other] }), undefined),
+      probes(answer(7, { bootstrapRecord, members: [other] }), undefined),
       "has not added this member; add it with `quidditch-admin member add a:1`",
     ],
     [
       "a member has its node id",
-      probes(answer(7, { formation, members: [other, { ...other, nodeId: "m1" }] })),
+      probes(answer(7, { bootstrapRecord, members: [other, { ...other, nodeId: "m1" }] })),
       "add it with `quidditch-admin member replace m1 a:1`",
     ],
     [
       "a member has its address",
-      probes(answer(7, { formation, members: [{ ...other, address: "a:1" }] })),
+      probes(answer(7, { bootstrapRecord, members: [{ ...other, address: "a:1" }] })),
       "add it with `quidditch-admin member replace m7 a:1`",
     ],
   ])("waits and gives the reason if %s", (_, probed, why) => {
-    const step = decideFormation(probed, joiner);
+    const step = decideBootstrap(probed, joiner);
     expect(step).toMatchObject({ kind: "wait", why: expect.stringContaining(why) as unknown });
   });
 
   it("joins if one peer lists the member as a learner, even if other peers lag", () => {
-    const knows = answer(7, { formation, members: [current("voter", 7), current("learner")] });
+    const knows = answer(7, {
+      bootstrapRecord,
+      members: [current("voter", 7), current("learner")],
+    });
     for (const seeker of [joiner, self]) {
-      const step = decideFormation(probes(answer(8, theirs), knows, undefined), seeker);
-      expect(step).toEqual({ kind: "adopt", formation });
+      const step = decideBootstrap(probes(answer(8, theirs), knows, undefined), seeker);
+      expect(step).toEqual({ kind: "adopt", bootstrapRecord });
     }
   });
 
   it("exits with status 79 if already listed as a voter, unless it is a founder", () => {
-    const voter = answer(7, { formation, members: [current("voter")] });
-    expect(decideFormation(probes(voter), joiner)).toMatchObject({ kind: "refuse", exit: 79 });
+    const voter = answer(7, { bootstrapRecord, members: [current("voter")] });
+    expect(decideBootstrap(probes(voter), joiner)).toMatchObject({ kind: "refuse", exit: 79 });
     const founders = formationOf(1, 7);
-    const founder = answer(7, { formation: founders, members: [current("voter")] });
-    expect(decideFormation(probes(founder), self)).toEqual({ kind: "adopt", formation: founders });
+    const founder = answer(7, { bootstrapRecord: founders, members: [current("voter")] });
+    expect(decideBootstrap(probes(founder), self)).toEqual({
+      kind: "adopt",
+      bootstrapRecord: founders,
+    });
   });
 
   it.each([
-    ["a removed id", { formation, removed: [1] }, joiner, 79, "was removed from cluster theirs"],
+    [
+      "a removed id",
+      { bootstrapRecord, removed: [1] },
+      joiner,
+      79,
+      "was removed from cluster theirs",
+    ],
     [
       "another cluster",
       theirs,
@@ -149,14 +161,14 @@ describe("one probe round of a member that is configured to join", () => {
     ["not told to join", theirs, self, 79, "start it with --join"],
   ])("refuses to join: %s", (...row) => {
     const [, more, seeker, exit, text] = row;
-    const step = decideFormation(probes(answer(7, more)), seeker);
+    const step = decideBootstrap(probes(answer(7, more)), seeker);
     expect(step).toMatchObject({ kind: "refuse", exit });
     expect(step.kind === "refuse" ? step.text : "").toContain(text);
   });
 
   it("exits with status 78 if the peers belong to two clusters", () => {
-    const other = { ...theirs, formation: { ...formation, clusterUuid: "others" } };
-    const step = decideFormation(probes(answer(7, theirs), answer(8, other)), joiner);
+    const other = { ...theirs, bootstrapRecord: { ...bootstrapRecord, clusterUuid: "others" } };
+    const step = decideBootstrap(probes(answer(7, theirs), answer(8, other)), joiner);
     expect(step).toMatchObject({ kind: "refuse", exit: 78 });
   });
 });
@@ -166,7 +178,7 @@ describe("one round of probes", () => {
   const all = probes(answer(1), answer(2), answer(3));
   it("the lowest ID creates the cluster if all peers agree and none has a cluster", () => {
     const [newest, newer] = [answer(1, { featureVersion: 9 }), answer(3, { featureVersion: 8 })];
-    const step = decideFormation(probes(newest, newer, answer(2, { featureVersion: 7 })), self);
+    const step = decideBootstrap(probes(newest, newer, answer(2, { featureVersion: 7 })), self);
     expect(step).toEqual({
       kind: "found",
       featureVersion: 7,
@@ -179,7 +191,7 @@ describe("one round of probes", () => {
   });
 
   it("a member that does not have the lowest ID waits for the founder", () => {
-    const step = decideFormation(all, { ...self, nonce: 102, memberId: 2 });
+    const step = decideBootstrap(all, { ...self, nonce: 102, memberId: 2 });
     expect(step).toEqual({ kind: "wait", why: "m1 will create the cluster" });
   });
 
@@ -203,21 +215,24 @@ describe("one round of probes", () => {
       "b:1 belongs to an existing cluster: start this member with --join",
     ],
   ])("waits: %s", (_, probed, why) => {
-    expect(decideFormation(probed, self)).toEqual({ kind: "wait", why });
+    expect(decideBootstrap(probed, self)).toEqual({ kind: "wait", why });
   });
 
   it("creates no cluster if one exists, even if no configured peer belongs to it", () => {
-    const formation = formationOf(7, 8, 9);
+    const bootstrapRecord = formationOf(7, 8, 9);
     const member = { ...current("voter", 7), nodeId: "m7", address: "d:1" };
-    const theirs = { address: "d:1", answer: answer(7, { formation, members: [member] }) };
-    const silent = { address: "d:1", answer: undefined };
-    expect(decideFormation(all, self, [theirs])).toMatchObject({ kind: "refuse", exit: 79 });
-    expect(decideFormation(all, self, [silent])).toMatchObject({
+    const theirs = {
+      address: "d:1",
+      response: answer(7, { bootstrapRecord, members: [member] }),
+    };
+    const silent = { address: "d:1", response: undefined };
+    expect(decideBootstrap(all, self, [theirs])).toMatchObject({ kind: "refuse", exit: 79 });
+    expect(decideBootstrap(all, self, [silent])).toMatchObject({
       kind: "wait",
       why: expect.stringContaining("none is ready at d:1") as unknown,
     });
     const probed = probes(answer(1), answer(2, { probedBy: "theirs" }), answer(3));
-    expect(decideFormation(probed, self)).toEqual({
+    expect(decideBootstrap(probed, self)).toEqual({
       kind: "wait",
       why: "b:1 was probed by a member of cluster theirs",
     });
@@ -228,12 +243,12 @@ describe("one round of probes", () => {
     ["in capitals, or with a final dot", ["A:1", "b.:1", "C.:1"]],
   ])("accepts equal peer lists that are written %s", (_, theirs) => {
     const different = answer(2, { peers: theirs });
-    expect(decideFormation(probes(answer(1), different, answer(3)), self).kind).toBe("found");
+    expect(decideBootstrap(probes(answer(1), different, answer(3)), self).kind).toBe("found");
   });
 
   it("a joining member does not create the cluster, but is listed among the founders", () => {
     const seeker = { ...self, nonce: 102, memberId: 2 };
-    const step = decideFormation(
+    const step = decideBootstrap(
       probes(answer(1, { joining: true }), answer(2), answer(3)),
       seeker,
     );
@@ -242,35 +257,35 @@ describe("one round of probes", () => {
   });
 
   it("invites a peer that has an empty cluster of one, once all other peers agree", () => {
-    const alone = answer(3, { formation: formationOf(3), peers: [], leavesIfInvited: true });
-    expect(decideFormation(probes(answer(1), answer(2), alone), self)).toMatchObject({
+    const alone = answer(3, { bootstrapRecord: formationOf(3), peers: [], leavesIfInvited: true });
+    expect(decideBootstrap(probes(answer(1), answer(2), alone), self)).toMatchObject({
       kind: "wait",
       invites: ["c:1"],
       why: expect.stringContaining("m3 at c:1 has an empty cluster of one") as unknown,
     });
     for (const other of [undefined, answer(2, { peers: ["b:1"] })]) {
-      const step = decideFormation(probes(answer(1), other, alone), self);
+      const step = decideBootstrap(probes(answer(1), other, alone), self);
       expect(step.kind === "wait" && step.invites).toBeUndefined();
     }
     const seeker = { ...self, clusterUuid: "ours" };
     const ours = { wantedClusterUuid: "ours" };
-    expect(decideFormation(probes(answer(1, ours), answer(2, ours), alone), seeker)).toEqual({
+    expect(decideBootstrap(probes(answer(1, ours), answer(2, ours), alone), seeker)).toEqual({
       kind: "wait",
       why: "c:1 has a different cluster_uuid: none; here: ours",
     });
   });
 
   it("waits to be added if a peer keeps its cluster of one", () => {
-    const formation = formationOf(3);
+    const bootstrapRecord = formationOf(3);
     const members = [{ ...current("voter", 3), nodeId: "m3", address: "c:1" }];
-    const step = decideFormation(
-      probes(answer(1), answer(2), answer(3, { formation, members })),
+    const step = decideBootstrap(
+      probes(answer(1), answer(2), answer(3, { bootstrapRecord, members })),
       self,
     );
     expect(step).toMatchObject({ kind: "wait", joins: true });
     expect(step.kind === "wait" && step.why).toContain("m3 at c:1");
     expect(step.kind === "wait" && step.why).toContain("`quidditch-admin member add a:1`");
-    const starting = decideFormation(probes(answer(1), answer(3, { formation })), self);
+    const starting = decideBootstrap(probes(answer(1), answer(3, { bootstrapRecord })), self);
     expect(starting).toMatchObject({ kind: "wait" });
     expect(starting.kind === "wait" && starting.joins).toBeFalsy();
   });
@@ -279,40 +294,43 @@ describe("one round of probes", () => {
     const ours = { wantedClusterUuid: "ours" };
     const seeker = { ...self, clusterUuid: "ours" };
     const agreed = probes(answer(1, ours), answer(2, ours), answer(3, ours));
-    expect(decideFormation(agreed, seeker).kind).toBe("found");
-    expect(decideFormation(probes(answer(1, ours), answer(2), answer(3, ours)), seeker)).toEqual({
+    expect(decideBootstrap(agreed, seeker).kind).toBe("found");
+    expect(decideBootstrap(probes(answer(1, ours), answer(2), answer(3, ours)), seeker)).toEqual({
       kind: "wait",
       why: "b:1 has a different cluster_uuid: none; here: ours",
     });
-    expect(decideFormation(probes(answer(1), answer(2), answer(3, ours)), self)).toEqual({
+    expect(decideBootstrap(probes(answer(1), answer(2), answer(3, ours)), self)).toEqual({
       kind: "wait",
       why: "c:1 has a different cluster_uuid: ours; here: none",
     });
   });
 
   it("rejects a cluster other than the configured one, even if it knows this member", () => {
-    const formation = formationOf(1, 2, 3);
-    const probed = probes(undefined, answer(2, { formation }), undefined);
-    const step = decideFormation(probed, { ...self, clusterUuid: "ours" });
+    const bootstrapRecord = formationOf(1, 2, 3);
+    const probed = probes(undefined, answer(2, { bootstrapRecord }), undefined);
+    const step = decideBootstrap(probed, { ...self, clusterUuid: "ours" });
     expect(step).toMatchObject({ kind: "refuse", exit: 79 });
   });
 
-  const running = answer(2, { formation: formationOf(2, 3, 9), members: [current("voter", 2)] });
+  const running = answer(2, {
+    bootstrapRecord: formationOf(2, 3, 9),
+    members: [current("voter", 2)],
+  });
 
   it("adopts a cluster that knows this member, though others are silent", () => {
-    const formation = formationOf(1, 2, 3);
-    const probed = probes(undefined, answer(2, { formation }), undefined);
-    expect(decideFormation(probed, self)).toEqual({ kind: "adopt", formation });
+    const bootstrapRecord = formationOf(1, 2, 3);
+    const probed = probes(undefined, answer(2, { bootstrapRecord }), undefined);
+    expect(decideBootstrap(probed, self)).toEqual({ kind: "adopt", bootstrapRecord });
   });
 
   it.each([
     ["one other", probes(answer(1), running, answer(3))],
     [
       "one other, the rest silent",
-      probes(undefined, undefined, { ...running, formation: formationOf(2), removed: [9] }),
+      probes(undefined, undefined, { ...running, bootstrapRecord: formationOf(2), removed: [9] }),
     ],
   ])("refuses a cluster that does not know this member: %s", (_, probed) => {
-    const step = decideFormation(probed, self);
+    const step = decideBootstrap(probed, self);
     expect(step).toMatchObject({ kind: "refuse" });
     expect(step.kind === "refuse" && step.text).toContain("member replace");
     expect(step.kind === "refuse" && step.text).toContain("theirs");
@@ -322,22 +340,25 @@ describe("one round of probes", () => {
     ["names the founders alone", [current("voter", 7)]],
     ["names nobody yet", []],
   ])("is not rejected based on a member that has just joined and %s", (_, members) => {
-    for (const formation of [formationOf(7), formationOf(7, 8, 9)]) {
-      const probed = probes(undefined, answer(2, { formation, members }), undefined);
-      expect(decideFormation(probed, self)).toEqual({
+    for (const bootstrapRecord of [formationOf(7), formationOf(7, 8, 9)]) {
+      const probed = probes(undefined, answer(2, { bootstrapRecord, members }), undefined);
+      expect(decideBootstrap(probed, self)).toEqual({
         kind: "wait",
         why: "b:1 does not know the members of cluster theirs yet",
       });
-      const leader = answer(7, { formation, members: [current("voter", 7), current("learner")] });
-      const step = decideFormation(probes(leader, answer(2, { formation, members })), self);
-      expect(step).toEqual({ kind: "adopt", formation });
+      const leader = answer(7, {
+        bootstrapRecord,
+        members: [current("voter", 7), current("learner")],
+      });
+      const step = decideBootstrap(probes(leader, answer(2, { bootstrapRecord, members })), self);
+      expect(step).toEqual({ kind: "adopt", bootstrapRecord });
     }
   });
 
   it("waits while a member of its cluster is starting, even if another one rejects it", () => {
-    const starting = answer(3, { formation: formationOf(2, 3, 9) });
+    const starting = answer(3, { bootstrapRecord: formationOf(2, 3, 9) });
     for (const one of [undefined, answer(2), running]) {
-      expect(decideFormation(probes(answer(1), one, starting), self)).toEqual({
+      expect(decideBootstrap(probes(answer(1), one, starting), self)).toEqual({
         kind: "wait",
         why: "c:1 does not know the members of cluster theirs yet",
       });
@@ -347,22 +368,22 @@ describe("one round of probes", () => {
   it("accepts one peer's offer to replace its old identity, even if another peer lags", () => {
     const others = [2, 3].map((id) => ({ ...current("voter", id), nodeId: `m${String(id)}` }));
     const members = [...others, current("voter", 9)];
-    const formation = formationOf(2, 3, 9);
-    const lagging = answer(2, { formation, members });
-    const offering = answer(3, { formation, members, takesEmptyDisks: true });
+    const bootstrapRecord = formationOf(2, 3, 9);
+    const lagging = answer(2, { bootstrapRecord, members });
+    const offering = answer(3, { bootstrapRecord, members, takesEmptyDisks: true });
     for (const both of [
       [lagging, offering],
       [offering, lagging],
     ]) {
-      const step = decideFormation(probes(answer(1), ...both), self);
+      const step = decideBootstrap(probes(answer(1), ...both), self);
       expect(step).toMatchObject({ kind: "wait", memberToReplace: { memberId: 9 } });
     }
   });
 
   it("names the peers of different clusters", () => {
-    const mine = answer(2, { formation: formationOf(1, 2, 3) });
-    const other = answer(7, { formation: { ...formationOf(7), clusterUuid: "another" } });
-    const step = decideFormation(probes(undefined, mine, other), self);
+    const mine = answer(2, { bootstrapRecord: formationOf(1, 2, 3) });
+    const other = answer(7, { bootstrapRecord: { ...formationOf(7), clusterUuid: "another" } });
+    const step = decideBootstrap(probes(undefined, mine, other), self);
     expect(step).toMatchObject({
       text: expect.stringContaining("(b:1 in theirs, c:1 in another)") as string,
     });
@@ -370,7 +391,7 @@ describe("one round of probes", () => {
 
   it("names processes that run on copies of one directory", () => {
     const copy = { ...answer(1), nonce: 5 };
-    const step = decideFormation(probes(answer(1), copy, answer(3)), self);
+    const step = decideBootstrap(probes(answer(1), copy, answer(3)), self);
     const text = "a:1 and b:1 run on copies of one data directory";
     expect(step).toMatchObject({ kind: "refuse", text: expect.stringContaining(text) as string });
   });
@@ -379,10 +400,18 @@ describe("one round of probes", () => {
     const mine = formationOf(1, 2, 3);
     const other = { ...formationOf(7), clusterUuid: "another" };
     for (const probed of [
-      probes(undefined, answer(2, { formation: mine }), answer(7, { formation: other })),
-      probes(undefined, answer(7, { formation: other }), answer(2, { formation: mine })),
+      probes(
+        undefined,
+        answer(2, { bootstrapRecord: mine }),
+        answer(7, { bootstrapRecord: other }),
+      ),
+      probes(
+        undefined,
+        answer(7, { bootstrapRecord: other }),
+        answer(2, { bootstrapRecord: mine }),
+      ),
     ]) {
-      expect(decideFormation(probed, self).kind).toBe("refuse");
+      expect(decideBootstrap(probed, self).kind).toBe("refuse");
     }
   });
 
@@ -399,7 +428,7 @@ describe("one round of probes", () => {
     ],
     ["none of them is this member", probes(answer(4), answer(2), answer(3)), "add its own address"],
   ])("refuses: %s", (_, probed, words) => {
-    const step = decideFormation(probed, self);
+    const step = decideBootstrap(probed, self);
     expect(step.kind === "refuse" && step.text).toContain(words);
   });
 });
@@ -440,12 +469,12 @@ describe("forming a cluster", () => {
   ): { readonly clock: VirtualClock; readonly outcome: Promise<BootstrapRecord> } {
     const clock = new VirtualClock();
     let asked = 0;
-    const outcome = awaitFormation(self, {
+    const outcome = awaitBootstrap(self, {
       transport: {
         probe: (address) => {
           const round = rounds[Math.min(Math.floor(asked / peers.length), rounds.length - 1)];
           asked += 1;
-          const found = round?.find((one) => one.address === address)?.answer;
+          const found = round?.find((one) => one.address === address)?.response;
           return found === undefined ? Promise.reject(new Error("silent")) : Promise.resolve(found);
         },
       },
@@ -482,9 +511,13 @@ describe("forming a cluster", () => {
   it("requests to join as a spare, even if a starting member answered first", async () => {
     const clock = new VirtualClock();
     const stopper = new AbortController();
-    const formation = formationOf(2);
-    const starting = answer(2, { formation });
-    const leading = answer(2, { formation, members: [current("voter", 2)], leaderEpoch: 1 });
+    const bootstrapRecord = formationOf(2);
+    const starting = answer(2, { bootstrapRecord });
+    const leading = answer(2, {
+      bootstrapRecord,
+      members: [current("voter", 2)],
+      leaderEpoch: 1,
+    });
     const answers = [starting];
     let later = leading;
     const requests: string[] = [];
@@ -531,11 +564,11 @@ describe("forming a cluster", () => {
     }
     const waitedMs = await waiting;
     expect(waitedMs).toBeGreaterThanOrEqual(foundingDelayMs);
-    expect(waitedMs).toBeLessThan(foundingDelayMs + 2 * formationProbeIntervalMs);
+    expect(waitedMs).toBeLessThan(foundingDelayMs + 2 * bootstrapProbeIntervalMs);
   });
 
   it("exits with status 79 if the peers' cluster does not know this member", async () => {
-    const theirs = { formation: formationOf(2, 3, 9), members: [current("voter", 2)] };
+    const theirs = { bootstrapRecord: formationOf(2, 3, 9), members: [current("voter", 2)] };
     const { outcome } = form([probes(answer(1), answer(2, theirs), undefined)]);
     const thrown: unknown = await outcome.catch((error: unknown) => error);
     expect(thrown instanceof FatalError && thrown.exit).toBe(79);

@@ -3,9 +3,9 @@ import type { FastifyInstance } from "fastify";
 import { afterEach, beforeEach, expect, it } from "vitest";
 
 import {
-  longAnswerMs,
-  longAnswersMax,
-  longAnswersWaitingCountMax,
+  longResponseMs,
+  longResponsesMax,
+  longResponsesWaitingCountMax,
 } from "../../../src/api/limits.js";
 import { respondToErrors } from "../../../src/api/rest/errors.js";
 import { LongResponses } from "../../../src/api/rest/long-responses.js";
@@ -45,11 +45,11 @@ afterEach(async () => {
 });
 
 it("unread long responses time out, so that a waiting request can run", async () => {
-  const slow = await Promise.all(Array.from({ length: longAnswersMax }, () => fetch(url)));
+  const slow = await Promise.all(Array.from({ length: longResponsesMax }, () => fetch(url)));
   expect(slow.map(({ status }) => status)).toEqual(slow.map(() => 200));
   const next = fetch(url);
-  await arrived(longAnswersMax + 1);
-  clock.advanceSync(longAnswerMs);
+  await arrived(longResponsesMax + 1);
+  clock.advanceSync(longResponseMs);
   for (const answer of slow) await expect(answer.text()).rejects.toThrow();
   expect((await next).status).toBe(200);
   await (await next).body?.cancel();
@@ -59,9 +59,9 @@ it("running and waiting long responses free their slots if clients disconnect", 
   const aborter = new AbortController();
   const { signal } = aborter;
   const ask = (): Promise<Response> => fetch(url, { signal });
-  const slow = await Promise.all(Array.from({ length: longAnswersMax }, ask));
+  const slow = await Promise.all(Array.from({ length: longResponsesMax }, ask));
   const waiting = ask();
-  await arrived(longAnswersMax + 1);
+  await arrived(longResponsesMax + 1);
   aborter.abort();
   for (const answer of slow) await expect(answer.text()).rejects.toThrow();
   await expect(waiting).rejects.toThrow();
@@ -73,7 +73,7 @@ it("running and waiting long responses free their slots if clients disconnect", 
 it("a request gets status 429 if too many long responses are waiting", async () => {
   const aborter = new AbortController();
   const { signal } = aborter;
-  const count = longAnswersMax + longAnswersWaitingCountMax;
+  const count = longResponsesMax + longResponsesWaitingCountMax;
   const asked = Array.from({ length: count }, () => fetch(url, { signal }).catch(() => undefined));
   await arrived(count);
   let refused = await fetch(url);

@@ -1,9 +1,9 @@
 /**
  * Handles the calls CreateShard, UpdateShard and DeleteShard, which masters send to a data node.
- * These calls are named orders. Orders can arrive twice or late: a repeated order has no further
- * effect, and an old order is rejected or ignored. The fence (fence.ts) stores the epoch of the
- * newest leader, and rejects the orders of earlier leaders. Orders for the same shard run one at a
- * time.
+ * Requests can arrive twice or late: a repeated request has no further
+ * effect, and an old request is rejected or ignored. The fence (fence.ts) stores the epoch of the
+ * newest leader, and rejects the requests of earlier leaders. Requests for the same shard run one
+ * at a time.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -16,12 +16,18 @@ import { CallError } from "../call-error.js";
 import { deletedIdsCountMax } from "../limits.js";
 import type { CopyRegistry, FoundDocuments } from "./copy-registry.js";
 import type { Fence, FenceRecord } from "./fence.js";
-import { OrderTurns } from "./order-turns.js";
-import type { Authority, OrderedCopy, Peer, RecoverySource, ShardRecord } from "./ordered-copy.js";
+import { ShardRequestTurns } from "./shard-request-turns.js";
+import type {
+  Authority,
+  ControlledCopy,
+  Peer,
+  RecoverySource,
+  ShardRecord,
+} from "./controlled-copy.js";
 import type { Recoveries } from "./recoveries.js";
 
-export interface OrderDeps<Copy extends OrderedCopy> {
-  /** An order for another process of the same node is rejected. */
+export interface ShardRequestDeps<Copy extends ControlledCopy> {
+  /** A request for another process of the same node is rejected. */
   readonly processUuid: string;
   readonly registry: CopyRegistry<Copy>;
   readonly fence: Fence;
@@ -35,25 +41,25 @@ export interface OrderDeps<Copy extends OrderedCopy> {
   readonly onUpdated?: (copy: Copy) => void;
 }
 
-/** Position of a CreateShard order among the orders for its shard. */
+/** Position of a CreateShard request among the requests for its shard. */
 interface Creation {
   readonly epoch: number;
   readonly shardVersion: number;
 }
 
-export class ShardOrders<Copy extends OrderedCopy> {
-  readonly #deps: OrderDeps<Copy>;
+export class ShardRequests<Copy extends ControlledCopy> {
+  readonly #deps: ShardRequestDeps<Copy>;
   readonly #registry: CopyRegistry<Copy>;
   readonly #maxShards: number;
-  readonly #turns = new OrderTurns();
-  /** Not stored on disk, because a restarted node rejects all orders for its previous process. */
+  readonly #turns = new ShardRequestTurns();
+  /** Not stored on disk, because a restarted node rejects all requests for its previous process. */
   readonly #newestCreations = new WeakMap<Copy, Creation>();
   /** Epoch of each deletion by allocation ID, the oldest first. A restore can use an ID again. */
   readonly #deletions = new Map<string, number>();
   #creatingCount = 0;
   #lastCreatedMs: number;
 
-  constructor(deps: OrderDeps<Copy>, maxShards: number) {
+  constructor(deps: ShardRequestDeps<Copy>, maxShards: number) {
     this.#deps = deps;
     this.#registry = deps.registry;
     this.#maxShards = maxShards;
@@ -65,7 +71,7 @@ export class ShardOrders<Copy extends OrderedCopy> {
 
   /** Creates a copy: empty, from its primary, or from the files that are already in its folder. */
   create(request: CreateShardRequest__Output): Promise<void> {
-    return this.#runOrder(request, async (order) => {
+    return this.#runRequest(request, async (order) => {
       mustBeComplete(request, order);
       if (this.#deletions.get(order.allocation_id) === order.epoch) {
         const text = `the order for copy ${order.allocation_id} is late: that copy was deleted`;
@@ -99,7 +105,7 @@ export class ShardOrders<Copy extends OrderedCopy> {
 
   /** Sets the role and the term of a copy, and the replicas of a primary. */
   update(request: UpdateShardRequest__Output): Promise<void> {
-    return this.#runOrder(request, async (order) => {
+    return this.#runRequest(request, async (order) => {
       const copy = this.#registry.find(order.index_uuid, request.shard_id);
       if (copy?.record.allocationId !== order.allocation_id) {
         const text = `copy ${order.allocation_id} of ${request.index_name}:${request.shard_id} not found`;
@@ -115,10 +121,10 @@ export class ShardOrders<Copy extends OrderedCopy> {
 
   /** Succeeds if the copy does not exist. */
   remove(request: DeleteShardRequest__Output): Promise<void> {
-    return this.#runOrder(request, async (order) => {
+    return this.#runRequest(request, async (order) => {
       const copy = this.#registry.find(order.index_uuid, request.shard_id);
       if (copy === undefined) return;
-      // An order without an allocation ID deletes the copy of this shard, whichever ID it has.
+      // A request without an allocation ID deletes the copy of this shard, whichever ID it has.
       if (order.allocation_id !== "" && order.allocation_id !== copy.record.allocationId) return;
       await this.#deps.passStep?.("delete-ordered");
       await this.#registry.delete(copy);
@@ -130,9 +136,9 @@ export class ShardOrders<Copy extends OrderedCopy> {
 
   /**
    * Must be called before the node reports its state to a leader. For a new leader, it waits until
-   * running orders have ended, and then makes the fence reject the orders of earlier leaders. So no
-   * order of an earlier leader can take effect after the report. A leader with an old epoch, or
-   * from another cluster, changes nothing.
+   * running requests have ended, and then makes the fence reject the requests of earlier leaders.
+   * So no request of an earlier leader can take effect after the report. A leader with an old
+   * epoch, or from another cluster, changes nothing.
    */
   async observeLeader(leader: FenceRecord): Promise<void> {
     const { fence } = this.#deps;
@@ -142,7 +148,7 @@ export class ShardOrders<Copy extends OrderedCopy> {
     });
   }
 
-  /** Runs a step while no order for the copy runs. */
+  /** Runs a step while no request for the copy runs. */
   inTurn({ record }: Copy, step: () => Promise<void>): Promise<void> {
     return this.#turns.run(turnKey(record.indexUuid, record.shard), step);
   }
@@ -151,7 +157,7 @@ export class ShardOrders<Copy extends OrderedCopy> {
     return this.#turns.idle();
   }
 
-  async #runOrder(
+  async #runRequest(
     request: { readonly order: ShardOrder__Output | null; readonly shard_id: number },
     act: (order: ShardOrder__Output) => Promise<void>,
   ): Promise<void> {
@@ -165,7 +171,7 @@ export class ShardOrders<Copy extends OrderedCopy> {
       throw new CallError(status.FAILED_PRECONDITION, text);
     }
     const leader = { clusterUuid: order.cluster_uuid, epoch: order.epoch };
-    // The first order of a leader writes its epoch to disk, while no other order may run.
+    // The first request of a leader writes its epoch to disk, while no other request may run.
     if (!fence.isCurrent(leader)) await this.#turns.runAlone(() => fence.admit(leader));
     await this.#turns.run(turnKey(order.index_uuid, request.shard_id), async () => {
       await fence.admit(leader);
@@ -173,7 +179,7 @@ export class ShardOrders<Copy extends OrderedCopy> {
     });
   }
 
-  /** Compares only the orders of one leader. The fence rejects those of earlier leaders. */
+  /** Compares only the requests of one leader. The fence rejects those of earlier leaders. */
   #isLate(copy: Copy, { epoch, shardVersion }: Creation): boolean {
     const newest = this.#newestCreations.get(copy);
     return newest?.epoch === epoch && shardVersion < newest.shardVersion;
@@ -194,7 +200,8 @@ export class ShardOrders<Copy extends OrderedCopy> {
   }
 
   /**
-   * A repeated order restarts the recovery if it is not running, or if the order has a newer term.
+   * A repeated request restarts the recovery if it is not running, or if the request has a newer
+   * term.
    */
   async #handleRepeat(copy: Copy, record: ShardRecord): Promise<void> {
     if (!copy.readable) throw new CallError(status.DATA_LOSS, copy.failure);
@@ -242,9 +249,9 @@ export class ShardOrders<Copy extends OrderedCopy> {
 
 /**
  * Reuses the existing copy as a stale primary (an outdated copy that an operator has chosen), with
- * the allocation ID and term of the order. Keeps its files, even if they lack documents.
+ * the allocation ID and term of the request. Keeps its files, even if they lack documents.
  */
-async function reopen(copy: OrderedCopy, record: ShardRecord): Promise<void> {
+async function reopen(copy: ControlledCopy, record: ShardRecord): Promise<void> {
   if (!copy.readable) throw new CallError(status.DATA_LOSS, copy.failure);
   copy.standDown();
   copy.stopRecovery();
@@ -261,20 +268,20 @@ function mustBeComplete(request: CreateShardRequest__Output, order: ShardOrder__
   }
 }
 
-function mustNotBeOlder(copy: OrderedCopy, order: { readonly primaryTerm: number }): void {
+function mustNotBeOlder(copy: ControlledCopy, order: { readonly primaryTerm: number }): void {
   const { primaryTerm } = copy.record;
   if (order.primaryTerm >= primaryTerm) return;
   const text = `${copy.key} follows primary term ${primaryTerm}, but the order has term `;
   throw new CallError(status.FAILED_PRECONDITION, `${text}${order.primaryTerm}`);
 }
 
-function lateCreation(copy: OrderedCopy, { allocationId }: ShardRecord): CallError {
+function lateCreation(copy: ControlledCopy, { allocationId }: ShardRecord): CallError {
   const text = `the order for copy ${allocationId} of ${copy.key} is late: a newer order has created copy `;
   return new CallError(status.ABORTED, `${text}${copy.record.allocationId}`);
 }
 
 async function applyUpdate(
-  copy: OrderedCopy,
+  copy: ControlledCopy,
   request: UpdateShardRequest__Output,
   order: ShardOrder__Output,
 ): Promise<void> {
@@ -291,7 +298,7 @@ async function applyUpdate(
   copy.writeBlocked = request.write_block ?? copy.writeBlocked;
   if (role === "replica") return;
   // A copy that has finished its recovery may still wait for the masters to accept its start.
-  // Masters promote only in-sync copies, so this order proves that they have accepted it, even if
+  // Masters promote only in-sync copies, so this request proves that they have accepted it, even if
   // their response was lost.
   if (copy.record.source?.isFilled === true) {
     copy.stopRecovery();
@@ -315,7 +322,7 @@ async function applyUpdate(
 }
 
 async function changeRecord(
-  copy: OrderedCopy,
+  copy: ControlledCopy,
   { role, primaryTerm }: Pick<ShardRecord, "role" | "primaryTerm">,
   shardVersion: number,
 ): Promise<void> {
@@ -338,7 +345,7 @@ function turnKey(indexUuid: string, shard: number): string {
  * True if the copy may have been the primary in this term before a restart or a step-down. Then it
  * has forgotten which copies have recovered from it.
  */
-function hasServedInTerm({ record, isReloaded }: OrderedCopy, term: number): boolean {
+function hasServedInTerm({ record, isReloaded }: ControlledCopy, term: number): boolean {
   const wasActive = record.everStarted || isReloaded;
   return wasActive && record.role === "primary" && record.primaryTerm === term;
 }

@@ -35,7 +35,7 @@ import type {
   PeerProbeResponse,
   Transport,
 } from "../../../net/peers/types.js";
-import { formationProbeIntervalMs, formationReminderMs } from "../../limits.js";
+import { bootstrapProbeIntervalMs, bootstrapReminderMs } from "../../limits.js";
 import { noResponseText, probeAll, type ProbedAddress, wrongPortsText } from "./probe-peers.js";
 import type { Disk } from "../../../storage/disk.js";
 import type { MemberOptions } from "../member-options.js";
@@ -49,7 +49,7 @@ import { requestRejoin } from "./healing.js";
 /** Founding members, and the newest feature version that all of them support. */
 type Founding = Required<Pick<BootstrapRecord, "members" | "featureVersion">>;
 
-export type FormationStep =
+export type BootstrapStep =
   /** Probe again, and show `why` to the operator. */
   | {
       readonly kind: "wait";
@@ -76,8 +76,8 @@ export type FormationStep =
     }
   /** Create a new cluster. */
   | ({ readonly kind: "found" } & Founding)
-  /** Join the cluster that `formation` (its UUID and founders) describes. */
-  | { readonly kind: "adopt"; readonly formation: BootstrapRecord }
+  /** Join the cluster that `bootstrapRecord` (its UUID and founders) describes. */
+  | { readonly kind: "adopt"; readonly bootstrapRecord: BootstrapRecord }
   | { readonly kind: "refuse"; readonly exit: ExitCode; readonly text: string };
 
 export interface FormingMember {
@@ -97,8 +97,8 @@ export interface FormingMember {
 /** The step that follows from the response of one peer that belongs to a cluster. */
 interface PeerVerdict {
   readonly address: string;
-  readonly formation: BootstrapRecord;
-  readonly step: FormationStep;
+  readonly bootstrapRecord: BootstrapRecord;
+  readonly step: BootstrapStep;
 }
 
 /**
@@ -106,12 +106,12 @@ interface PeerVerdict {
  * a cluster that has probed this member. `existing` counts only if no configured peer has a
  * cluster, or if newer masters of the same cluster have added this member.
  */
-export function decideFormation(
+export function decideBootstrap(
   probed: readonly ProbedAddress[],
   self: FormingMember,
   existing: readonly ProbedAddress[] = [],
-): FormationStep {
-  const own = [...probed, ...existing].filter(({ answer }) => answer?.nonce === self.nonce);
+): BootstrapStep {
+  const own = [...probed, ...existing].filter(({ response }) => response?.nonce === self.nonce);
   const addresses = [self.address, ...own.map(({ address }) => address)].map(comparableAddress);
   const known = { ...self, addresses };
   const isProbed = existing.length > 0;
@@ -123,12 +123,12 @@ export function decideFormation(
 }
 
 /** The configured peers may be masters from which the cluster has moved away. */
-function isSuccessorOf(peers: readonly ProbedAddress[], { answer }: ProbedAddress): boolean {
+function isSuccessorOf(peers: readonly ProbedAddress[], { response }: ProbedAddress): boolean {
   return peers.every(
-    ({ answer: peer }) =>
-      peer?.formation === undefined ||
-      (peer.formation.clusterUuid === answer?.formation?.clusterUuid &&
-        (peer.lineage?.logTerm ?? Infinity) < (answer.lineage?.logTerm ?? 0)),
+    ({ response: peer }) =>
+      peer?.bootstrapRecord === undefined ||
+      (peer.bootstrapRecord.clusterUuid === response?.bootstrapRecord?.clusterUuid &&
+        (peer.lineage?.logTerm ?? Infinity) < (response.lineage?.logTerm ?? 0)),
   );
 }
 
@@ -137,11 +137,16 @@ interface MemberWithAddresses extends FormingMember {
 }
 
 function verdictsOf(probed: readonly ProbedAddress[], self: MemberWithAddresses): PeerVerdict[] {
-  return probed.flatMap(({ address, answer }): PeerVerdict[] => {
-    if (answer?.formation === undefined || (answer.leavesIfInvited && !self.joining)) return [];
-    const { formation } = answer;
+  return probed.flatMap(({ address, response }): PeerVerdict[] => {
+    if (response?.bootstrapRecord === undefined || (response.leavesIfInvited && !self.joining))
+      return [];
+    const { bootstrapRecord } = response;
     return [
-      { address, formation, step: decideForCluster(address, { ...answer, formation }, self) },
+      {
+        address,
+        bootstrapRecord,
+        step: decideForCluster(address, { ...response, bootstrapRecord }, self),
+      },
     ];
   });
 }
@@ -149,7 +154,7 @@ function verdictsOf(probed: readonly ProbedAddress[], self: MemberWithAddresses)
 function decideForProbingCluster(
   existing: readonly ProbedAddress[],
   self: MemberWithAddresses,
-): FormationStep {
+): BootstrapStep {
   const verdicts = verdictsOf(existing, self);
   if (verdicts.length === 0) {
     const addresses = existing.map(({ address }) => address).join(", ");
@@ -169,10 +174,12 @@ function decideForProbingCluster(
  * member may not know this one yet. The start fails only if all responding members reject it. All
  * of them must belong to the same cluster.
  */
-function decideBetween(verdicts: readonly PeerVerdict[], self: FormingMember): FormationStep {
+function decideBetween(verdicts: readonly PeerVerdict[], self: FormingMember): BootstrapStep {
   const adopted = verdicts.findLast(({ step }) => step.kind === "adopt");
-  const clusterUuid = (adopted ?? verdicts[0])?.formation.clusterUuid ?? "";
-  const foreign = verdicts.find(({ formation }) => formation.clusterUuid !== clusterUuid);
+  const clusterUuid = (adopted ?? verdicts[0])?.bootstrapRecord.clusterUuid ?? "";
+  const foreign = verdicts.find(
+    ({ bootstrapRecord }) => bootstrapRecord.clusterUuid !== clusterUuid,
+  );
   if (foreign?.step.kind === "refuse") return foreign.step;
   if (foreign !== undefined && (self.joining || adopted !== undefined)) {
     return severalClusters(verdicts);
@@ -188,7 +195,7 @@ function decideBetween(verdicts: readonly PeerVerdict[], self: FormingMember): F
 function decideWithoutCluster(
   probed: readonly ProbedAddress[],
   self: FormingMember,
-): FormationStep {
+): BootstrapStep {
   if (self.joining) {
     const wrongPorts = wrongPortsText(probed);
     const remedy = wrongPorts === "" ? "list a current member of the cluster in peers" : wrongPorts;
@@ -199,8 +206,10 @@ function decideWithoutCluster(
   return silence === "" ? decideFounding(probed, self) : { kind: "wait", why: silence };
 }
 
-function severalClusters(verdicts: readonly PeerVerdict[]): FormationStep {
-  const places = verdicts.map(({ address, formation }) => `${address} in ${formation.clusterUuid}`);
+function severalClusters(verdicts: readonly PeerVerdict[]): BootstrapStep {
+  const places = verdicts.map(
+    ({ address, bootstrapRecord }) => `${address} in ${bootstrapRecord.clusterUuid}`,
+  );
   const text = `the peers belong to different clusters (${places.join(", ")}): list only members of one cluster in peers`;
   return { kind: "refuse", exit: exitCode.config, text };
 }
@@ -212,11 +221,11 @@ function severalClusters(verdicts: readonly PeerVerdict[]): FormationStep {
  */
 function decideForCluster(
   address: string,
-  response: PeerProbeResponse & { readonly formation: BootstrapRecord },
+  response: PeerProbeResponse & { readonly bootstrapRecord: BootstrapRecord },
   self: MemberWithAddresses,
-): FormationStep {
-  const { formation, members, removed } = response;
-  const { clusterUuid } = formation;
+): BootstrapStep {
+  const { bootstrapRecord, members, removed } = response;
+  const { clusterUuid } = bootstrapRecord;
   const id = String(self.memberId);
   if (removed.includes(self.memberId)) {
     const text = `member ID ${id} was removed from cluster ${clusterUuid}: to join with a new ID, use an empty data directory`;
@@ -228,11 +237,12 @@ function decideForCluster(
       `${self.clusterUuid}: correct peers or cluster_uuid`;
     return { kind: "refuse", exit: exitCode.dataRefused, text };
   }
-  if (formation.members.some((member) => member.memberId === self.memberId)) {
-    return { kind: "adopt", formation };
+  if (bootstrapRecord.members.some((member) => member.memberId === self.memberId)) {
+    return { kind: "adopt", bootstrapRecord };
   }
   const current = members.find((member) => member.memberId === self.memberId);
-  if (current?.suffrage === "learner") return { kind: "adopt", formation: withJoinTerm(response) };
+  if (current?.suffrage === "learner")
+    return { kind: "adopt", bootstrapRecord: withJoinTerm(response) };
   if (current !== undefined) {
     const text = `member ID ${id} is a voter of cluster ${clusterUuid}, but its data directory has no record of the cluster: ${replaceMemberAdvice}`;
     return { kind: "refuse", exit: exitCode.dataRefused, text };
@@ -252,19 +262,21 @@ function decideForCluster(
 }
 
 function withJoinTerm({
-  formation,
+  bootstrapRecord,
   lineage,
-}: PeerProbeResponse & { readonly formation: BootstrapRecord }): BootstrapRecord {
-  return lineage === undefined ? formation : { ...formation, joinTerm: lineage.logTerm };
+}: PeerProbeResponse & { readonly bootstrapRecord: BootstrapRecord }): BootstrapRecord {
+  return lineage === undefined
+    ? bootstrapRecord
+    : { ...bootstrapRecord, joinTerm: lineage.logTerm };
 }
 
 /** Decides for a member that the cluster does not list and that was started without --join. */
 function decideForForeignCluster(
   address: string,
-  response: PeerProbeResponse & { readonly formation: BootstrapRecord },
+  response: PeerProbeResponse & { readonly bootstrapRecord: BootstrapRecord },
   self: FormingMember,
-): FormationStep {
-  const { clusterUuid } = response.formation;
+): BootstrapStep {
+  const { clusterUuid } = response.bootstrapRecord;
   if (!knowsMembers(response)) {
     return {
       kind: "wait",
@@ -285,12 +297,12 @@ function decideForForeignCluster(
  * the same node ID replaces.
  */
 function findPlaceholder(
-  { formation, members }: PeerProbeResponse & { readonly formation: BootstrapRecord },
+  { bootstrapRecord, members }: PeerProbeResponse & { readonly bootstrapRecord: BootstrapRecord },
   { nodeId }: MemberWithAddresses,
-): FormationStep | undefined {
+): BootstrapStep | undefined {
   const placeholder = members.find((one) => isPlaceholderId(one.memberId) && one.nodeId === nodeId);
   if (placeholder === undefined) return undefined;
-  const { clusterUuid } = formation;
+  const { clusterUuid } = bootstrapRecord;
   const addresses = members.map((member) => member.address);
   const { memberId } = placeholder;
   const memberToReplace = { memberId, reason: restoreReason, clusterUuid, addresses };
@@ -300,17 +312,17 @@ function findPlaceholder(
 
 /** Finds a member with the same node ID and address, whose disk was probably erased. */
 function findPreviousIdentity(
-  response: PeerProbeResponse & { readonly formation: BootstrapRecord },
+  response: PeerProbeResponse & { readonly bootstrapRecord: BootstrapRecord },
   { nodeId, address, addresses: own }: MemberWithAddresses,
-): FormationStep | undefined {
-  const { formation, members, takesEmptyDisks } = response;
+): BootstrapStep | undefined {
+  const { bootstrapRecord, members, takesEmptyDisks } = response;
   if (takesEmptyDisks !== true) return undefined;
   const former = members.find(
     (one) => one.nodeId === nodeId && own.includes(comparableAddress(one.address)),
   );
   if (former === undefined) return undefined;
   const { memberId } = former;
-  const { clusterUuid } = formation;
+  const { clusterUuid } = bootstrapRecord;
   const addresses = members.map((member) => member.address);
   const memberToReplace = { memberId, reason: emptyDiskReason, clusterUuid, addresses };
   const why =
@@ -336,7 +348,7 @@ function decideForClusterOfOne(
   address: string,
   response: PeerProbeResponse,
   self: FormingMember,
-): FormationStep {
+): BootstrapStep {
   const why =
     `${response.nodeId} at ${address} has its own cluster, which is not empty. ` +
     `On that host, add this member: \`quidditch-admin member add ${self.address}\``;
@@ -344,8 +356,8 @@ function decideForClusterOfOne(
 }
 
 /** True if a cluster never had a second member, as far as the responding member knows. */
-function isClusterOfOne({ formation, members, removed }: PeerProbeResponse): boolean {
-  return formation?.members.length === 1 && members.length <= 1 && removed.length === 0;
+function isClusterOfOne({ bootstrapRecord, members, removed }: PeerProbeResponse): boolean {
+  return bootstrapRecord?.members.length === 1 && members.length <= 1 && removed.length === 0;
 }
 
 /**
@@ -369,15 +381,15 @@ function notAddedText(
   );
 }
 
-function decideFounding(probed: readonly ProbedAddress[], self: FormingMember): FormationStep {
+function decideFounding(probed: readonly ProbedAddress[], self: FormingMember): BootstrapStep {
   const members: PeerAddress[] = [];
   let foundSelf = false;
-  for (const { address, answer } of probed) {
-    if (answer === undefined) continue;
-    if (answer.nonce === self.nonce) foundSelf = true;
-    const why = reasonNotToFoundWith(address, answer, self);
+  for (const { address, response } of probed) {
+    if (response === undefined) continue;
+    if (response.nonce === self.nonce) foundSelf = true;
+    const why = reasonNotToFoundWith(address, response, self);
     if (why !== undefined) return { kind: "wait", why };
-    members.push({ memberId: answer.memberId, nodeId: answer.nodeId, address });
+    members.push({ memberId: response.memberId, nodeId: response.nodeId, address });
   }
   if (!foundSelf) {
     const text = `peers (${sortedStrings(self.peers).join(",")}) does not include this member: add its own address`;
@@ -387,11 +399,13 @@ function decideFounding(probed: readonly ProbedAddress[], self: FormingMember): 
   if (duplicate !== undefined) {
     return { kind: "refuse", exit: exitCode.config, text: duplicate };
   }
-  const alone = probed.filter(({ answer }) => answer?.leavesIfInvited === true);
+  const alone = probed.filter(({ response }) => response?.leavesIfInvited === true);
   if (alone.length > 0) return inviteLoneMembers(alone);
   members.sort((a, b) => compareNumbers(a.memberId, b.memberId));
   // The member with the lowest ID creates the cluster, not counting members that wait to be added.
-  const waiting = probed.flatMap(({ answer }) => (answer?.joining === true ? answer.memberId : []));
+  const waiting = probed.flatMap(({ response }) =>
+    response?.joining === true ? response.memberId : [],
+  );
   const founder = members.find(({ memberId }) => !waiting.includes(memberId));
   if (founder?.memberId !== self.memberId) {
     return { kind: "wait", why: `${founder?.nodeId ?? "no member"} will create the cluster` };
@@ -400,7 +414,7 @@ function decideFounding(probed: readonly ProbedAddress[], self: FormingMember): 
 }
 
 function commonFeatureVersion(probed: readonly ProbedAddress[]): number {
-  return Math.min(...probed.map(({ answer }) => answer?.featureVersion ?? 1));
+  return Math.min(...probed.map(({ response }) => response?.featureVersion ?? 1));
 }
 
 function reasonNotToFoundWith(
@@ -423,22 +437,22 @@ function reasonNotToFoundWith(
   return `${address} has a different cluster_uuid: ${other}; here: ${own}`;
 }
 
-function inviteLoneMembers(alone: readonly ProbedAddress[]): FormationStep {
-  const names = alone.map(({ address, answer }) => `${answer?.nodeId ?? ""} at ${address}`);
+function inviteLoneMembers(alone: readonly ProbedAddress[]): BootstrapStep {
+  const names = alone.map(({ address, response }) => `${response?.nodeId ?? ""} at ${address}`);
   const why =
     `${names.join(", ")} has an empty cluster of one, because no peers are configured there. ` +
     "It is invited to form a cluster with the others";
   return { kind: "wait", why, invites: alone.map(({ address }) => address) };
 }
 
-export interface FormationDeps {
+export interface BootstrapDeps {
   readonly transport: Pick<Transport, "probe">;
   readonly clock: Clock;
   readonly log: Logger;
   readonly newClusterUuid: () => string;
   readonly whyNotFound?: () => Promise<string | undefined>;
   readonly existing: Pick<ExistingCluster, "known">;
-  readonly onWait: (step: Extract<FormationStep, { kind: "wait" }>) => void;
+  readonly onWait: (step: Extract<BootstrapStep, { kind: "wait" }>) => void;
   /** Aborted when the process stops. */
   readonly signal: AbortSignal;
 }
@@ -448,9 +462,9 @@ export interface FormationDeps {
  *   are wrong.
  * @throws MasterError `stopping` if the signal is aborted.
  */
-export async function awaitFormation(
+export async function awaitBootstrap(
   initialSelf: FormingMember,
-  deps: FormationDeps,
+  deps: BootstrapDeps,
 ): Promise<BootstrapRecord> {
   let self = initialSelf;
   let lastWhy = "";
@@ -461,7 +475,7 @@ export async function awaitFormation(
     const step = await nextStep(self, delay, deps);
     switch (step.kind) {
       case "adopt":
-        return step.formation;
+        return step.bootstrapRecord;
       case "found": {
         const { members, featureVersion } = step;
         return { clusterUuid: self.clusterUuid ?? deps.newClusterUuid(), members, featureVersion };
@@ -478,7 +492,7 @@ export async function awaitFormation(
             "no cluster yet; other members may still be starting",
           );
           loggedAtMs = deps.clock.monotonicMs();
-        } else if (deps.clock.monotonicMs() - loggedAtMs >= formationReminderMs) {
+        } else if (deps.clock.monotonicMs() - loggedAtMs >= bootstrapReminderMs) {
           deps.log.warn(
             { event: "formation-waiting", why: step.why },
             "this member still has no cluster",
@@ -486,7 +500,7 @@ export async function awaitFormation(
           loggedAtMs = deps.clock.monotonicMs();
         }
         lastWhy = step.why;
-        await pause(deps.clock, formationProbeIntervalMs);
+        await pause(deps.clock, bootstrapProbeIntervalMs);
     }
   }
 }
@@ -494,11 +508,11 @@ export async function awaitFormation(
 async function nextStep(
   self: FormingMember,
   delay: FoundingDelay,
-  deps: FormationDeps,
-): Promise<FormationStep> {
+  deps: BootstrapDeps,
+): Promise<BootstrapStep> {
   const probed = await probeAll(self.peers, deps);
   const existing = await probeAll(deps.existing.known?.addresses ?? [], deps);
-  const step = decideFormation(probed, self, existing);
+  const step = decideBootstrap(probed, self, existing);
   if (step.kind !== "found") delay.restart();
   else if (!delay.hasPassed(step.members.map(({ memberId }) => memberId))) {
     return { kind: "wait", why: "all founders respond; checking for an existing cluster" };
@@ -506,12 +520,12 @@ async function nextStep(
     const why = await deps.whyNotFound();
     if (why !== undefined) return { kind: "wait", why };
   }
-  const leader = [...probed, ...existing].find(({ answer }) => (answer?.leaderEpoch ?? 0) > 0);
-  if (step.kind !== "wait" || leader?.answer === undefined) return step;
-  return { ...step, leaderId: leader.answer.nodeId };
+  const leader = [...probed, ...existing].find(({ response }) => (response?.leaderEpoch ?? 0) > 0);
+  if (step.kind !== "wait" || leader?.response === undefined) return step;
+  return { ...step, leaderId: leader.response.nodeId };
 }
 
-interface FindingDeps extends Pick<FormationDeps, "whyNotFound"> {
+interface FindingDeps extends Pick<BootstrapDeps, "whyNotFound"> {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -519,8 +533,8 @@ interface FindingDeps extends Pick<FormationDeps, "whyNotFound"> {
   readonly transport: Pick<Transport, "probe" | "administer">;
   readonly nonce: number;
   readonly featureVersion: number;
-  readonly existing: FormationDeps["existing"];
-  readonly onWait: FormationDeps["onWait"];
+  readonly existing: BootstrapDeps["existing"];
+  readonly onWait: BootstrapDeps["onWait"];
   readonly signal: AbortSignal;
 }
 
@@ -533,7 +547,7 @@ export function waitsToBeAdded({ join }: MemberOptions, { replaces }: Identity):
  * an existing cluster probes it. A member with a new identity (a new member ID after damage to its
  * data) requests to replace its previous one.
  *
- * @throws the errors of {@link awaitFormation}.
+ * @throws the errors of {@link awaitBootstrap}.
  */
 export async function findCluster(
   identity: Identity,
@@ -573,7 +587,7 @@ export async function findCluster(
     request(`place of ${String(place.memberId)}`, (shared) => requestRejoin(self, shared));
   };
   if (replaces !== undefined) rejoin(replaces);
-  const onWait: FormationDeps["onWait"] = (step) => {
+  const onWait: BootstrapDeps["onWait"] = (step) => {
     const place = step.memberToReplace;
     // A restore has removed the previous identity, so its placeholder takes precedence.
     const isFree = replaces === undefined || place?.reason === restoreReason;
@@ -587,13 +601,13 @@ export async function findCluster(
     deps.onWait(step);
   };
   try {
-    const formation = await awaitFormation(
+    const bootstrapRecord = await awaitBootstrap(
       { nonce, memberId, nodeId, address: peerAddress, peers, joining, isAlone, clusterUuid },
       { ...deps, log, onWait },
     );
-    const isFounder = formation.members.some((member) => member.memberId === memberId);
-    recordCluster(deps.disk, dataDir, formation, isFounder ? undefined : peers);
-    return formation;
+    const isFounder = bootstrapRecord.members.some((member) => member.memberId === memberId);
+    recordCluster(deps.disk, dataDir, bootstrapRecord, isFounder ? undefined : peers);
+    return bootstrapRecord;
   } finally {
     finished.abort();
     await Promise.all(requests);
@@ -608,7 +622,7 @@ async function awaitExistingCluster(
   const delay = new FoundingDelay(clock);
   while (existing.known === undefined && !delay.hasPassed([memberId])) {
     onWait({ kind: "wait", why: "checking for an existing cluster" });
-    await pause(clock, formationProbeIntervalMs, signal);
+    await pause(clock, bootstrapProbeIntervalMs, signal);
     if (signal.aborted) throw new MasterError("stopping", "stopped while forming a cluster");
   }
   return existing.known;

@@ -1,4 +1,4 @@
-/** Tests which changes of figures trigger planning. */
+/** Tests which changes of statistics trigger planning. */
 import { describe, expect, it } from "vitest";
 import { noLeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
@@ -26,7 +26,7 @@ const stats: ReportedStats = {
   searchQueriesPerSec: 0,
   indexingRatePerSec: 0,
   disk: undefined,
-  heat: undefined,
+  cpuLoad: undefined,
 };
 
 /** One node that a leader takes care of, with an index of one shard on it. */
@@ -34,9 +34,9 @@ class CaredFor {
   readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
   readonly plane: FakeControlPlane = FakeControlPlane.checked();
   readonly view: ClusterView;
-  readonly figures: ChangedStats = new ChangedStats();
+  readonly changedStats: ChangedStats = new ChangedStats();
   readonly tracker: NodeTracker;
-  readonly care: NodeChecks;
+  readonly checks: NodeChecks;
   /** Times at which planning was triggered. */
   readonly told: number[] = [];
 
@@ -59,19 +59,19 @@ class CaredFor {
       clock: this.clock,
       view: this.view,
       trackers,
-      figures: this.figures,
+      changedStats: this.changedStats,
       hasStuckMoves: () => false,
       leaderStats: () => noLeaderStats,
       sizes: new ShardSizes(this.view, trackers),
       proposer: new Proposer({ ...shared, clock: this.clock }),
     };
-    this.care = new NodeChecks(session, (nowMs) => {
+    this.checks = new NodeChecks(session, (nowMs) => {
       this.told.push(nowMs);
     });
   }
 
   uses(usedBytes: number): void {
-    this.care.noteStats(this.tracker, { ...stats, disk: { totalBytes: 1_000, usedBytes } });
+    this.checks.noteStats(this.tracker, { ...stats, disk: { totalBytes: 1_000, usedBytes } });
   }
 
   holds(sizeBytes: number): void {
@@ -90,7 +90,7 @@ class CaredFor {
     };
     const report = { shards: [entry], requestedAtVersion: 1, isBinding: true };
     const { held, changed, resized } = this.tracker.applyReport(report, 1, 0);
-    this.care.noteReport(held, [...changed, ...resized]);
+    this.checks.noteReport(held, [...changed, ...resized]);
   }
 
   /** Advances time tick by tick and returns how often planning was triggered. */
@@ -98,7 +98,7 @@ class CaredFor {
     const before = this.told.length;
     for (let passedMs = 0; passedMs < forMs; passedMs += limits.tickMs) {
       this.clock.nowMs += limits.tickMs;
-      this.care.tick(this.clock.nowMs);
+      this.checks.tick(this.clock.nowMs);
     }
     return this.told.length - before;
   }
@@ -110,9 +110,9 @@ describe("planning is triggered", () => {
     expect(cared.tick(5_000)).toBe(0);
     cared.uses(500);
     cared.uses(505);
-    expect(cared.tick(limits.figuresQuietMs - limits.tickMs)).toBe(0);
+    expect(cared.tick(limits.statsQuietMs - limits.tickMs)).toBe(0);
     expect(cared.tick(5_000)).toBe(1);
-    expect(cared.figures.take()).toEqual({ nodeIds: ["n1"], shardKeys: [] });
+    expect(cared.changedStats.take()).toEqual({ nodeIds: ["n1"], shardKeys: [] });
     cared.uses(540);
     expect(cared.tick(5_000)).toBe(0);
     // The comparison is with the value that last triggered planning, not with the latest report.
@@ -143,7 +143,7 @@ describe("planning is triggered", () => {
     const cared = new CaredFor();
     cared.holds(1_000);
     expect(cared.tick(5_000)).toBe(1);
-    expect(cared.figures.take()).toEqual({ nodeIds: [], shardKeys: ["logs/0"] });
+    expect(cared.changedStats.take()).toEqual({ nodeIds: [], shardKeys: ["logs/0"] });
     cared.holds(1_001);
     expect(cared.tick(5_000)).toBe(0);
     cared.holds(1_500);
