@@ -107,7 +107,7 @@ describe("cluster formation", () => {
     }
   }, 60_000);
 
-  // Faster: unit/cluster/recovery/formation, npm run chaos
+  // Faster: unit/cluster/recovery/cluster-bootstrap, npm run chaos
   it.runIf(runsSlowScenarios)(
     "rejects a member with a wiped disk if cluster.masters.replace_lost_after is 0",
     async () => {
