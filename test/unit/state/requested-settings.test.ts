@@ -1,7 +1,7 @@
 /**
  * The table of settings: what it accepts has an effect or is said to have none, and is documented.
  */
-import { readFileSync } from "node:fs";
+import { readFileSync, readdirSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
@@ -27,7 +27,11 @@ import { delaysEndMs } from "../../../src/state/nodes/coordination-nodes.js";
 import { massLossDelayMs } from "../../../src/state/nodes/mass-loss.js";
 import type { ClusterState } from "../../../src/state/model/model.js";
 import { creationBlock, shardLimitProblem } from "../../../src/state/settings/protections.js";
-import { settingFamilies, type OwnedSetting } from "../../../src/state/settings/settings-table.js";
+import {
+  clusterSettings,
+  settingFamilies,
+  type OwnedSetting,
+} from "../../../src/state/settings/settings-table.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
@@ -129,12 +133,30 @@ describe("a setting", () => {
         const isStoredOnly = row.isStoredOnly === true;
         expect([row.key, value, warned]).toEqual([row.key, value, isStoredOnly]);
         if (isStoredOnly || !isDefault(row, value)) {
-          expect([row.key, value, changed]).toEqual([row.key, value, !isStoredOnly]);
+          const advice = `add the effect of ${row.key} to \`goesBy\``;
+          expect([row.key, value, changed], advice).toEqual([row.key, value, !isStoredOnly]);
         }
       }
     }
     const never = rows.filter(({ row }) => !accepted.has(row.key) && row.isFixed !== true);
     expect(never.map(({ row }) => row.key)).toEqual([]);
+  });
+
+  it("of the cluster is used in src/, not only listed in tables", () => {
+    const folder = new URL("../../../src/", import.meta.url);
+    const source = readdirSync(folder, { recursive: true, encoding: "utf8" })
+      .filter(
+        (file) =>
+          file.endsWith(".ts") && !/(settings|rule)-table|^(state.opensearch|generated)/.test(file),
+      )
+      .map((file) => readFileSync(new URL(file, folder), "utf8"))
+      .join("\n");
+    const words = new Set(source.match(/\w+/g));
+    const unused = Object.entries<OwnedSetting>(clusterSettings)
+      .filter(([name, { key }]) => !words.has(name) && !source.includes(`"${key}"`))
+      .filter(([, row]) => row.isStoredOnly !== true)
+      .map(([name]) => name);
+    expect(unused, "read these settings with `settingValue`").toEqual([]);
   });
 
   it("with up to two typos in its name is rejected with a suggestion", () => {
@@ -208,7 +230,8 @@ describe("docs/settings.md", () => {
         help,
       ]),
     );
-    expect(documented).toEqual([...ofRows, ...families]);
+    const advice = "docs/settings.md needs one row for each setting, sorted by name";
+    expect(documented, advice).toEqual([...ofRows, ...families]);
   });
 });
 
