@@ -316,19 +316,10 @@ export class PlacementDraft {
    */
   canPlace(at: number, node: number): boolean {
     this.spent += 4;
-    return (
-      this.#isBelowShardLimits(node) &&
-      !this.index.isRefused(this.index.shardOf(at), node) &&
-      !this.#nodesWithStaleFiles.has(node) &&
-      this.#passesSameShard(at, node) &&
-      this.#hasDiskSpace(at, node) &&
-      this.#passesReplacements(at, node) &&
-      this.#passesAwareness(at, node) &&
-      this.#canReceive(at, node)
-    );
+    return this.#passesSameShard(at, node) && this.mayReturn(at, node);
   }
 
-  /** Like {@link canPlace}, for an unassigned copy and the node that it was last on. */
+  /** Checks all rules except `same_shard`, for an unassigned copy and its previous node. */
   mayReturn(at: number, node: number): boolean {
     return (
       this.#isBelowShardLimits(node) &&

@@ -2,7 +2,6 @@
  * Properties of every plan, over random clusters: the deciders accept it, planning converges and
  * leaves nothing undone, and each event moves few copies.
  */
-import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 
 import { assertDefined } from "../../../../src/base/assert.js";
@@ -49,18 +48,6 @@ it("the random clusters exercise every rule that the planner checks", patient, (
   }
   const advice = "make `mixedCluster` (random-clusters.ts) create a case for these rules";
   expect([...missing], advice).toEqual([]);
-});
-
-// The random clusters can miss a rule that only `mayReturn` lacks.
-it("`mayReturn` has the checks of `canPlace`, except `same_shard`", () => {
-  const file = new URL("../../../../src/placement/balancer/placement-draft.ts", import.meta.url);
-  const source = readFileSync(file, "utf8");
-  const checksOf = (method: string): string[] => {
-    const body = assertDefined(source.split(`\n  ${method}(`)[1], "the method exists");
-    return body.slice(0, body.indexOf("\n  }")).match(/#\w+/g) ?? [];
-  };
-  const expected = checksOf("canPlace").filter((name) => name !== "#passesSameShard");
-  expect(checksOf("mayReturn"), "add the check to both methods").toEqual(expected);
 });
 
 describe.each([
