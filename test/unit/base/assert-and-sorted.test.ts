@@ -21,7 +21,7 @@ describe("assertions", () => {
     }).toThrow('unknown: {"kind":"x"}');
   });
 
-  it("return the checked value, including falsy values", () => {
+  it("pass a true condition, and assertDefined returns falsy values unchanged", () => {
     expect(() => {
       assert(true, "it holds");
     }).not.toThrow();

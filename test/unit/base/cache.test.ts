@@ -63,7 +63,7 @@ describe("Cache", () => {
     expect(await source.get()).toBe(2);
   });
 
-  it("does not reuse a failure, and keeps the last value", async () => {
+  it("does not cache a failed load, and keeps the last loaded value", async () => {
     const source = new Source({ ttlMs: 100 });
     await source.get();
     source.clock.advanceSync(100);
@@ -88,7 +88,7 @@ describe("Cache", () => {
     expect(await source.get("a")).toBe(4);
   });
 
-  it("is not filled by a load that started before it was cleared", async () => {
+  it("discards the result of a load that started before clear()", async () => {
     const source = new Source({ ttlMs: 100 });
     const before = source.get();
     source.cache.clear();

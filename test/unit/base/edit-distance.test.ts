@@ -7,11 +7,11 @@ it.each([
   ["", "abc", 3],
   ["abcd", "acbd", 1],
   ["kitten", "sitting", 3],
-])("the distance of [%s] and [%s] is %d", (a, b, distance) => {
+])("the edit distance between %j and %j is %d", (a, b, distance) => {
   expect([editDistance(a, b), editDistance(b, a)]).toEqual([distance, distance]);
 });
 
-it("a distance above the given maximum is Infinity, and other distances are unchanged", () => {
+it("editDistance returns Infinity only if the distance is above the given maximum", () => {
   const words = fc.string({ unit: fc.constantFrom("a", "b", "c"), maxLength: 8 });
   const property = fc.property(words, words, fc.nat(10), (a, b, halves) => {
     const distance = editDistance(a, b);

@@ -45,7 +45,7 @@ describe("errorTable", () => {
     expect(Object.keys(errorTable)).toEqual(rows.map(([code]) => code));
   });
 
-  it.each(rows)("%s is %s, HTTP %i, retryable %s", (code, grpc, http, retryable) => {
+  it.each(rows)("maps %s to gRPC %s and HTTP %i (retryable: %s)", (code, grpc, http, retryable) => {
     expect(errorTable[code]).toMatchObject({ grpc: grpcStatus[grpc], http, retryable });
     expect(errorTable[code].type).toMatch(/^[a-z_]+$/);
   });
@@ -66,7 +66,7 @@ describe("MasterError", () => {
     expect("cause" in new MasterError("internal", "text")).toBe(false);
   });
 
-  it("is created from any thrown value", () => {
+  it("from() converts any thrown value to a MasterError", () => {
     const known = new MasterError("deadline", "late");
     expect(MasterError.from(known)).toBe(known);
     const cause = new TypeError("broken");

@@ -20,7 +20,7 @@ it.each([
   ["[::1:0]:9300", "[::1]:9300", false],
   ["host-a:9300", "host-a:9301", false],
   ["host-a:9300", "host-b:9300", false],
-])("%s and %s are the same address: %s", (one, other, isSame) => {
+])("comparing the addresses %s and %s for equality gives %s", (one, other, isSame) => {
   expect(comparableAddress(one) === comparableAddress(other)).toBe(isSame);
 });
 
@@ -32,6 +32,6 @@ it.each([
   ["localhost.example:9300", false],
   ["127.example:9300", false],
   ["[::2]:9300", false],
-])("%s is a loopback address: %s", (address, expected) => {
+])("isLoopback(%j) returns %s", (address, expected) => {
   expect(isLoopback(address)).toBe(expected);
 });

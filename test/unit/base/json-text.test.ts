@@ -17,8 +17,8 @@ const numberText = fc
   )
   .map((parts) => parts.join(""));
 
-describe("numbers", () => {
-  it("keep every digit at the top level, in arrays and in objects", () => {
+describe("parseJson", () => {
+  it("keeps every digit of a number at the top level, in arrays and in objects", () => {
     fc.assert(
       fc.property(numberText, (number) => {
         for (const text of [
@@ -38,7 +38,7 @@ describe("numbers", () => {
     );
   });
 
-  it("are plain numbers if JavaScript has the same text for them", () => {
+  it("returns a plain number if JavaScript prints that number with the same digits", () => {
     expect(parseJson("[0,-1.5,1e+21,9007199254740991]")).toEqual([0, -1.5, 1e21, 9007199254740991]);
     expect(String(parseJson("1524753829371840599"))).toBe("1524753829371840599");
   });
@@ -51,8 +51,8 @@ it("asInteger drops a fraction of zeros, as in 1.0, and leaves other values unch
   );
 });
 
-describe("a JSON syntax error", () => {
-  it("is found exactly in the texts that JSON.parse rejects", () => {
+describe("findJsonFault", () => {
+  it("finds a syntax error in exactly the texts that JSON.parse rejects", () => {
     const edits = fc.array(
       fc.tuple(
         fc.nat(200),
@@ -102,18 +102,18 @@ describe("a JSON syntax error", () => {
       "line 2, column 7: the key [b] appears twice in one object, first at line 1, column 7; " +
         "remove one of them",
     ],
-  ])("in %j has its position and a remedy", (text, expected) => {
+  ])("reports the position of the error and a fix for %j", (text, expected) => {
     const fault = findJsonFault(text, levelsMax);
     expect(fault && faultText(fault)).toBe(expected);
   });
 
-  it("is reported at the first level beyond the nesting limit, however deep the text is", () => {
+  it("reports the first bracket beyond the nesting limit, even in very deep JSON", () => {
     const nested = (levels: number): string => `${"[".repeat(levels)}${"]".repeat(levels)}`;
     expect(findJsonFault(nested(levelsMax), levelsMax)).toBeUndefined();
     expect(findJsonFault(nested(1_000_000), levelsMax)).toMatchObject({ line: 1, column: 101 });
   });
 
-  it("is not reported for the same key in two different objects", () => {
+  it("accepts the same key in two different objects", () => {
     expect(findJsonFault('[{"a":1},{"a":{"a":1}}]', levelsMax)).toBeUndefined();
   });
 });
@@ -127,7 +127,7 @@ function isJson(text: string): boolean {
   }
 }
 
-it("parseJson returns the same values as JSON.parse beside an exact number", () => {
+it("parseJson agrees with JSON.parse on the other values of a text that contains 1.0", () => {
   const special = '{"__proto__":{"a":1},"b":1,"2":[],"b":{"":"\\\\"}}';
   fc.assert(
     fc.property(fc.json({ stringUnit: "binary" }), (text) => {

@@ -94,15 +94,15 @@ describe("the check for canonical JSON", () => {
   }, 60_000);
 
   it.each(['{"a":1,"a":1}', '{"a":1,"0":1}', '{"10":1,"9":1}', '{"a":01}', '{"a":1}x', "[]", ""])(
-    "rejects %s",
+    "rejects the text [%s]",
     (text) => {
       expect(canonicalMembers(text, depthMax)).toBeUndefined();
     },
   );
 });
 
-describe("a large value", () => {
-  it("has the same canonical text whether it is written in steps or at once", () => {
+describe("large JSON values", () => {
+  it("incremental and one-shot serialization give the same canonical text", () => {
     const long = "x".repeat(smallJsonLength);
     const property = fc.property(objects, objects, (one, other) => {
       const value = { ...one, z: [other, undefined, { ...other, long }], omitted: undefined };
@@ -111,7 +111,7 @@ describe("a large value", () => {
     fc.assert(property, { seed: 1, numRuns: 300 });
   });
 
-  it("is written, parsed, built and sorted in many steps", () => {
+  it("serializing, parsing, building and sorting 20,000 keys each yield many times", () => {
     const value = manyKeys(20_000);
     const written = countedSteps(canonicalJsonSteps(value, 1));
     const parsed = countedSteps(parseJsonSteps(written.result ?? ""));
@@ -123,7 +123,7 @@ describe("a large value", () => {
       expect(stepsCount).toBeGreaterThan(15);
   });
 
-  it("has a cached key list without duplicates after it was parsed", () => {
+  it("keysOf returns the key list that the parser cached, without duplicates", () => {
     const text = JSON.stringify(manyKeys(5_000)).replace(/\}$/, ',"k1":0,"__proto__":0}');
     const value = runToEnd(parseJsonSteps(text)) as object;
     const expected = Object.keys(value);
@@ -132,7 +132,7 @@ describe("a large value", () => {
     expect(keysOf(value)).toEqual(expected);
   });
 
-  it("is read only in part for a message or a check of its size", () => {
+  it("jsonStart and isLongerThan read only the first items of a long array", () => {
     let readsCount = 0;
     const item = {
       get a(): number {
@@ -145,7 +145,7 @@ describe("a large value", () => {
     expect(readsCount).toBeLessThan(30);
   });
 
-  it("is never estimated as longer than its JSON, and starts like it", () => {
+  it("isLongerThan never overestimates, and jsonStart returns a prefix of the JSON", () => {
     const property = fc.property(objects, fc.nat(60), (value, length) => {
       const text = JSON.stringify(value);
       expect(isLongerThan(value, text.length)).toBe(false);

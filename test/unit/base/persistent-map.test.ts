@@ -44,7 +44,7 @@ function sortedPairs(pairs: Iterable<readonly [string, number]>): (readonly [str
 }
 
 describe("PersistentMap", () => {
-  it("is tested with keys whose hashes really collide", () => {
+  it("the colliding keys that these tests use have equal hashes", () => {
     for (const group of groups) expect(new Set(group.map(hashOf)).size).toBe(1);
     expect(new Set(colliding.map(hashOf)).size).toBe(groups.length);
   });

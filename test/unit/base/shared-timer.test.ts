@@ -9,8 +9,8 @@ function harness(): { readonly clock: VirtualClock; readonly timer: SharedTimer;
   return { clock, timer: new SharedTimer(clock), fired: [] };
 }
 
-describe("a shared timer", () => {
-  it("fires each alarm on time, whichever was set first", () => {
+describe("SharedTimer", () => {
+  it("fires each alarm on time, regardless of the order in which they were set", () => {
     const { clock, timer, fired } = harness();
     for (const ms of [8000, 50, 300]) timer.after(ms, () => fired.push(String(ms)));
     clock.advanceSync(49);

@@ -3,23 +3,23 @@ import { describe, expect, it } from "vitest";
 
 import { statusText, statusTextBytesMax } from "../../../src/base/status-text.js";
 
-describe("the text of a status", () => {
+describe("statusText", () => {
   it.each([
-    ["a word", "no such index [logs]"],
-    ["long and plain", "x".repeat(statusTextBytesMax)],
-    ["short in another script", "索引".repeat(200)],
-  ])("is unchanged if it is %s", (_name, text) => {
+    ["a short message", "no such index [logs]"],
+    ["an ASCII text of the maximum length", "x".repeat(statusTextBytesMax)],
+    ["a Chinese text below the limit", "索引".repeat(200)],
+  ])("leaves %s unchanged", (_name, text) => {
     expect(statusText(text)).toBe(text);
   });
 
-  it.each(["x", " ", "%", "é", "索", "🙂"])("is cut when it has too many of %j", (character) => {
+  it.each(["x", " ", "%", "é", "索", "🙂"])("truncates a long run of %j", (character) => {
     const text = statusText(character.repeat(2 * statusTextBytesMax));
     expect(encodeURI(text).length).toBeLessThanOrEqual(statusTextBytesMax);
     expect(encodeURI(text + character).length).toBeGreaterThan(statusTextBytesMax);
     expect(text.length % character.length).toBe(0);
   });
 
-  it("has lone surrogates replaced with U+FFFD", () => {
+  it("replaces lone surrogates with U+FFFD", () => {
     expect(statusText("a\ud800b")).toBe("a\ufffdb");
   });
 });

@@ -60,15 +60,15 @@ function utf16be(text: string): Buffer {
 
 const bom = "\ufeff";
 const saves: readonly (readonly [string, (text: string) => Uint8Array | string])[] = [
-  ["UTF-8 with a byte order mark", (text) => bom + text],
-  ["UTF-16, as Notepad's Unicode", (text) => Buffer.from(bom + text, "utf16le")],
-  ["UTF-16 without a byte order mark", (text) => Buffer.from(text, "utf16le")],
-  ["UTF-16, the high byte first", (text) => utf16be(bom + text)],
-  ["UTF-16, the high byte first, without a mark", (text) => utf16be(text)],
-  ["Latin-1, with a comment that UTF-8 has not", (text) => Buffer.from(text, "latin1")],
-  ["line ends of Windows", (text) => text.replaceAll("\n", "\r\n")],
-  ["line ends of old Macs", (text) => text.replaceAll("\n", "\r")],
-  ["no last newline", (text) => text.trimEnd()],
+  ["a UTF-8 byte order mark", (text) => bom + text],
+  ["UTF-16LE and a byte order mark", (text) => Buffer.from(bom + text, "utf16le")],
+  ["UTF-16LE and no byte order mark", (text) => Buffer.from(text, "utf16le")],
+  ["UTF-16BE and a byte order mark", (text) => utf16be(bom + text)],
+  ["UTF-16BE and no byte order mark", (text) => utf16be(text)],
+  ["Latin-1 encoding", (text) => Buffer.from(text, "latin1")],
+  ["CRLF line endings", (text) => text.replaceAll("\n", "\r\n")],
+  ["CR line endings", (text) => text.replaceAll("\n", "\r")],
+  ["no final newline", (text) => text.trimEnd()],
   ["spaces at the ends of lines", (text) => text.replaceAll("\n", "  \n")],
   ["tabs at the ends of lines", (text) => text.replaceAll("\n", "\t\n")],
   ["non-breaking spaces after colons", (text) => text.replace(/: (?=\S)/g, ":\u00a0")],
@@ -80,26 +80,54 @@ const saves: readonly (readonly [string, (text: string) => Uint8Array | string])
 ];
 
 describe.each([
-  ["the shipped file", shipped],
-  ["a filled file", filled],
+  ["the shipped master.yml", shipped],
+  ["a customized master.yml", filled],
 ])("%s", (_name, text) => {
-  it.each(saves)("saved with %s is read like the clean one", (...[, save]) => {
+  it.each(saves)("gives the same configuration if saved with %s", (...[, save]) => {
     const { config, warnings } = load(save(text));
     expect(config).toEqual(load(text).config);
     expect(warnings).toEqual(load(text).warnings);
   });
 });
 
-describe("ambiguous input is rejected with its position", () => {
+describe("a malformed configuration file", () => {
   it.each([
-    [Buffer.from("node_id: a\ndata_dir: /srv/München", "latin1"), /^m\.yml:2: .*not UTF-8 text/],
-    ["raft:\n\theartbeat_interval: 50ms", /^m\.yml:2: not valid YAML: Tabs are not allowed/],
-    ["node_id: a\nraft_port:9300", /^m\.yml:2: not valid YAML: .*write `key: value`/],
-    ["raft_port = 9300", /^m\.yml:1: the file must contain keys .*write `key: value`/],
-    ["node_id: m\u00a01", /^m\.yml:1: node_id: "m\\u00a01" is not a name/],
-    ["Raft_Port: 1\nraft_port: 2", /^m\.yml:2: raft_port is given twice, also at m\.yml:1/],
-    ["raft.snapshot_size: 1GB\nraft: {snapshot_size: 2GB}", /given twice/],
-  ])("%j", (saved, message) => {
+    [
+      "a Latin-1 character in a value",
+      Buffer.from("node_id: a\ndata_dir: /srv/München", "latin1"),
+      /^m\.yml:2: .*not UTF-8 text/,
+    ],
+    [
+      "a tab as indentation",
+      "raft:\n\theartbeat_interval: 50ms",
+      /^m\.yml:2: not valid YAML: Tabs are not allowed/,
+    ],
+    [
+      "no space after a colon",
+      "node_id: a\nraft_port:9300",
+      /^m\.yml:2: not valid YAML: .*write `key: value`/,
+    ],
+    [
+      "= instead of a colon",
+      "raft_port = 9300",
+      /^m\.yml:1: the file must contain keys .*write `key: value`/,
+    ],
+    [
+      "a non-breaking space in a name",
+      "node_id: m\u00a01",
+      /^m\.yml:1: node_id: "m\\u00a01" is not a name/,
+    ],
+    [
+      "a key repeated in another case",
+      "Raft_Port: 1\nraft_port: 2",
+      /^m\.yml:2: raft_port is given twice, also at m\.yml:1/,
+    ],
+    [
+      "a key in both dotted and nested form",
+      "raft.snapshot_size: 1GB\nraft: {snapshot_size: 2GB}",
+      /given twice/,
+    ],
+  ])("is rejected if it has %s", (_, saved, message) => {
     expect(refusal(saved)).toMatch(message);
   });
 });
@@ -108,14 +136,14 @@ describe("YAML merge keys", () => {
   const base = "x-base: &base\n  peers: [a:1, b:2, c:3]\n  log_level: warn\n";
   const hosts = (text: string): readonly string[] => load(text).config.peers.map((p) => p.host);
 
-  it("add the keys of an anchored map, but explicit keys take precedence", () => {
+  it("<< adds the keys of an anchored map, but explicit keys take precedence", () => {
     const { config, warnings } = load(`${base}log_level: error\n<<: *base\nbind_addr: 10.0.0.1\n`);
     expect(config).toMatchObject({ logLevel: "error", bindAddr: "10.0.0.1" });
     expect(config.peers).toHaveLength(3);
     expect(warnings.map(({ text }) => text)).toEqual([expect.stringContaining("without TLS")]);
   });
 
-  it("with a list prefer earlier maps, and do not merge nested maps", () => {
+  it("<< with a list of maps prefers earlier maps, and does not merge nested maps", () => {
     const more = "x-more: &more\n  Peers: [d:4]\n  raft: {snapshot_size: 1GB}\n";
     expect(hosts(`${base}${more}<<: [*more, *base]`)).toEqual(["d"]);
     expect(hosts(`${base}${more}<<: [*base, *more]`)).toEqual(["a", "b", "c"]);
@@ -123,22 +151,22 @@ describe("YAML merge keys", () => {
     expect(raft).toMatchObject({ snapshotEntriesCount: 500, snapshotSizeBytes: 64 * 1024 ** 2 });
   });
 
-  it("are followed through several maps, and do not loop on a map that merges itself", () => {
+  it("<< follows a chain of merges, and does not loop on a map that merges itself", () => {
     expect(hosts(`${base}x-more: &more {<<: *base}\n<<: *more`)).toEqual(["a", "b", "c"]);
     expect(hosts("x-self: &self\n  peers: [a:1]\n  <<: *self\n<<: *self")).toEqual(["a"]);
   });
 
-  it("with a value that is not a map are rejected with the line", () => {
+  it("<< with a value that is not a map is rejected with the line number", () => {
     expect(refusal("x: &x 1\n<<: *x")).toMatch(/^m\.yml:2: << merges a map or a list of maps/);
   });
 
-  it("are not needed for aliases in a list, but a list cannot contain itself", () => {
+  it("a YAML alias works as a list item, but a list that contains itself is rejected", () => {
     expect(hosts("x-first: &first a:1\npeers: [*first, b:2, c:3]")).toEqual(["a", "b", "c"]);
     expect(refusal("peers: &peers [a:1, *peers]")).toMatch(/^m\.yml:1: peers: a list is not host/);
   });
 });
 
-describe("paths", () => {
+describe("data_dir", () => {
   const env = { HOME: "/home/q" };
   it.each([
     ["~/data", "/home/q/data"],
@@ -147,7 +175,7 @@ describe("paths", () => {
     ["${HOME}/data", "/home/q/data"],
     ["./~", "./~"],
     ["/srv/a~b", "/srv/a~b"],
-  ])("%s is %s", (written, path) => {
+  ])("reads the path %s as %s", (written, path) => {
     expect(load(`data_dir: ${written}`, env).config.dataDir).toBe(path);
   });
 
@@ -155,11 +183,11 @@ describe("paths", () => {
     ["~anna/data", env, /"~anna\/data" is not a full path: replace ~ with the directory/],
     ["$DATA/q", env, /"\$DATA\/q" is not a full path: write \$\{DATA\} in the file/],
     ["~/data", {}, /HOME is not set/],
-  ])("%s is refused", (written, variables, message) => {
+  ])("rejects the path %s if it cannot be expanded", (written, variables, message) => {
     expect(refusal(`data_dir: ${written}`, variables)).toMatch(message);
   });
 
-  it("from environment variables lose a trailing carriage return", () => {
+  it("drops a trailing carriage return from an environment variable", () => {
     expect(load("", { DATA_DIR: "/data\r", NODE_ID: "m1\r" }).config).toMatchObject({
       dataDir: "/data",
       nodeId: "m1",
@@ -167,7 +195,7 @@ describe("paths", () => {
   });
 });
 
-describe("sizes and times as people write them", () => {
+describe("size and duration values", () => {
   it.each([
     ["64MB", 64],
     ["64mb", 64],
@@ -179,7 +207,7 @@ describe("sizes and times as people write them", () => {
     ["67108864", 64],
     ["67108864 B", 64],
     ["65536KB", 64],
-  ])("%s are %i MiB", (written, mebibytes) => {
+  ])("reads %j as %i MiB", (written, mebibytes) => {
     const { raft } = load(`raft: {snapshot_size: ${written}}`).config;
     expect(raft.snapshotSizeBytes).toBe(mebibytes * 1024 ** 2);
   });
@@ -191,7 +219,7 @@ describe("sizes and times as people write them", () => {
     ["2sec", 2000],
     ["0.5s", 500],
     ["1 s 500 ms", 1500],
-  ])("%s are %i ms", (written, ms) => {
+  ])("reads %j as %i ms", (written, ms) => {
     const text = `raft: {heartbeat_interval: ${written}, election_timeout: 1 min}`;
     expect(load(text).config.raft.heartbeatIntervalMs).toBe(ms);
   });

@@ -27,7 +27,7 @@ function check(yaml: string, env: Env = {}, flags: readonly string[] = []): Chec
 describe("config check", () => {
   const yaml = "log_level: warn\nraft:\n  snapshot_size: 32MB\npeers: [a:1, b:2, c:3]";
 
-  it("gives each value with its origin", () => {
+  it("lists each value with its source: default, file, variable or flag", () => {
     const { settings, mistakes } = check(yaml, { GRPC_PORT: "5" }, ["--http-port", "6"]);
     expect(mistakes).toEqual([]);
     expect(settings).toEqual(
@@ -45,13 +45,13 @@ describe("config check", () => {
 
   it.each([
     [
-      "the gRPC port of this master",
+      "this master's gRPC port",
       "[127.0.0.1:9301, b:9300, c:9300]",
       "127.0.0.1:9301 (grpc_port)",
     ],
-    ["the gRPC ports of all", "[a:9301, b:9301]", "a:9301 (grpc_port), b:9301 (grpc_port)"],
-    ["HTTP ports", "[a:9300, b:9400]", "b:9400 (http_port)"],
-  ])("names %s in peers; a start only warns", (_name, peers, named) => {
+    ["only gRPC ports", "[a:9301, b:9301]", "a:9301 (grpc_port), b:9301 (grpc_port)"],
+    ["an HTTP port", "[a:9300, b:9400]", "b:9400 (http_port)"],
+  ])("reports an error if peers lists %s, while startup only warns", (_name, peers, named) => {
     const text = `peers: ${named} cannot be a peer; list the Raft port of each master, here 9300 (raft_port)`;
     const ports = "raft_port: 9300\ngrpc_port: 9301\nhttp_port: 9400\n";
     expect(check(`${ports}peers: ${peers}`).mistakes).toEqual([`m.yml:4: ${text}`]);
@@ -87,7 +87,7 @@ describe("config check", () => {
   it.each([
     [["config"], "the command after 'config' must be check"],
     [["config", "chek"], "the command after 'config' must be check"],
-  ])("%j is a usage error", (argv, message) => {
+  ])("rejects the arguments %j as a usage error", (argv, message) => {
     const failed = (): unknown => load(argv, "");
     expect(failed).toThrow(message);
     expect(failed).toThrow(expect.objectContaining({ exit: exitCode.usage }));
@@ -108,7 +108,7 @@ describe("the audit log", () => {
 describe("TLS", () => {
   const files = "ca_file: a, cert_file: b, key_file: c";
 
-  it("is off unless a mode is set, and each listener may have its own", () => {
+  it("is off unless a mode is set, and each listener can override the mode and files", () => {
     const config = (yaml: string, env: Env = {}): unknown => {
       const loaded = load([], yaml, env);
       return loaded.kind === "serve" ? loaded.config.tls : loaded;
@@ -149,7 +149,7 @@ describe("TLS", () => {
   });
 });
 
-describe("a key that does not exist", () => {
+describe("an unknown configuration key", () => {
   it("causes a warning that suggests the nearest known key", () => {
     expect(check("peer: [a:1]").warnings).toEqual([
       {
@@ -160,7 +160,7 @@ describe("a key that does not exist", () => {
     ]);
   });
 
-  it("gets a suggestion also as an environment variable or a flag", () => {
+  it("gets a suggestion if it is an environment variable or a flag", () => {
     const [warning] = check("", { QUIDDITCH_PEER: "a:1" }).warnings;
     expect(warning).toMatchObject({ origin: "QUIDDITCH_PEER" });
     expect(warning?.text).toContain("did you mean QUIDDITCH_PEERS?");
@@ -175,12 +175,12 @@ describe("a key that does not exist", () => {
     ["raft.electon_timeout", "raft.election_timeout"],
     ["raft.speed", undefined],
     ["colour", undefined],
-  ])("%s may mean %s", (written, meant) => {
+  ])("nearestKey(%j) returns %s", (written, meant) => {
     expect(nearestKey(written, known)).toBe(meant);
   });
 });
 
-describe("a running daemon's configuration", () => {
+describe("configuration reload", () => {
   function running(first: string): { config: RunningConfig; save: (yaml: string) => void } {
     let text = first;
     const read = (): Invocation => load([], text);
@@ -194,7 +194,7 @@ describe("a running daemon's configuration", () => {
     };
   }
 
-  it("applies reloadable settings, and names those that need a restart until they are reverted", () => {
+  it("applies reloadable settings, and lists the changed settings that need a restart", () => {
     const { config, save } = running("log_level: info\nnode_id: a");
     save("log_level: debug\nnode_id: b\ndisk_low_bytes: 1GB\nraft: {snapshot_threshold: 500}");
     expect(config.reload()).toEqual({
@@ -211,7 +211,7 @@ describe("a running daemon's configuration", () => {
     expect(config.config.diskLowBytes).toBe(256 * 1024 ** 2);
   });
 
-  it("reports new warnings, and is kept if the file is invalid", () => {
+  it("reports only new warnings, and keeps the old configuration if the file is invalid", () => {
     const { config, save } = running("log_level: info\nspeed: 1");
     save("log_level: info\nspeed: 1\npeer: a");
     expect(config.reload().warnings.map(({ origin }) => origin)).toEqual(["m.yml:3"]);

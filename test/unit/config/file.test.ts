@@ -37,7 +37,7 @@ function refusal(action: () => unknown): readonly string[] {
 const yaml = (text: string, env: Env = {}): Served =>
   serve({ "m.yml": text }, ["--config=m.yml"], env);
 
-describe("finding the file", () => {
+describe("configuration file lookup", () => {
   const everywhere: Files = {
     "/etc/quidditch/master.yaml": "node_id: etc",
     "/home/q/.quidditch/master.yml": "node_id: home",
@@ -55,7 +55,7 @@ describe("finding the file", () => {
     expect(serve({}, [], env).configFile).toBeUndefined();
   });
 
-  it("reads only the named file when one is named", () => {
+  it("reads only the file given with --config", () => {
     const files = { ...everywhere, "x.json": '{"raft_port": 5}' };
     expect(serve(files, ["--config", "x.json"]).config).toMatchObject({
       nodeId: "host-a",
@@ -63,7 +63,7 @@ describe("finding the file", () => {
     });
   });
 
-  it("refuses a named file that is missing, of another kind, or unreadable", () => {
+  it("rejects a --config file that is missing, unreadable or has an unknown extension", () => {
     expect(refusal(() => load({}, ["--config", "x.yml"]))[0]).toMatch(/^x\.yml: there is no such/);
     expect(refusal(() => load({ "x.toml": "" }, ["--config", "x.toml"]))[0]).toMatch(
       /^x\.toml: its name must end in/,
@@ -101,7 +101,7 @@ describe("finding the file", () => {
   });
 });
 
-describe("syntax", () => {
+describe("configuration file parser", () => {
   it.each([
     ["node_id: [a", /^m\.yml:1: not valid YAML: /],
     ["a: 1\nb: 2\n c: 3", /^m\.yml:2: not valid YAML: /],
@@ -111,11 +111,11 @@ describe("syntax", () => {
     ["just text", /^m\.yml:1: the file must contain keys/],
     ["# nothing\nraft: 3", /^m\.yml:2: raft must contain keys/],
     ["raft: [a]", /^m\.yml:1: raft must contain keys/],
-  ])("%j is refused", (text, message) => {
+  ])("rejects the file %j with a line number", (text, message) => {
     expect(refusal(() => yaml(text))[0]).toMatch(message);
   });
 
-  it.each(["", "# only a comment", "raft:", "---\n", "{}"])("%j gives the defaults", (text) => {
+  it.each(["", "# only a comment", "raft:", "---\n", "{}"])("uses defaults for %j", (text) => {
     expect(yaml(text).config).toEqual(serve({}).config);
   });
 
@@ -124,7 +124,7 @@ describe("syntax", () => {
     expect(yaml("node_id: true").config.nodeId).toBe("true");
   });
 
-  it("follows anchors", () => {
+  it("resolves YAML anchors", () => {
     expect(yaml("node_id: &n m1\ncluster_name: *n").config.clusterName).toBe("m1");
   });
 
@@ -145,7 +145,7 @@ describe("syntax", () => {
     expect(refusal(() => yaml(`cluster_uuid: ${"u".repeat(65)}`))[0]).toContain("1 to 64 letters");
   });
 
-  it("accepts each name of the control plane mode", () => {
+  it("accepts the alternative spellings of control_plane_mode and its values", () => {
     for (const text of ["controlPlane:\n  mode: k8s", "control_plane: {mode: Kubernetes}"]) {
       expect(yaml(text).config.controlPlaneMode).toBe("kubernetes");
     }
@@ -153,8 +153,8 @@ describe("syntax", () => {
   });
 });
 
-describe("keys", () => {
-  it("that are unknown cause a warning with their line, but no failure", () => {
+describe("configuration keys", () => {
+  it("an unknown key causes a warning with its line number, but no failure", () => {
     const { config, warnings } = yaml("node_id: a\nnode_idd: b\nraft:\n  speed: {x: 1}");
     expect(config.nodeId).toBe("a");
     expect(warnings).toEqual([
@@ -171,7 +171,7 @@ describe("keys", () => {
     ]);
   });
 
-  it("that are cluster settings cause a warning that points to quidditch-admin", () => {
+  it("a cluster setting in the file causes a warning that points to quidditch-admin", () => {
     const { warnings } = yaml("cluster:\n  routing:\n    allocation: {enable: none}");
     expect(warnings.map(({ text }) => text)).toEqual([
       "cluster.routing is not a known key and is ignored; " +
@@ -179,7 +179,7 @@ describe("keys", () => {
     ]);
   });
 
-  it("that a variable overrides are reported, unless the values are equal", () => {
+  it("a key causes a warning if an environment variable overrides it with another value", () => {
     const text = "data_dir: /srv/q\nbind_addr: 127.0.0.1\npeers: [a:1, b:2, c:3]";
     const env = { QUIDDITCH_DATA_DIR: "/data", QUIDDITCH_PEERS: "a:1,b:2,c:3" };
     expect(yaml(text, env).config.dataDir).toBe("/data");
@@ -189,20 +189,20 @@ describe("keys", () => {
     ]);
   });
 
-  it("in the shipped master.yml cause no warning and change no default", () => {
+  it("the shipped master.yml causes no warning and changes no default", () => {
     const text = readFileSync(new URL("../../../config/master.yml", import.meta.url), "utf8");
     const { config, warnings } = yaml(text);
     expect(warnings).toEqual([]);
     expect(config).toEqual(serve({}).config);
   });
 
-  it("such as raft.heartbeat_timeout are ignored with a warning", () => {
+  it("raft.heartbeat_timeout is ignored with a warning", () => {
     const { config, warnings } = yaml("raft:\n  heartbeat_timeout: 1s");
     expect(config.raft.heartbeatIntervalMs).toBe(100);
     expect(warnings).toMatchObject([{ event: "config-key-without-effect", origin: "m.yml:2" }]);
   });
 
-  it("and variables of existing deployments are accepted", () => {
+  it("the keys and environment variables of existing deployments are accepted", () => {
     const text = `
 node_id: "\${NODE_ID:-master-0}"
 bind_addr: 0.0.0.0
@@ -251,7 +251,7 @@ describe("expansion of environment variables", () => {
     ["peers: ['${A}:5']", { peers: [{ host: "m1", port: 5 }] }],
     ["peers: ${NONE:-}", { peers: [] }],
     ["data_dir: /a$b", { dataDir: "/a$b" }],
-  ])("%s", (text, loaded) => {
+  ])("reads `%s` as %j", (text, loaded) => {
     expect(yaml(text, env).config).toMatchObject(loaded);
   });
 
@@ -261,13 +261,13 @@ describe("expansion of environment variables", () => {
     ["node_id: ${1A}", /is not \$\{NAME\} or \$\{NAME:-default\}/],
     ["node_id: ${A:?gone}", /is not \$\{NAME\} or \$\{NAME:-default\}/],
     ["node_id: ${EMPTY}", /^m\.yml:1: node_id: "" is not a name/],
-  ])("refuses %s", (text, message) => {
+  ])("rejects `%s`", (text, message) => {
     expect(refusal(() => yaml(text, env))[0]).toMatch(message);
   });
 });
 
 describe("the error report", () => {
-  it("names every problem at once, each with its place", () => {
+  it("lists all errors at once, each with its file line, flag or variable", () => {
     const text = "node_id: '*'\nraft_port: x\nraft:\n  election_timeout: 5\npeers: [a:1, 'b:']";
     const lines = refusal(() =>
       serve({ "m.yml": text }, ["--config=m.yml", "--grpc-port=0"], { DATA_DIR: "\0" }),
@@ -284,7 +284,7 @@ describe("the error report", () => {
   });
 });
 
-describe("comments with slashes", () => {
+describe("// and /* */ comments", () => {
   it.each([
     '{\n  "data_dir": "/a//b/*c*/",\n  // the name\n  "node_id": "m1"\n}',
     '// first line: a "quote\n{"data_dir": "/a//b/*c*/", "node_id": "m1"} // last line',

@@ -65,8 +65,8 @@ function refusal(given: Given): readonly string[] {
   return message.split("\n");
 }
 
-describe("defaults", () => {
-  it("are the documented ones", () => {
+describe("the default configuration", () => {
+  it("has the documented values", () => {
     expect(serve({})).toEqual({
       nodeId: "host-a",
       clusterName: "quidditch-cluster",
@@ -108,7 +108,7 @@ describe("defaults", () => {
     });
   });
 
-  it("are frozen, including nested objects", () => {
+  it("is frozen, including nested objects", () => {
     const config = serve({ yaml: "peers: [a:1]" });
     expect(Object.isFrozen(config)).toBe(true);
     expect(Object.isFrozen(config.raft)).toBe(true);
@@ -185,19 +185,19 @@ describe.each(table)("the key %s", (...row) => {
   it("is read from the file", () => {
     expect(read(serve({ yaml: `# first\n${key}: ${written}` }))).toEqual(loaded);
   });
-  it("is refused with file and line", () => {
+  it("is rejected with file name and line number if its value is invalid", () => {
     const [line, ...others] = refusal({ yaml: `# first\n${key}: ${wrong}` });
     expect(line).toMatch(/^m\.yml:2: /);
     expect(line).toContain(message);
     expect(others).toEqual([]);
   });
-  it("is refused as a map", () => {
+  it("is rejected if its value is a map", () => {
     expect(refusal({ yaml: `${key}: {a: 1}` })[0]).toMatch(/^m\.yml:1: .* (a map|this) is not /);
   });
   it("has its default if the value is empty", () => {
     expect(read(serve({ yaml: `${key}:` }))).toEqual(read(serve({})));
   });
-  it("is read from its variable", () => {
+  it("is read from its environment variable", () => {
     const variable = `QUIDDITCH_${key.toUpperCase()}`;
     expect(read(serve({ env: { [variable]: written } }))).toEqual(loaded);
     const doubted = warnings({ env: { [variable]: written } });
@@ -212,12 +212,12 @@ describe.each(raftTable)("the key raft.%s", (...row) => {
   it("is read from the file", () => {
     expect(read(serve({ yaml: `raft:\n  ${key}: ${written}` }))).toBe(loaded);
   });
-  it("is refused with file and line", () => {
+  it("is rejected with file name and line number if its value is invalid", () => {
     const [line] = refusal({ yaml: `raft:\n  ${key}: ${wrong}` });
     expect(line).toMatch(/^m\.yml:2: raft\./);
     expect(line).toContain(message);
   });
-  it("is read from its variable", () => {
+  it("is read from its environment variable", () => {
     const variable = `QUIDDITCH_RAFT_${key.toUpperCase()}`;
     expect(read(serve({ env: { [variable]: written } }))).toBe(loaded);
     expect(refusal({ env: { [variable]: wrong } })[0]).toMatch(`${variable}: `);
@@ -246,9 +246,9 @@ describe("http.coordination_url", () => {
   });
 });
 
-describe("flags", () => {
+describe("command-line flags", () => {
   it.each(table.filter(([key]) => !/_uuid|metrics|format|kubernetes|low_bytes/.test(key)))(
-    "--%s",
+    "the flag for %s sets the key, and rejects an invalid value",
     (...[key, read, written, loaded, wrong]) => {
       const flag = `--${key.replaceAll("_", "-")}`;
       expect(read(serve({ argv: [flag, written] }))).toEqual(loaded);
@@ -267,7 +267,7 @@ describe("flags", () => {
     [["--node-id", "a", "--node-id", "b"], "--node-id is given twice"],
     [["--timeout", "1s"], "there is no flag --timeout"],
     [["health", "--data-dir", "/d"], "there is no flag --data-dir"],
-  ])("%j are a usage error", (argv, message) => {
+  ])("the arguments %j are a usage error", (argv, message) => {
     const failed = failure({ argv });
     expect(failed.exit).toBe(exitCode.usage);
     expect(failed.message).toContain(message);
@@ -293,16 +293,16 @@ describe("flags", () => {
     expect(warnings({ argv: ["--join", "--peers", "127.0.0.1:1,127.0.0.1:2"] })).toEqual([]);
   });
 
-  it("--help and --version win over everything", () => {
+  it("--help and --version take precedence over all other arguments", () => {
     expect(load({ argv: ["--help", "--no-such"] })).toMatchObject({ kind: "help" });
     expect(load({ argv: ["health", "-h"] })).toMatchObject({ kind: "help" });
     expect(load({ argv: ["--config", "none.yml", "--version"] })).toEqual({ kind: "version" });
   });
 });
 
-describe("precedence", () => {
+describe("precedence of configuration sources", () => {
   const yaml = "node_id: file\ngrpc_port: 1000";
-  it("is flag, prefixed variable, plain variable, file", () => {
+  it("prefers a flag, then QUIDDITCH_NODE_ID, then NODE_ID, then the file", () => {
     const plain = { NODE_ID: "plain" };
     const prefixed = { ...plain, QUIDDITCH_NODE_ID: "prefixed" };
     expect(serve({ yaml }).nodeId).toBe("file");
@@ -310,7 +310,7 @@ describe("precedence", () => {
     expect(serve({ yaml, env: prefixed }).nodeId).toBe("prefixed");
     expect(serve({ yaml, env: prefixed, argv: ["--node-id", "flag"] }).nodeId).toBe("flag");
   });
-  it("ignores the Service variables of Kubernetes, and keeps an explicitly set port", () => {
+  it("ignores the variables that Kubernetes injects for a Service, but not a plain port", () => {
     const links = {
       QUIDDITCH_GRPC_SERVICE_HOST: "10.0.0.1",
       QUIDDITCH_GRPC_SERVICE_PORT: "9301",
@@ -327,14 +327,14 @@ describe("precedence", () => {
   it("treats an empty variable as unset", () => {
     expect(serve({ yaml, env: { NODE_ID: "", QUIDDITCH_NODE_ID: "" } }).nodeId).toBe("file");
   });
-  it("ignores a wrong variable that is overridden, but not a wrong file", () => {
+  it("ignores an invalid variable that a flag overrides, but not an invalid file value", () => {
     expect(serve({ env: { LOG_LEVEL: "trace" }, argv: ["--log-level", "warn"] }).logLevel).toBe(
       "warn",
     );
     const overridden = { yaml: "log_level: trace", argv: ["--log-level", "warn"] };
     expect(refusal(overridden)[0]).toMatch(/^m\.yml:1: log_level/);
   });
-  it("accepts the plain variables of compose files", () => {
+  it("accepts the unprefixed environment variables that Compose files use", () => {
     const config = serve({
       env: {
         NODE_ID: "m2",
@@ -379,23 +379,23 @@ describe("addresses", () => {
     ["[::1]:1,[fe80::2]", ["::1:1", "fe80::2:9300"]],
     ["fe80::2", ["fe80::2:9300"]],
     ["", []],
-  ])("reads the peers %j", (text, shown) => {
+  ])("parses --peers=%j as %j", (text, shown) => {
     const peers = serve({ argv: [`--peers=${text}`] }).peers;
     expect(peers.map(({ host, port }) => `${host}:${port}`)).toEqual(shown);
   });
 
   it.each(["a:", "a:x", "a:65536", ":1", "[::1:1", "[a]:1", "a_b!:1", "http://a:1", "0.0.0.0:1"])(
-    "refuses the peer %j",
+    "rejects the invalid peer address %j",
     (text) => {
       expect(refusal({ argv: ["--peers", text] })[0]).toMatch("--peers: peers: ");
     },
   );
 
-  it("gives a peer without a port this member's raft port", () => {
+  it("uses this member's raft_port for a peer that has no port", () => {
     expect(serve({ argv: ["--peers", "a", "--raft-port", "7"] }).peers[0]?.port).toBe(7);
   });
 
-  it("names the line of a wrong peer, and of one listed twice", () => {
+  it("reports the line number of an invalid or duplicate peer", () => {
     expect(refusal({ yaml: "peers:\n  - a:1\n  - b:x\n  - a:1" })).toEqual([
       expect.stringMatching(/^m\.yml:3: peers: "b:x" is not host:port/),
       "m.yml:4: peers: a:1 is listed twice",
@@ -414,7 +414,7 @@ describe("addresses", () => {
     expect(serve({ yaml: 'peers: [" a:1 ", "b:1"]' }).peers[0]?.host).toBe("a");
   });
 
-  it("rejects too many peers and warns about an even number", () => {
+  it("rejects more than 9 peers, and warns about an even number of peers", () => {
     const many = Array.from({ length: 10 }, (_, i) => `m${i}:1`).join(",");
     expect(refusal({ argv: ["--peers", many] })[0]).toContain(
       "10 peers are listed, but the maximum is 9",
@@ -455,7 +455,7 @@ function secured(mode: string): string {
   return `tls: {mode: ${mode}, ca_file: /a, cert_file: /b, key_file: /c}\n`;
 }
 
-describe("roles in plain text", () => {
+describe("security.plain_text_roles", () => {
   it.each([
     ["optional", "", ["coordination", "node"]],
     ["required", "", ["reader"]],
@@ -463,11 +463,11 @@ describe("roles in plain text", () => {
     ["optional", "security: {plain_text_roles: []}", []],
     ["required", "security: {plain_text_roles: none}", []],
     ["optional", "security: {plain_text_roles: 'node, reader'}", ["node", "reader"]],
-  ])("with TLS %s and %j are %j", (mode, text, roles) => {
+  ])("with TLS %s, the configuration %j gives the roles %j", (mode, text, roles) => {
     expect(serve({ yaml: `${secured(mode)}${text}` }).plainTextRoles).toEqual(roles);
   });
 
-  it("can also be set by a variable and a flag", () => {
+  it("can be set by an environment variable or a flag", () => {
     const yaml = secured("optional");
     const env = { QUIDDITCH_SECURITY_PLAIN_TEXT_ROLES: "reader" };
     expect(serve({ yaml, env }).plainTextRoles).toEqual(["reader"]);
@@ -475,7 +475,7 @@ describe("roles in plain text", () => {
     expect(serve({ yaml, env, argv }).plainTextRoles).toEqual(["metrics"]);
   });
 
-  it("are rejected without TLS, and cannot include admin", () => {
+  it("is rejected if TLS is off, or if it includes admin", () => {
     const text = "security: {plain_text_roles: [reader]}";
     expect(refusal({ yaml: text })).toEqual([
       expect.stringContaining("needs TLS, which masters use to authenticate each other"),
@@ -487,8 +487,8 @@ describe("roles in plain text", () => {
   });
 });
 
-describe("settings that must fit together", () => {
-  it("refuses equal ports, also against a default", () => {
+describe("validation across settings", () => {
+  it("rejects two listeners on the same port, even if one port is a default", () => {
     const lines = refusal({ argv: ["--raft-port", "9301"] });
     expect(lines).toEqual([
       "default: grpc_port: 9301 is already used for raft_port (--raft-port). Each needs a different port",
@@ -522,7 +522,7 @@ describe("settings that must fit together", () => {
   });
 });
 
-describe("health", () => {
+describe("the health subcommand", () => {
   it("queries the configured ports of this host", () => {
     expect(health({ argv: ["health"] })).toEqual({
       http: { host: "127.0.0.1", port: 9400 },
@@ -539,7 +539,7 @@ describe("health", () => {
       timeoutMs: 500,
     });
   });
-  it("refuses wrong values of its flags, all at once", () => {
+  it("reports all invalid flag values at once", () => {
     const argv = ["health", "--http-addr", "m1:x", "--timeout", "3"];
     expect(refusal({ argv })).toEqual([
       expect.stringMatching(/^--http-addr: "m1:x" is not host:port/),
@@ -552,7 +552,7 @@ it.each([
   [{ argv: ["--grpc-server", "grpc-js"] }, "--grpc-server"],
   [{ env: { QUIDDITCH_GRPC_SERVER: "grpc-js" } }, "QUIDDITCH_GRPC_SERVER"],
 ])(
-  "accepts the obsolete option for the gRPC server, and warns that it has no effect",
+  "accepts the obsolete option %j, and warns that it has no effect",
   (given, origin) => {
     expect(warnings(given)).toMatchObject([{ event: "config-key-without-effect", origin }]);
   },

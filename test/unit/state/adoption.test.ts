@@ -34,7 +34,7 @@ describe("index.adopt", () => {
     expect(cluster.copies("logs", 1)).toEqual(["0 primary UNASSIGNED g1 index_adopted"]);
   });
 
-  it("lets a primary resume in a later term, but never be created empty", () => {
+  it("allows an adopted primary to resume in a higher term, but not to be created empty", () => {
     const cluster = begin();
     const shards = [{ nodeId: "n1", allocationId: "a", primaryTerm: 7 }];
     cluster.ok(indexAdopt("logs", ["n1"], { shards }));
@@ -49,7 +49,7 @@ describe("index.adopt", () => {
     expect(cluster.shard("logs").primaryTerm).toBe(8);
   });
 
-  it("accepts a node that is down, and creates replicas as usual", () => {
+  it("accepts a primary on an offline node, and creates the replicas unassigned", () => {
     const cluster = begin();
     cluster.ok(nodeOffline("g1"));
     const settings = indexSettings({ numberOfReplicas: 1 });

@@ -16,7 +16,7 @@ function withIndices(...names: readonly string[]): StateFixture {
 const filter = '{"term":{"user":"ann"}}';
 
 describe("aliases", () => {
-  it("are returned as they were given, and can be removed", () => {
+  it("are stored with their filter and options, and can be removed", () => {
     const cluster = withIndices("a", "b");
     const options = {
       indexRouting: "1",
@@ -51,7 +51,7 @@ describe("aliases", () => {
     expect(optionsOf(cluster.index("b"), "w")).toEqual({ isWriteIndex: false });
   });
 
-  it("move from one index to another in one version", () => {
+  it("move from one index to another in a single cluster state version", () => {
     const cluster = withIndices("old", "new");
     cluster.ok(indexAliases(aliasAdd("old", "live", { isWriteIndex: true })));
     const { version } = cluster.state;
@@ -90,40 +90,50 @@ describe("aliases", () => {
     }),
   );
   it.each<readonly [string, readonly AliasAction[], string, string]>([
-    ["no such index", [aliasAdd("none", "x")], "index_not_found", "index not found: none"],
+    ["an unknown index", [aliasAdd("none", "x")], "index_not_found", "index not found: none"],
     [
-      "an index that goes",
+      "an alias for an index that it also deletes",
       [{ action: "removeIndex", indexName: "b" }, aliasAdd("b", "x")],
       ...(["index_not_found", "b"] as const),
     ],
-    ["the name of an index", [aliasAdd("a", "b")], "invalid_argument", "is the name of an index"],
-    ["its own name", [aliasAdd("a", "a")], "invalid_argument", "is the name of an index"],
     [
-      "an alias that is not there",
+      "an alias named like another index",
+      [aliasAdd("a", "b")],
+      "invalid_argument",
+      "is the name of an index",
+    ],
+    [
+      "an alias named like its own index",
+      [aliasAdd("a", "a")],
+      "invalid_argument",
+      "is the name of an index",
+    ],
+    [
+      "a removal of a missing alias",
       [aliasRemove("a", "x")],
       "alias_not_found",
       "required alias [x]",
     ],
     [
-      "two write indices",
+      "two write indices for one alias",
       [aliasAdd("a", "x", { isWriteIndex: true }), aliasAdd("b", "x", { isWriteIndex: true })],
       ...(["wrong_state", "more than one write index [a,b]"] as const),
     ],
     [
-      "one half hidden",
+      "an alias that is hidden on only one of two indices",
       [aliasAdd("a", "x", { isHidden: true }), aliasAdd("b", "x")],
       ...(["invalid_argument", "must be the same on all its indices"] as const),
     ],
-    ["too many", many, "limit_exceeded", "5001 aliases"],
-    ["too long filters", long, "limit_exceeded", "use shorter filters"],
+    ["too many aliases", many, "limit_exceeded", "5001 aliases"],
+    ["filters that are too long in total", long, "limit_exceeded", "use shorter filters"],
     ["no actions", [], "invalid_argument", "name at least one"],
-    ["a bad name", [aliasAdd("a", "x,y")], "invalid_argument", "must not contain [,]"],
+    ["an invalid alias name", [aliasAdd("a", "x,y")], "invalid_argument", "must not contain [,]"],
     [
-      "an empty routing",
+      "an empty routing value",
       [aliasAdd("a", "x", { indexRouting: "" })],
       ...(["invalid_argument", "index routing must not be empty"] as const),
     ],
-  ])("are refused as a whole for %s", (_, actions, code, text) => {
+  ])("no action is applied if the request has %s", (_, actions, code, text) => {
     const cluster = withIndices("a", "b");
     const command = indexAliases(
       ...(actions.length === 0 ? [] : [aliasAdd("b", "fine")]),
@@ -135,7 +145,7 @@ describe("aliases", () => {
     expect(indexNamesOfAlias(state, "fine")).toEqual([]);
   });
 
-  it("stay hidden on all indices or on none, including indices added later", () => {
+  it("a hidden alias cannot be added to another index as a visible alias", () => {
     const cluster = withIndices("a", "b");
     cluster.ok(indexAliases(aliasAdd("a", "x", { isHidden: true })));
     cluster.rejects(indexAliases(aliasAdd("b", "x")), "invalid_argument");

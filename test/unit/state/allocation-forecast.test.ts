@@ -109,7 +109,7 @@ it.each([
     tiering: { defaultTier: "frozen", tierRules: {} },
     custom: { "index.routing.allocation.include._tier_preference": "warm,cold,hot" },
   },
-])("uses the first preferred tier that has a healthy node: %j", (tiers) => {
+])("a new index uses the first preferred tier with a healthy node, given %j", (tiers) => {
   const cluster = new PlannedCluster();
   cluster.addNode("n1", { tier: "warm", status: "offline" });
   cluster.addNode("n2", { tier: "cold" });

@@ -186,8 +186,10 @@ const indexRows: readonly Row<IndexField>[] = [
   },
 ];
 
-describe("settings of the cluster", () => {
-  it.each(clusterRows)("$key as $field", ({ key, field, byDefault, good, bad, allowed }) => {
+describe("cluster allocation settings", () => {
+  const titled = clusterRows.map((row) => [row.key, row.field, row] as const);
+  it.each(titled)("validates %s, and parses it into %s", (key, field, row) => {
+    const { byDefault, good, bad, allowed } = row;
     expect(allocationSettings({})[field]).toEqual(byDefault);
     for (const [text, value] of good) {
       expect(clusterSettingProblem(key, text)).toBeUndefined();
@@ -234,12 +236,12 @@ describe("settings of the cluster", () => {
     }
   });
 
-  it("reads the same object once", () => {
+  it("caches the parsed result for each settings object", () => {
     const settings = { [`${a}.enable`]: "none" };
     expect(allocationSettings(settings)).toBe(allocationSettings(settings));
   });
 
-  it("leaves unknown settings to other code", () => {
+  it("reports no error for settings that it does not define", () => {
     for (const key of ["cluster.max_shards_per_node", "a", "__proto__x", `${a}.balance.index`]) {
       expect(clusterSettingProblem(key, "anything")).toBeUndefined();
     }
@@ -251,7 +253,7 @@ describe("settings of the cluster", () => {
   });
 });
 
-describe("watermarks", () => {
+describe("disk watermarks", () => {
   const set = (marks: Readonly<Record<string, string | null>>): Command => {
     const entries = Object.entries(marks).map(
       ([name, value]) => [`${a}.disk.watermark.${name}`, value] as const,
@@ -272,7 +274,7 @@ describe("watermarks", () => {
     cluster.ok(set({ low: null, high: null, flood_stage: null }));
   });
 
-  it("must all be used space or all be free space, and free space must not increase", () => {
+  it("cannot mix ratios and byte sizes, and byte sizes must satisfy low >= high >= flood", () => {
     const cluster = StateFixture.withNodes(1);
     const { message } = cluster.rejects(set({ low: "10gb" }), "invalid_argument");
     expect(message).toContain("mix used and free space; use the same kind for all three");
@@ -282,7 +284,7 @@ describe("watermarks", () => {
   });
 });
 
-describe("filters", () => {
+describe("allocation filters", () => {
   it.each([
     [a, (settings: Record<string, string>) => allocationSettings(settings).filters],
     [
@@ -290,7 +292,7 @@ describe("filters", () => {
       (settings: Record<string, string>) =>
         indexAllocationSettings(indexSettings({ custom: settings })).filters,
     ],
-  ])("are parsed from %s by action and attribute", (prefix, read) => {
+  ])("are parsed from %s.{include,require,exclude}.*", (prefix, read) => {
     const filters = read({
       [`${prefix}.include._name`]: "n1, n2*",
       [`${prefix}.require.zone`]: "a",
@@ -330,18 +332,20 @@ describe("filters", () => {
     expect(indexSettingProblem(`${i}.exclude._tier_preference`, "x")).toContain(text);
   });
 
-  it("do not include _tier_preference", () => {
+  it("do not treat include._tier_preference as a filter", () => {
     const custom = { [`${i}.include._tier_preference`]: "warm" };
     const { filters } = indexAllocationSettings(indexSettings({ custom }));
     expect(filters.include).toEqual([]);
   });
 });
 
-describe("settings of an index", () => {
+describe("index allocation settings", () => {
   const read = (custom: Record<string, string>): ReturnType<typeof indexAllocationSettings> =>
     indexAllocationSettings(indexSettings({ custom }));
 
-  it.each(indexRows)("$key as $field", ({ key, field, byDefault, good, bad, allowed }) => {
+  const titled = indexRows.map((row) => [row.key, row.field, row] as const);
+  it.each(titled)("validates %s, and parses it into %s", (key, field, row) => {
+    const { byDefault, good, bad, allowed } = row;
     expect(read({})[field]).toEqual(byDefault);
     for (const [text, value] of good) {
       expect(indexSettingProblem(key, text)).toBeUndefined();
@@ -359,7 +363,7 @@ describe("settings of an index", () => {
     }
   });
 
-  it("takes the tiers from _tier_preference or tiering.default_tier, and names the source", () => {
+  it("takes the tiers from _tier_preference or tiering.default_tier, and records which", () => {
     expect(read({}).tiersSetting).toBe("tiering.default_tier");
     const key = `${i}.include._tier_preference`;
     expect(read({ [key]: "warm" }).tiersSetting).toBe(key);
@@ -369,19 +373,19 @@ describe("settings of an index", () => {
     expect(indexAllocationSettings(indexSettings({ tiering: none })).tiers).toEqual([]);
   });
 
-  it("reads the same object once", () => {
+  it("caches the parsed result for each settings object", () => {
     const settings = indexSettings();
     expect(indexAllocationSettings(settings)).toBe(indexAllocationSettings(settings));
   });
 
-  it("leaves unknown settings to other code", () => {
+  it("reports no error for settings that it does not define", () => {
     for (const key of ["index.codec", "index.routing_path", "constructor", "toString"]) {
       expect(indexSettingProblem(key, "anything")).toBeUndefined();
     }
   });
 });
 
-describe("the delay after a node left", () => {
+describe("index.unassigned.node_left.delayed_timeout", () => {
   const key = "index.unassigned.node_left.delayed_timeout";
 
   it.each([
@@ -391,7 +395,7 @@ describe("the delay after a node left", () => {
     ["5m", 300_000],
     ["2H", 7_200_000],
     ["30d", 2_592_000_000],
-  ])("may be given as the flat name %s, and is stored in its field", (text, delayedTimeoutMs) => {
+  ])("stores the value %s in delayedTimeoutMs as %i", (text, delayedTimeoutMs) => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs", { custom: { [key]: text, other: "x" } }));
     const kept = { delayedTimeoutMs, custom: { other: "x" } };
@@ -399,7 +403,7 @@ describe("the delay after a node left", () => {
     expect(Object.keys(cluster.index("logs").settings.custom)).toEqual(["other"]);
   });
 
-  it("can be changed and reset through its flat name", () => {
+  it("can be changed, and reset with null, through index.settings", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     const patch = (value: string | null): Command => ({
@@ -420,7 +424,7 @@ describe("the delay after a node left", () => {
   });
 
   it.each(["", "-1", "-1s", "60", "1.5s", "1w", "31d", "s", "999999999999d"])(
-    "is refused as [%s]",
+    "rejects the value %j",
     (text) => {
       const problem = indexSettingProblem(key, text);
       expect(problem).toContain(`does not take [${text}]; use a time as [500ms]`);

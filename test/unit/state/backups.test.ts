@@ -24,15 +24,15 @@ function upgraded(): StateFixture {
   return cluster;
 }
 
-describe("a reported backup", () => {
-  it("is recorded with its version and the time of the report", () => {
+describe("cluster.backedUp", () => {
+  it("records a backup with its state version and the time of the report", () => {
     const cluster = upgraded();
     cluster.ok(backedUp(1));
     expect(cluster.state.backups).toEqual([{ version: 1, atMs: cluster.nowMs }]);
     expect(cluster.state.version).toBe(2);
   });
 
-  it("is recorded once, although the report is repeated", () => {
+  it("records a backup only once if the report is repeated", () => {
     const cluster = upgraded();
     cluster.ok(backedUp(1));
     cluster.ok(backedUp(2));
@@ -51,7 +51,7 @@ describe("a reported backup", () => {
     expect(versions).toEqual(expected);
   });
 
-  it("is rejected if the cluster never had its version", () => {
+  it("rejects a backup of a state version that the cluster never had", () => {
     const cluster = upgraded();
     expect(cluster.rejects(backedUp(2), "invalid_argument").message).toContain("only at version 1");
     cluster.rejects(backedUp(0), "invalid_argument");
@@ -61,7 +61,7 @@ describe("a reported backup", () => {
 });
 
 describe("the stored list of backups", () => {
-  it("is stored as one item, and is restored from the items unchanged", () => {
+  it("is encoded as one key-value item, and decoded unchanged", () => {
     const cluster = upgraded();
     cluster.ok(backedUp(1));
     cluster.ok(backedUp(2));
@@ -86,7 +86,7 @@ describe("the stored list of backups", () => {
     }
   });
 
-  it("adds no item until the feature version supports backups and one is reported", () => {
+  it("has no key-value item until the first backup is recorded", () => {
     const cluster = new StateFixture();
     cluster.ok({ ...founded, featureVersion: featureVersions.backups - 1 });
     const keys = [...itemsOf(cluster.state)].map(([key]) => key);

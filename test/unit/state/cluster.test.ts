@@ -61,7 +61,7 @@ describe("cluster.move", () => {
     expect(cluster.state).toEqual({ ...founded().state, version: 5, settingsHistory });
   });
 
-  it("is cancelled by a move back, which restores the previous state", () => {
+  it("restores the previous state if the cluster moves back to the old backend", () => {
     const cluster = founded();
     const before = cluster.state;
     cluster.ok({ kind: "cluster.move", to: "kubernetes" });
@@ -80,7 +80,7 @@ describe("cluster.move", () => {
     none.rejects({ kind: "cluster.move", to: "kubernetes" }, "wrong_state");
   });
 
-  it("treats the Kubernetes API as the home of a cluster that was founded there", () => {
+  it("is not needed for a cluster created on the Kubernetes backend to accept writes there", () => {
     const cluster = new StateFixture();
     cluster.home = "kubernetes";
     cluster.ok({ ...init, featureVersion: featureVersionMax });
@@ -92,7 +92,7 @@ describe("cluster.move", () => {
 });
 
 describe("cluster.settings", () => {
-  it("sets, changes and removes by name, one version each", () => {
+  it("sets, changes and removes settings, with one new state version per command", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.settings", changes: { b: "2", a: "1" } });
     expect(Object.keys(cluster.state.settings)).toEqual(["a", "b"]);
@@ -118,7 +118,7 @@ describe("cluster.settings", () => {
 });
 
 describe("feature versions", () => {
-  it.each([0, 2, 3, 4, 5, featureVersionMax + 1])("reject %i", (featureVersion) => {
+  it.each([0, 2, 3, 4, 5, featureVersionMax + 1])("version %i is rejected", (featureVersion) => {
     const cluster = new StateFixture();
     const upgrade: Command = { kind: "cluster.upgrade", featureVersion };
     expect(validateCommand(upgrade)).toMatchObject({ code: "invalid_argument" });
@@ -130,12 +130,12 @@ describe("feature versions", () => {
     expect(stateFromItems(items)).toEqual({ ok: false, problem });
   });
 
-  it("of unreleased builds are rejected with the name of the release to run first", () => {
+  it("the error for an unreleased feature version names the release to run first", () => {
     expect(featureVersionProblem(4)).toContain("release 0.2 (5eabc74)");
     expect([1, 6, 7, 8].map(featureVersionProblem)).toEqual(Array(4).fill(undefined));
   });
 
-  it("start at the value in cluster.init, and never decrease", () => {
+  it("the feature version starts at the value in cluster.init, and never decreases", () => {
     const founded = new StateFixture();
     founded.ok({ ...init, featureVersion: featureVersionMax });
     expect(founded.state.featureVersion).toBe(featureVersionMax);
@@ -148,7 +148,7 @@ describe("feature versions", () => {
     expect(upgraded.state.featureVersion).toBe(featureVersionMax);
   });
 
-  it("above the supported maximum make a command undecodable", () => {
+  it("a command with a feature version above the supported maximum cannot be decoded", () => {
     const featureVersion = featureVersionMax + 1;
     const newer = [
       { kind: "cluster.upgrade", featureVersion },

@@ -101,7 +101,7 @@ describe("command codec", () => {
     expect(encodeCommand(reversed)).toBe(text);
   });
 
-  it.each(commands)("refuses $kind with any field missing, added or of another type", (command) => {
+  it.each(commands)("rejects $kind with a missing, extra or mistyped field", (command) => {
     const optional = new Set(["expectedVersion", "expectedUuid"]);
     if (command.kind === "node.unregister") optional.add("processUuid");
     for (const key of Object.keys(command)) {
@@ -157,10 +157,10 @@ describe("command codec", () => {
   });
 });
 
-describe("the canonical command", () => {
+describe("canonicalCommand", () => {
   const kinds = Object.entries(commandArbitraries) as readonly [string, Arbitrary<Command>][];
 
-  it.each(kinds)("equals what other members read from the log: %s", (_, arbitrary) => {
+  it.each(kinds)("returns the same %s command that followers decode", (_, arbitrary) => {
     fc.assert(
       fc.property(arbitrary, (command) => {
         const { text, canonical } = canonicalCommand(command);

@@ -32,8 +32,8 @@ function waitMs({ state, nowMs }: StateFixture, nodeId = "e1"): number {
   return Math.max(0, primariesAllowedAtMs(state, nodeId) - nowMs);
 }
 
-describe("the wait for Go coordination nodes", () => {
-  it("is 35 s after a join or an unnoticed restart, but not after a repeated registration", () => {
+describe("the delay before primaries may move to a node that has just joined", () => {
+  it("is 35 s after a node joins or restarts, and 0 if the same process registers again", () => {
     const cluster = called();
     cluster.ok(register());
     expect(waitMs(cluster)).toBe(0);
@@ -43,7 +43,7 @@ describe("the wait for Go coordination nodes", () => {
     expect(waitMs(cluster, "go1")).toBe(35_000);
   });
 
-  it.each(["lost", "stopped"])("covers gRPC's longest pause after a node was %s", (cause) => {
+  it.each(["lost", "stopped"])("outlasts gRPC's backoff if a %s node returns", (cause) => {
     // gRPC starts with 1 s, multiplies by 1.6 up to 120 s, and varies each pause by a fifth.
     let shortestAbsenceMs = 0;
     for (let pauseMs = 1_000, attempt = 0; attempt < 14; attempt += 1) {
@@ -58,7 +58,7 @@ describe("the wait for Go coordination nodes", () => {
     }
   });
 
-  it("applies for a day after the last call, which is recorded once per hour", () => {
+  it("applies only for a day after the last recorded call from a coordination node", () => {
     const cluster = called();
     call(cluster);
     const { version } = cluster.state;
@@ -92,7 +92,7 @@ describe("the wait for Go coordination nodes", () => {
   });
 });
 
-describe("the finding for a new address", () => {
+describe("the warning that a data node has changed its address", () => {
   const textsOf = (cluster: StateFixture): string[] =>
     addressFindings(cluster).map(({ text }) => text);
 
@@ -103,7 +103,7 @@ describe("the finding for a new address", () => {
     return cluster;
   }
 
-  it("persists across node restarts, and clears after a call at the new address", () => {
+  it("survives node restarts, and clears once a coordination node calls the new address", () => {
     const cluster = moved();
     cluster.ok({ kind: "node.unregister", nodeId: "e1" });
     cluster.ok(register({ bindAddr: "10.0.0.2" }));
@@ -115,7 +115,7 @@ describe("the finding for a new address", () => {
     expect(textsOf(cluster)).toEqual([]);
   });
 
-  it("ignores a call that an earlier registration has reported", () => {
+  it("is not cleared by a call that an earlier incarnation of the node reported", () => {
     const cluster = moved();
     cluster.ok(register({ bindAddr: "10.0.0.3" }));
     const stale = { epoch: 1, nodeId: "e1", incarnation: 1, ageMs: 0 };
@@ -125,7 +125,7 @@ describe("the finding for a new address", () => {
     ]);
   });
 
-  it("clears if the node returns to its old address, after a day, or if delays are off", () => {
+  it("clears if the old address is back, after a day, or if coordination_delays is off", () => {
     const [back, later, off] = [moved(), moved(), moved()];
     back.ok(register());
     configure(later, { [setting]: "on" });

@@ -10,24 +10,24 @@ function mappingsWith(format: string): readonly object[] {
   return [{ dynamic_date_formats: [format] }, ...fields.map((d) => ({ properties: { d } }))];
 }
 
-describe("a date format", () => {
+describe("date formats in mappings", () => {
   const rows = recordedDates("date-formats").map(([text = "", result = ""]) => {
     return [JSON.parse(text) as string, result] as const;
   });
 
-  it.each(rows.filter(([, result]) => result === "ok"))("%j is stored unchanged", (format) => {
+  it.each(rows.filter(([, result]) => result === "ok"))("accepts %j", (format) => {
     for (const mapping of mappingsWith(format)) {
       expect(JSON.parse(runToEnd(parseMapping(mapping)))).toEqual(mapping);
     }
   });
 
-  it.each(rows.filter(([, result]) => result !== "ok"))("%j is rejected", (format, result) => {
+  it.each(rows.filter(([, result]) => result !== "ok"))("rejects %j", (format, result) => {
     for (const mapping of mappingsWith(format)) {
       expect(() => runToEnd(parseMapping(mapping))).toThrow(result.slice(1));
     }
   });
 
-  it("that an earlier release accepted in a template still applies", () => {
+  it("keeps an invalid format that an earlier release stored in a template", () => {
     const mapping = { properties: { d: { type: "date", format: "yyyy-MM-ddd" } } };
     expect(runToEnd(mappingOfTemplate(mapping))).toEqual(mapping);
   });

@@ -17,7 +17,7 @@ function stray(nodeId: string, shard = 0, allocationId = "stray"): StrayShard {
 }
 
 describe("index.discard", () => {
-  it("records the nodes and shards of an unknown index in a tombstone", () => {
+  it("creates a tombstone for the dangling shards of an index that the cluster lacks", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.upgrade();
     cluster.ok(discard("old", "u", stray("n2", 1), stray("n1", 3), stray("n1", 0)));
@@ -46,7 +46,7 @@ describe("index.discard", () => {
     expect(cluster.state.tombstones.size).toBe(0);
   });
 
-  it("rejects a copy in use, unknown targets, and a node that cannot delete files", () => {
+  it("rejects a copy in use, an unknown shard or node, and a node that cannot delete files", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.upgrade();
     cluster.ok(nodeRegister("g1", { capabilities: [] }));

@@ -65,8 +65,8 @@ function replacing(): Command {
   return { kind: "shard.assign", epoch: 0, ...why, assignments: [assignment] };
 }
 
-describe("before an upgrade is finished", () => {
-  it.each(early)("the error names version %i for %s", (needed, what, command) => {
+describe("feature gates before `upgrade finish`", () => {
+  it.each(early)("requires feature version %i for %s (row %#)", (needed, what, command) => {
     const cluster = new StateFixture();
     const featureVersion = needed === 6 ? 1 : needed - 1;
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion });
@@ -80,7 +80,7 @@ describe("before an upgrade is finished", () => {
     expect(featureGateProblem({ featureVersion: needed }, command)).toBeUndefined();
   });
 
-  it("an index is stored in the old format, and the upgrade does not change its bytes", () => {
+  it("an index is stored in the old format, which the upgrade leaves unchanged", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("a", {}, { aliases: { x: "f" } }));
     const textOf = (): string | undefined => new Map(itemsOf(cluster.state)).get("index/a");
@@ -92,7 +92,7 @@ describe("before an upgrade is finished", () => {
     expect(textOf()).toBe(text);
   });
 
-  it("commands that need a newer feature version leave the state unchanged", () => {
+  it("a command that needs a newer feature version leaves the state unchanged", () => {
     const cluster = new StateFixture();
     const context = { nowMs: 1, uuid: "u".repeat(22), epoch: 1 };
     for (const [, , command] of early) {

@@ -35,8 +35,8 @@ function started(cluster: StateFixture, ...slots: readonly number[]): Command {
   return { kind: "shard.started", items };
 }
 
-describe("an index that is created with a node for each copy", () => {
-  it("is created with all copies assigned and recorded", () => {
+describe("index.create with a target node for each copy", () => {
+  it("assigns the primary and the replica at once", () => {
     const cluster = placed("n1", "n2");
     expect(cluster.copies("logs")).toEqual([
       "0 primary INITIALIZING n1",
@@ -54,7 +54,7 @@ describe("an index that is created with a node for each copy", () => {
     ]);
   });
 
-  it("gets no empty replica on a node without the capability empty_replicas", () => {
+  it("leaves a replica unassigned if its node lacks the capability empty_replicas", () => {
     const cluster = clusterOf(1);
     cluster.ok(nodeRegister("old"));
     const places = placesOf("n1", "old");
@@ -62,7 +62,7 @@ describe("an index that is created with a node for each copy", () => {
     expect(cluster.copy("logs", 1).state).toBe("UNASSIGNED");
   });
 
-  it("gets no empty replica if the primary's node lacks the capability empty_replicas", () => {
+  it("leaves a replica unassigned if the primary's node does not support empty_replicas", () => {
     const cluster = clusterOf(1);
     cluster.ok(nodeRegister("old"));
     const places = placesOf("old", "n1");
@@ -71,8 +71,8 @@ describe("an index that is created with a node for each copy", () => {
   });
 });
 
-describe("empty replicas", () => {
-  it("become in-sync in the entry that starts their primary", () => {
+describe("replicas that are created empty, without peer recovery", () => {
+  it("become in-sync in the log entry that starts their primary", () => {
     const cluster = placed("n1", "n2");
     cluster.ok(started(cluster, 0, 1));
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1", "1 replica STARTED n2"]);
@@ -96,7 +96,7 @@ describe("empty replicas", () => {
     cluster.rejects(started(cluster, 1), "wrong_state");
   });
 
-  it("are refused once the primary was started", () => {
+  it("cannot be assigned after the primary has started", () => {
     const cluster = placed("n1", "n2");
     cluster.ok(started(cluster, 0));
     const place = { slot: 1, nodeId: "n3", allocationId: "id9" } as const;
@@ -104,7 +104,7 @@ describe("empty replicas", () => {
     cluster.rejects(cluster.decide("logs", decision), "wrong_state");
   });
 
-  it("can be assigned in the same entry as the primary", () => {
+  it("can be assigned in the same log entry as the primary", () => {
     const cluster = clusterOf(2);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     const [first, second] = [0, 1].map((slot) =>

@@ -33,7 +33,7 @@ function assignment(nodeId: string, slot = 0): Decision {
   return { action: "assign", slot, nodeId, allocationId: `on-${nodeId}`, source };
 }
 
-describe("the registration of a node with an engine", () => {
+describe("node.register with a storage engine kind", () => {
   it("is rejected until the upgrade is finished", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 17 });
@@ -44,15 +44,19 @@ describe("the registration of a node with an engine", () => {
     expect(cluster.state.nodes.get("e1")?.engineKind).toBe("sqlite-1");
   });
 
-  it.each(["", "x".repeat(1_000), "a\nb"])(
-    "is rejected with a malformed kind (%#)",
-    (engineKind) => {
+  it.each([
+    ["is empty", ""],
+    ["is too long", "x".repeat(1_000)],
+    ["contains a newline", "a\nb"],
+  ])(
+    "is rejected if the kind %s",
+    (_, engineKind) => {
       const { message } = mixed().rejects(nodeRegister("e3", { engineKind }), "invalid_argument");
       expect(message).toContain("engine_kind");
     },
   );
 
-  it("unassigns the copies that the node had with another engine kind", () => {
+  it("unassigns the node's copies if its engine kind has changed", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 1);
     cluster.ok(nodeRegister("n1", sqlite));
@@ -62,7 +66,7 @@ describe("the registration of a node with an engine", () => {
     ]);
   });
 
-  it("blocks resuming the last copy until the node has its former engine kind again", () => {
+  it("prevents the last copy from resuming while its node has a different engine kind", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeRegister("n1", sqlite));
@@ -74,7 +78,7 @@ describe("the registration of a node with an engine", () => {
 });
 
 describe("the engine kind of an index", () => {
-  it("is stored at the first assignment without changing the index version", () => {
+  it("is stored when the first shard is assigned, without changing the index version", () => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs"));
     const { version } = cluster.state;
@@ -82,7 +86,7 @@ describe("the engine kind of an index", () => {
     expect(cluster.state.indices.get("logs")).toMatchObject({ ...sqlite, version });
   });
 
-  it("is not stored in a cluster without engines", () => {
+  it("is not stored if no node reports an engine kind", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.upgrade();
     cluster.startedIndex("logs", 1);
@@ -93,7 +97,7 @@ describe("the engine kind of an index", () => {
   it.each([
     ["e1", "n1", "sqlite-1"],
     ["n1", "e1", undefined],
-  ])("is that of %s if one entry also assigns a shard to %s", (first, second, kind) => {
+  ])("is taken from node %s if the same command then assigns to %s", (first, second, kind) => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs", { numberOfShards: 2 }));
     const command = cluster.decide("logs", assignment(first));
@@ -106,7 +110,7 @@ describe("the engine kind of an index", () => {
     expect(cluster.index("logs").engineKind).toBe(kind);
   });
 
-  it("is that of the first usable node in index.create", () => {
+  it("is taken from the first usable target node in index.create", () => {
     const cluster = mixed();
     const places = ["gone", "e1", "n1", "e2"].map((nodeId, shard) => ({
       shard,
@@ -120,7 +124,7 @@ describe("the engine kind of an index", () => {
     expect(shards.map(({ copies }) => copies[0]?.nodeId)).toEqual(["", "e1", "", "e2"]);
   });
 
-  it("can change while no copy is assigned or has started", () => {
+  it("can change if no copy has ever started and none is assigned", () => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "e1");
@@ -129,7 +133,7 @@ describe("the engine kind of an index", () => {
     expect(cluster.index("logs").engineKind).toBeUndefined();
   });
 
-  it("rejects replicas, moves and forced primaries on nodes of another kind", () => {
+  it("rules out replicas, moves and forced primaries on nodes of another kind", () => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     cluster.assign("logs", 0, "e1");
@@ -148,7 +152,7 @@ describe("the engine kind of an index", () => {
     expectRejected({ action: "stalePrimary", ...place, acceptDataLoss: true });
   });
 
-  it("comes from the nodes of an adopted index, which must agree", () => {
+  it("is taken from the nodes in index.adopt, which must all have the same kind", () => {
     const cluster = mixed();
     expect(cluster.rejects(indexAdopt("logs", ["n1", "e1"]), "wrong_state").message).toContain(
       rule,
@@ -157,7 +161,7 @@ describe("the engine kind of an index", () => {
     expect(cluster.index("logs").engineKind).toBe("sqlite-1");
   });
 
-  it("makes an undelete drop the copies of a node that has changed its kind", () => {
+  it("is enforced by index.undelete, which unassigns copies on nodes of another kind", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 1);
     const { uuid } = cluster.index("logs");
@@ -167,13 +171,13 @@ describe("the engine kind of an index", () => {
     expect(cluster.copies("logs")).toContain("0 replica UNASSIGNED n1 copy_missing");
   });
 
-  it("limits the replicas that a new index can have", () => {
+  it("causes a warning if too few nodes of that kind exist for the replicas", () => {
     const [warning] = newIndexWarnings(mixed().state, indexCreate("logs", { numberOfReplicas: 2 }));
     expect(warning).toMatch(/only 2 data nodes .*needs nodes with engine sqlite-1/);
   });
 
   // `StateFixture` checks after each command that no index has a copy on another kind of node.
-  it("matches the nodes of all its copies after random commands", () => {
+  it("equals the engine kind of every node with a copy, after random commands", () => {
     const kinds = new Set<string | undefined>();
     let rejectedCount = 0;
     for (let seed = 1; seed <= 60; seed += 1) {
@@ -193,8 +197,8 @@ describe("the engine kind of an index", () => {
   });
 });
 
-describe("the checks of a new index count only the nodes of its kind", () => {
-  it("so the index gets a replica even if its preferred tier has only Go nodes", () => {
+describe("checks of a new index in a cluster with mixed engine kinds", () => {
+  it("the index gets a replica even if its preferred tier has only nodes without an engine", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 18 });
     cluster.ok(nodeRegister("go", { capabilities: [] }));
@@ -207,7 +211,7 @@ describe("the checks of a new index count only the nodes of its kind", () => {
     expect(newIndexWarnings(cluster.state, index)).toEqual([]);
   });
 
-  it("so old files on all such nodes reject the index, and files elsewhere are ignored", () => {
+  it("only dangling shards on nodes of the index's engine kind can block its creation", () => {
     const { state } = mixed();
     const withOldFiles = (...nodeIds: string[]): typeof state => {
       const dangling = [{ indexName: "logs", indexUuid: "old", shard: 0 }];

@@ -10,7 +10,7 @@ import { StateFixture } from "../../support/state/state-fixture.js";
 const id = "1524753829371840599";
 
 describe("numbers with more digits than JavaScript keeps", () => {
-  it("survive a merge of mappings, a snapshot, and the start after it", () => {
+  it("are unchanged after a mapping merge and a restore from a snapshot", () => {
     const cluster = new StateFixture();
     cluster.upgrade();
     const field = `{"null_value":${id},"type":"long"}`;

@@ -36,7 +36,7 @@ function refusal(cluster: StateFixture, decision: Decision): string {
   return cluster.rejects(cluster.decide("logs", decision), "wrong_state").message;
 }
 
-describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
+describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with %s", (action) => {
   it("keeps the lost copy in-sync until the forced primary starts, then supersedes it", () => {
     const cluster = lost();
     const { allocationId } = cluster.copy("logs", 1);
@@ -58,14 +58,14 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
   });
 
   it.each([
-    ["its node is lost", (): Command => nodeOffline("n3")],
-    ["its node says good-bye", (): Command => ({ kind: "node.unregister", nodeId: "n3" })],
-    ["it fails", (cluster: StateFixture): Command => failure(cluster, "forced")],
+    ["the target node goes offline", (): Command => nodeOffline("n3")],
+    ["the target node unregisters", (): Command => ({ kind: "node.unregister", nodeId: "n3" })],
+    ["the new primary fails", (cluster: StateFixture): Command => failure(cluster, "forced")],
     [
-      "it is cancelled",
+      "the allocation is cancelled",
       (cluster: StateFixture): Command => cluster.decide("logs", { action: "cancel", slot: 1 }),
     ],
-  ])("reverts to the lost copy, which can be resumed, when %s", (_, command) => {
+  ])("falls back to the lost in-sync copy if %s", (_, command) => {
     const cluster = lost();
     const before = cluster.copy("logs", 1);
     cluster.ok(cluster.decide("logs", force(action)));
@@ -81,7 +81,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
     expect(cluster.shard("logs").primaryTerm).toBe(4);
   });
 
-  it("records the node on which it failed, and can be retried on another node", () => {
+  it("records the node of a failed attempt, and can be retried on another node", () => {
     const cluster = lost();
     cluster.ok(cluster.decide("logs", force(action)));
     cluster.ok(failure(cluster, "forced", { detail: "no space" }));
@@ -102,7 +102,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
     expect(message).toContain("acceptDataLoss");
   });
 
-  it("is refused while a copy is active or initializing as primary, and for a replica", () => {
+  it("is rejected if a copy is active, a primary is initializing, or the slot is a replica", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 1);
     const text = "its copy on node [n1] is active";
@@ -118,7 +118,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
     expect(refusal(cluster, again)).toContain("slot 1 is INITIALIZING, not unassigned");
   });
 
-  it("is refused while the in-sync copy's node is healthy, unless it is reported missing", () => {
+  it("is rejected while a healthy node may still have the in-sync copy", () => {
     const cluster = lost();
     const { allocationId } = cluster.copy("logs", 1);
     cluster.ok(nodeRegister("n2"));
@@ -141,7 +141,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
     cluster.ok(cluster.decide("logs", force(action)));
   });
 
-  it("is refused on nodes that are unknown, offline or no data node, and for a used id", () => {
+  it("is rejected for an unknown, offline or non-data node, or a used allocation ID", () => {
     const cluster = lost();
     const { allocationId } = cluster.copy("logs", 1);
     const decide = (overrides: Partial<Decision>): Command =>
@@ -154,7 +154,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
     cluster.rejects({ ...decide({}), epoch: 9 } as Command, "wrong_state");
   });
 
-  it("discards replicas that were copied from the lost primary", () => {
+  it("cancels replicas that were recovering from the lost primary", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     cluster.assign("logs", 0, "n1");
@@ -169,7 +169,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("%s", (action) => {
     expect(cluster.copy("logs", 1)).toMatchObject({ failedAttempts: 0 });
   });
 
-  it("leaves the lost copy's node in the tombstone if the index is deleted", () => {
+  it("lists the lost copy's node in the tombstone if the index is then deleted", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1"));
@@ -230,7 +230,7 @@ describe("stalePrimary", () => {
     expect(refusal(other, force("stalePrimary", { nodeId: "go" }))).toContain("cannot open files");
   });
 
-  it("can use superseded files, and removes them from the superseded list", () => {
+  it("can reuse a superseded copy, and removes it from the list of copies to delete", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 0);
     cluster.ok(
@@ -243,7 +243,7 @@ describe("stalePrimary", () => {
     expect(cluster.shard("logs").superseded).toEqual([]);
   });
 
-  it("on the lost copy's own node does not mark that node's files as superseded", () => {
+  it("does not mark the lost copy for deletion if the new primary is on the same node", () => {
     const cluster = lost();
     cluster.ok(nodeRegister("n2"));
     const { allocationId } = cluster.copy("logs", 1);
@@ -275,8 +275,8 @@ describe("emptyPrimary", () => {
   });
 });
 
-describe("assign", () => {
-  it("rejects the source stale for primaries and replicas", () => {
+describe("shard.assign with the action assign", () => {
+  it("rejects the recovery source `stale` for primaries and replicas", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     const stale = (slot: number): Decision => {
@@ -290,8 +290,8 @@ describe("assign", () => {
   });
 });
 
-describe("cancel", () => {
-  it("abandons a replica that is being created, without counting a failure", () => {
+describe("shard.assign with the action cancel", () => {
+  it("unassigns an initializing replica without counting a failed attempt", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     cluster.assign("logs", 0, "n1");
@@ -309,7 +309,7 @@ describe("cancel", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n2", allocationId }]);
   });
 
-  it.each([0, 1])("ends the move of the copy in slot %i and releases target files", (slot) => {
+  it.each([0, 1])("aborts the move of copy %i, and marks the target for deletion", (slot) => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const started = cluster.copies("logs");
@@ -323,7 +323,7 @@ describe("cancel", () => {
     });
   });
 
-  it("is refused for a started copy, and for the source of a move, naming the target", () => {
+  it("is rejected for a started copy, and for the source of a move", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     expect(refusal(cluster, { action: "cancel", slot: 0 })).toContain("slot 0 is STARTED");

@@ -28,7 +28,7 @@ function statuses(cluster: StateFixture): readonly string[] {
   ];
 }
 
-describe("health", () => {
+describe("cluster health", () => {
   it("is green without indices", () => {
     expect(clusterHealth(initialState())).toEqual({
       status: "GREEN",
@@ -80,7 +80,7 @@ describe("health", () => {
     expect(statuses(cluster)).toEqual(["GREEN", "GREEN", "GREEN"]);
   });
 
-  it("stays yellow when the node left before a new primary started", () => {
+  it("stays yellow if a node goes offline while it initializes the primary of a new index", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "n1");
@@ -88,7 +88,7 @@ describe("health", () => {
     expect(statuses(cluster)).toEqual(["YELLOW", "YELLOW", "YELLOW"]);
   });
 
-  it("of the cluster is the status of its worst shard", () => {
+  it("is the status of the worst shard", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 0);
     cluster.ok(indexCreate("books"));
@@ -150,7 +150,7 @@ describe("health", () => {
     expect(delayed("logs", lostMs)).toEqual([]);
   });
 
-  it("counts copies by state, and a move as neither missing nor lost", () => {
+  it("counts shard copies by state, and stays green during a relocation", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1, 2);
     const move = { action: "relocate", slot: 1, nodeId: "n3", allocationId: "moved" } as const;
@@ -191,7 +191,7 @@ describe("health", () => {
     expect(clusterHealth(cluster.state)).toMatchObject(expected);
   });
 
-  it("finds indices by alias as they are created and deleted", () => {
+  it("indexNamesOfAlias reflects the creation and deletion of indices", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("b", {}, { aliases: { all: "" } }));
     cluster.ok(indexCreate("a", {}, { aliases: { all: "", constructor: "" } }));

@@ -34,7 +34,7 @@ describe("index.create", () => {
     ]);
   });
 
-  it("refuses a name that is taken by an index or an alias, and an alias that is an index", () => {
+  it("rejects a name that an index or alias has, and an alias named like an index", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("logs", {}, { aliases: { current: "" } }));
     cluster.rejects(indexCreate("logs"), "index_already_exists");
@@ -47,7 +47,7 @@ describe("index.create", () => {
     cluster.ok(indexCreate("current"));
   });
 
-  it("refuses more copies than the cluster may have", () => {
+  it("rejects an index that would exceed the cluster's limit on shard copies", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("one", { numberOfShards: 100, numberOfReplicas: 32 }));
     const one = cluster.index("one");
@@ -97,7 +97,7 @@ describe("index.delete", () => {
     expect(message).toBe("index not found: logs");
   });
 
-  it("checks the expected uuid and version", () => {
+  it("rejects a wrong expected UUID or version", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("logs"));
     const { uuid } = cluster.index("logs");
@@ -138,7 +138,7 @@ describe("index.settings", () => {
   const change = (patch: IndexSettingsPatch) =>
     ({ kind: "index.settings", name: "logs", patch }) as const;
 
-  it("changes the metadata and its version, and no shard", () => {
+  it("updates the index metadata and version, and leaves the shards unchanged", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const shard = cluster.shard("logs");
@@ -179,7 +179,7 @@ describe("index.settings", () => {
     cluster.rejects(change({ custom: many("b") }), "limit_exceeded");
   });
 
-  it("adds unassigned replicas in free slots", () => {
+  it("adds unassigned replicas if the number of replicas increases", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0, 2);
     const { changes } = cluster.apply(change({ numberOfReplicas: 2 }));
@@ -191,7 +191,7 @@ describe("index.settings", () => {
     ]);
   });
 
-  it("removes unassigned replicas first, then initializing ones, then the highest slot", () => {
+  it("removes surplus replicas in this order: unassigned, initializing, started", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 2);
     cluster.ok(change({ numberOfReplicas: 4 }));
@@ -210,7 +210,7 @@ describe("index.settings", () => {
     expect(shard.inSync).toHaveLength(2);
   });
 
-  it("never removes the primary, even if it is in the highest slot", () => {
+  it("never removes the primary as a surplus copy, even if it is last in the list", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot: 1 }));
@@ -218,7 +218,7 @@ describe("index.settings", () => {
     expect(cluster.copies("logs")).toEqual(["1 primary STARTED n2"]);
   });
 
-  it("ends the move of a replica that is removed", () => {
+  it("cancels the relocation of a replica that it removes", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const move = { action: "relocate", slot: 1, nodeId: "n3", allocationId: "moved" } as const;
@@ -262,7 +262,7 @@ describe("index.state", () => {
     expect(cluster.index("logs")).toMatchObject({ state: "open", version: version + 2 });
   });
 
-  it("still allows failover, recovery, setting changes and deletion of a closed index", () => {
+  it("allows failover, recovery, setting changes and deletion of a closed index", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     cluster.ok(set("closed"));

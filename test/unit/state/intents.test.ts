@@ -17,8 +17,8 @@ function noted(nodeId: string, copies: number, bytes: number): Command {
   return { kind: "node.intentNoted", epoch: 1, nodeId, intent: "drain", copies, bytes };
 }
 
-describe("node.intent", () => {
-  it("is stored by kind and node, even for a node that is not registered", () => {
+describe("node.intent (drain, exclude, restart or replace a node)", () => {
+  it("stores one intent per kind and node, even for a node that is not registered", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     cluster.ok(intentSet("n1", { intent: "restart", expiresAtMs: 9_000 }));
@@ -37,7 +37,7 @@ describe("node.intent", () => {
     });
   });
 
-  it("reports the old and new value in one change", () => {
+  it("emits one change event with the old and the new intent", () => {
     const cluster = StateFixture.withNodes(1);
     const first = cluster.apply(intentSet("n1")).changes;
     const before = cluster.state.intents.get("drain/n1");
@@ -46,7 +46,7 @@ describe("node.intent", () => {
     expect(changes).toEqual([{ kind: "intent", key: "drain/n1", before, after: undefined }]);
   });
 
-  it("that is repeated with a new reason keeps its start time and initial amount of work", () => {
+  it("keeps the start time and initial copy count if it is repeated with a new reason", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     cluster.ok(noted("n1", 12, 3_400));
@@ -85,7 +85,7 @@ describe("node.intent", () => {
     cluster.ok(intentSet("n1", { expiresAtMs: cluster.nowMs + 21 }));
   });
 
-  it.each(["drain", "replace"] as const)("refuses a replacement with intent %s", (intent) => {
+  it.each(["drain", "replace"] as const)("rejects a replacement with a %s intent", (intent) => {
     const cluster = StateFixture.withNodes(3);
     const expiresAtMs = cluster.nowMs + 100;
     const replacementId = intent === "replace" ? "n3" : "";
@@ -127,7 +127,7 @@ describe("node.intent", () => {
     expect(apply(full, intentSet("n1", { owner: "bob" }), context).result.ok).toBe(true);
   });
 
-  it("remains after its node unregisters", () => {
+  it("keeps the intent after the node unregisters", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(intentSet("n1", { intent: "restart" }));
     cluster.ok({ kind: "node.unregister", nodeId: "n1" });
@@ -145,7 +145,7 @@ describe("node.intentClear", () => {
     expect(cluster.state.intents.sortedKeys()).toEqual(["exclude/n1"]);
   });
 
-  it("with onlyExpired removes an intent only after its expiry, and checks the epoch", () => {
+  it("removes only an expired intent if onlyExpired is set, and rejects a wrong epoch", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     const tidy = clear("n1", { onlyExpired: true, epoch: 1 });
@@ -161,7 +161,7 @@ describe("node.intentClear", () => {
 });
 
 describe("node.intentNoted", () => {
-  it("is accepted once, in the current epoch, and only for an existing intent", () => {
+  it("records the initial copy and byte counts of an intent once, in the current epoch", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.unchanged(noted("n1", 1, 2));
     cluster.ok(intentSet("n1"));
@@ -177,17 +177,41 @@ describe("the validation of intents", () => {
   const problem = (command: Command): string | undefined => validateCommand(command)?.message;
 
   it.each([
-    [{ nodeId: "" }, "node id must not be empty"],
-    [{ nodeId: "a/b" }, "must not contain"],
-    [{ replacementId: "n2" }, "replacement is only for [replace]; leave it out of [drain]"],
-    [{ intent: "replace" }, "replacement has a bad id"],
-    [{ intent: "replace", replacementId: "a/b" }, "replacement has a bad id"],
-    [{ intent: "replace", replacementId: "n1" }, "replacement is node [n1] itself"],
-    [{ owner: "x".repeat(limits.ownerLengthMax + 1) }, "owner has 129 characters"],
-    [{ reason: "x".repeat(limits.reasonLengthMax + 1) }, "reason has 1025 characters"],
-    [{ reason: "\u0007" }, "reason must not contain control characters"],
-    [{ expiresAtMs: -1 }, "expiry is -1"],
-  ] as const)("refuses %o", (overrides, text) => {
+    ["an empty node ID", { nodeId: "" }, "node id must not be empty"],
+    ["a slash in the node ID", { nodeId: "a/b" }, "must not contain"],
+    [
+      "a replacement node for a drain",
+      { replacementId: "n2" },
+      "replacement is only for [replace]; leave it out of [drain]",
+    ],
+    ["a replace intent without a replacement", { intent: "replace" }, "replacement has a bad id"],
+    [
+      "an invalid replacement ID",
+      { intent: "replace", replacementId: "a/b" },
+      "replacement has a bad id",
+    ],
+    [
+      "a node that replaces itself",
+      { intent: "replace", replacementId: "n1" },
+      "replacement is node [n1] itself",
+    ],
+    [
+      "an owner that is too long",
+      { owner: "x".repeat(limits.ownerLengthMax + 1) },
+      "owner has 129 characters",
+    ],
+    [
+      "a reason that is too long",
+      { reason: "x".repeat(limits.reasonLengthMax + 1) },
+      "reason has 1025 characters",
+    ],
+    [
+      "a control character in the reason",
+      { reason: "\u0007" },
+      "reason must not contain control characters",
+    ],
+    ["a negative expiry", { expiresAtMs: -1 }, "expiry is -1"],
+  ] as const)("rejects %s", (_, overrides, text) => {
     expect(problem(intentSet("n1"))).toBeUndefined();
     expect(problem(intentSet("n1", overrides))).toContain(text);
   });

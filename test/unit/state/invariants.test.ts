@@ -61,8 +61,9 @@ describe("checkState", () => {
     expect(checkState(sound().state)).toEqual([]);
   });
 
-  const broken: readonly (readonly [string, (cluster: StateFixture) => ClusterState])[] = [
+  const broken: readonly (readonly [string, string, (cluster: StateFixture) => ClusterState])[] = [
     [
+      "backups that are not sorted by time",
       "backups are not sorted",
       (c) =>
         withBackups(c, [
@@ -71,6 +72,7 @@ describe("checkState", () => {
         ]),
     ],
     [
+      "two backups of the same version",
       "backups are repeated",
       (c) =>
         withBackups(c, [
@@ -78,103 +80,252 @@ describe("checkState", () => {
           [1, 2],
         ]),
     ],
-    ["is not older than the state", (c) => withBackups(c, [[c.state.version, 1]])],
-    ["does not have one primary", (c) => withSlot(c, 0, { role: "replica" })],
-    ["does not have one primary", (c) => withSlot(c, 1, { role: "primary" })],
-    ["has a target as primary", (c) => withSlot(c, 2, { role: "primary" })],
-    ["has unsorted or equal slots", (c) => withSlot(c, 2, { slot: 1 })],
-    ["has a move without a target", (c) => withSlot(c, 0, { targetSlot: 1 })],
-    ["has a target without a move", (c) => withSlot(c, 2, { relocatesSlot: 1 })],
-    ["has two copies on a node", (c) => withSlot(c, 1, { nodeId: "n1" })],
     [
+      "a backup that is not older than the state",
+      "is not older than the state",
+      (c) => withBackups(c, [[c.state.version, 1]]),
+    ],
+    [
+      "a shard without a primary",
+      "does not have one primary",
+      (c) => withSlot(c, 0, { role: "replica" }),
+    ],
+    [
+      "a shard with two primaries",
+      "does not have one primary",
+      (c) => withSlot(c, 1, { role: "primary" }),
+    ],
+    [
+      "a relocation target that is a primary",
+      "has a target as primary",
+      (c) => withSlot(c, 2, { role: "primary" }),
+    ],
+    [
+      "two copies with the same slot number",
+      "has unsorted or equal slots",
+      (c) => withSlot(c, 2, { slot: 1 }),
+    ],
+    [
+      "a relocation without a target",
+      "has a move without a target",
+      (c) => withSlot(c, 0, { targetSlot: 1 }),
+    ],
+    [
+      "a relocation target without a source",
+      "has a target without a move",
+      (c) => withSlot(c, 2, { relocatesSlot: 1 }),
+    ],
+    [
+      "two copies of a shard on one node",
+      "has two copies on a node",
+      (c) => withSlot(c, 1, { nodeId: "n1" }),
+    ],
+    [
+      "two copies with the same allocation ID",
       "has an allocation id twice",
       (c) => withSlot(c, 2, { allocationId: c.copy("logs", 1).allocationId }),
     ],
-    ["is in-sync exactly when ever started", (c) => withShard(c, { inSync: [] })],
-    ["is in-sync exactly when ever started", (c) => withShard(c, { everStarted: false })],
     [
+      "a started shard with an empty in-sync set",
+      "is in-sync exactly when ever started",
+      (c) => withShard(c, { inSync: [] }),
+    ],
+    [
+      "in-sync copies of a shard that never started",
+      "is in-sync exactly when ever started",
+      (c) => withShard(c, { everStarted: false }),
+    ],
+    [
+      "an active copy that is not in-sync",
       "has an active copy that is not in-sync",
       (c) => withShard(c, { inSync: [c.copy("logs", 0).allocationId] }),
     ],
     [
+      "an unknown ID in the in-sync set",
       "counts a copy as in-sync that it does not have",
       (c) => withShard(c, { inSync: [...c.shard("logs").inSync, "z"] }),
     ],
     [
+      "an unsorted in-sync set",
       "has an unsorted in-sync set",
       (c) => withShard(c, { inSync: [...c.shard("logs").inSync].reverse() }),
     ],
-    ["has a primary without a term", (c) => withShard(c, { primaryTerm: 0 })],
-    ["is newer than the state", (c) => withShard(c, { version: c.state.version + 1 })],
-    ["has another number", (c) => withShard(c, { number: 3 })],
     [
+      "a primary with term 0",
+      "has a primary without a term",
+      (c) => withShard(c, { primaryTerm: 0 }),
+    ],
+    [
+      "a shard version above the state version",
+      "is newer than the state",
+      (c) => withShard(c, { version: c.state.version + 1 }),
+    ],
+    ["a shard with a wrong shard number", "has another number", (c) => withShard(c, { number: 3 })],
+    [
+      "a shard with too few copies",
       "has a wrong number of copies",
       (c) => withShard(c, { copies: c.shard("logs").copies.slice(0, 1) }),
     ],
-    ["which is unknown", (c) => ({ ...c.state, nodes: c.state.nodes.delete("n2") })],
-    ["which is offline", (c) => withNode(c, { status: "offline" })],
-    ["is under another id", (c) => withNode(c, { nodeId: "n7" })],
     [
+      "a copy on an unknown node",
+      "which is unknown",
+      (c) => ({ ...c.state, nodes: c.state.nodes.delete("n2") }),
+    ],
+    ["a copy on an offline node", "which is offline", (c) => withNode(c, { status: "offline" })],
+    [
+      "a node stored under another node's ID",
+      "is under another id",
+      (c) => withNode(c, { nodeId: "n7" }),
+    ],
+    [
+      "unsorted node capabilities",
       "has unsorted capabilities",
       (c) => withNode(c, { capabilities: ["peer_recovery", "fencing"] }),
     ],
     [
+      "unsorted dangling shards",
       "has unsorted dangling shards",
       (c) => withNode(c, { dangling: [dangling("b"), dangling("a")] }),
     ],
-    ["has no holder", (c) => withTombstone(c, {})],
-    ["is not sorted", (c) => withTombstone(c, { n1: [2, 1] })],
-    ["is deleted too", (c) => withTombstone(c, { n1: [0] })],
+    ["a tombstone without nodes", "has no holder", (c) => withTombstone(c, {})],
+    ["a tombstone with unsorted shards", "is not sorted", (c) => withTombstone(c, { n1: [2, 1] })],
+    ["a tombstone for an existing index", "is deleted too", (c) => withTombstone(c, { n1: [0] })],
   ];
-  it.each(broken)("finds a state that %s", (text, breakIt) => {
+  it.each(broken)("reports %s", (_, text, breakIt) => {
     expect(checkState(breakIt(sound())).join("; ")).toContain(text);
   });
 
   const brokenMoves: typeof broken = [
-    ["has a wrong size", (c) => ({ ...c.state, moves: c.state.moves.delete("1") })],
-    ["has a wrong size", (c) => ({ ...c.state, lastMoveSeq: 9 })],
-    ["is under another key", (c) => withMove(c, 2, { seq: 1 })],
-    ["is not among the newest", (c) => withMove(c, 2, { seq: 2 + limits.moveRecordsCountMax })],
-    ["follows a later one", (c) => withMove(c, 2, { previous: 2 })],
-    ["is newer than the state", (c) => withMove(c, 2, { version: c.state.version + 1 })],
-    ["says too much", (c) => withMove(c, 2, { reason: "x".repeat(257) })],
-    ["are none yet", (c) => withShard(c, { lastMoveSeq: 4 })],
-    ["have one of another shard", (c) => withMove(c, 2, { shard: 1 })],
-    ["have one of another shard", (c) => withMove(c, 1, { indexUuid: "x" })],
-    ["have a gap", (c) => withoutMove(c, 2)],
-    ["is under another key", (c) => withIntent(c, { nodeId: "n2" })],
-    ["has a wrong replacement", (c) => withIntent(c, { replacementId: "n2" })],
-    ["has a wrong replacement", (c) => withIntent(c, { kind: "replace" })],
-    ["is replaced by itself", (c) => withIntent(c, { replacementId: "n1" })],
-    ["is noted by half", (c) => withIntent(c, { copiesAtStart: 3 })],
-    ["has a replica that copies from no peer", (c) => withSlot(c, 2, { source: "empty" })],
-    ["has a replica that was forced", (c) => withSlot(c, 2, { former })],
+    [
+      "a missing move record",
+      "has a wrong size",
+      (c) => ({ ...c.state, moves: c.state.moves.delete("1") }),
+    ],
+    [
+      "a lastMoveSeq above the number of move records",
+      "has a wrong size",
+      (c) => ({ ...c.state, lastMoveSeq: 9 }),
+    ],
+    [
+      "a move record stored under a wrong key",
+      "is under another key",
+      (c) => withMove(c, 2, { seq: 1 }),
+    ],
+    [
+      "a move record with a sequence number out of range",
+      "is not among the newest",
+      (c) => withMove(c, 2, { seq: 2 + limits.moveRecordsCountMax }),
+    ],
+    [
+      "a move record that is its own predecessor",
+      "follows a later one",
+      (c) => withMove(c, 2, { previous: 2 }),
+    ],
+    [
+      "a move record with a version above the state version",
+      "is newer than the state",
+      (c) => withMove(c, 2, { version: c.state.version + 1 }),
+    ],
+    [
+      "a move record whose reason is too long",
+      "says too much",
+      (c) => withMove(c, 2, { reason: "x".repeat(257) }),
+    ],
+    [
+      "a shard that refers to a future move record",
+      "are none yet",
+      (c) => withShard(c, { lastMoveSeq: 4 }),
+    ],
+    [
+      "a shard linked to another shard's move record",
+      "have one of another shard",
+      (c) => withMove(c, 2, { shard: 1 }),
+    ],
+    [
+      "a shard linked to another index's move record",
+      "have one of another shard",
+      (c) => withMove(c, 1, { indexUuid: "x" }),
+    ],
+    ["a gap in the move records of a shard", "have a gap", (c) => withoutMove(c, 2)],
+    [
+      "an intent stored under a wrong key",
+      "is under another key",
+      (c) => withIntent(c, { nodeId: "n2" }),
+    ],
+    [
+      "a drain intent with a replacement node",
+      "has a wrong replacement",
+      (c) => withIntent(c, { replacementId: "n2" }),
+    ],
+    [
+      "a replace intent without a replacement node",
+      "has a wrong replacement",
+      (c) => withIntent(c, { kind: "replace" }),
+    ],
+    [
+      "a node that replaces itself",
+      "is replaced by itself",
+      (c) => withIntent(c, { replacementId: "n1" }),
+    ],
+    [
+      "an intent with a copy count but no byte count",
+      "is noted by half",
+      (c) => withIntent(c, { copiesAtStart: 3 }),
+    ],
+    [
+      "a relocation target that is created empty",
+      "has a replica that copies from no peer",
+      (c) => withSlot(c, 2, { source: "empty" }),
+    ],
+    [
+      "a replica that is marked as a forced primary",
+      "has a replica that was forced",
+      (c) => withSlot(c, 2, { former }),
+    ],
   ];
-  it.each(brokenMoves)("finds a state that %s", (text, breakIt) => {
+  it.each(brokenMoves)("reports %s", (_, text, breakIt) => {
     expect(checkState(breakIt(sound())).join("; ")).toContain(text);
   });
 
   const brokenForced: typeof broken = [
-    ["has a primary that copies from a peer", (c) => withSlot(c, 1, { source: "peer" })],
-    ["has a primary that forgot another", (c) => withShard(c, { copies: unforced(c) })],
-    ["has a primary that forgot another", (c) => withShard(c, { everStarted: false })],
-    ["gave up too early", (c) => withShard(c, { inSync: ["forced"] })],
     [
+      "recovers from a peer",
+      "has a primary that copies from a peer",
+      (c) => withSlot(c, 1, { source: "peer" }),
+    ],
+    [
+      "has no record of the lost primary",
+      "has a primary that forgot another",
+      (c) => withShard(c, { copies: unforced(c) }),
+    ],
+    [
+      "is in a shard that never started",
+      "has a primary that forgot another",
+      (c) => withShard(c, { everStarted: false }),
+    ],
+    [
+      "is in-sync before it has started",
+      "gave up too early",
+      (c) => withShard(c, { inSync: ["forced"] }),
+    ],
+    [
+      "reuses the allocation ID of the lost copy",
       "has an allocation id twice",
       (c) => withSlot(c, 1, { allocationId: c.shard("logs").inSync[0] ?? "" }),
     ],
     [
+      "initializes while another copy is active",
       "has a forced primary beside other copies",
       (c) => withSlot(c, 0, { state: "STARTED", nodeId: "n4" }),
     ],
   ];
-  it.each(brokenForced)("finds a forced primary that %s", (text, breakIt) => {
+  it.each(brokenForced)("reports a forced primary that %s", (_, text, breakIt) => {
     const cluster = forced();
     expect(checkState(cluster.state)).toEqual([]);
     expect(checkState(breakIt(cluster)).join("; ")).toContain(text);
   });
 
-  it("finds a primary of stale files in a shard that never held documents", () => {
+  it("reports a stale primary in a shard that has never started", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "n1");
@@ -182,7 +333,7 @@ describe("checkState", () => {
     expect(checkState(state)).toEqual(["shard logs/0 has files before it was started"]);
   });
 
-  it("finds a shard that is served without its primary", () => {
+  it("reports a shard with an active replica but no active primary", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const { nodeId, allocationId } = cluster.copy("logs", 0);
@@ -198,7 +349,7 @@ describe("checkState", () => {
   });
 });
 
-describe("checkDelta", () => {
+describe("checkDelta (invariants between two states)", () => {
   const step = (cluster: StateFixture, change: Partial<ShardRecord>): string => {
     const before = cluster.state;
     const lastMoveSeq = cluster.shard("logs").lastMoveSeq + 1;
@@ -216,7 +367,7 @@ describe("checkDelta", () => {
       return { ...copy, role };
     });
 
-  it("accepts a promotion from the in-sync set in a new term only", () => {
+  it("accepts a promotion only of an in-sync copy, and only in a new primary term", () => {
     const cluster = sound();
     const copies = promoted(cluster, 1);
     expect(step(cluster, { copies, primaryTerm: 2 })).toBe("");
@@ -229,7 +380,7 @@ describe("checkDelta", () => {
     expect(step(cluster, { copies, primaryTerm: 2 })).toContain("not in-sync");
   });
 
-  it("finds copies that appear, disappear or change their role without a record", () => {
+  it("reports copies that disappear or change their role without a move record", () => {
     const cluster = sound();
     const { lastMoveSeq } = cluster.shard("logs");
     const unseen = "moved without a record";
@@ -247,7 +398,7 @@ describe("checkDelta", () => {
     expect(checkDelta({ before: state, after: back, changes }).join()).toContain("went back");
   });
 
-  it("finds a forced primary without a new term, or with other in-sync copies", () => {
+  it("reports a forced primary without a new term, or with other in-sync copies", () => {
     const cluster = forced();
     const started = cluster.shard("logs").copies.map((copy): ShardCopy => {
       const { slot, role, nodeId, allocationId } = copy;
@@ -264,7 +415,7 @@ describe("checkDelta", () => {
     expect(step(cluster, { copies: ordered.copies, primaryTerm: 9 })).toBe("");
   });
 
-  it("finds a version step that does not match the list of changes", () => {
+  it("reports a state version that does not rise by exactly 1 if there are changes", () => {
     const { state } = sound();
     const after = { ...state, version: state.version + 2 };
     const change = { kind: "cluster" } as const;

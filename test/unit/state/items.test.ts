@@ -82,7 +82,7 @@ function step(cluster: StateFixture, run: () => void): StateDelta {
 }
 
 describe("itemsOf", () => {
-  it("returns exactly one item for each record and each shard", () => {
+  it("returns one key-value item per node, index, shard, intent, tombstone and move", () => {
     const keys = [...itemsOf(rich().state)].map(([key]) => key).sort();
     const tombstone = keys.find((key) => key.startsWith("tombstone/"));
     expect(keys).toEqual([
@@ -113,13 +113,13 @@ describe("itemsOf", () => {
     expect(items.get("index/books")).not.toContain('shards":[');
   });
 
-  it("returns only meta and settings for the initial state", () => {
+  it("returns only the keys `meta` and `settings` for the initial state", () => {
     expect([...itemsOf(initialState())].map(([key]) => key)).toEqual(["meta", "settings"]);
   });
 });
 
 describe("itemDelta", () => {
-  it("puts only the shard, its move record and meta when one shard changes", () => {
+  it("writes only the shard, its move record and the key `meta` if one shard changes", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0, 5);
     const delta = step(cluster, () => {
@@ -132,7 +132,7 @@ describe("itemDelta", () => {
     expect(deletes).toEqual([]);
   });
 
-  it("puts and deletes an index with its shards", () => {
+  it("writes and deletes the keys of an index together with those of its shards", () => {
     const cluster = StateFixture.withNodes(1);
     const created = itemDelta(
       step(cluster, () => cluster.ok(indexCreate("a", { numberOfShards: 2 }))),
@@ -145,7 +145,7 @@ describe("itemDelta", () => {
     expect(deleted.puts.map(([key]) => key)).toEqual(["meta"]);
   });
 
-  it("puts metadata without shards when only metadata changed", () => {
+  it("writes no shard keys if only the index metadata changed", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("a", 0, 3);
     const patch = { refreshInterval: "9s" };
@@ -196,7 +196,7 @@ describe("stateFromItems", () => {
     expect(decode([])).toContain("meta");
   });
 
-  it("rejects an item that does not match its key", () => {
+  it("rejects an item whose value is malformed or does not match its key", () => {
     const items = new Map(itemsOf(richer().state));
     const value = (key: string): string => items.get(key) ?? "";
     const newer = `"featureVersion":${String(featureVersionMax + 1)}`;

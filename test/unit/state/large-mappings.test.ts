@@ -47,7 +47,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-it("checking or combining mappings yields at least once per field", () => {
+it("validating or merging a large mapping yields at least once per field", () => {
   const mapping = { properties: fields("f", { type: "long" }) };
   const all = [
     parseMapping(mapping),
@@ -59,7 +59,7 @@ it("checking or combining mappings yields at least once per field", () => {
     expect(countedSteps<unknown>(steps).stepsCount).toBeGreaterThanOrEqual(count);
 });
 
-it("fields with a common dotted prefix are copied only a few times", () => {
+it("parsing many fields with a common dotted prefix copies each field only a few times", () => {
   const fromEntries = vi.spyOn(Object, "fromEntries");
   const text = runToEnd(parseMapping({ properties: fields("a.f", { type: "long" }) }));
   const copiedCount = fromEntries.mock.calls.reduce(
@@ -72,7 +72,7 @@ it("fields with a common dotted prefix are copied only a few times", () => {
   });
 });
 
-it("field aliases are resolved without listing all fields for each", () => {
+it("resolving many field aliases enumerates the fields only once", () => {
   const [properties, listingsCount] = watched({
     ...fields("f", { type: "alias", path: "x" }),
     x: { type: "long" },
@@ -81,7 +81,7 @@ it("field aliases are resolved without listing all fields for each", () => {
   expect(listingsCount()).toBe(1);
 });
 
-it("analyzers are looked up without listing all settings for each field", () => {
+it("looking up the analyzers of many fields enumerates the settings only once", () => {
   const [settings, listingsCount] = watched({ "index.analysis.analyzer.mine.type": "standard" });
   runToEnd(
     requireDefined({ properties: fields("f", { type: "text", analyzer: "mine" }) }, settings),
@@ -89,7 +89,7 @@ it("analyzers are looked up without listing all settings for each field", () => 
   expect(listingsCount()).toBe(1);
 });
 
-it("long lists in _meta are joined in steps, without duplicates", () => {
+it("long lists in _meta are merged incrementally, without duplicates", () => {
   const list = Array.from({ length: count }, (_, at) => at);
   const { result, stepsCount } = countedSteps(
     overlaid({ _meta: { list } }, { _meta: { list: [-1, ...list] } }),
@@ -168,7 +168,7 @@ it("the state machine's merge gives the same result as mergeMappings on whole tr
   fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
-it("a new field does not rewrite the others, but counts toward the limit", () => {
+it("adding a field does not copy the existing fields, and enforces the field limit", () => {
   const cluster = new StateFixture();
   cluster.upgrade();
   const many = Array.from(
@@ -194,7 +194,7 @@ it("a new field does not rewrite the others, but counts toward the limit", () =>
   expect(result).toMatchObject({ message: expect.stringContaining("too many fields") as unknown });
 });
 
-it("a mapping is encoded for gRPC in steps, and its length can be estimated first", () => {
+it("a large mapping is encoded for gRPC incrementally, and its size can be estimated first", () => {
   const mappings =
     mappingText({ properties: fields("f", { properties: { a: { type: "ip" } } }) }) ?? "";
   const { result, stepsCount } = countedSteps(mappingBytesSteps(mappings));

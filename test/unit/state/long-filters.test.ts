@@ -5,7 +5,7 @@ import { filterObjection } from "../../../src/state/nodes/node-attributes.js";
 import { nodeRegister } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
-it("a long filter is read once for all nodes", () => {
+it("the values of a long allocation filter are scanned once, not once per node", () => {
   const cluster = new StateFixture();
   const names = ["n5", "hot-1", "cold-1"];
   for (const name of names) cluster.ok(nodeRegister(name));

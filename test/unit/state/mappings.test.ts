@@ -40,8 +40,8 @@ const books = {
   },
 };
 
-describe("a mapping in OpenSearch's form", () => {
-  it("is returned as it was sent, and gRPC clients get the fields that they know", () => {
+describe("mappings in OpenSearch's JSON format", () => {
+  it("a mapping is returned as sent, and gRPC clients get the subset that gRPC supports", () => {
     const { mappings } = withMapping(books).index("books");
     expect(toMappingTree(mappings)).toEqual(books);
     expect(toFieldMappings(mappings)).toEqual({
@@ -51,7 +51,7 @@ describe("a mapping in OpenSearch's form", () => {
     });
   });
 
-  it("can be merged into a mapping that was created through gRPC", () => {
+  it("an update can be merged into a mapping that was created through gRPC", () => {
     const cluster = new StateFixture();
     cluster.upgrade();
     const properties = { name: leaf("keyword", { index: false }) };
@@ -65,7 +65,7 @@ describe("a mapping in OpenSearch's form", () => {
     expect(toFieldMappings(merged)).toEqual({ ...mappings, year: leaf("date") });
   });
 
-  it("accepts new fields, new multi-fields, and changes of updatable parameters", () => {
+  it("an update can add fields and multi-fields, and change updatable parameters", () => {
     const cluster = withMapping(books);
     const title = { type: "text", analyzer: "english", boost: 2, fields: { en: { type: "text" } } };
     cluster.ok(
@@ -103,26 +103,26 @@ describe("a mapping in OpenSearch's form", () => {
       { title: { type: "text", analyzer: "english", fields: { raw: { type: "text" } } } },
       "mapper [title.raw] cannot be changed from type [keyword] to [text]",
     ],
-  ])("refuses %j", (properties, text) => {
+  ])("the conflicting field update %j is rejected", (properties, text) => {
     const { message } = withMapping(books).rejects(put({ properties }), "invalid_argument");
     expect(message).toContain(text);
   });
 
-  it("rejects a change of _source.enabled", () => {
+  it("an update cannot change _source.enabled", () => {
     const cluster = withMapping(books);
     cluster.ok(put({ _source: { enabled: true } }));
     const off = put({ _source: { enabled: false } });
     expect(cluster.rejects(off, "invalid_argument").message).toContain(`[_source] ${conflict}`);
   });
 
-  it("is rejected for an unknown index or a wrong expected UUID", () => {
+  it("an update is rejected for an unknown index or a wrong expected UUID", () => {
     const cluster = withMapping(books);
     const more = put({ properties: { x: { type: "long" } } });
     cluster.rejects({ ...more, name: "none" }, "index_not_found");
     cluster.rejects({ ...more, expectedUuid: "another" }, "version_conflict");
   });
 
-  it("is rejected if the merged mapping has too many fields or characters", () => {
+  it("an update is rejected if the merged mapping has too many fields or characters", () => {
     const fields = (from: number, count: number): object =>
       Object.fromEntries(
         Array.from({ length: count }, (_, at) => [`f${String(from + at)}`, { type: "long" }]),
@@ -141,33 +141,54 @@ describe("a mapping in OpenSearch's form", () => {
     expect(long.rejects(put(large("b")), "limit_exceeded").message).toContain("characters");
   });
 
-  it.each<readonly [unknown, string]>([
-    [undefined, "must be an object"],
-    [{ propertis: {} }, "unsupported parameters:  [propertis : {}]"],
-    [{ properties: 1 }, "properties must be a map type"],
-    [{ properties: { a: 1 } }, "Expected map for property [fields] on field [a]"],
-    [{ properties: { a: {} } }, "No type specified for field [a]"],
+  it.each<readonly [string, unknown, string]>([
+    ["a missing mapping", undefined, "must be an object"],
+    ["an unknown root parameter", { propertis: {} }, "unsupported parameters:  [propertis : {}]"],
+    ["properties that are not an object", { properties: 1 }, "properties must be a map type"],
     [
+      "a field that is not an object",
+      { properties: { a: 1 } },
+      "Expected map for property [fields] on field [a]",
+    ],
+    ["a field without a type", { properties: { a: {} } }, "No type specified for field [a]"],
+    [
+      "a dotted field below a text field",
       { properties: { a: { type: "text" }, "a.b": { type: "text" } } },
       "from type [text] to [object]",
     ],
-    [JSON.parse(`{"_meta":${"[".repeat(200)}${"]".repeat(200)}}`), "nest too deep"],
-    [{ properties: { [`a${".a".repeat(60)}`]: { type: "text" } } }, "too many dots"],
-  ])("is refused before it is proposed: %j", (given, text) => {
+    [
+      "_meta that is nested too deeply",
+      JSON.parse(`{"_meta":${"[".repeat(200)}${"]".repeat(200)}}`),
+      "nest too deep",
+    ],
+    [
+      "a field name with too many dots",
+      { properties: { [`a${".a".repeat(60)}`]: { type: "text" } } },
+      "too many dots",
+    ],
+  ])("request validation rejects %s", (_, given, text) => {
     expect(() => runToEnd(parseMapping(given))).toThrow(text);
   });
 
-  it.each<readonly [string, string]>([
-    ["", "canonical JSON"],
-    ["[]", "canonical JSON"],
-    ['{"b":1,"a":1}', "canonical JSON"],
-    [`{"a":${"[".repeat(100_000)}${"]".repeat(100_000)}}`, "canonical JSON"],
-    ['{"properties":1}', "in an object"],
-    ['{"properties":{"a":1}}', "must be an object"],
-    ['{"properties":{"a":{"type":1}}}', "must be a string"],
-    ['{"properties":{"":{"type":"text"}}}', "field name must not be empty"],
-    ['{"properties":{"a":{"fields":[],"type":"text"}}}', "in an object"],
-  ])("is refused by apply: %j", (mapping, text) => {
+  it.each<readonly [string, string, string]>([
+    ["an empty text", "", "canonical JSON"],
+    ["an array", "[]", "canonical JSON"],
+    ["JSON with unsorted keys", '{"b":1,"a":1}', "canonical JSON"],
+    [
+      "JSON that is nested too deeply",
+      `{"a":${"[".repeat(100_000)}${"]".repeat(100_000)}}`,
+      "canonical JSON",
+    ],
+    ["properties that are not an object", '{"properties":1}', "in an object"],
+    ["a field that is not an object", '{"properties":{"a":1}}', "must be an object"],
+    ["a type that is not a string", '{"properties":{"a":{"type":1}}}', "must be a string"],
+    ["an empty field name", '{"properties":{"":{"type":"text"}}}', "field name must not be empty"],
+    [
+      "multi-fields in an array",
+      '{"properties":{"a":{"fields":[],"type":"text"}}}',
+      "in an object",
+    ],
+  ])("the state machine rejects %s", (_, mapping, text) => {
     const cluster = withMapping(books);
     const command = { kind: "index.mappings", name: "books", mapping } as const;
     expect(cluster.rejects(command, "invalid_argument").message).toContain(text);

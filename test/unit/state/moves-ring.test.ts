@@ -30,7 +30,7 @@ function chain(cluster: StateFixture, name: string, shard = 0): readonly MoveRec
   }
 }
 
-describe("a move record", () => {
+describe("the history of shard moves", () => {
   it("records action, copy, source, target, time, reason, initiator and plan", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
@@ -97,16 +97,19 @@ describe("a move record", () => {
       (): Command => ({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 0 } }),
     ],
   ];
-  it.each(causes)("of a copy that is %s says [%s], by %s", (event, reason, origin, command) => {
-    const cluster = StateFixture.withNodes(2);
-    cluster.startedIndex("logs", 1);
-    const { allocationId } = cluster.copy("logs", 1);
-    cluster.ok(command(cluster));
-    expect(newest(cluster)).toMatchObject({ event, reason, origin, plan: "", allocationId });
-    expect(newest(cluster)).toMatchObject({ fromNode: "n2", toNode: "", slot: 1 });
-  });
+  it.each(causes)(
+    "records a %s copy with the reason %j and the origin %j",
+    (event, reason, origin, command) => {
+      const cluster = StateFixture.withNodes(2);
+      cluster.startedIndex("logs", 1);
+      const { allocationId } = cluster.copy("logs", 1);
+      cluster.ok(command(cluster));
+      expect(newest(cluster)).toMatchObject({ event, reason, origin, plan: "", allocationId });
+      expect(newest(cluster)).toMatchObject({ fromNode: "n2", toNode: "", slot: 1 });
+    },
+  );
 
-  it("of a promotion follows the record of the lost primary, and has the same reason", () => {
+  it("records a promotion after the loss of the primary, with the same reason", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     cluster.ok(nodeOffline("n1"));
@@ -161,8 +164,8 @@ describe("the chain of move records of a shard", () => {
   });
 });
 
-describe("the ring of move records", () => {
-  it("overwrites the oldest record when full, reports the change, and can be decoded", () => {
+describe("the ring buffer of move records", () => {
+  it("overwrites the oldest record when it is full", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const size = limits.moveRecordsCountMax;

@@ -32,7 +32,7 @@ describe("node.register", () => {
     });
   });
 
-  it("increments the incarnation, keeps the join time, and stores new values", () => {
+  it("updates a known node and increments its incarnation, but keeps its join time", () => {
     const cluster = StateFixture.withNodes(1);
     const joinedAtMs = cluster.nowMs;
     cluster.ok(nodeRegister("n1"));
@@ -41,7 +41,7 @@ describe("node.register", () => {
     expect(cluster.state.nodes.get("n1")).toMatchObject(expected);
   });
 
-  it("leaves the copies of a node that was not offline as they are", () => {
+  it("leaves the shard copies unchanged if a healthy node registers again", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     cluster.ok(indexCreate("books"));
@@ -62,7 +62,7 @@ describe("node.register", () => {
 });
 
 describe("node.unregister", () => {
-  it("removes the node, and its copies become unassigned with their ids kept", () => {
+  it("removes the node, and unassigns its copies but keeps their allocation IDs", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const { allocationId } = cluster.copy("logs", 1);
@@ -82,7 +82,7 @@ describe("node.unregister", () => {
   });
 });
 
-describe("node.verdict", () => {
+describe("node.verdict (the result of a health check)", () => {
   it("sets the status and reason, and unassigns copies only if the node is offline", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
@@ -99,7 +99,7 @@ describe("node.verdict", () => {
     expect(cluster.state.nodes.get("n1")?.statusReason).toBe("still silent");
   });
 
-  it("is refused for another epoch, an unknown node, or an earlier registration", () => {
+  it("is rejected for a wrong leader epoch, an unknown node, or an old node incarnation", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.rejects(nodeOffline("n1", { epoch: 0 }), "wrong_state");
     cluster.rejects(nodeOffline("n1", { epoch: 2 }), "wrong_state");
@@ -110,13 +110,13 @@ describe("node.verdict", () => {
     cluster.ok(nodeOffline("n1", { incarnation: 2 }));
   });
 
-  it("cuts a long reason instead of refusing the verdict", () => {
+  it("truncates a long reason instead of rejecting the command", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(nodeOffline("n1", { reason: "x".repeat(5_000) }));
     expect(cluster.state.nodes.get("n1")?.statusReason).toHaveLength(limits.detailLengthMax);
   });
 
-  it("unassigns the node's copies of all indices in one version, and is idempotent", () => {
+  it("unassigns all copies of an offline node in one state version, and is idempotent", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("a", 1, 3);
     cluster.startedIndex("b", 1, 2);
@@ -152,7 +152,7 @@ describe("node.dangling", () => {
     dangling: list,
   });
 
-  it("replaces the list, sorted and without repetitions", () => {
+  it("replaces the node's list of dangling shards, sorted and without duplicates", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(command([dangling("b", 1), dangling("a", 10), dangling("a", 9), dangling("b", 1)]));
     expect(cluster.state.nodes.get("n1")?.dangling).toEqual([

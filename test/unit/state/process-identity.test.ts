@@ -35,7 +35,7 @@ function failed(cluster: StateFixture, process: ReportingProcess): ShardFailed {
   return { kind: "shard.failed", epoch: 0, items: [{ ...item, reason: "allocation_failed" }] };
 }
 
-describe("the registered process", () => {
+describe("the process UUID of a data node", () => {
   it("is stored with the node, and replaced by the next registration", () => {
     const cluster = creating();
     expect(cluster.state.nodes.get("n1")?.processUuid).toBe("first");
@@ -45,7 +45,7 @@ describe("the registered process", () => {
     expect(cluster.state.nodes.get("n1")?.processUuid).toBe("");
   });
 
-  it("can report copies as started or failed, but a replaced process cannot", () => {
+  it("only the last registered process can report copies as started or failed", () => {
     const cluster = creating();
     cluster.ok(nodeRegister("n1", { processUuid: "second" }));
     cluster.rejects(started(cluster, first), "wrong_state");
@@ -58,19 +58,19 @@ describe("the registered process", () => {
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("is not checked for a report that names no process", () => {
+  it("is not checked if a shard report has no process UUID", () => {
     const cluster = creating();
     cluster.ok(started(cluster));
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("matches no report for a node that is unknown or registered without a process UUID", () => {
+  it("a report with a process UUID is rejected if the node is unknown or has no such UUID", () => {
     const cluster = creating();
     cluster.rejects(started(cluster, { nodeId: "n9", processUuid: "first" }), "node_not_found");
     cluster.rejects(started(cluster, { nodeId: "n2", processUuid: "first" }), "wrong_state");
   });
 
-  it("can unregister the node, but a replaced process cannot", () => {
+  it("only the last registered process can unregister the node", () => {
     const cluster = creating();
     cluster.ok(nodeRegister("n1", { processUuid: "second" }));
     cluster.unchanged({ kind: "node.unregister", nodeId: "n1", processUuid: "first" });
@@ -79,7 +79,7 @@ describe("the registered process", () => {
     expect(cluster.state.nodes.has("n1")).toBe(false);
   });
 
-  it("is rejected if its UUID is too long, or is empty in a report", () => {
+  it("is rejected if it is too long, or is empty in a report", () => {
     const long = "x".repeat(limits.uuidLengthMax + 1);
     const cluster = creating();
     expect(validateCommand(nodeRegister("n1", { processUuid: long }))?.code).toBe(

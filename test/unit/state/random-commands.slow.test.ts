@@ -416,7 +416,7 @@ const allowed = new Set(
   ]),
 );
 
-describe("random histories", () => {
+describe("random command sequences", () => {
   const seen = new Set<string>();
   const events = new Set<string>();
   const outcomes = new Set<string>();
@@ -452,7 +452,7 @@ describe("random histories", () => {
     );
   }, 60_000);
 
-  it("cover every transition between copy stages that one entry can make", () => {
+  it("cover every allowed state transition of a shard copy", () => {
     const missing = [...allowed].filter((each) => {
       const [from, to] = each.split(">");
       return from !== "absent" && from !== to && !seen.has(each);

@@ -24,39 +24,43 @@ const awareness = "cluster.routing.allocation.awareness";
 const filter = "routing.allocation.exclude._name";
 
 const cases: Readonly<Record<string, Case>> = {
-  "as many copies as nodes": { index: { numberOfReplicas: 3 }, warns: undefined },
-  "no data node yet": { nodes: [], warns: undefined },
-  "an offline node, which can return": {
+  "does not warn if each copy has a node": { index: { numberOfReplicas: 3 }, warns: undefined },
+  "does not warn if there is no data node yet": { nodes: [], warns: undefined },
+  "does not warn if a needed node is only offline": {
     nodes: [{}, {}, {}, { status: "offline" }],
     index: { numberOfReplicas: 3 },
     warns: undefined,
   },
-  "more copies than nodes": {
+  "warns if there are more copies than nodes": {
     warns:
       /^2 of 5 replicas of each shard of index \[wide\] can never be allocated, because only 4 data nodes can have a copy: add such nodes, or set index\.number_of_replicas=3$/,
   },
-  "one data node": { nodes: [{}], index: { numberOfReplicas: 1 }, warns: /^1 of 1 replica .*=0$/ },
-  "a tier with too few nodes": {
+  "warns about a replica if there is only one data node": {
+    nodes: [{}],
+    index: { numberOfReplicas: 1 },
+    warns: /^1 of 1 replica .*=0$/,
+  },
+  "warns if the tier has too few nodes": {
     nodes: [{ tier: "hot" }, { tier: "hot" }, { tier: "cold" }],
     index: { numberOfReplicas: 2, tiering: { defaultTier: "hot", tierRules: {} } },
     warns: /^1 of 2 replicas .* 2 data nodes .*tier \[cold\]/,
   },
-  "a filter of the cluster": {
+  "warns if a cluster filter excludes too many nodes": {
     cluster: { [`cluster.${filter}`]: "n1,n2" },
     index: { numberOfReplicas: 2 },
     warns: /^1 of 2 replicas .* 2 data nodes .*matches \[cluster\.routing/,
   },
-  "a filter of the index": {
+  "warns if an index filter excludes too many nodes": {
     index: { numberOfReplicas: 3, custom: { [`index.${filter}`]: "n1" } },
     warns: /^1 of 3 replicas .* 3 data nodes .*matches \[index\.routing/,
   },
-  "nodes without an awareness label": {
+  "warns if a needed node lacks the awareness label": {
     nodes: [...zones, {}],
     cluster: { [`${awareness}.attributes`]: "zone" },
     index: { numberOfReplicas: 4 },
     warns: /^1 of 4 replicas .*has no label \[zone\]/,
   },
-  "places that are kept for an absent zone": {
+  "warns if forced awareness reserves a copy for a zone without nodes": {
     nodes: zones.slice(0, 2),
     cluster: {
       [`${awareness}.attributes`]: "zone",
@@ -65,13 +69,13 @@ const cases: Readonly<Record<string, Case>> = {
     index: { numberOfReplicas: 1 },
     warns: /^1 of 1 replica .*each value of \[zone\] can hold 1 copy/,
   },
-  "nodes on one host": {
+  "warns if same_shard.host is set and all nodes share a host": {
     nodes: [{ host: "10.0.0.1" }, { host: "10.0.0.1" }],
     cluster: { "cluster.routing.allocation.same_shard.host": "true" },
     index: { numberOfReplicas: 1 },
     warns: /^1 of 1 replica .*on 1 host \[cluster.*same_shard\.host=true\]/,
   },
-  "a limit for each node": {
+  "warns if total_shards_per_node is too low": {
     index: {
       numberOfShards: 4,
       numberOfReplicas: 1,
@@ -79,17 +83,17 @@ const cases: Readonly<Record<string, Case>> = {
     },
     warns: /^4 of 8 copies .* can never .*total_shards_per_node=1\]/,
   },
-  "allocation that is switched off": {
+  "warns if the allocation of replicas is disabled": {
     cluster: { "cluster.routing.allocation.enable": "primaries" },
     index: { numberOfReplicas: 1 },
     warns: /^replicas .* stay unassigned while cluster\.routing\.allocation\.enable=primaries$/,
   },
-  "a node that is being emptied": {
+  "warns if a needed node is being drained": {
     drained: "n1",
     index: { numberOfReplicas: 3 },
     warns: /^1 of 3 replicas .*\[n1\] has the intent drain/,
   },
-  "nodes that cannot copy shards": {
+  "warns if a needed node does not support peer recovery": {
     nodes: [{}, {}, { capabilities: [] }],
     index: { numberOfReplicas: 2 },
     warns: /^1 of 2 replicas .*\[n3\] cannot copy/,
@@ -103,8 +107,8 @@ function stateOf({ nodes = four, cluster: settings = {}, drained }: Case): Clust
   return { ...cluster.state, settings };
 }
 
-describe("a new index", () => {
-  it.each(Object.entries(cases))("gets a warning only if copies cannot be placed: %s", (_, one) => {
+describe("newIndexWarnings", () => {
+  it.each(Object.entries(cases))("%s", (_, one) => {
     const settings = indexSettings({ numberOfReplicas: 5, ...one.index });
     const found = newIndexWarnings(stateOf(one), { name: "wide", settings });
     if (one.warns === undefined) expect(found).toEqual([]);

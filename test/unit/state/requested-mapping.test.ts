@@ -6,10 +6,10 @@ import { overlaid } from "../../../src/state/mappings/requested-mapping.js";
 
 const keyword = { type: "keyword" };
 
-describe("the mapping of a later template", () => {
+describe("merging the mappings of two templates", () => {
   it.each([
     [
-      "adds to _meta at every level",
+      "merges _meta recursively",
       { _meta: { o: { p: 1, same: 1 }, list: [1, 2], own: 1 } },
       { _meta: { o: { q: 2, same: 2 }, list: [2, 3] } },
       { _meta: { o: { p: 1, q: 2, same: 2 }, list: [1, 2, 3], own: 1 } },
@@ -21,7 +21,7 @@ describe("the mapping of a later template", () => {
       { _meta: { steps: [{ c: 1 }, { a: { x: 1, y: 2 } }, { b: 1 }] } },
     ],
     [
-      "replaces a dynamic template at its position",
+      "replaces a dynamic template of the same name, and keeps its position",
       { dynamic_templates: [{ a: { match: "a*" } }, { b: { match: "b*" } }] },
       { dynamic_templates: [{ c: { match: "c*" } }, { a: { match: "*" } }] },
       {
@@ -29,7 +29,7 @@ describe("the mapping of a later template", () => {
       },
     ],
     [
-      "adds to the fields of an object, and replaces other fields",
+      "merges the properties of object fields, and replaces other fields",
       {
         properties: { o: { dynamic: "true", properties: { a: keyword } }, f: keyword, g: keyword },
       },
@@ -43,7 +43,7 @@ describe("the mapping of a later template", () => {
       },
     ],
     [
-      "replaces parameters and metadata fields",
+      "takes root parameters and metadata fields from the later template",
       { dynamic: "true", _source: { excludes: ["a"] }, date_detection: false },
       { dynamic: "strict", _source: { enabled: true } },
       { dynamic: "strict", _source: { enabled: true }, date_detection: false },
@@ -58,7 +58,7 @@ describe("the mapping of a later template", () => {
     [keyword, { properties: { a: keyword } }, "[keyword] and [object]"],
     [{ type: "nested" }, keyword, "[nested] and [keyword]"],
     [{ type: "nested" }, { type: "object" }, "[nested] and [object]"],
-  ])("cannot turn %j into %j", (below, above, types) => {
+  ])("fails if a field is %j in one template and %j in the other", (below, above, types) => {
     const within = (field: object): object => ({ properties: { o: { properties: { f: field } } } });
     expect(() => runToEnd(overlaid(within(below) as never, within(above) as never))).toThrow(
       `templates define field [o.f] with the types ${types}`,

@@ -121,8 +121,8 @@ function isDefault({ form, fallback }: OwnedSetting, value: string): boolean {
   return JSON.stringify(form.parse(text)) === JSON.stringify(fallback);
 }
 
-describe("a setting", () => {
-  it("of the table takes effect, is reported as having no effect, or is rejected", () => {
+describe("validation of settings", () => {
+  it("each known setting has an effect, is reported as having none, or is rejected", () => {
     const accepted = new Set<string>();
     for (const { scope, row } of rows) {
       for (const value of texts) {
@@ -142,7 +142,7 @@ describe("a setting", () => {
     expect(never.map(({ row }) => row.key)).toEqual([]);
   });
 
-  it("of the cluster is used in src/, not only listed in tables", () => {
+  it("each cluster setting is read by code in src/, unless it is marked as stored only", () => {
     const folder = new URL("../../../src/", import.meta.url);
     const source = readdirSync(folder, { recursive: true, encoding: "utf8" })
       .filter(
@@ -159,7 +159,7 @@ describe("a setting", () => {
     expect(unused, "read these settings with `settingValue`").toEqual([]);
   });
 
-  it("with up to two typos in its name is rejected with a suggestion", () => {
+  it("a name with up to two typos is rejected with a suggestion", () => {
     const letter = fc.constantFrom("a", "e", "x", "_", ".");
     const edit = fc.record({
       at: fc.nat(),
@@ -185,7 +185,7 @@ describe("a setting", () => {
     ["cluster", "cluster.name"],
     ["index", "index.max_result_window"],
     ["index", "note"],
-  ] as const)("of the %s with a custom name is kept and reported as unused: %s", (scope, name) => {
+  ] as const)("the unused %s setting %s is accepted with a warning", (scope, name) => {
     expect(give(scope, name, "x")).toEqual({ refused: false, changed: false, warned: true });
   });
 });
@@ -283,7 +283,7 @@ it.each([
   ["index.mapping.field_name_length.limit", "5", false],
   ["index.mapping.nested_objects.limit", "5", true],
   ["hidden", "true", true],
-])("%s=%s has a warning only if masters ignore it: %s", (name, value, warned) => {
+])("accepts the index setting %s=%s (warns of no effect: %s)", (name, value, warned) => {
   expect(give("index", name, value)).toMatchObject({ refused: false, warned });
 });
 

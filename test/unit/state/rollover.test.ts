@@ -23,7 +23,7 @@ function rollover(name: string, indexName: string, more: Partial<IndexCreate> = 
 }
 
 describe("a rollover", () => {
-  it("moves an alias of one index, with its filter and options", () => {
+  it("moves the alias to the new index, with its filter and options", () => {
     const options = { logs: { indexRouting: "1" } };
     const old = indexCreate("a", {}, { aliases: { logs: filter, b: "" }, aliasOptions: options });
     const cluster = clusterWith(old);

@@ -64,8 +64,8 @@ const names = `
   warmer.enabled write.wait_for_active_shards
 `;
 
-describe("a setting of an index", () => {
-  it.each(names.trim().split(/\s+/))("index.%s is known", (name) => {
+describe("index setting names of OpenSearch", () => {
+  it.each(names.trim().split(/\s+/))("accepts index.%s", (name) => {
     for (const spelling of [`index.${name}`, name]) {
       const judged = checkSetting("index", spelling, null);
       expect(typeof judged === "string" ? judged : "", spelling).toBe("");
@@ -77,7 +77,7 @@ describe("a setting of an index", () => {
     "index.highlihgt.max_analyzed_offset",
     "index.request.cache.enable",
     "index.blocks.reed",
-  ])("with the misspelled name %s is not accepted", (name) => {
+  ])("does not accept the misspelled name %s", (name) => {
     const isRefused = typeof checkSetting("index", name, null) === "string";
     expect(isRefused || !isAcceptedSetting("index", name, null)).toBe(true);
   });

@@ -38,8 +38,8 @@ function pass(cluster: StateFixture, ms: number): void {
   cluster.ok(expire);
 }
 
-describe("before the upgrade is finished", () => {
-  it("settings change as in older releases, without a history", () => {
+describe("cluster settings before `upgrade finish`", () => {
+  it("a change records no history, and expiry and revert are rejected", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 9 });
     cluster.ok({ kind: "cluster.settings", changes: { a: "1" } });
@@ -50,7 +50,7 @@ describe("before the upgrade is finished", () => {
   });
 });
 
-describe("a setting that expires", () => {
+describe("a temporary cluster setting", () => {
   it("gets its old value back at its expiry, and not before", () => {
     const cluster = upgraded();
     cluster.ok(set({ a: "old" }));
@@ -65,7 +65,7 @@ describe("a setting that expires", () => {
     expect(cluster.state.settingsHistory.records.at(-1)).toMatchObject({ cause: "expiry" });
   });
 
-  it("returns to the permanent value after it was extended", () => {
+  it("returns to the original value after two temporary values in a row", () => {
     const cluster = upgraded();
     cluster.ok(set({ [enable]: "none" }, hourMs));
     cluster.ok(set({ [enable]: "primaries" }, 3 * hourMs));
@@ -75,7 +75,7 @@ describe("a setting that expires", () => {
     expect(cluster.state.settings).toEqual({});
   });
 
-  it.each(["none", "primaries"])("stays after it is set to %s without expiry", (value) => {
+  it.each(["none", "primaries"])("becomes permanent if set to %j without an expiry", (value) => {
     const cluster = upgraded();
     cluster.ok(set({ [enable]: "none" }, hourMs));
     cluster.ok(set({ [enable]: value }));
@@ -83,7 +83,7 @@ describe("a setting that expires", () => {
     expect(cluster.state.settings).toEqual({ [enable]: value });
   });
 
-  it("is rejected if the watermarks would be out of order afterwards", () => {
+  it("prevents a change that would leave the disk watermarks out of order after the expiry", () => {
     const cluster = upgraded();
     cluster.ok(set({ [high]: "94%" }, hourMs));
     for (const command of [set({ [low]: "92%" }), set({ [low]: "92%" }, 2 * hourMs)]) {
@@ -93,11 +93,11 @@ describe("a setting that expires", () => {
     cluster.ok(set({ [low]: "92%" }, hourMs / 2));
   });
 
-  it.each([999, limits.settingExpiryMsMax + 1])("is rejected with a time of %i ms", (ms) => {
+  it.each([999, limits.settingExpiryMsMax + 1])("is rejected with a lifetime of %i ms", (ms) => {
     expect(upgraded().rejects(set({ a: "1" }, ms), "invalid_argument").message).toContain("1000");
   });
 
-  it("restores both layers of a transient setting, unless the setting was changed again", () => {
+  it("restores the transient and persistent values at expiry, unless it was overwritten", () => {
     for (const isChanged of [false, true]) {
       const cluster = upgraded();
       cluster.ok(set(layeredChanges({}, { persistent: { a: "p" }, transient: { a: "t" } })));
@@ -111,7 +111,7 @@ describe("a setting that expires", () => {
   });
 });
 
-describe("a revert", () => {
+describe("cluster.revertSettings", () => {
   it("undoes one change, and leaves later changes of other settings", () => {
     const cluster = upgraded();
     cluster.ok(set({ a: "1", b: "1" }));
@@ -123,14 +123,14 @@ describe("a revert", () => {
     cluster.unchanged(revert(version));
   });
 
-  it("is rejected if a setting was changed again, with the version of that change", () => {
+  it("is rejected if the setting was changed later, and names the later version", () => {
     const cluster = upgraded();
     for (const a of ["1", "2", "3"]) cluster.ok(set({ a }));
     expect(cluster.rejects(revert(2), "version_conflict").message).toContain("again in version 3");
     expect(cluster.rejects(revert(9), "invalid_argument").message).toContain("settings history");
   });
 
-  it.each([0, 2 * hourMs])("never makes a temporary value permanent, after %i ms", (ms) => {
+  it.each([0, 2 * hourMs])("keeps a temporary value's expiry if run %i ms later", (ms) => {
     const cluster = upgraded();
     cluster.ok(set({ [enable]: "none" }, hourMs));
     cluster.ok(set({ [enable]: "primaries" }));
@@ -141,7 +141,7 @@ describe("a revert", () => {
     expect(cluster.state.settings).toEqual({});
   });
 
-  it("of an expiry is rejected", () => {
+  it("refuses to revert an expiry", () => {
     const cluster = upgraded();
     cluster.ok(set({ a: "1" }, hourMs));
     pass(cluster, hourMs);
@@ -149,8 +149,8 @@ describe("a revert", () => {
   });
 });
 
-describe("the history", () => {
-  it("has the user, the time and the old value", () => {
+describe("the history of cluster settings", () => {
+  it("records the user, the time and the old value of a change", () => {
     const cluster = upgraded();
     cluster.ok(set({ a: "1" }));
     cluster.ok(set({ a: "2" }));
@@ -160,7 +160,7 @@ describe("the history", () => {
     });
   });
 
-  it("keeps the newest records within its limits", () => {
+  it("drops the oldest records if it exceeds its count or size limit", () => {
     const cluster = upgraded();
     cluster.isThorough = false;
     const count = (): number => cluster.state.settingsHistory.records.length;
@@ -173,7 +173,7 @@ describe("the history", () => {
     expect(cluster.state.settings).toEqual({ a: "209" });
   });
 
-  it("can always revert the last change, and settings stay valid, in random histories", () => {
+  it("allows the last change to be reverted after any random sequence of changes", () => {
     const value = fc.constantFrom(null, "80%", "88%", "92%", "94%");
     const step = fc.record({
       changes: fc.dictionary(fc.constantFrom(low, high, "a"), value, { noNullPrototype: true }),

@@ -38,7 +38,7 @@ function started(replicas = 1, nodes = 3): StateFixture {
   return cluster;
 }
 
-describe("assign", () => {
+describe("shard.assign with the action assign", () => {
   it("assigns an empty primary in a new term", () => {
     const cluster = fresh();
     cluster.ok(cluster.decide("logs", toNode(0, "n1", "empty")));
@@ -88,7 +88,7 @@ describe("assign", () => {
     });
   });
 
-  it("initializes a replica from its peer without changing the term", () => {
+  it("initializes a replica by peer recovery without changing the primary term", () => {
     const cluster = fresh();
     cluster.assign("logs", 0, "n1");
     cluster.start("logs", 0);
@@ -97,7 +97,7 @@ describe("assign", () => {
     expect(cluster.shard("logs").primaryTerm).toBe(1);
   });
 
-  it("refuses a wrong source, an unsuitable node, and an unknown or assigned slot", () => {
+  it("rejects a wrong recovery source, an unsuitable node, and an unknown or assigned copy", () => {
     const cluster = fresh();
     cluster.ok(nodeRegister("go", { capabilities: [] }));
     cluster.ok(nodeRegister("ingest", { nodeType: "ingest" }));
@@ -147,7 +147,7 @@ describe("assign", () => {
     cluster.rejects(cluster.decide("logs", again), "wrong_state");
   });
 
-  it("evaluates each item separately, including versions within one entry", () => {
+  it("accepts or rejects each assignment of a batch separately", () => {
     const cluster = fresh();
     cluster.ok(indexCreate("books"));
     const item = (name: string, decision: Decision): Assignment =>
@@ -180,7 +180,7 @@ describe("assign", () => {
     expect(cluster.state.version).toBe(version + 1);
   });
 
-  it("is refused in another epoch, but accepts epoch 0, which operators use", () => {
+  it("rejects a wrong leader epoch, but accepts epoch 0, which operators use", () => {
     const cluster = fresh();
     cluster.epoch = 5;
     const command = cluster.decide("logs", toNode(0, "n1", "empty"));
@@ -191,8 +191,8 @@ describe("assign", () => {
   });
 });
 
-describe("resume", () => {
-  it("starts the last in-sync copy on its returned node, in a new term", () => {
+describe("shard.assign with the action resume", () => {
+  it("starts the last in-sync copy in a new term after its node returns", () => {
     const cluster = started(0);
     const { allocationId } = cluster.copy("logs", 0);
     cluster.ok(nodeOffline("n1"));
@@ -215,7 +215,7 @@ describe("resume", () => {
   });
 });
 
-describe("relocate", () => {
+describe("shard.assign with the action relocate", () => {
   it("moves a replica to another node, and supersedes the source copy", () => {
     const cluster = started();
     const source = cluster.copy("logs", 1);
@@ -246,7 +246,7 @@ describe("relocate", () => {
     expect(cluster.shard("logs")).toMatchObject({ primaryTerm: 2, inSync: ["moved-to-n2"] });
   });
 
-  it("refuses a copy that is not started, a node with a copy, and nodes that cannot copy", () => {
+  it("rejects an unstarted copy, a target that has a copy, and nodes without peer recovery", () => {
     const cluster = started();
     cluster.ok(nodeRegister("go", { capabilities: ["fencing"] }));
     cluster.rejects(cluster.decide("logs", move(7, "n3")), "shard_not_found");
@@ -263,8 +263,8 @@ describe("relocate", () => {
   });
 });
 
-describe("swapPrimary", () => {
-  it("swaps the roles in a new term", () => {
+describe("shard.assign with the action swapPrimary", () => {
+  it("swaps the roles of the primary and a replica in a new term", () => {
     const cluster = started();
     const { inSync } = cluster.shard("logs");
     cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot: 1 }));
@@ -272,7 +272,7 @@ describe("swapPrimary", () => {
     expect(cluster.shard("logs")).toMatchObject({ primaryTerm: 2, inSync });
   });
 
-  it("refuses the primary itself, a copy that is not started, and a moving primary", () => {
+  it("is rejected unless the target is a started replica and the primary is not relocating", () => {
     const cluster = started(2, 4);
     const swap = (slot: number): Command => cluster.decide("logs", { action: "swapPrimary", slot });
     cluster.rejects(swap(0), "wrong_state");

@@ -41,7 +41,7 @@ const copies: Readonly<Record<string, ShardCopy>> = {
   relocating: { ...base, state: "RELOCATING", targetSlot: 1 },
 };
 
-describe("the transition table of a copy", () => {
+describe("the state transition table of a shard copy", () => {
   const [header, ...rows] = expected
     .trim()
     .split("\n")

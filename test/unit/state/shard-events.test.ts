@@ -48,7 +48,7 @@ describe("shard.started", () => {
     return { kind: "shard.started", items: [item] };
   };
 
-  it("starts a new primary, whose node need not know the term", () => {
+  it("starts a new primary even if the report has no primary term", () => {
     for (const primaryTerm of [0, 1]) {
       const cluster = StateFixture.withNodes(1);
       cluster.ok(indexCreate("logs"));
@@ -69,7 +69,7 @@ describe("shard.started", () => {
     cluster.unchanged(report(cluster, 1, 0));
   });
 
-  it("adds a replica to the in-sync set only under the present term", () => {
+  it("adds a replica to the in-sync set only if the report has the current primary term", () => {
     const cluster = started(1);
     cluster.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 2 } });
     cluster.assign("logs", 2, "n3");
@@ -79,7 +79,7 @@ describe("shard.started", () => {
     expect(cluster.shard("logs").inSync).toHaveLength(3);
   });
 
-  it("starts no replica while its primary is lost", () => {
+  it("is rejected for a replica while the primary is unassigned", () => {
     const cluster = started(0);
     cluster.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 1 } });
     cluster.assign("logs", 1, "n2");
@@ -119,7 +119,7 @@ describe("shard.failed: allocation_failed", () => {
     cluster.unchanged(failure(cluster, 0));
   });
 
-  it("ends a move and keeps its source", () => {
+  it("cancels a relocation if the target fails, and keeps the source copy", () => {
     const cluster = started();
     relocate(cluster, 0, "n3");
     cluster.ok(failure(cluster, 2));
@@ -163,7 +163,7 @@ describe("shard.failed: copy_missing", () => {
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("reports that a node returned without the awaited copy", () => {
+  it("records that a node returned without its in-sync copy", () => {
     const cluster = started(0);
     cluster.ok(nodeOffline("n1"));
     cluster.ok(nodeRegister("n1"));
@@ -180,7 +180,7 @@ describe("shard.failed: copy_missing", () => {
     cluster.rejects(failure(cluster, 1, { reason: "copy_missing" }), "wrong_state");
   });
 
-  it("lets the target of a moving replica take its place", () => {
+  it("turns the target into a normal replica if the source of a relocation is missing", () => {
     const cluster = started();
     relocate(cluster, 1, "n3");
     cluster.ok(failure(cluster, 1, { reason: "copy_missing" }));
@@ -190,8 +190,8 @@ describe("shard.failed: copy_missing", () => {
   });
 });
 
-describe("shard.failed: primary_failed", () => {
-  it("takes a replica out of the in-sync set, and its next assignment supersedes it", () => {
+describe("shard.failed: primary_failed (the primary reports a failed replica)", () => {
+  it("unassigns the replica and removes it from the in-sync set", () => {
     const cluster = started();
     const { allocationId } = cluster.copy("logs", 1);
     cluster.ok(primaryFails(cluster, 1));
@@ -214,7 +214,7 @@ describe("shard.failed: primary_failed", () => {
     cluster.ok(primaryFails(cluster, 2));
   });
 
-  it("succeeds without change for an unknown copy, but only from the current primary", () => {
+  it("ignores an unknown copy, but rejects the same report from a former primary", () => {
     const cluster = started();
     const gone = (): ReturnType<typeof failure> => {
       const { items, ...command } = primaryFails(cluster, 1);
@@ -226,7 +226,7 @@ describe("shard.failed: primary_failed", () => {
     cluster.rejects(old, "wrong_state");
   });
 
-  it("ends a recovery or a move", () => {
+  it("cancels the recovery or relocation of the failed copy", () => {
     const cluster = started();
     relocate(cluster, 1, "n3");
     cluster.ok(primaryFails(cluster, 2));
@@ -238,8 +238,8 @@ describe("shard.failed: primary_failed", () => {
   });
 });
 
-describe("a lost node", () => {
-  it("promotes the active in-sync copy of the lowest slot, in a new term", () => {
+describe("the loss of a data node", () => {
+  it("promotes the first active in-sync replica, in a new primary term", () => {
     const cluster = started(2);
     const lost = cluster.copy("logs", 0).allocationId;
     cluster.ok(nodeOffline("n1"));
@@ -252,7 +252,7 @@ describe("a lost node", () => {
     expect(cluster.shard("logs").inSync).not.toContain(lost);
   });
 
-  it("never promotes a copy that still recovers", () => {
+  it("never promotes a replica that is still recovering", () => {
     const cluster = started(0);
     cluster.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 1 } });
     cluster.assign("logs", 1, "n2");
@@ -276,7 +276,7 @@ describe("a lost node", () => {
     cluster.rejects(cluster.decide("logs", { action: "resume", slot: 0 }), "wrong_state");
   });
 
-  it("that was the target of a move ends that move", () => {
+  it("cancels a relocation to that node", () => {
     const cluster = started();
     relocate(cluster, 0, "n3");
     cluster.ok(nodeOffline("n3"));
@@ -284,7 +284,7 @@ describe("a lost node", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n3", allocationId: "to-n3" }]);
   });
 
-  it("that had a moving replica turns the move's target into a normal replica", () => {
+  it("turns the target into a normal replica if the node had a relocating replica", () => {
     const cluster = started();
     const lost = cluster.copy("logs", 1).allocationId;
     relocate(cluster, 1, "n3");
@@ -294,7 +294,7 @@ describe("a lost node", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n2", allocationId: lost }]);
   });
 
-  it("that had a moving primary cancels the move and promotes a replica", () => {
+  it("cancels the relocation of the node's primary, and promotes a replica", () => {
     const cluster = started();
     relocate(cluster, 0, "n3");
     cluster.ok(nodeOffline("n1"));
@@ -304,7 +304,7 @@ describe("a lost node", () => {
     ]);
   });
 
-  it("that had the only copy during a move cancels the move and keeps the copy in-sync", () => {
+  it("cancels the relocation of a shard's only copy, and keeps that copy in-sync", () => {
     const cluster = started(0);
     relocate(cluster, 0, "n3");
     const { inSync } = cluster.shard("logs");
@@ -313,7 +313,7 @@ describe("a lost node", () => {
     expect(cluster.shard("logs").inSync).toEqual(inSync);
   });
 
-  it("promotes a replica that is itself moving", () => {
+  it("promotes a replica even if that replica is relocating", () => {
     const cluster = started();
     relocate(cluster, 1, "n3");
     cluster.ok(nodeOffline("n1"));
@@ -327,7 +327,7 @@ describe("a lost node", () => {
     expect(cluster.shard("logs").primaryTerm).toBe(3);
   });
 
-  it("does not move the copy's sinceMs back if the clock has gone back", () => {
+  it("does not decrease a copy's sinceMs timestamp if the clock has gone back", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "n1");

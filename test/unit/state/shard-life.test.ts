@@ -226,18 +226,21 @@ shard_not_found: assign 2, start 2, cancel 2, resume 2, move 2, swap 2, fail 2, 
 `,
 };
 
-describe("the result of each event for a shard", () => {
-  it("has an expected table for each situation", () => {
+describe("shard state transitions", () => {
+  it("each initial shard state has a table of expected results", () => {
     expect(Object.keys(life)).toEqual(Object.keys(situations));
   });
 
-  it.each(Object.entries(life))("%s", (situation, expected) => {
-    const lines = lifeIn(situation).split("\n");
-    expect(lines).toEqual(
-      expected
-        .trim()
-        .replace(/\n {4}/g, " ")
-        .split("\n"),
-    );
-  });
+  it.each(Object.entries(life))(
+    "all events have the expected result in the state %j",
+    (situation, expected) => {
+      const lines = lifeIn(situation).split("\n");
+      expect(lines).toEqual(
+        expected
+          .trim()
+          .replace(/\n {4}/g, " ")
+          .split("\n"),
+      );
+    },
+  );
 });

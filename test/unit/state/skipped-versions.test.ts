@@ -23,17 +23,17 @@ function riseAtReopening(featureVersion: number, acceptsDataLoss: boolean, atMs:
   return cluster.state.version - version;
 }
 
-it("reopening Raft with data loss raises the version by the time in microseconds", () => {
+it("a return to Raft with data loss adds the time in microseconds to the state version", () => {
   const aheadCount = riseAtReopening(skippedVersions, true, nowMs) - nowMs * 1000;
   expect(aheadCount).toBeGreaterThan(0);
   expect(aheadCount).toBeLessThan(1_000_000);
 });
 
-it.each([2000, 9e15])("skips a fixed number of versions if the clock is %d", (atMs) => {
+it.each([2000, 9e15])("a return to Raft skips 10^9 versions if the clock is at %d ms", (atMs) => {
   expect(riseAtReopening(skippedVersions, true, atMs)).toBe(1_000_000_001);
 });
 
-it("skips no versions without data loss, or before the upgrade is finished", () => {
+it("a return to Raft skips no versions without data loss, or before `upgrade finish`", () => {
   expect(riseAtReopening(skippedVersions, false, nowMs)).toBe(1);
   expect(riseAtReopening(skippedVersions - 1, true, nowMs)).toBe(1);
 });

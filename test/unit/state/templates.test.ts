@@ -31,8 +31,8 @@ const logs = {
 };
 const base = { template: { settings: { number_of_shards: "2" } }, version: 3 };
 
-describe("a template", () => {
-  it("is stored as it was sent, and its outline has the patterns, priority and components", () => {
+describe("templates", () => {
+  it("a template is stored as sent, with its patterns, priority and components", () => {
     const cluster = upgraded();
     cluster.ok(set("component", "base", base));
     cluster.ok(set("index", "logs", logs));
@@ -44,7 +44,7 @@ describe("a template", () => {
     cluster.rejects(set("index", "logs", logs, true), "invalid_argument");
   });
 
-  it("of the legacy kind uses its order as the priority", () => {
+  it("a legacy template uses its order as the priority", () => {
     const cluster = upgraded();
     cluster.ok(set("legacy", "old", { index_patterns: "a*", order: -3, composed_of: 1 }));
     const kept = cluster.state.templates.get("legacy/old");
@@ -52,7 +52,7 @@ describe("a template", () => {
     expect(kept && outlineOf(kept)).toEqual(outline);
   });
 
-  it("requires existing components, which cannot be deleted while it uses them", () => {
+  it("component templates must exist, and cannot be deleted while they are in use", () => {
     const cluster = upgraded();
     const early = cluster.rejects(set("index", "logs", logs), "invalid_argument");
     expect(early.message).toContain("component templates [base] that do not exist");
@@ -87,12 +87,12 @@ describe("a template", () => {
     ["component", "a/b", base, "must not contain [/]"],
     ["component", "X", base, "lowercase; use [x]"],
     ["component", "", base, "empty"],
-  ])("%s %j with %j is refused", (kind, name, body, text) => {
+  ])("the invalid %s template %j with the body %j is rejected", (kind, name, body, text) => {
     const { message } = upgraded().rejects(set(kind, name, body), "invalid_argument");
     expect(message).toContain(text);
   });
 
-  it("is rejected above the limits for count and total length, unless it replaces one", () => {
+  it("at the count or size limit, a new template is rejected but a replacement is accepted", () => {
     const filled = (count: number, length: number): StateFixture => {
       const body = `"${"x".repeat(length - 2)}"`;
       const all = Array.from({ length: count }, (_, at): [string, Template] => {

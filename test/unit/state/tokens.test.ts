@@ -22,7 +22,7 @@ function token(cluster: StateFixture, name: string): AccessToken | undefined {
   return cluster.state.tokens.get(name);
 }
 
-describe("a token", () => {
+describe("an access token", () => {
   it("is stored by name, without its secret, until it is revoked", () => {
     const cluster = upgraded();
     cluster.ok(tokenSet("ci", "a", { expiresAtMs: 90_000 }));
@@ -36,12 +36,12 @@ describe("a token", () => {
   });
 
   it.each<readonly [string, Partial<TokenSet>, number | undefined]>([
-    ["for as long as was said", { formerUntilMs: 5_000 }, 5_000],
-    ["not beyond its own expiry", { formerUntilMs: 9_000 }, 8_000],
-    ["not beyond the expiry of the new one", { formerUntilMs: 7_000, expiresAtMs: 6_000 }, 6_000],
-    ["no longer when nothing was said", {}, undefined],
-    ["no longer after that time", { formerUntilMs: 1 }, undefined],
-  ])("that is created again keeps its previous secret %s", (_, overrides, expiresAtMs) => {
+    ["is valid for the requested overlap", { formerUntilMs: 5_000 }, 5_000],
+    ["keeps its original expiry if that is earlier", { formerUntilMs: 9_000 }, 8_000],
+    ["expires no later than the new secret", { formerUntilMs: 7_000, expiresAtMs: 6_000 }, 6_000],
+    ["is dropped if no overlap is requested", {}, undefined],
+    ["is dropped if the overlap is already over", { formerUntilMs: 1 }, undefined],
+  ])("after a rotation, the old secret %s", (_, overrides, expiresAtMs) => {
     const cluster = upgraded();
     cluster.ok(tokenSet("ci", "a", { expiresAtMs: 8_000 }));
     cluster.ok(tokenSet("ci", "b", overrides));
@@ -69,7 +69,7 @@ describe("a token", () => {
     cluster.rejects(tokenSet("ci", "b"), "invalid_argument");
   });
 
-  it("replaces an expired token at the limit, and is rejected if none has expired", () => {
+  it("evicts an expired token at the count limit, and is rejected if none has expired", () => {
     const cluster = upgraded();
     const many = Array.from({ length: limits.tokensCountMax }, (_, at): [string, AccessToken] => {
       const name = `t${String(at)}`;
@@ -85,15 +85,15 @@ describe("a token", () => {
     expect(filled.rejects(tokenSet("three", "c"), "limit_exceeded").message).toContain("revoke");
   });
 
-  it.each<readonly [Partial<TokenSet>, string]>([
-    [{ name: "" }, "empty"],
-    [{ name: "a b" }, "must consist of"],
-    [{ name: "x".repeat(256) }, "at most 255"],
-    [{ hash: "qm_secret" }, "must be a SHA-256"],
-    [{ hash: "A".repeat(64) }, "must be a SHA-256"],
-    [{ expiresAtMs: 3 }, "expiry of token [ci] is in the past"],
-    [{ createdBy: "x".repeat(129) }, "creator"],
-  ])("is rejected with %j, without repeating a possible secret", (overrides, text) => {
+  it.each<readonly [string, Partial<TokenSet>, string]>([
+    ["an empty name", { name: "" }, "empty"],
+    ["a space in its name", { name: "a b" }, "must consist of"],
+    ["an overlong name", { name: "x".repeat(256) }, "at most 255"],
+    ["a secret in place of the hash", { hash: "qm_secret" }, "must be a SHA-256"],
+    ["an uppercase hash", { hash: "A".repeat(64) }, "must be a SHA-256"],
+    ["an expiry in the past", { expiresAtMs: 3 }, "expiry of token [ci] is in the past"],
+    ["an overlong creator name", { createdBy: "x".repeat(129) }, "creator"],
+  ])("is rejected if it has %s, and the error shows no secret", (_, overrides, text) => {
     const cluster = upgraded();
     const { message } = cluster.rejects(tokenSet("ci", "a", overrides), "invalid_argument");
     expect(message).toContain(text);

@@ -29,34 +29,34 @@ function patched(settings: Settings, changes: Changes): Settings {
   );
 }
 
-describe("a transient setting", () => {
+describe("transient and persistent settings", () => {
   it.each([
-    ["alone", [{ transient: { a: "2" } }], {}, { a: "2" }],
+    ["a transient value applies on its own", [{ transient: { a: "2" } }], {}, { a: "2" }],
     [
-      "over a persistent one",
+      "a transient value overrides the persistent value",
       [{ persistent: { a: "1" } }, { transient: { a: "2" } }],
       { a: "1" },
       { a: "2" },
     ],
     [
-      "below which the persistent one changes",
+      "a transient value stays in effect if the persistent value changes",
       [{ transient: { a: "2" } }, { persistent: { a: "" } }],
       { a: "" },
       { a: "2" },
     ],
     [
-      "that is removed",
+      "the persistent value applies after the transient value is removed",
       [{ persistent: { a: "1" }, transient: { a: "2" } }, { transient: { a: null } }],
       { a: "1" },
       {},
     ],
     [
-      "whose persistent one is removed",
+      "a transient value stays in effect if the persistent value is removed",
       [{ persistent: { a: "1" }, transient: { a: "2" } }, { persistent: { a: null } }],
       {},
       { a: "2" },
     ],
-  ])("%s gives the expected layers", (_name, steps, persistent, transient) => {
+  ])("%s", (_name, steps, persistent, transient) => {
     const settings = stored(steps);
     expect(settingLayers(settings)).toEqual({ persistent, transient });
     // All releases read the value in effect by its own name.
@@ -64,12 +64,12 @@ describe("a transient setting", () => {
     expect(settingsInEffect(settings)).toEqual({ ...persistent, ...transient });
   });
 
-  it("leaves no stored key after the transient and persistent values are removed", () => {
+  it("no key stays stored after both values are removed", () => {
     const both = { persistent: { a: "1" }, transient: { a: "2" } };
     expect(stored([both, { persistent: { a: null }, transient: { a: null } }])).toEqual({});
   });
 
-  it("is replaced by a change that does not specify transient or persistent", () => {
+  it("a plain change sets the persistent value and removes the transient value", () => {
     const settings = stored([{ persistent: { a: "1" }, transient: { a: "2" } }]);
     const after = patched(settings, overridingTransient(settings, { a: "3" }));
     expect(settingLayers(after)).toEqual({ persistent: { a: "3" }, transient: {} });

@@ -49,7 +49,7 @@ describe("a deleted index", () => {
     expect(cluster.state.tombstones.get(indexUuid)?.holders).toEqual({ n1: [0], n2: [0] });
   });
 
-  it("is not kept before the upgrade is finished, or if keeping is disabled", () => {
+  it("is not restorable before `upgrade finish`, or if keep_deleted_for is 0", () => {
     const disabled = withLogs();
     disabled.ok({ kind: "cluster.settings", changes: { "cluster.indices.keep_deleted_for": "0" } });
     for (const cluster of [withLogs(9), disabled]) {
@@ -58,7 +58,7 @@ describe("a deleted index", () => {
     }
   });
 
-  it("is also kept if an alias action removes it", () => {
+  it("can be restored if the alias action removeIndex deleted it", () => {
     const cluster = withLogs();
     const { uuid } = cluster.index("logs");
     cluster.ok(indexAliases({ action: "removeIndex", indexName: "logs" }));
@@ -76,7 +76,7 @@ describe("a deleted index", () => {
       ["n1", "n2"],
       ["0 replica UNASSIGNED n1 node_left", "1 primary UNASSIGNED n2 node_left"],
     ],
-  ])("loses the copies on %j, which were lost after the deletion", (lost, copies) => {
+  ])("is restored with unassigned copies if %j went offline meanwhile", (lost, copies) => {
     const cluster = withLogs();
     const { indexUuid } = cluster.ok(remove);
     for (const nodeId of lost) cluster.ok(nodeOffline(nodeId));
@@ -85,7 +85,7 @@ describe("a deleted index", () => {
     expect(cluster.shard("logs").inSync).toHaveLength(1);
   });
 
-  it("is restored with the copy of an offline node in-sync, not of an unregistered node", () => {
+  it("is restored with an offline node's copy in-sync, rather than an unregistered node's", () => {
     const cluster = withLogs();
     const { allocationId } = cluster.copy("logs", 1);
     const { indexUuid } = cluster.ok(remove);
@@ -96,7 +96,7 @@ describe("a deleted index", () => {
     expect(cluster.copies("logs")).toContain("1 primary UNASSIGNED n2 node_left");
   });
 
-  it("is restored without the move that was running", () => {
+  it("is restored without the relocation that was running at its deletion", () => {
     const cluster = withLogs();
     const move = { action: "relocate", slot: 0, nodeId: "n3", allocationId: "target" } as const;
     cluster.ok(cluster.decide("logs", move));
@@ -121,13 +121,13 @@ describe("a deleted index", () => {
   });
 
   it.each([
-    ["an index", indexCreate("all"), "invalid_argument"],
+    ["is now the name of an index", indexCreate("all"), "invalid_argument"],
     [
-      "another write index",
+      "now has another write index",
       indexAliases(aliasAdd("next", "all", { isWriteIndex: true })),
       "wrong_state",
     ],
-  ] as const)("can be restored only without aliases if one belongs to %s", (_, conflict, code) => {
+  ] as const)("must be restored without aliases if its alias %s", (_, conflict, code) => {
     const cluster = withLogs();
     const { indexUuid } = cluster.ok(remove);
     cluster.ok(indexCreate("next"));

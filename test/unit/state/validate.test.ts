@@ -24,7 +24,7 @@ function keys(count: number): Record<string, string> {
   return Object.fromEntries(Array.from({ length: count }, (_, n) => [`k${String(n)}`, "v"]));
 }
 
-describe("index names", () => {
+describe("validation of index names", () => {
   const good = [
     "logs",
     "a",
@@ -35,7 +35,7 @@ describe("index names", () => {
     "a_b-c+d",
     "é".repeat(127),
   ];
-  it.each(good)("accepts %j", (name) => {
+  it.each(good)("accepts the name %j", (name) => {
     expect(problem(indexCreate(name))).toBeUndefined();
     expect(problem(indexCreate("other", {}, { aliases: { [name]: "" } }))).toBeUndefined();
   });
@@ -69,14 +69,14 @@ describe("index names", () => {
     ["é".repeat(128), "256 bytes"],
     ["😀".repeat(64), "256 bytes"],
   ];
-  it.each(bad)("refuses %j", (name, text) => {
+  it.each(bad)("rejects the name %j", (name, text) => {
     expect(problem(indexCreate(name))).toContain(text);
     const withAlias = indexCreate("other", {}, { aliases: { [name]: "" } });
     expect(validateCommand(withAlias, 1)?.message).toContain(text);
     expect(validateCommand(indexCreate(name))?.code).toBe("invalid_argument");
   });
 
-  it("lets aliases have capitals since feature version 6, as OpenSearch does", () => {
+  it("accepts uppercase letters in aliases from feature version 6 on", () => {
     const withAlias = indexCreate("other", {}, { aliases: { Logs: "" } });
     expect(validateCommand(withAlias, 6)).toBeUndefined();
     expect(validateCommand(withAlias, 1)?.message).toContain("lowercase; use [logs]");
@@ -88,12 +88,12 @@ describe("index names", () => {
     expect(problem({ kind: "index.delete", name: "x".repeat(2_000) })).toContain("2000");
   });
 
-  it("refuses an alias that is the index itself", () => {
+  it("rejects an alias with the name of its own index", () => {
     expect(problem(indexCreate("logs", {}, { aliases: { logs: "" } }))).toContain("index itself");
   });
 });
 
-describe("index settings", () => {
+describe("validation of index settings", () => {
   const good: readonly Parameters<typeof indexCreate>[1][] = [
     { numberOfShards: 1, numberOfReplicas: 0 },
     { numberOfShards: 1_024, numberOfReplicas: 32 },
@@ -106,28 +106,48 @@ describe("index settings", () => {
     expect(problem(indexCreate("logs", settings))).toBeUndefined();
   });
 
-  const bad: readonly (readonly [Parameters<typeof indexCreate>[1], string])[] = [
-    [{ numberOfShards: 0 }, "number_of_shards is 0; use an integer from 1 to 1024"],
-    [{ numberOfShards: 1_025 }, "number_of_shards"],
-    [{ numberOfShards: 1.5 }, "number_of_shards"],
-    [{ numberOfShards: Number.NaN }, "number_of_shards"],
-    [{ numberOfReplicas: -1 }, "number_of_replicas"],
-    [{ numberOfReplicas: 33 }, "number_of_replicas"],
-    [{ delayedTimeoutMs: -1 }, "delayed_timeout"],
-    [{ delayedTimeoutMs: limits.delayedTimeoutMsMax + 1 }, "delayed_timeout"],
-    [{ refreshInterval: "x".repeat(256) }, "refresh_interval"],
-    [{ compression: { codec: "a\u0001", level: 0 } }, "compression codec"],
-    [{ compression: { codec: "lz4", level: 2 ** 31 } }, "compression level"],
-    [{ tiering: { defaultTier: "x".repeat(256), tierRules: {} } }, "default tier"],
-    [{ tiering: { defaultTier: "hot", tierRules: keys(65) } }, "tier rules"],
-    [{ custom: keys(1_001) }, "index settings"],
-    [{ custom: { "": "x" } }, "empty"],
-    [{ custom: { ["x".repeat(256)]: "x" } }, "256 characters"],
-    [{ custom: { a: "x".repeat(524_289) } }, "524289 characters"],
-    [{ custom: { a: "\ud800" } }, "surrogate"],
-    [{ custom: Object.fromEntries([["__proto__", "x"]]) }, "__proto__"],
+  const bad: readonly (readonly [string, Parameters<typeof indexCreate>[1], string])[] = [
+    ["0 shards", { numberOfShards: 0 }, "number_of_shards is 0; use an integer from 1 to 1024"],
+    ["1025 shards", { numberOfShards: 1_025 }, "number_of_shards"],
+    ["1.5 shards", { numberOfShards: 1.5 }, "number_of_shards"],
+    ["NaN shards", { numberOfShards: Number.NaN }, "number_of_shards"],
+    ["-1 replicas", { numberOfReplicas: -1 }, "number_of_replicas"],
+    ["33 replicas", { numberOfReplicas: 33 }, "number_of_replicas"],
+    ["a negative delayed_timeout", { delayedTimeoutMs: -1 }, "delayed_timeout"],
+    [
+      "a delayed_timeout above the maximum",
+      { delayedTimeoutMs: limits.delayedTimeoutMsMax + 1 },
+      "delayed_timeout",
+    ],
+    ["an overlong refresh_interval", { refreshInterval: "x".repeat(256) }, "refresh_interval"],
+    [
+      "a control character in the codec",
+      { compression: { codec: "a\u0001", level: 0 } },
+      "compression codec",
+    ],
+    [
+      "a compression level of 2^31",
+      { compression: { codec: "lz4", level: 2 ** 31 } },
+      "compression level",
+    ],
+    [
+      "an overlong default tier",
+      { tiering: { defaultTier: "x".repeat(256), tierRules: {} } },
+      "default tier",
+    ],
+    ["65 tier rules", { tiering: { defaultTier: "hot", tierRules: keys(65) } }, "tier rules"],
+    ["1001 custom settings", { custom: keys(1_001) }, "index settings"],
+    ["an empty setting name", { custom: { "": "x" } }, "empty"],
+    ["an overlong setting name", { custom: { ["x".repeat(256)]: "x" } }, "256 characters"],
+    ["an overlong setting value", { custom: { a: "x".repeat(524_289) } }, "524289 characters"],
+    ["a lone surrogate in a value", { custom: { a: "\ud800" } }, "surrogate"],
+    [
+      "the setting name __proto__",
+      { custom: Object.fromEntries([["__proto__", "x"]]) },
+      "__proto__",
+    ],
   ];
-  it.each(bad)("refuses %j", (settings, text) => {
+  it.each(bad)("rejects %s", (_, settings, text) => {
     expect(problem(indexCreate("logs", settings))).toContain(text);
     const { numberOfShards, ...patch } = settings ?? {};
     if (numberOfShards !== undefined) return;
@@ -141,7 +161,7 @@ describe("index settings", () => {
     expect(problem({ ...command, expectedUuid: "u".repeat(65) })).toContain("expected uuid");
   });
 
-  it("bounds aliases and their filters", () => {
+  it("rejects too many aliases, and an alias filter that is too long", () => {
     expect(problem(indexCreate("logs", {}, { aliases: keys(5_000) }))).toBeUndefined();
     expect(problem(indexCreate("logs", {}, { aliases: keys(5_001) }))).toContain("aliases");
     const filter = { a: "x".repeat(limits.aliasFilterLengthMax + 1) };
@@ -149,18 +169,18 @@ describe("index settings", () => {
   });
 });
 
-describe("mappings", () => {
+describe("validation of mappings", () => {
   const nested = (levels: number): FieldMapping =>
     levels === 1 ? field() : field({ a: nested(levels - 1) });
 
-  it("are bounded in depth", () => {
+  it("rejects a mapping that is nested too deeply", () => {
     const create = (levels: number): Command =>
       indexCreate("logs", {}, { mappings: { a: nested(levels) } });
     expect(problem(create(limits.mappingDepthMax))).toBeUndefined();
     expect(problem(create(limits.mappingDepthMax + 1))).toContain("too deep");
   });
 
-  it("are bounded in fields over all levels", () => {
+  it("rejects too many fields, counted over all nesting levels", () => {
     const wide = (count: number): Record<string, FieldMapping> =>
       Object.fromEntries(Array.from({ length: count }, (_, n) => [`f${String(n)}`, field()]));
     const half = limits.mappingFieldsCountMax / 2;
@@ -170,7 +190,7 @@ describe("mappings", () => {
     expect(problem(indexCreate("logs", {}, { mappings: over }))).toContain("too many fields");
   });
 
-  it("are rejected with an invalid field name, type or analyzer", () => {
+  it("rejects an invalid field name, type or analyzer", () => {
     const bad: readonly (readonly [string, FieldMapping])[] = [
       ["", field()],
       ["__proto__", field()],
@@ -187,7 +207,7 @@ describe("mappings", () => {
   });
 });
 
-describe("nodes", () => {
+describe("validation of node commands", () => {
   const attributes = nodeRegister("n1").attributes;
   const good: readonly Parameters<typeof nodeRegister>[] = [
     ["data-1"],
@@ -195,42 +215,58 @@ describe("nodes", () => {
     ["n1", { bindAddr: "fd00::1", grpcPort: 65_535 }],
     ["n1", { bindAddr: "data-1.internal", attributes: { ...attributes, labels: keys(64) } }],
   ];
-  it.each(good)("accepts %j", (id, overrides) => {
+  it.each(good)("accepts a valid registration of node %j (row %#)", (id, overrides) => {
     expect(problem(nodeRegister(id, overrides))).toBeUndefined();
   });
 
-  const bad: readonly (readonly [Parameters<typeof nodeRegister>, string])[] = [
-    [[""], "node id must not be empty"],
-    [["a/b"], "[/]"],
-    [["a\\b"], "[/]"],
-    [["a\u0007"], "control"],
-    [["x".repeat(256)], "256 characters"],
-    [["__proto__"], "reserved"],
-    [["n1", { bindAddr: "" }], "bind_addr"],
-    [["n1", { bindAddr: "0.0.0.0" }], "wildcard"],
-    [["n1", { bindAddr: "::" }], "wildcard"],
-    [["n1", { bindAddr: "a b" }], "bind_addr"],
-    [["n1", { bindAddr: "http://a" }], "bind_addr"],
-    [["n1", { grpcPort: 0 }], "grpc_port"],
-    [["n1", { grpcPort: 65_536 }], "grpc_port"],
-    [["n1", { attributes: { ...attributes, maxShards: -1 } }], "max_shards"],
-    [["n1", { attributes: { ...attributes, storageTier: "\n" } }], "storage_tier"],
-    [["n1", { attributes: { ...attributes, version: "v".repeat(256) } }], "version"],
-    [["n1", { attributes: { ...attributes, labels: keys(65) } }], "labels"],
-    [["n1", { attributes: { ...attributes, labels: { a: "x".repeat(1_025) } } }], "labels"],
+  const bad: readonly (readonly [string, Parameters<typeof nodeRegister>, string])[] = [
+    ["an empty node ID", [""], "node id must not be empty"],
+    ["a slash in the node ID", ["a/b"], "[/]"],
+    ["a backslash in the node ID", ["a\\b"], "[/]"],
+    ["a control character in the node ID", ["a\u0007"], "control"],
+    ["an overlong node ID", ["x".repeat(256)], "256 characters"],
+    ["the node ID __proto__", ["__proto__"], "reserved"],
+    ["an empty address", ["n1", { bindAddr: "" }], "bind_addr"],
+    ["the wildcard address 0.0.0.0", ["n1", { bindAddr: "0.0.0.0" }], "wildcard"],
+    ["the wildcard address ::", ["n1", { bindAddr: "::" }], "wildcard"],
+    ["a space in the address", ["n1", { bindAddr: "a b" }], "bind_addr"],
+    ["a URL as the address", ["n1", { bindAddr: "http://a" }], "bind_addr"],
+    ["gRPC port 0", ["n1", { grpcPort: 0 }], "grpc_port"],
+    ["gRPC port 65536", ["n1", { grpcPort: 65_536 }], "grpc_port"],
+    [
+      "a negative max_shards",
+      ["n1", { attributes: { ...attributes, maxShards: -1 } }],
+      "max_shards",
+    ],
+    [
+      "a newline in the storage tier",
+      ["n1", { attributes: { ...attributes, storageTier: "\n" } }],
+      "storage_tier",
+    ],
+    [
+      "an overlong version",
+      ["n1", { attributes: { ...attributes, version: "v".repeat(256) } }],
+      "version",
+    ],
+    ["65 labels", ["n1", { attributes: { ...attributes, labels: keys(65) } }], "labels"],
+    [
+      "an overlong label value",
+      ["n1", { attributes: { ...attributes, labels: { a: "x".repeat(1_025) } } }],
+      "labels",
+    ],
   ];
-  it.each(bad)("refuses %j", ([id, overrides], text) => {
+  it.each(bad)("rejects a registration with %s", (_, [id, overrides], text) => {
     expect(problem(nodeRegister(id, overrides))).toContain(text);
   });
 
-  it("are rejected with a fractional epoch, a negative incarnation or an empty ID", () => {
+  it("rejects a fractional epoch, a negative incarnation and an empty node ID", () => {
     expect(problem(nodeOffline("n1"))).toBeUndefined();
     expect(problem(nodeOffline("n1", { epoch: 0.5 }))).toContain("epoch");
     expect(problem(nodeOffline("n1", { incarnation: -1 }))).toContain("incarnation");
     expect(problem({ kind: "node.unregister", nodeId: "" })).toContain("node id");
   });
 
-  it("may report dangling shards with any name up to 1024 characters", () => {
+  it("accepts dangling shards with any index name of up to 1024 characters", () => {
     const command = { kind: "node.dangling", epoch: 1, nodeId: "n1" } as const;
     const dangling = { indexName: "../X", indexUuid: "", shard: 3 };
     expect(problem({ ...command, dangling: [dangling] })).toBeUndefined();
@@ -240,8 +276,8 @@ describe("nodes", () => {
   });
 });
 
-describe("the cluster", () => {
-  it("is rejected with an empty UUID or a control character in its name", () => {
+describe("validation of cluster commands", () => {
+  it("rejects an empty cluster UUID, and a control character in the cluster name", () => {
     const init = { kind: "cluster.init", clusterUuid: "u", clusterName: "c" } as const;
     expect(problem(init)).toBeUndefined();
     expect(problem({ ...init, clusterUuid: "" })).toContain("cluster uuid");
@@ -256,8 +292,8 @@ describe("the cluster", () => {
   });
 });
 
-describe("the state of an index", () => {
-  it("is not changed with an empty name or a negative expected version", () => {
+describe("validation of index.state", () => {
+  it("rejects an empty index name and a negative expected version", () => {
     const close = { kind: "index.state", name: "logs", state: "closed" } as const;
     expect(problem(close)).toBeUndefined();
     expect(problem({ ...close, name: "" })).toContain("index name");
@@ -265,7 +301,7 @@ describe("the state of an index", () => {
   });
 });
 
-describe("shard commands", () => {
+describe("validation of shard commands", () => {
   const assign = {
     ...ref,
     action: "assign",
@@ -284,7 +320,7 @@ describe("shard commands", () => {
     assignments: [{ ...assign, ...overrides }],
   });
 
-  it("reject invalid fields in shard.assign and shard.retry", () => {
+  it("rejects invalid fields in shard.assign and shard.retry", () => {
     expect(problem(command({}))).toBeUndefined();
     const bad: readonly (readonly [object, string])[] = [
       [{ indexName: "" }, "index name"],
@@ -307,7 +343,7 @@ describe("shard commands", () => {
     expect(problem({ kind: "shard.retry", shards: [badShard] })).toContain("shard");
   });
 
-  it("reject invalid terms, epochs and UUIDs in reports from nodes", () => {
+  it("rejects invalid terms, epochs and UUIDs in reports from nodes", () => {
     const startedItem = { ...ref, allocationId: "a", primaryTerm: 0 };
     expect(problem({ kind: "shard.started", items: [startedItem] })).toBeUndefined();
     const badTerm = { ...startedItem, primaryTerm: -1 };
@@ -322,7 +358,7 @@ describe("shard commands", () => {
     expect(problem({ ...cleaned, tombstones: [""] })).toContain("index uuid");
   });
 
-  it("are limited in batch size", () => {
+  it("rejects a batch with too many items", () => {
     const item = { ...ref, allocationId: "a", primaryTerm: 0 };
     const batch = (count: number): Command => ({
       kind: "shard.started",
