@@ -16,7 +16,7 @@ const formats = [
   ["smile", smileToJson],
 ] as const;
 
-describe.each(formats)("%s", (format, toJson) => {
+describe.each(formats)("the %s format", (format, toJson) => {
   it("preserves any JSON value in a round trip", () => {
     fc.assert(
       fc.property(fc.jsonValue({ stringUnit: "binary" }), (value) => {
@@ -39,12 +39,12 @@ describe.each(formats)("%s", (format, toJson) => {
       ...["18446744073709551615", "-18446744073709551617", "9".repeat(1_000), "-0.0"],
       ...["3.14159265358979323846", "-1.5E+400", "1E-400"],
     ],
-  ])("keeps the digits of %s", (number) => {
+  ])("preserves the number %s in a round trip", (number) => {
     expect(toJson(encodedWhole([parseJson(number)], format, false))).toBe(`[${number}]`);
   });
 
   it.each([0, 1, 23, 24, 32, 33, 57, 58, 64, 65, 66, 67, 300])(
-    "keeps a text of %i bytes",
+    "preserves a string of %i bytes in a round trip",
     (count) => {
       for (const text of ["x".repeat(count), `\u00e9${"x".repeat(Math.max(count - 2, 0))}`]) {
         const value = { [text]: text };
@@ -54,12 +54,15 @@ describe.each(formats)("%s", (format, toJson) => {
   );
 });
 
-describe("a document encoded by OpenSearch", () => {
-  it.each(["n".repeat(65), "\u00e9".repeat(30)])("in Smile can repeat the long key %s", (name) => {
-    const hex = `3a290a01f8fa34${Buffer.from(name).toString("hex")}fcc28061c4fbfa40c241c4fbf9`;
-    const item = { [name]: 1, a: 2 };
-    expect(JSON.parse(smileToJson(Buffer.from(hex, "hex")))).toEqual([item, item]);
-  });
+describe("decoding of documents from OpenSearch", () => {
+  it.each(["n".repeat(65), "\u00e9".repeat(30)])(
+    "reads Smile that repeats the long key %s",
+    (name) => {
+      const hex = `3a290a01f8fa34${Buffer.from(name).toString("hex")}fcc28061c4fbfa40c241c4fbf9`;
+      const item = { [name]: 1, a: 2 };
+      expect(JSON.parse(smileToJson(Buffer.from(hex, "hex")))).toEqual([item, item]);
+    },
+  );
 
   const nodes = [
     { name: "o1", "node.role": "dimr", version: "2.19.6" },
@@ -68,7 +71,7 @@ describe("a document encoded by OpenSearch", () => {
 
   it.each([
     [
-      "Smile, which repeats names by their number",
+      "Smile with back references to keys",
       smileToJson,
       "3a290a05f8fa836e616d65416f31886e6f64652e726f6c654364696d728676657273696f6e45322e31392e36fb" +
         "fa40416f32414364696d724245322e31392e36fbf9",
@@ -89,18 +92,18 @@ describe("a document encoded by OpenSearch", () => {
       nodes,
     ],
     [
-      "CBOR with its tag and known lengths",
+      "CBOR with the self-describe tag and definite lengths",
       cborToJson,
       "d9d9f7a16873657474696e6773a1706e756d6265725f6f665f73686172647301",
       { settings: { number_of_shards: 1 } },
     ],
-  ])("in %s is read", (_format, toJson, hex, value) => {
+  ])("reads %s", (_format, toJson, hex, value) => {
     expect(JSON.parse(toJson(Buffer.from(hex, "hex")))).toEqual(value);
   });
 });
 
 /** The expected texts and bytes come from the parsers and generators of OpenSearch 2.19. */
-describe("a number or binary value", () => {
+describe("decoding of single values", () => {
   const inSmile = (hex: string): Buffer => Buffer.from(`3a290a00${hex}`, "hex");
 
   it.each([
@@ -116,7 +119,7 @@ describe("a number or binary value", () => {
     ["f98000", "-0.0"],
     ["a301022003416104", '{"1":2,"-1":3,"a":4}'],
     ["fb8000000000000000", "-0.0"],
-  ])("%s in CBOR is %s", (hex, text) => {
+  ])("reads the CBOR bytes %s as %s", (hex, text) => {
     expect(cborToJson(Buffer.from(hex, "hex"))).toBe(text);
   });
 
@@ -126,7 +129,7 @@ describe("a number or binary value", () => {
     ["28036e33194d", "0.1"],
     ["fd826869", '"aGk="'],
     ["e882341a01", '"aGk="'],
-  ])("%s in Smile is %s", (hex, text) => {
+  ])("reads the Smile bytes %s as %s", (hex, text) => {
     expect(smileToJson(inSmile(hex))).toBe(text);
   });
 
@@ -134,7 +137,7 @@ describe("a number or binary value", () => {
     ["2689003f7f7f7f7f7f7f7f7f03", "18446744073709551615"],
     ["26897f40000000000000000000", "-18446744073709551616"],
     ["2a0c9f810001", "1E+400"],
-  ])("%s in Smile is read and written as %s", (hex, text) => {
+  ])("converts the Smile bytes %s to %s and back", (hex, text) => {
     expect(smileToJson(inSmile(hex))).toBe(text);
     expect(encodedWhole(parseJson(text), "smile", false)).toEqual(inSmile(hex));
   });
@@ -145,18 +148,18 @@ describe("a number or binary value", () => {
     ["7f61e9ff", "not UTF-8"],
     ["c49f2103ff", "a list of two integers"],
     ["c482216161", "a list of two integers"],
-  ])("%s in CBOR is rejected: %s", (hex, reason) => {
+  ])("rejects the CBOR bytes %s with an error that contains %j", (hex, reason) => {
     expect(() => cborToJson(Buffer.from(hex, "hex"))).toThrow(reason);
   });
 
   it.each(["8061e9", "e461e9fc", "fac061e921fb", "fa3461e9fc21fb"])(
-    "%s in Smile is rejected because it is not UTF-8",
+    "rejects the Smile bytes %s, which contain invalid UTF-8",
     (hex) => {
       expect(() => smileToJson(inSmile(hex))).toThrow("not UTF-8");
     },
   );
 
-  it("is rejected if it has more than 1000 digits", () => {
+  it("rejects a number with more than 1000 digits", () => {
     const bignum = Buffer.concat([Buffer.from("c25a000f0000", "hex"), Buffer.alloc(0xf0000, 1)]);
     expect(() => cborToJson(bignum)).toThrow("more than 1000 characters");
     const long = encodedWhole(parseJson("9".repeat(1_001)), "smile", false);

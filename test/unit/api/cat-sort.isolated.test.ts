@@ -36,24 +36,34 @@ async function order(rows: Readonly<Record<string, readonly Cell[]>>, s: string)
 const size = (value: number): Quantity => new Quantity("bytes", value);
 const sizes = { c: [size(900)], x: [], a: [size(10)], y: [null], b: [size(1_000)], z: [""] };
 
-describe("a table", () => {
+describe("sorting of a _cat table", () => {
   it.each([
-    [sizes, "one", "x y z a c b"],
-    [sizes, "one:desc", "b c a x y z"],
-    [sizes, "one:desc,name:desc", "b c a z y x"],
-    [sizes, "o:asc, n:desc", "z y x a c b"],
-    [{ a: [1, "p"], b: [1], c: [1, "q"], d: [null, "r"] }, "one,two:desc", "d c a b"],
-    [{ a: [10], b: [9], c: [], d: [100] }, "one", "c b a d"],
-    [{ a: [new Figure(10.5, "10.50")], b: [new Figure(9.75, "9.75")] }, "one", "b a"],
-    [{ "10": ["10"], "9": ["9"], "1a": ["1a"] }, "one", "10 1a 9"],
-    [{ b: [2], a: [1] }, "", "a b"],
-  ] as const)("%j sorted by [%s] is %s", async (rows, keys, names) => {
+    ["sorts sizes by value, with empty cells first", sizes, "one", "x y z a c b"],
+    ["puts empty cells last in descending order", sizes, "one:desc", "b c a x y z"],
+    ["orders empty cells by the second sort key", sizes, "one:desc,name:desc", "b c a z y x"],
+    ["accepts column aliases and spaces in the sort keys", sizes, "o:asc, n:desc", "z y x a c b"],
+    [
+      "orders equal values by the second sort key",
+      { a: [1, "p"], b: [1], c: [1, "q"], d: [null, "r"] },
+      "one,two:desc",
+      "d c a b",
+    ],
+    ["sorts integers numerically", { a: [10], b: [9], c: [], d: [100] }, "one", "c b a d"],
+    [
+      "sorts formatted decimals numerically",
+      { a: [new Figure(10.5, "10.50")], b: [new Figure(9.75, "9.75")] },
+      "one",
+      "b a",
+    ],
+    ["sorts digit strings as text", { "10": ["10"], "9": ["9"], "1a": ["1a"] }, "one", "10 1a 9"],
+    ["ignores a trailing comma in the sort keys", { b: [2], a: [1] }, "", "a b"],
+  ] as const)("%s", async (_title, rows, keys, names) => {
     const given = keys === "" ? "name," : keys;
     expect(await order(rows, given)).toBe(names);
   });
 });
 
-describe("every table", () => {
+describe("every _cat table", () => {
   let http: HttpWrites;
 
   beforeAll(async () => {

@@ -37,7 +37,7 @@ it("rejects a caller that exceeds the rate, says when to retry, and accepts the 
   expect(ask(ann)).toBeDefined();
 });
 
-it("distinguishes unnamed callers by their hosts", () => {
+it("applies the rate limit of anonymous callers per host", () => {
   const rates = new ChangeRates(new VirtualClock());
   for (let n = 0; n < changesPerCaller.burst; n += 1) rates.refusalOf(somebody, "index", here);
   expect(rates.refusalOf(somebody, "index", here)).toBeDefined();

@@ -57,7 +57,7 @@ async function get<T>(path: string): Promise<T> {
 describe("the dashboard page", () => {
   const ofBrowser = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
 
-  it("is served to browsers at /, with a policy that allows only its own files", async () => {
+  it("is served to browsers at /, with a strict Content-Security-Policy", async () => {
     const response = await fetchFrom("/", { accept: ofBrowser });
     expect(response.headers.get("content-type")).toContain("text/html");
     const policy = response.headers.get("content-security-policy") ?? "";
@@ -110,8 +110,8 @@ it("docs/pictures contains exactly the pictures that docs/dashboard.md shows", (
   expect(readdirSync(new URL("pictures", docs)).sort()).toEqual(shown.sort());
 });
 
-describe("the overview", () => {
-  it("distinguishes a spare from a learner", async () => {
+describe("the dashboard overview", () => {
+  it("distinguishes a spare master from a learner", async () => {
     const memberAdmin = new FakeMemberAdmin();
     memberAdmin.edit(102, { suffrage: "learner" });
     memberAdmin.edit(103, { suffrage: "learner", spare: true });
@@ -126,7 +126,7 @@ describe("the overview", () => {
   it.each([
     [[102], "If most masters have no free disk space, the cluster rejects changes"],
     [[102, 103], "The cluster rejects changes until most masters have free disk space"],
-  ] as const)("reports that the disks of the masters %j are full", async (full, consequence) => {
+  ] as const)("warns of full disks on the masters with IDs %j", async (full, consequence) => {
     const memberAdmin = new FakeMemberAdmin();
     for (const memberId of full) memberAdmin.edit(memberId, { diskLow: true, diskCritical: true });
     const own = withFindings({ ...testDeps(controlPlane, clock), memberAdmin }, silentMembers);
@@ -217,7 +217,7 @@ describe("the dashboard's lists", () => {
     ]);
   });
 
-  it("show the nodes of an index's copies, by default for the least healthy index", async () => {
+  it("show the node and state of each shard copy of an index", async () => {
     scene.nodes("n1", "n2", "n3");
     scene.startedIndex("logs", ["n1", "n2"]);
     scene.sendCopy("logs", "n2", "n3");

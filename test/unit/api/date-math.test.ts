@@ -44,8 +44,8 @@ const cases: readonly (readonly [given: string, name: string])[] = [
   ["*,-<logs-{now/d}>", "*,-<logs-{now/d}>"],
 ];
 
-describe("date math", () => {
-  it.each(cases)("%s is %s", (given, name) => {
+describe("date math in index names", () => {
+  it.each(cases)("resolves %s to %s", (given, name) => {
     expect(resolveNames(given, nowMs)).toBe(name);
   });
 
@@ -77,12 +77,12 @@ describe("date math", () => {
     ["<a-{now+273700y+999999h{yyyy|Europe/Berlin}}>", "out of range"],
     ["<a-{now-273800y-999999h}>", "out of range"],
     ["<a-{now-273000y{epoch_millis|Europe/Berlin}}>", "out of range"],
-  ])("%s is refused with the reason", (given, reason) => {
+  ])("rejects %s with an error that contains %j", (given, reason) => {
     expect(() => resolveNames(given, nowMs)).toThrow(reason);
   });
 });
 
-describe("date math as recorded from OpenSearch", () => {
+describe("date math, compared with results recorded from OpenSearch", () => {
   function resultOf(given: string, time: string): string {
     try {
       return resolveNames(given, Date.parse(time));
@@ -92,13 +92,18 @@ describe("date math as recorded from OpenSearch", () => {
     }
   }
 
-  it.each(recordedDates("date-math"))("at %s, %s is %s", (time, given, name) => {
+  const rows = recordedDates("date-math").map(([time = "", given = "", name = ""]) => {
+    const claim = name === "!" ? `rejects ${given}` : `resolves ${given} to ${name}`;
+    return [claim, time, given, name] as const;
+  });
+
+  it.each(rows)("%s if now is %s", (_claim, time, given, name) => {
     expect(resultOf(given, time)).toBe(name);
   });
 });
 
-describe("long date math", () => {
-  it("creates one formatter for a zone, however its name is written", () => {
+describe("a long date math expression", () => {
+  it("creates only one formatter per time zone, regardless of letter case", () => {
     const constructor = vi.spyOn(Intl, "DateTimeFormat");
     try {
       for (const zone of ["Europe/Vienna", "europe/vienna"]) {
@@ -112,10 +117,10 @@ describe("long date math", () => {
   });
 
   it.each([
-    ["steps", `<{now${"-d".repeat(9_000)}}>`],
+    ["operations", `<{now${"-d".repeat(9_000)}}>`],
     ["dates", `<${"{now}".repeat(4_000)}>`],
     ["names", "<{now}>,".repeat(3_000)],
-  ])("is rejected with too many %s", (_kind, given) => {
+  ])("is rejected if it has too many %s", (_kind, given) => {
     expect(() => resolveNames(given, nowMs)).toThrow("at most 16384 characters");
   });
 

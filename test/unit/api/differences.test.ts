@@ -6,7 +6,7 @@ import type { PastDelta } from "../../../src/state/changes.js";
 import type { Template } from "../../../src/state/model/template.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
-it("differences of templates show every digit of a number", () => {
+it("a diff of two templates shows every digit of a number", () => {
   const { state } = new StateFixture();
   const delta: PastDelta = { before: state, after: state, changes: [] };
   const withVersion = (version: string): Template => {

@@ -36,7 +36,7 @@ beforeEach(() => {
 
 const node = { node_id: "n1", node_type: "NODE_TYPE_DATA", bind_addr: "0.0.0.0", grpc_port: 9303 };
 
-describe("the service without gRPC", () => {
+describe("the master service, called in-process without gRPC", () => {
   it("registers a node with the source address of its call", async () => {
     expect(await call("RegisterNode", node, caller)).toMatchObject({
       acknowledged: true,
@@ -64,7 +64,7 @@ describe("the service without gRPC", () => {
     await expect(wrong).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
   });
 
-  it("fails a write without a leader at the caller's deadline", async () => {
+  it("fails a write at the caller's deadline if there is no leader", async () => {
     plane.hasLeader = false;
     const write = call("DeleteIndex", { index_name: "x" }, { ...caller, deadlineMs: 3_000 });
     const outcome = expect(write).rejects.toMatchObject({ code: status.FAILED_PRECONDITION });
@@ -73,7 +73,7 @@ describe("the service without gRPC", () => {
     await outcome;
   });
 
-  it("fails a waiting write without a change if the caller aborts", async () => {
+  it("does not apply a write that the caller aborts while there is no leader", async () => {
     plane.hasLeader = false;
     const gone = new AbortController();
     const write = call("DeleteIndex", { index_name: "x" }, { ...caller, signal: gone.signal });
@@ -93,7 +93,7 @@ describe("the service without gRPC", () => {
     expect(forwarded).toHaveLength(1);
   });
 
-  it("forwards calls to the leader while this member's disk accepts no entries", async () => {
+  it("forwards calls to the leader while this member cannot write to its log", async () => {
     plane.fallsBehind = true;
     plane.setLeader({ ...plane.leaderView, isSelf: false, grpcAddress: "10.0.0.2:9301" });
     expect(await call("RegisterNode", node, caller)).toMatchObject({ acknowledged: true });
@@ -102,7 +102,7 @@ describe("the service without gRPC", () => {
     await expect(missing).rejects.toMatchObject({ code: status.NOT_FOUND });
   });
 
-  it("passes a heartbeat to the node reports if this member is the leader", async () => {
+  it("records a heartbeat locally if this member is the leader", async () => {
     await call("RegisterNode", node, caller);
     await call("NodeHeartbeat", { node_id: "n1", stats: { total_shards: 3 } }, caller);
     expect(deps.nodeReports.heartbeats).toMatchObject([

@@ -26,7 +26,7 @@ describe.each([
   [129, 1],
   [1024, 0],
   [100, 32],
-])("an index with %i shards and %i replicas", (numberOfShards, numberOfReplicas) => {
+])("the encoded routing table (%i shards, %i replicas)", (numberOfShards, numberOfReplicas) => {
   const before = new FakeControlPlane(new VirtualClock()).state;
   const command = indexCreate("wide", { numberOfShards, numberOfReplicas });
   const { state, changes } = apply(before, command, { nowMs: 1, epoch: 1, uuid: "u".repeat(22) });

@@ -63,22 +63,25 @@ const cases: readonly (readonly [path: string, wanted: object])[] = [
 ];
 
 describe("filter_path", () => {
-  it.each(cases)("%s", (path, wanted) => {
+  it.each(cases)("selects the same fields as OpenSearch for %j", (path, wanted) => {
     const query = { filter_path: path };
     expect(filtered(answer, query)).toEqual(wanted);
     const text = [...jsonPieces(filtered(unfolding(answer), query), false)].join("");
     expect(JSON.parse(text)).toEqual(wanted);
   });
 
-  it.each([undefined, "", ","])("of %j leaves the response unchanged", (path) => {
+  it.each([undefined, "", ","])("leaves the response unchanged if the value is %j", (path) => {
     expect(filtered(answer, path === undefined ? {} : { filter_path: path })).toBe(answer);
   });
 
-  it.each(["-", "x".repeat(1_025)])("refuses %s", (path) => {
+  it.each([
+    ["a minus sign without a path", "-"],
+    ["a value of 1025 characters", "x".repeat(1_025)],
+  ])("rejects %s", (_what, path) => {
     expect(() => filtered(answer, { filter_path: path })).toThrow("[filter_path] can have at most");
   });
 
-  it("with many wildcards does not take exponential time", () => {
+  it("matches many wildcards without taking exponential time", () => {
     let deep: unknown = "end";
     for (let level = 0; level < 200; level += 1) deep = { a: deep };
     const startMs = performance.now();

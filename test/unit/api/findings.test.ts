@@ -82,7 +82,7 @@ interface Row {
 const rows: readonly Row[] = [
   { name: "nothing in a healthy cluster", finds: [] },
   {
-    name: "a lost leader first, with the masters that do not answer",
+    name: "a lost leader first, and name the masters that do not answer",
     arrange: () => {
       scene.startedIndex("logs", ["n1", "n2"]);
       scene.lose("n2");
@@ -99,7 +99,7 @@ const rows: readonly Row[] = [
     ],
   },
   {
-    name: "that no copy of an index can be used without a data node",
+    name: "that an index is unavailable if there are no data nodes",
     arrange: () => {
       for (const nodeId of ["n1", "n2", "n3"]) {
         scene.commit({ kind: "node.unregister", nodeId });
@@ -149,7 +149,7 @@ const rows: readonly Row[] = [
     says: ["No copy of index logs can be used"],
   },
   {
-    name: "more replicas than data nodes",
+    name: "an index with more replicas than there are data nodes",
     arrange: () => {
       scene.startedIndex("wide", ["n1", "n2", "n3"], { numberOfReplicas: 5 });
     },
@@ -157,7 +157,7 @@ const rows: readonly Row[] = [
     says: ["too few data nodes for 5 replicas", "3 copies are missing: wide (3)"],
   },
   {
-    name: "a node that is down for its restart, with the time left",
+    name: "a node that is down for an announced restart, with the time left",
     arrange: () => {
       scene.startedIndex("logs", ["n1", "n2"]);
       intend("restart", "n2", startMs + 18 * 60_000);
@@ -167,7 +167,7 @@ const rows: readonly Row[] = [
     says: ["Data node n2 is down for its restart, 18 min left", "Start it"],
   },
   {
-    name: "a drain that still empties a node, without a need to act",
+    name: "a drain in progress with the severity info",
     arrange: () => {
       intend("drain", "n1");
     },
@@ -176,7 +176,7 @@ const rows: readonly Row[] = [
     says: ["4 copies have not left yet"],
   },
   {
-    name: "the last copy on a node that is drained",
+    name: "that one copy remains on a draining node",
     arrange: () => {
       intend("drain", "n1");
     },
@@ -185,7 +185,7 @@ const rows: readonly Row[] = [
     says: ["1 copy has not left yet"],
   },
   {
-    name: "an old drain of a node that was started again",
+    name: "a running node that was drained 21 days ago",
     arrange: () => {
       intend("drain", "n1");
       elapsedMs = 21 * dayMs;
@@ -195,7 +195,7 @@ const rows: readonly Row[] = [
     says: ["Data node n1 is drained by ann", "21 days ago", "node undrain n1"],
   },
   {
-    name: "a restart intent that was forgotten",
+    name: "a restart that was announced a day ago and never completed",
     arrange: () => {
       intend("restart", "n1");
       elapsedMs = dayMs;
@@ -218,7 +218,7 @@ const rows: readonly Row[] = [
     ],
   },
   {
-    name: "the number of all dangling indices that are not named",
+    name: "the total number of dangling indices if there are too many to list",
     arrange: () => {
       const dangling = Array.from({ length: 150 }, (_, n) => {
         return { indexName: `old-${String(n)}`, indexUuid: "u", shard: 0 };
@@ -230,7 +230,7 @@ const rows: readonly Row[] = [
     says: ["shards of 150 indices", " and 145 more"],
   },
   {
-    name: "all copies that are not in use, as after the late return of their node",
+    name: "unused shard copies of an existing index on a node",
     arrange: () => {
       scene.startedIndex("logs", ["n1"]);
       const { uuid: indexUuid = "" } = controlPlane.state.indices.get("logs") ?? {};
@@ -242,7 +242,7 @@ const rows: readonly Row[] = [
     says: ["2 copies that are not in use, such as shard 0 of index logs on n2"],
   },
   {
-    name: "allocation that is switched off",
+    name: "that allocation is disabled",
     arrange: () => {
       const changes = { "cluster.routing.allocation.enable": "none" };
       scene.commit({ kind: "cluster.settings", changes });
@@ -251,7 +251,7 @@ const rows: readonly Row[] = [
     says: ["settings unset cluster.routing.allocation.enable"],
   },
   {
-    name: "allocation that is switched off, once, with the copies that wait for it",
+    name: "disabled allocation and the resulting unassigned copies in one finding",
     arrange: () => {
       const changes = { "cluster.routing.allocation.enable": "none" };
       scene.commit({ kind: "cluster.settings", changes }, indexCreate("logs"));
@@ -260,13 +260,13 @@ const rows: readonly Row[] = [
     says: ["missing: logs (1)"],
   },
   {
-    name: "that the next lost master stops the cluster",
+    name: "that a cluster of two masters cannot tolerate the loss of one",
     facts: () => ({ masters: [master("m1"), master("m2")] }),
     finds: ["warning no_spare_master"],
     says: ["only 2 voting masters", "member add HOST:9300"],
   },
   {
-    name: "a lost master, with what the next loss means",
+    name: "a lost master, and that one more loss stops the cluster",
     facts: () => ({
       masters: [master("m1"), master("m2"), master("m3", { isResponding: false })],
     }),
@@ -274,7 +274,7 @@ const rows: readonly Row[] = [
     says: ["The cluster stops if one more master is lost", "member replace m3 HOST:9300"],
   },
   {
-    name: "a lost master whose vote moves to a spare, without a command that replaces it",
+    name: "that a spare master will replace a lost master automatically",
     facts: () => ({ masters: lostWithSpare }),
     finds: ["warning master_lost"],
     says: [
@@ -283,7 +283,7 @@ const rows: readonly Row[] = [
     ],
   },
   {
-    name: "a lost master that no spare replaces, because this is disabled",
+    name: "how to replace a lost master if automatic replacement is disabled",
     arrange: () => {
       const changes = { "cluster.masters.replace_lost_after": "0" };
       scene.commit({ kind: "cluster.settings", changes });
@@ -293,21 +293,21 @@ const rows: readonly Row[] = [
     says: ["start a new master with --join", "member replace m3 HOST:9300"],
   },
   {
-    name: "a lost spare, which needs no action",
+    name: "a lost spare master with the severity info",
     facts: () => ({
       masters: [...threeMasters, master("m4", { isSpare: true, isResponding: false })],
     }),
     finds: ["info master_lost"],
   },
   {
-    name: "that the next lost master stops the cluster, beside a lost spare",
+    name: "both a lost spare master and that only two voters remain",
     facts: () => ({
       masters: [master("m1"), master("m2"), master("m3", { isSpare: true, isResponding: false })],
     }),
     finds: ["warning no_spare_master", "info master_lost"],
   },
   {
-    name: "the last and the next automatic change while a master is lost",
+    name: "the last and the next automatic membership change while a master is lost",
     facts: () => ({
       masters: [master("m1"), master("m2"), master("m3", { isResponding: false })],
       automaticChanges: [
@@ -322,7 +322,7 @@ const rows: readonly Row[] = [
     ],
   },
   {
-    name: "no automatic change after all masters have returned",
+    name: "no automatic membership change once all masters have returned",
     facts: () => ({ automaticChanges: ["Last automatic change, 12 minutes ago: anything."] }),
     finds: [],
   },
@@ -336,7 +336,7 @@ const rows: readonly Row[] = [
     says: ["The masters run different releases, so a lost master is not replaced"],
   },
   {
-    name: "that the next loss stops a cluster whose spares are all used",
+    name: "that one more loss stops the cluster if a voter and all spares are lost",
     facts: () => ({
       masters: [
         ...["m1", "m2"].map((id) => master(id, lostSpare)),
@@ -347,7 +347,7 @@ const rows: readonly Row[] = [
     says: ["The cluster stops if one more master is lost: 2 of 3 voting masters answer"],
   },
   {
-    name: "an expired certificate of a lost master, with the command that renews it first",
+    name: "how to renew the expired certificate of a lost master",
     facts: () => ({
       masters: [
         master("m1"),
@@ -359,7 +359,7 @@ const rows: readonly Row[] = [
     says: ["Renew its certificate with 'quidditch-admin tls issue master m3'"],
   },
   {
-    name: "expired certificates without a leader, with the commands that renew them first",
+    name: "how to renew the masters' expired certificates if there is no leader",
     facts: () => {
       const expired: Finding = {
         ...{ kind: "certificate_expired", subjects: [], severity: "warning", consequences: [] },
@@ -375,7 +375,7 @@ const rows: readonly Row[] = [
     ],
   },
   {
-    name: "what several masters report about themselves, once",
+    name: "the same problem on several masters in one finding",
     facts: () => {
       const finding: Finding = {
         ...{ kind: "certificate_expires_soon", subjects: [], severity: "warning" },
@@ -394,19 +394,19 @@ const rows: readonly Row[] = [
     says: ["upgrade finish"],
   },
   {
-    name: "that the cluster has moved away, and nothing else",
+    name: "only cluster_moved after the cluster has moved to another backend",
     facts: () => ({ movedTo: "ask the masters in Kubernetes" }),
     finds: ["critical cluster_moved"],
     says: ["ask the masters in Kubernetes"],
   },
   {
-    name: "a move that has closed these masters, with the command that cancels it",
+    name: "an unfinished move to another backend, with the command that cancels it",
     facts: () => ({ movedTo: "moved", pendingMove: { blockedBecause: undefined } }),
     finds: ["critical cluster_moved"],
     says: ["Start the masters of the new mode", '"cluster move --cancel"'],
   },
   {
-    name: "a cancellation that waits for the Kubernetes API",
+    name: "that a move to the Kubernetes backend is being cancelled",
     facts: () => {
       const backendMove = { id: 1, to: "kubernetes", phase: "cancelling", atMs: 0 } as const;
       const state = { ...controlPlane.state, backendMove };
@@ -416,7 +416,7 @@ const rows: readonly Row[] = [
     says: ["The move is being cancelled"],
   },
   {
-    name: "a move that needs an operator, with the reason",
+    name: "why a move to another backend is blocked",
     facts: () => ({
       backend: "kubernetes",
       movedTo: "moved",
@@ -427,7 +427,7 @@ const rows: readonly Row[] = [
   },
 ];
 
-describe("the findings about a cluster", () => {
+describe("cluster findings", () => {
   it("list a limited number of indices, and count the others", () => {
     scene.commit({ kind: "node.unregister", nodeId: "n1" });
     const count = indicesListedMax + 234;
@@ -444,7 +444,7 @@ describe("the findings about a cluster", () => {
   it.each([
     ["primaries", []],
     ["none", ["plain"]],
-  ])("blame the setting that applies to each index if the cluster allows %s", (value, blocked) => {
+  ])("name the setting that blocks each index (cluster allocation.enable=%s)", (value, blocked) => {
     scene.nodes("n1");
     const changes = { "cluster.routing.allocation.enable": value };
     const custom = { "index.routing.allocation.enable": "none" };
@@ -456,7 +456,9 @@ describe("the findings about a cluster", () => {
     ).toMatchObject({ allocation_disabled: blocked, index_allocation_disabled: ["own"] });
   });
 
-  it.each(rows)("report $name", ({ arrange, facts, finds, says = [] }) => {
+  const namedRows = rows.map((row) => [row.name, row] as const);
+
+  it.each(namedRows)("report %s", (_name, { arrange, facts, finds, says = [] }) => {
     scene.nodes("n1", "n2", "n3");
     arrange?.();
     const findings = clusterFindings(factsNow(facts?.()));
@@ -471,7 +473,7 @@ describe("the findings about a cluster", () => {
     expect(headingOf(findings)).toBe(headings[worst] ?? "ok");
   });
 
-  it("report a master that waits for a cluster in one finding, with the reason", () => {
+  it("report in one finding why a master has not joined a cluster yet", () => {
     const state = { ...controlPlane.state, clusterUuid: "" };
     const waitsBecause = "this member is in no cluster yet: no response from 10.0.0.2:9300";
     expect(clusterFindings(factsNow({ state, waitsBecause }))).toMatchObject([
@@ -480,16 +482,19 @@ describe("the findings about a cluster", () => {
   });
 
   it.each([
-    [undefined, "critical", /^$/],
-    ["m1", "warning", /leader of the cluster is m1/],
-  ])("rate a waiting master that has reached the leader %s as %s", (leaderId, severity, advice) => {
-    const state = { ...controlPlane.state, clusterUuid: "" };
-    const [finding] = clusterFindings(factsNow({ state, reachedLeaderId: leaderId }));
-    expect(finding?.severity).toBe(severity);
-    expect(finding?.advice).toMatch(advice);
-  });
+    ["critical", "no leader", undefined, /^$/],
+    ["warning", "the leader", "m1", /leader of the cluster is m1/],
+  ])(
+    "have the severity %s if a joining master has reached %s",
+    (severity, _what, leaderId, advice) => {
+      const state = { ...controlPlane.state, clusterUuid: "" };
+      const [finding] = clusterFindings(factsNow({ state, reachedLeaderId: leaderId }));
+      expect(finding?.severity).toBe(severity);
+      expect(finding?.advice).toMatch(advice);
+    },
+  );
 
-  it("keep the time when they were first seen, and mark those that predate the leader", () => {
+  it("keep their first-seen time, and are marked if they predate the current leader", () => {
     const times = new StartTimes();
     const finding = (kind: Finding["kind"], startedMs?: number): Finding => ({
       ...{ kind, subjects: ["n1"], severity: "warning", text: "", consequences: [] },

@@ -16,7 +16,7 @@ afterEach(() => http.stop());
 const moves = "wait_for_no_relocating_shards=true";
 const events = "wait_for_events=languid";
 
-it.each([
+const rows = [
   { request: `?${moves}`, unplanned: 0, moving: [], status: 408 },
   { request: `?${events}`, unplanned: 0, moving: [], status: 408 },
   { request: `?${moves}`, unplanned: 1, moving: [], status: 200 },
@@ -26,9 +26,16 @@ it.each([
   { request: `?${events}`, unplanned: 1, moving: ["logs"], status: 200 },
   { request: `?${moves}&local=true`, unplanned: 0, moving: [], status: 200 },
   { request: "?level=cluster", unplanned: 0, moving: ["logs"], status: 200 },
-])(
-  "returns $status for $request if the unplanned change is $unplanned ahead and $moving must move",
-  async ({ request, unplanned, moving, status }) => {
+];
+
+function situationOf({ unplanned, moving }: (typeof rows)[number]): string {
+  if (unplanned === 0) return "the allocator has not processed the latest change";
+  return moving.length === 0 ? "no relocation is pending" : "a shard of logs is about to relocate";
+}
+
+it.each(rows.map((row) => [row.request, row.status, situationOf(row), row] as const))(
+  "/_cluster/health%s returns %i if %s",
+  async (_request, _status, _situation, { request, unplanned, moving, status }) => {
     const unplannedVersion = http.controlPlane.state.version + unplanned;
     http.deps.leaderQueries.outlook = { unplannedVersion, indexNames: new Set(moving) };
     expect((await http.ask(`GET /_cluster/health${request}&timeout=0s`)).status).toBe(status);

@@ -26,11 +26,11 @@ afterEach(() => server.stop(0));
 
 const urlOf = (path: string): string => `http://127.0.0.1:${String(port)}${path}`;
 
-describe("a request for coordination nodes", () => {
+describe("a request that only coordination nodes serve", () => {
   it.each([
     ["GET", "/logs/_search", {}],
     ["POST", "/_search", { body: '{"query":{"match_all":{}}}' }],
-  ])("gets status 501 with the coordination URL: %s %s", async (method, path, init) => {
+  ])("%s %s gets status 501 with the URL of the coordination nodes", async (method, path, init) => {
     const headers = { "content-type": "application/json" };
     const response = await fetch(urlOf(path), { method, headers, ...init });
     expect(response.status).toBe(501);
@@ -43,23 +43,26 @@ describe("a request for coordination nodes", () => {
   });
 });
 
-describe("data after a complete request", () => {
+describe("invalid bytes on an HTTP connection", () => {
   it.each([
     ["GET /_cluster/health HTTP/1.1\r\nhost: a\r\n\r\n{}", "200 OK"],
     ["{}\r\n\r\n", "400 Bad Request"],
-  ])("does not change the response to that request: %j", async (sent, status) => {
-    const socket = connect(port, "127.0.0.1");
-    socket.end(sent);
-    const text = (await socket.toArray()).join("");
-    expect(text).toMatch(new RegExp(`^HTTP/1.1 ${status}\r\n`));
-    expect(text.toLowerCase().match(/^(?:http|connection: ).*/gm)).toEqual([
-      `http/1.1 ${status.toLowerCase()}`,
-      "connection: close",
-    ]);
-  });
+  ])(
+    "the input %j gets the single response %j, and the connection is closed",
+    async (sent, status) => {
+      const socket = connect(port, "127.0.0.1");
+      socket.end(sent);
+      const text = (await socket.toArray()).join("");
+      expect(text).toMatch(new RegExp(`^HTTP/1.1 ${status}\r\n`));
+      expect(text.toLowerCase().match(/^(?:http|connection: ).*/gm)).toEqual([
+        `http/1.1 ${status.toLowerCase()}`,
+        "connection: close",
+      ]);
+    },
+  );
 });
 
-describe("a compressed response", () => {
+describe("content negotiation", () => {
   beforeEach(() => {
     for (let n = 0; n < 60; n += 1) {
       controlPlane.accept(indexCreate(`i${String(n)}`, { numberOfShards: 100 }));
@@ -72,14 +75,17 @@ describe("a compressed response", () => {
     ["/_cluster/health?level=indices", "*", "gzip"],
     ["/_cluster/health?level=shards", "br, gzip;q=0", null],
     ["/_cluster/health", "gzip", null],
-  ])("of %s with Accept-Encoding %s has the encoding %s", async (path, accepted, coding) => {
-    const plain = await fetch(urlOf(path), { headers: { "accept-encoding": "identity" } });
-    const response = await fetch(urlOf(path), { headers: { "accept-encoding": accepted } });
-    expect(response.headers.get("content-encoding")).toBe(coding);
-    expect(await response.text()).toBe(await plain.text());
-  });
+  ])(
+    "GET %s with Accept-Encoding %j returns Content-Encoding %j",
+    async (path, accepted, coding) => {
+      const plain = await fetch(urlOf(path), { headers: { "accept-encoding": "identity" } });
+      const response = await fetch(urlOf(path), { headers: { "accept-encoding": accepted } });
+      expect(response.headers.get("content-encoding")).toBe(coding);
+      expect(await response.text()).toBe(await plain.text());
+    },
+  );
 
-  it("has Accept-Encoding in Vary, even if the client accepts no compression", async () => {
+  it("Vary includes Accept-Encoding even if the client accepts no compression", async () => {
     const headers = { "accept-encoding": "identity", origin: new URL(urlOf("/")).origin };
     const response = await fetch(urlOf("/_cluster/health?level=shards"), { headers });
     await response.text();
@@ -91,7 +97,7 @@ describe("a compressed response", () => {
     ["application/yaml, application/json", "application/json"],
     ["text/html, application/yaml;q=0.9", "application/json"],
     ["application/yaml;q=0.5, application/json", "application/yaml"],
-  ])("for the Accept list %s has the type %s", async (accept, type) => {
+  ])("the Accept header %j selects %s, as in OpenSearch", async (accept, type) => {
     const response = await fetch(urlOf("/_cluster/health"), { headers: { accept } });
     await response.text();
     expect(response.headers.get("content-type")).toContain(type);

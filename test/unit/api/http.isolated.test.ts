@@ -115,7 +115,7 @@ describe("probes", () => {
     });
   });
 
-  it("/_health and /metrics show the feature version and if an upgrade can finish", async () => {
+  it("/_health and /metrics show the feature version and the upgrade status", async () => {
     const view = { featureVersion: 1, newest: 2, waitsFor: [] };
     const upgradeAdmin = { upgrade: () => view, finishUpgrade: () => Promise.resolve(view) };
     const upgrading = { ...testDeps(controlPlane, clock), upgradeAdmin };
@@ -129,7 +129,7 @@ describe("probes", () => {
     expect(text).toContain("\nquidditch_master_cluster_upgrade_can_finish 1\n");
   });
 
-  it("without a leader, /ready mentions its own certificate but no other hosts", async () => {
+  it("without a leader, /ready reports an expired certificate but no other hosts", async () => {
     const finding = (kind: Finding["kind"], text: string): Finding => ({
       ...{ kind, text, subjects: [], severity: "warning", consequences: [] },
       ...{ advice: "", commands: [] },
@@ -167,7 +167,7 @@ describe("/metrics", () => {
     expect((await get("/metrics")).text).not.toContain(count);
   });
 
-  it("has the documented names with values of the applied state", async () => {
+  it("exports the documented metrics with values from the cluster state", async () => {
     controlPlane.accept(nodeRegister("n1"));
     controlPlane.accept(indexCreate("logs", { numberOfShards: 2 }));
     startPrimary("logs", 0, "n1");
@@ -243,7 +243,7 @@ describe("/metrics", () => {
     expect(await figures()).toEqual(as(0, 0, 1, 1));
   });
 
-  it("counts the time without a leader", async () => {
+  it("records the time without a leader as the election duration", async () => {
     controlPlane.setLeader({ ...controlPlane.leaderView, nodeId: "" });
     clock.advanceSync(700);
     controlPlane.setLeader({ ...controlPlane.leaderView, nodeId: "master-2", epoch: 2 });
@@ -307,7 +307,7 @@ describe("/_cluster/health", () => {
     startPrimary("logs", 0, "n1");
   });
 
-  it("has OpenSearch's fields", async () => {
+  it("returns the same fields as OpenSearch", async () => {
     const { status, json } = await get("/_cluster/health");
     expect(status).toBe(200);
     expect(json).toEqual({
@@ -331,7 +331,7 @@ describe("/_cluster/health", () => {
     });
   });
 
-  it("counts as delayed only copies that still wait for their node", async () => {
+  it("counts a copy in delayed_unassigned_shards only until its delay expires", async () => {
     controlPlane.accept(nodeRegister("n2"));
     for (const [name, delayedTimeoutMs] of [
       ["patient", 60_000],
@@ -372,7 +372,7 @@ describe("/_cluster/health", () => {
     });
   });
 
-  it("waits for a status and reports a timeout", async () => {
+  it("waits for wait_for_status, and returns 408 on a timeout", async () => {
     const late = get("/_cluster/health?wait_for_status=green&timeout=5s");
     while (controlPlane.watchCount === 0) await turn();
     clock.advanceSync(5_000);
@@ -395,7 +395,7 @@ describe("/_cluster/health", () => {
     ["/_cluster/health?wait_for_events=soon", 400, "illegal_argument_exception"],
     ["/_cluster/health?wait_for_peace=true", 400, "illegal_argument_exception"],
     ["/_cluster/health?filter_path=-", 400, "illegal_argument_exception"],
-  ])("%s is rejected in OpenSearch's error format", async (path, status, type) => {
+  ])("rejects %s in OpenSearch's error format", async (path, status, type) => {
     const { json, status: actual } = await get(path);
     expect(actual).toBe(status);
     expect(json).toMatchObject({ status, error: { type, root_cause: [{ type }] } });
@@ -412,14 +412,17 @@ describe("/_cluster/health", () => {
     ["wait_for_no_relocating_shards=true&wait_for_no_initializing_shards=true", 200],
     ["wait_for_events=languid", 200],
     ["wait_for_status=yellow&wait_for_nodes=2", 408],
-  ])("with %s and timeout=0 returns %i", async (wish, status) => {
-    for (const path of ["/_cluster/health", "/_cluster/health/l*s"]) {
-      const answer = await get(`${path}?timeout=0&${wish}`);
-      expect(answer).toMatchObject({ status, json: { timed_out: status === 408 } });
-    }
-  });
+  ])(
+    "answers ?%s&timeout=0 with status %i on a yellow cluster of one node",
+    async (wish, status) => {
+      for (const path of ["/_cluster/health", "/_cluster/health/l*s"]) {
+        const answer = await get(`${path}?timeout=0&${wish}`);
+        expect(answer).toMatchObject({ status, json: { timed_out: status === 408 } });
+      }
+    },
+  );
 
-  it("waits until copies of the named indices neither move nor start", async () => {
+  it("waits until the requested index has no initializing shards", async () => {
     const record = controlPlane.state.indices.get("logs");
     const ref = { indexName: "logs", indexUuid: record?.uuid ?? "", shard: 1 };
     const allocationId = "logs-1";
@@ -456,7 +459,7 @@ describe("/_cluster/health", () => {
   });
 
   it.each(["level=indices", "wait_for_status=red", "wait_for_no_relocating_shards=true"])(
-    "is red and timed out if an index that %s waits for never appears",
+    "times out with status red if the requested index is never created (%s)",
     async (wish) => {
       const late = get(`/_cluster/health/never?${wish}&timeout=5s&level=indices`);
       while (controlPlane.watchCount === 0) await turn();
@@ -568,7 +571,7 @@ describe("_cat tables", () => {
     ]);
   });
 
-  it("show the node ID of a copy in the column id, and null if it is unassigned", async () => {
+  it("show a copy's node ID in the column id, or null if the copy is unassigned", async () => {
     const ids = async (): Promise<unknown> => (await get("/_cat/shards?h=id&format=json")).json;
     expect(await ids()).toEqual([{ id: "n1" }, { id: null }]);
   });
@@ -599,7 +602,7 @@ describe("_cat tables", () => {
     ]);
   });
 
-  it("can be sorted and list their columns", async () => {
+  it("are sorted with ?s, and list their columns with ?help", async () => {
     controlPlane.accept(indexCreate("b", { numberOfShards: 11 }));
     const { text } = await get("/_cat/shards?h=i,s&s=idx,shard:desc");
     expect(text).toMatch(/^b {4}10\nb {4}9\n[^]*b {4}0\nlogs 1\nlogs 0\n$/);
@@ -619,7 +622,7 @@ describe("_cat tables", () => {
 
 const urlOf = (path: string): string => `http://127.0.0.1:${String(port)}${path}`;
 
-describe("the response format", () => {
+describe("response formats", () => {
   beforeEach(() => {
     controlPlane.accept(nodeRegister("n1"));
     controlPlane.accept(indexCreate("logs", { numberOfShards: 2, numberOfReplicas: 1 }));
@@ -633,7 +636,7 @@ describe("the response format", () => {
     "/_cluster/health?level=shards",
     "/_cluster/health?filter_path=nothing",
     "/_dangling",
-  ])("of %s may be YAML, with the same content as the JSON", async (path) => {
+  ])("GET %s returns the same content in YAML as in JSON", async (path) => {
     const joint = path.includes("?") ? "&" : "?";
     const { json } = await get(`${path}${joint}format=json`);
     const { text, type, status } = await get(`${path}${joint}format=yaml`);
@@ -648,7 +651,7 @@ describe("the response format", () => {
   it.each([
     ["cbor", cborToJson],
     ["smile", smileToJson],
-  ])("can be %s, with the content of the JSON", async (format, toJson) => {
+  ])("format=%s returns the same content as format=json", async (format, toJson) => {
     for (const path of ["/_cat/shards", "/_cluster/health?level=shards", "/nothing"]) {
       const joint = path.includes("?") ? "&" : "?";
       const response = await fetch(`${urlOf(path)}${joint}format=${format}`);
@@ -658,13 +661,13 @@ describe("the response format", () => {
     }
   });
 
-  it("is the default if the requested format is unknown", async () => {
+  it("an unknown format falls back to the default format", async () => {
     for (const path of ["/_cat/shards", "/_cluster/health"]) {
       expect((await get(`${path}?format=csv`)).text).toBe((await get(path)).text);
     }
   });
 
-  it("is text if a browser, or a client that accepts any type, requests a table", async () => {
+  it("a _cat table is plain text for browsers and for Accept: */*", async () => {
     const path = "/_cat/nodes?h=name,status";
     const { text } = await get(path);
     for (const accept of ["text/html,application/xhtml+xml,*/*;q=0.8", "*/*"]) {
@@ -675,7 +678,7 @@ describe("the response format", () => {
   });
 });
 
-describe("an unsupported request", () => {
+describe("unsupported requests", () => {
   const ask = async (
     method: string,
     path: string,
@@ -688,14 +691,14 @@ describe("an unsupported request", () => {
   };
 
   it.each(["/_no/such/path", "/_cat/nothing", "/_cluster/helth", "/logs/_nothing", "/a/b/c"])(
-    "is a 400 with a message for the unknown %s",
+    "the unknown path %s gets status 400 with 'no handler found'",
     async (path) => {
       const error = `no handler found for uri [${path}] and method [GET]`;
       expect(await ask("GET", `${path}?v`)).toMatchObject({ status: 400, json: { error } });
     },
   );
 
-  it("is a 400 if the path cannot be parsed", async () => {
+  it("a path that cannot be parsed gets status 400", async () => {
     const error = expect.stringContaining("/%zz") as string;
     expect(await ask("GET", "/%zz")).toMatchObject({ status: 400, json: { error, status: 400 } });
   });
@@ -705,13 +708,13 @@ describe("an unsupported request", () => {
     ["PUT", "/_cluster/health/logs", "GET"],
     ["DELETE", "/_cluster/health/", "GET"],
     ["POST", "/metrics?x", "GET, HEAD"],
-  ])("with the wrong method, %s %s, gets a 405 with Allow", async (method, path, methods) => {
+  ])("%s %s gets status 405 with Allow: %s", async (method, path, methods) => {
     const { status, allow, json } = await ask(method, path);
     expect({ status, allow }).toEqual({ status: 405, allow: methods });
     expect(json).toEqual({ error: expect.stringContaining(`[${method}]`) as string, status: 405 });
   });
 
-  it("with OPTIONS gets the allowed methods of the path", async () => {
+  it("an OPTIONS request gets the allowed methods of the path", async () => {
     expect(await ask("OPTIONS", "/_cat/nodes")).toMatchObject({ status: 200, allow: "GET" });
   });
 
@@ -721,7 +724,7 @@ describe("an unsupported request", () => {
     ["GET", "/_count"],
     ["PUT", "/logs/_doc/1"],
     ["GET", "/_script_context"],
-  ])("that OpenSearch supports, %s %s, gets a 501 with a hint", async (method, path) => {
+  ])("the OpenSearch request %s %s gets status 501 with a hint", async (method, path) => {
     const type = "unsupported_operation_exception";
     // The body is never read, so its format and its errors do not matter.
     const body = method === "GET" ? {} : { body: "{]", headers: { "content-type": "text/x" } };
@@ -731,7 +734,7 @@ describe("an unsupported request", () => {
   });
 });
 
-describe("the error for an unserved path suggests an alternative", () => {
+describe("the error for an OpenSearch API that the master does not serve", () => {
   it.each([
     ["POST", "/logs/_clone/copy", "PUT /{index}"],
     ["POST", "/logs/_clone/copy", "PUT /{index}"],
@@ -742,7 +745,7 @@ describe("the error for an unserved path suggests an alternative", () => {
     ["GET", "/_plugins/_ism/policies", "Quidditch has no plugins"],
     ["POST", "/logs/_search", "coordination nodes serve documents and searches"],
     ["GET", "/logs/_doc/1", "serve documents and searches, by default on port 9200"],
-  ])("%s %s: %s", async (method, path, text) => {
+  ])("answers %s %s with the hint %j", async (method, path, text) => {
     const response = await fetch(`http://127.0.0.1:${String(port)}${path}`, { method });
     const said = await response.text();
     expect([400, 405, 501]).toContain(response.status);
@@ -764,7 +767,7 @@ describe("long responses", () => {
     "/_cluster/health?level=shards",
     "/_cat/shards?format=json&pretty",
     "/_cat/shards?v",
-  ])("%s is sent in slices between other work, and is complete", async (path) => {
+  ])("GET %s yields to the event loop and returns the complete response", async (path) => {
     const { answer, turnsCount } = await withTurns(path);
     const { status, text, json, type } = answer;
     expect(status).toBe(200);
@@ -775,14 +778,14 @@ describe("long responses", () => {
     if (path.includes("level")) expect(text.match(/"primary_active"/g)).toHaveLength(2_000);
   });
 
-  it("index patterns are matched in slices even if the response is short", async () => {
+  it("matching an index pattern yields to the event loop even for a short response", async () => {
     for (let n = 0; n < 500; n += 1) controlPlane.accept(indexCreate(`i${String(n)}`));
     const { answer, turnsCount } = await withTurns("/_cluster/health/i*");
     expect(answer.json).toMatchObject({ unassigned_shards: 500 });
     expect(turnsCount).toBeGreaterThan(150);
   });
 
-  it("are returned to all clients when many request them at once", async () => {
+  it("nine concurrent requests all get the same response", async () => {
     clock.ticks = true;
     const all = await Promise.all(Array.from({ length: 9 }, () => get("/_cat/shards")));
     expect(new Set(all.map(({ status }) => status))).toEqual(new Set([200]));
@@ -792,7 +795,7 @@ describe("long responses", () => {
 
 describe("?pretty", () => {
   it.each(["/_cluster/health?pretty", "/_cat/nodes?format=json&pretty=true", "/nothing?pretty"])(
-    "indents the JSON of %s and ends its last line",
+    "indents the JSON of %s and adds a final newline",
     async (path) => {
       controlPlane.accept(nodeRegister("n1"));
       const { text, json } = await get(path);
@@ -801,7 +804,7 @@ describe("?pretty", () => {
   );
 
   it.each(["/_cluster/health", "/_cluster/health?pretty=false"])(
-    "is not requested by %s",
+    "is off for %s, so the JSON is one line",
     async (path) => {
       const { text } = await get(path);
       expect(text).not.toContain("\n");
@@ -838,7 +841,7 @@ describe("/_dangling", () => {
     });
   });
 
-  it("lists all shards of a large cluster that was replaced, in slices", async () => {
+  it("yields to the event loop while it lists 2000 dangling shards", async () => {
     for (let n = 0; n < 20; n += 1) {
       const nodeId = `n${String(n)}`;
       controlPlane.accept(nodeRegister(nodeId));

@@ -16,11 +16,11 @@ it.each([
   [{ start_time_in_millis: 0 }, { start_time: "1970-01-01T00:00:00.000Z" }],
   [{ current_max_bytes: 2_048 }, { current_max: "2kb" }],
   [{ usage_nanos: 5, count: 7, limit_in_bytes: "9" }, {}],
-])("the parameter human extends %j with %j", (given, added) => {
+])("for the response %j, ?human adds the fields %j", (given, added) => {
   expect(withReadable(given)).toEqual({ ...given, ...added });
 });
 
-it("the parameter human also applies inside lists and lazily built responses", () => {
+it("?human adds readable fields inside lists and lazily built responses", () => {
   const copies = new LazyJson("[]", [["", { docs: [{ size_in_bytes: 1 }] }]]);
   const text = [...jsonPieces(withReadable(new LazyJson("{}", [["copies", copies]])), false)];
   expect(JSON.parse(text.join(""))).toEqual({

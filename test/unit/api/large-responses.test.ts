@@ -43,15 +43,15 @@ async function turn(): Promise<void> {
   await new Promise((resolve) => setImmediate(resolve));
 }
 
-describe("large responses", () => {
-  it("do not delay small responses, unencoded responses or cancelled calls", () => {
+describe("LargeResponses", () => {
+  it("does not delay small responses, unencoded responses or cancelled calls", () => {
     const call = { origin: "a", signal: new AbortController().signal };
     expect(answers.waitToSend(Buffer.alloc(largeResponseBytes - 1), call)).toBeUndefined();
     expect(answers.waitToSend({ acknowledged: true }, call)).toBeUndefined();
     expect(answers.waitToSend(large, { ...call, signal: AbortSignal.abort() })).toBeUndefined();
   });
 
-  it("are sent one per iteration, skipping connections with unread responses", async () => {
+  it("sends one response per event loop iteration, and skips stalled clients", async () => {
     for (const origin of ["a", "a", "a", "b", "c"]) answer(origin);
     await Promise.resolve();
     expect(gone).toEqual(["a"]);
@@ -62,13 +62,13 @@ describe("large responses", () => {
     expect(gone).toEqual(["a", "a", "b", "c"]);
   });
 
-  it("are sent together if they are small enough for one iteration", async () => {
+  it("sends several responses per event loop iteration if their total size is small", async () => {
     for (let n = 0; n < 10; n += 1) answer("a", Buffer.alloc(largeResponseBytes));
     await Promise.resolve();
     expect(gone).toHaveLength(10);
   });
 
-  it("wait until an earlier one is read, and are dropped if the call is cancelled", async () => {
+  it("holds back a client's third response until the client reads the first", async () => {
     const [read, , giveUp] = [answer("a"), answer("a"), answer("a"), answer("a")];
     for (let n = 0; n < 5; n += 1) await turn();
     expect(gone).toHaveLength(2);
@@ -80,7 +80,7 @@ describe("large responses", () => {
     expect(gone).toHaveLength(3);
   });
 
-  it("cause a disconnect if the client does not read them in time", async () => {
+  it("disconnects a client that does not read its response in time", async () => {
     const [slow] = [answer("slow"), answer("dead")];
     for (let n = 0; n < 5; n += 1) await turn();
     clock.advanceSync(responseUnreadMaxMs - 1);
@@ -91,7 +91,7 @@ describe("large responses", () => {
   });
 });
 
-describe("a client that does not read", () => {
+describe("a gRPC client that does not read its responses", () => {
   let harness: GrpcHarness;
 
   beforeEach(async () => {
@@ -104,7 +104,7 @@ describe("a client that does not read", () => {
     await harness.stop();
   });
 
-  it("uses little memory, blocks no other caller, and is disconnected", async () => {
+  it("uses little server memory, blocks no other client, and is disconnected", async () => {
     const session = connect(`http://127.0.0.1:${String(harness.port)}`);
     onTestFinished(() => {
       session.destroy();

@@ -10,7 +10,7 @@ import { nodeRegister } from "../../support/state/commands.js";
 
 it.each([
   [
-    "nothing happened",
+    "is null if the histogram is empty",
     [
       [0.1, 0],
       [Infinity, 0],
@@ -18,7 +18,7 @@ it.each([
     null,
   ],
   [
-    "in the middle of the bucket that has it",
+    "is interpolated within its histogram bucket",
     [
       [0.1, 0],
       [0.2, 10],
@@ -27,14 +27,14 @@ it.each([
     150,
   ],
   [
-    "the highest bound that there is, beyond it",
+    "is the highest finite bound if it lies in the +Inf bucket",
     [
       [0.1, 1],
       [Infinity, 10],
     ],
     100,
   ],
-] as const)("estimates the median: %s", (_, buckets, expected) => {
+] as const)("the estimated median latency %s", (_, buckets, expected) => {
   const median = quantileMs(new Map(buckets), 0.5);
   expect(median === null ? null : Math.round(median)).toBe(expected);
 });

@@ -3,61 +3,69 @@ import { describe, expect, it } from "vitest";
 import { hostOf } from "../../../src/base/host-port.js";
 import { resolveNodeHost } from "../../../src/api/operations/node-registration.js";
 
-describe("the host that is stored for a registering node", () => {
+describe("the stored host of a registering node", () => {
   const remote = { peerHost: "10.1.2.3", advertiseHost: "10.1.2.1" };
   it.each([
-    ["a claimed address", { claimed: "10.9.9.9", ...remote }, "10.9.9.9"],
-    ["a claimed name", { claimed: "data-1.example", ...remote }, "data-1.example"],
-    ["a claimed loopback", { claimed: "127.0.0.1", ...remote }, "127.0.0.1"],
-    ["an empty address", { claimed: "", ...remote }, "10.1.2.3"],
-    ["the IPv4 wildcard", { claimed: "0.0.0.0", ...remote }, "10.1.2.3"],
-    ["the IPv6 wildcard", { claimed: "::", ...remote }, "10.1.2.3"],
-    ["the IPv6 wildcard in brackets", { claimed: "[::]", ...remote }, "10.1.2.3"],
-    ["the IPv6 wildcard in full", { claimed: "0:0:0:0:0:0:0:0", ...remote }, "10.1.2.3"],
+    ["the IP address that the node sends", { claimed: "10.9.9.9", ...remote }, "10.9.9.9"],
+    ["the name that the node sends", { claimed: "data-1.example", ...remote }, "data-1.example"],
+    ["127.0.0.1 if the node sends that address", { claimed: "127.0.0.1", ...remote }, "127.0.0.1"],
+    ["the source IP if the node sends no address", { claimed: "", ...remote }, "10.1.2.3"],
+    ["the source IP if the node sends 0.0.0.0", { claimed: "0.0.0.0", ...remote }, "10.1.2.3"],
+    ["the source IP if the node sends ::", { claimed: "::", ...remote }, "10.1.2.3"],
+    ["the source IP if the node sends [::]", { claimed: "[::]", ...remote }, "10.1.2.3"],
     [
-      "an IPv4-mapped peer",
+      "the source IP if the node sends 0:0:0:0:0:0:0:0",
+      { claimed: "0:0:0:0:0:0:0:0", ...remote },
+      "10.1.2.3",
+    ],
+    [
+      "the plain IPv4 address if the source IP is IPv4-mapped",
       { claimed: "0.0.0.0", peerHost: "::ffff:10.1.2.3", advertiseHost: "10.1.2.1" },
       "10.1.2.3",
     ],
-    ["an IPv6 peer", { claimed: "::", peerHost: "fd00::7", advertiseHost: "10.1.2.1" }, "fd00::7"],
     [
-      "a loopback peer of a member that others reach",
+      "the source IP if the node sends :: over IPv6",
+      { claimed: "::", peerHost: "fd00::7", advertiseHost: "10.1.2.1" },
+      "fd00::7",
+    ],
+    [
+      "the master's advertised host if the node connects from 127.0.0.1",
       { claimed: "0.0.0.0", peerHost: "127.0.0.1", advertiseHost: "10.1.2.1" },
       "10.1.2.1",
     ],
     [
-      "an IPv6 loopback peer of a member that others reach",
+      "the master's advertised host if the node connects from ::1",
       { claimed: "", peerHost: "::1", advertiseHost: "10.1.2.1" },
       "10.1.2.1",
     ],
     [
-      "a loopback peer of a member on loopback",
+      "127.0.0.1 if both the node and the master use loopback",
       { claimed: "0.0.0.0", peerHost: "127.0.0.1", advertiseHost: "127.0.0.1" },
       "127.0.0.1",
     ],
     [
-      "a loopback peer of a member that only knows a wildcard",
+      "127.0.0.1 if the node connects from loopback and the master advertises 0.0.0.0",
       { claimed: "0.0.0.0", peerHost: "127.0.0.1", advertiseHost: "0.0.0.0" },
       "127.0.0.1",
     ],
     [
-      "no known peer",
+      "0.0.0.0 if the node sends that address and the source IP is unknown",
       { claimed: "0.0.0.0", peerHost: "unknown", advertiseHost: "10.1.2.1" },
       "0.0.0.0",
     ],
-  ])("%s", (_what, claim, host) => {
+  ])("is %s", (_what, claim, host) => {
     expect(resolveNodeHost(claim)).toBe(host);
   });
 });
 
-describe("the host of a peer", () => {
+describe("hostOf", () => {
   it.each([
     ["10.0.0.1:5000", "10.0.0.1"],
     ["::ffff:10.0.0.1:5000", "10.0.0.1"],
     ["::1:5000", "::1"],
     ["[fd00::1]:5000", "fd00::1"],
     ["unknown", "unknown"],
-  ])("%s is %s", (peer, host) => {
+  ])("given the peer address %j, returns %j", (peer, host) => {
     expect(hostOf(peer)).toBe(host);
   });
 });

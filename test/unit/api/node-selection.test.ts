@@ -56,6 +56,6 @@ it.each([2, 100_000])("%i leading dashes in a node filter count as one", (count)
   expect(runToEnd(selectNodes(nodes, "-".repeat(count)))).toEqual([]);
 });
 
-it("node selection can pause after each part of a comma-separated list", () => {
+it("selectNodes yields after each item of a comma-separated filter", () => {
   expect(countedSteps(selectNodes(nodes, "a*,".repeat(100))).stepsCount).toBe(100);
 });

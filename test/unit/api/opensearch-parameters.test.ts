@@ -78,16 +78,19 @@ beforeAll(async () => {
 
 afterAll(() => http.stop());
 
-describe("a request of OpenSearch's API", () => {
-  const cases = requests.map(([request, parameters, body]) => ({ request, parameters, body }));
+describe("OpenSearch query parameters", () => {
+  const cases = requests.map(([request, parameters, body]) => [request, parameters, body] as const);
 
-  it.each(cases)("$request takes $parameters", async ({ request, parameters, body }) => {
-    const query = `${always} ${parameters}`.split(/\s+/).join("&");
-    const { status, json } = await http.ask(`${request}?${query}`, body);
-    expect(status, JSON.stringify(json)).toBe(200);
-  });
+  it.each(cases)(
+    "%s accepts the parameters that clients send",
+    async (request, parameters, body) => {
+      const query = `${always} ${parameters}`.split(/\s+/).join("&");
+      const { status, json } = await http.ask(`${request}?${query}`, body);
+      expect(status, JSON.stringify(json)).toBe(200);
+    },
+  );
 
-  it("applies expand_wildcards, forbid_closed_indices, index and ignore_unavailable", async () => {
+  it("expand_wildcards, forbid_closed_indices and ?index change the selected indices", async () => {
     const ask = async (path: string): Promise<unknown> => (await http.ask(`GET ${path}`)).json;
     const indices = async (path: string): Promise<string[]> => {
       return Object.keys(((await ask(path)) as { indices: object }).indices);
@@ -114,22 +117,25 @@ describe("a request of OpenSearch's API", () => {
 });
 
 it.each([
-  ["", "", 12],
+  ["open", "", 12],
   ["hidden", "", 0],
   ["hidden", "expand_wildcards=open,hidden", 12],
   ["hidden", "expand_wildcards=all", 12],
   ["closed", "", 0],
-  ["", "expand_wildcards=none", 0],
-])("a search of a %j index with the query %j counts %i documents", async (kind, query, value) => {
-  const own = new HttpWrites();
-  await own.start();
-  onTestFinished(() => own.stop());
-  const custom = { "index.hidden": String(kind === "hidden") };
-  own.controlPlane.accept(indexCreate("logs", { numberOfShards: 2, custom }));
-  startPrimary(own.controlPlane, "logs");
-  if (kind === "closed")
-    own.controlPlane.accept({ kind: "index.state", name: "logs", state: kind });
-  const { json } = await own.ask(`POST /_search?${query}`, { size: 0 });
-  const total = Math.sign(value);
-  expect(json).toMatchObject({ _shards: { total }, hits: { total: { value } } });
-});
+  ["open", "expand_wildcards=none", 0],
+])(
+  "if the only index is %s, /_search with the parameters %j counts %i documents",
+  async (kind, query, value) => {
+    const own = new HttpWrites();
+    await own.start();
+    onTestFinished(() => own.stop());
+    const custom = { "index.hidden": String(kind === "hidden") };
+    own.controlPlane.accept(indexCreate("logs", { numberOfShards: 2, custom }));
+    startPrimary(own.controlPlane, "logs");
+    if (kind === "closed")
+      own.controlPlane.accept({ kind: "index.state", name: "logs", state: kind });
+    const { json } = await own.ask(`POST /_search?${query}`, { size: 0 });
+    const total = Math.sign(value);
+    expect(json).toMatchObject({ _shards: { total }, hits: { total: { value } } });
+  },
+);

@@ -1,4 +1,4 @@
-/** Portions of long answers contain every piece in order, whatever its content and length. */
+/** Chunks of long responses contain every piece in order, whatever its content and length. */
 import { describe, expect, it } from "vitest";
 
 import type { Piece } from "../../../src/api/rest/lazy-json.js";
@@ -7,7 +7,7 @@ import { responsePortionLength, portionTextLength } from "../../../src/api/limit
 
 const long = "ü€😀x".repeat(portionTextLength);
 
-/** The whole text, and how many portions it took. */
+/** The whole text, and the number of chunks. */
 function sent(pieces: readonly Piece[]): { readonly text: string; readonly count: number } {
   const portion = new ChunkBuffer();
   const taken: Piece[] = [];
@@ -20,29 +20,29 @@ function sent(pieces: readonly Piece[]): { readonly text: string; readonly count
   return { text, count: taken.length };
 }
 
-describe("the chunks of a ChunkBuffer", () => {
+describe("ChunkBuffer", () => {
   it.each<[string, readonly Piece[]]>([
-    ["nothing", []],
-    ["an empty text", [""]],
-    ["short texts", ["a", "ü", "", "€"]],
-    ["bytes alone", [Buffer.from("abc"), Buffer.from("ü")]],
-    ["texts and bytes by turns", ["a", Buffer.from("b"), "ü", Buffer.from("€"), "c"]],
-    ["a text longer than a portion", ["a", long.repeat(10), "b"]],
-    ["bytes longer than a portion", ["a", Buffer.from(long.repeat(10)), "b"]],
-    ["many long texts", Array.from({ length: 50 }, (_, at) => `${String(at)}${long}`)],
-  ])("contain %s completely and in order", (_, pieces) => {
+    ["an empty input", []],
+    ["an empty string", [""]],
+    ["short strings", ["a", "ü", "", "€"]],
+    ["byte buffers", [Buffer.from("abc"), Buffer.from("ü")]],
+    ["alternating strings and buffers", ["a", Buffer.from("b"), "ü", Buffer.from("€"), "c"]],
+    ["a string longer than a chunk", ["a", long.repeat(10), "b"]],
+    ["a buffer longer than a chunk", ["a", Buffer.from(long.repeat(10)), "b"]],
+    ["many long strings", Array.from({ length: 50 }, (_, at) => `${String(at)}${long}`)],
+  ])("preserves the content and order of %s", (_, pieces) => {
     const expected = Buffer.concat(pieces.map((piece) => Buffer.from(piece))).toString();
     expect(sent(pieces).text).toBe(expected);
   });
 
-  it("are sent only when they are full", () => {
+  it("combines short strings into the fewest possible chunks", () => {
     const line = "x".repeat(1_000);
     const lines = Array.from({ length: 1_000 }, () => line);
     const most = Math.ceil((lines.length * line.length) / responsePortionLength);
     expect(sent(lines).count).toBe(most);
   });
 
-  it("return a single short text as a string", () => {
+  it("returns a single short string without converting it to bytes", () => {
     const portion = new ChunkBuffer();
     portion.add("short");
     expect(portion.take()).toBe("short");

@@ -3,32 +3,40 @@ import { expect, it } from "vitest";
 import { requireFilter } from "../../../src/api/opensearch/requests/query-check.js";
 import { runToEnd } from "../../../src/base/steps.js";
 
-it.each(["must", "filter", "should", "must_not", "mustNot"])("checks nested paths in %s", (key) => {
-  const nested = { nested: { path: "comments", query: { match_all: {} } } };
-  const filter = JSON.stringify({ bool: { [key]: [nested] } });
-  expect(() => {
-    runToEnd(
-      requireFilter("recent", filter, () => ({ properties: { comments: { type: "nested" } } })),
-    );
-  }).not.toThrow();
-  expect(() => {
-    runToEnd(requireFilter("recent", filter, () => ({})));
-  }).toThrow("failed to parse filter for alias [recent]");
-});
+it.each(["must", "filter", "should", "must_not", "mustNot"])(
+  "an alias filter is rejected if bool.%s has a nested query on an unmapped path",
+  (key) => {
+    const nested = { nested: { path: "comments", query: { match_all: {} } } };
+    const filter = JSON.stringify({ bool: { [key]: [nested] } });
+    expect(() => {
+      runToEnd(
+        requireFilter("recent", filter, () => ({ properties: { comments: { type: "nested" } } })),
+      );
+    }).not.toThrow();
+    expect(() => {
+      runToEnd(requireFilter("recent", filter, () => ({})));
+    }).toThrow("failed to parse filter for alias [recent]");
+  },
+);
 
 it.each([
   { term: { "title.keyword": "a" } },
   { terms: { "book.title.keyword": ["a"] } },
   { exists: { field: "title.keyword" } },
-])("nested paths of an alias filter are checked beside a query on a multi-field: %j", (query) => {
-  const title = { type: "text", fields: { keyword: { type: "keyword" } } };
-  const nested = { nested: { path: "comments", query: { match_all: {} } } };
-  const filter = JSON.stringify({ bool: { must: [query, nested] } });
-  const mapping = { properties: { title, book: { properties: { title } } } };
-  expect(() => {
-    runToEnd(requireFilter("recent", filter, () => mapping));
-  }).toThrow("failed to parse filter for alias [recent]");
-  expect(() => {
-    runToEnd(requireFilter("recent", filter, () => ({ properties: { title: { type: "text" } } })));
-  }).not.toThrow();
-});
+])(
+  "an unmapped nested path in an alias filter is rejected despite the valid clause %j",
+  (query) => {
+    const title = { type: "text", fields: { keyword: { type: "keyword" } } };
+    const nested = { nested: { path: "comments", query: { match_all: {} } } };
+    const filter = JSON.stringify({ bool: { must: [query, nested] } });
+    const mapping = { properties: { title, book: { properties: { title } } } };
+    expect(() => {
+      runToEnd(requireFilter("recent", filter, () => mapping));
+    }).toThrow("failed to parse filter for alias [recent]");
+    expect(() => {
+      runToEnd(
+        requireFilter("recent", filter, () => ({ properties: { title: { type: "text" } } })),
+      );
+    }).not.toThrow();
+  },
+);

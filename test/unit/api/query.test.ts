@@ -5,8 +5,8 @@ import { selectIndices } from "../../../src/api/opensearch/requests/index-select
 import { indexCreate } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
-describe("query parameters", () => {
-  it("use the last value if they are repeated, and are rejected if they are unknown", () => {
+describe("query parameter parsing", () => {
+  it("uses the last value of a repeated parameter, and rejects an unknown parameter", () => {
     expect(queryOf({ level: ["a", "b"], pretty: "" }, ["level"])).toEqual({
       level: "b",
       pretty: "",
@@ -14,20 +14,20 @@ describe("query parameters", () => {
     expect(() => queryOf({ levle: "x" }, ["level"])).toThrow("unrecognized parameter: [levle]");
   });
 
-  it("are rejected if a boolean has a value other than true or false", () => {
+  it("rejects a boolean value other than true or false", () => {
     expect(queryOf({ pretty: "false", dry_run: "true" }, ["dry_run"])).toHaveProperty("dry_run");
     for (const name of ["pretty", "dry_run", "ignore_unavailable"]) {
       expect(() => queryOf({ [name]: "nope" }, [name])).toThrow("only [true] or [false]");
     }
   });
 
-  it("with choices ignore case, may be absent, and reject other values", () => {
+  it("matches enum values case-insensitively, and rejects other values", () => {
     expect(choiceOf({ s: "Green" }, "s", ["green", "red"])).toBe("green");
     expect(choiceOf({}, "s", ["green", "red"])).toBeUndefined();
     expect(() => choiceOf({ s: "blue" }, "s", ["green", "red"])).toThrow("[blue]");
   });
 
-  it("that are booleans count as true if they are present and not false", () => {
+  it("treats a boolean parameter without a value as true", () => {
     expect([flagOf({ v: "" }, "v"), flagOf({ v: "true" }, "v")]).toEqual([true, true]);
     expect([flagOf({ v: "false" }, "v"), flagOf({}, "v")]).toEqual([false, false]);
   });
@@ -40,16 +40,16 @@ describe("query parameters", () => {
     ["5S", 5_000],
     ["-1", Infinity],
     ["-1ms", Infinity],
-  ])("accept the duration %s", (text, ms) => {
+  ])("reads the duration %j as %s ms", (text, ms) => {
     expect(durationMsOf({ timeout: text }, "timeout")).toBe(ms);
   });
 
-  it.each(["", "30", "-2s", "1.5s", "soon"])("reject the duration %s", (text) => {
+  it.each(["", "30", "-2s", "1.5s", "soon"])("rejects the duration %j", (text) => {
     expect(() => durationMsOf({ timeout: text }, "timeout")).toThrow("time value");
   });
 });
 
-describe("index expressions", () => {
+describe("selectIndices", () => {
   const select = (expression: string, among: readonly string[]): readonly string[] => {
     const cluster = new StateFixture();
     for (const name of among) cluster.ok(indexCreate(name));
@@ -74,17 +74,17 @@ describe("index expressions", () => {
     ["*g*-*1", ["logs-1"]],
     ["metrics*s", []],
     ["m*t*s", ["metrics"]],
-  ])("%s", (expression, selected) => {
+  ])("resolves the expression %j to the indices %j", (expression, selected) => {
     expect(select(expression, names)).toEqual(selected);
   });
 
-  it("with many wildcards do not take exponential time", () => {
+  it("matches many wildcards without taking exponential time", () => {
     const name = "a".repeat(200);
     expect(select(`${"*a".repeat(60)}*b`, [name])).toEqual([]);
     expect(select(`${"*a".repeat(60)}*`, [name])).toEqual([name]);
   });
 
-  it("throw an error for an index that does not exist", () => {
+  it("throws an error for an index that does not exist", () => {
     expect(() => select("metrics,nothing", names)).toThrow("no such index [nothing]");
   });
 });

@@ -12,8 +12,8 @@ class HastyClock extends VirtualClock {
   }
 }
 
-describe("a default read without a leader", () => {
-  it("returns the stale state after its wait, even if the timer fires a little early", async () => {
+describe("a read with the default consistency", () => {
+  it("returns stale state if no leader appears, even if the timer fires early", async () => {
     const clock = new HastyClock();
     const controlPlane = new FakeControlPlane(clock);
     controlPlane.hasLeader = false;

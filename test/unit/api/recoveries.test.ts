@@ -36,9 +36,12 @@ it.each([
   ],
   ["stale primary initializing", ["primary >n3 EXISTING_STORE runs"]],
   ["empty primary initializing", ["primary >n3 EMPTY_STORE runs"]],
-] as const)("the situation [%s] lists the expected recoveries", (situation, texts) => {
-  expect(recoveriesIn(situation, () => undefined)).toEqual(texts);
-});
+] as const)(
+  "recoveriesOf returns the type and source of each recovery for the shard state %j",
+  (situation, texts) => {
+    expect(recoveriesIn(situation, () => undefined)).toEqual(texts);
+  },
+);
 
 it("a moved primary recovers from its previous node, and a moved replica from the primary", () => {
   expect(recoveriesIn("primary moving", completeMove)).toEqual([
@@ -64,9 +67,12 @@ it.each([
     [1, 0],
     ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"],
   ],
-])("recovery sources stay the same after primary swaps to the slots %j", (slots, texts) => {
-  const swap = (cluster: StateFixture): void => {
-    for (const slot of slots) cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot }));
-  };
-  expect(recoveriesIn("started", swap)).toEqual(texts);
-});
+])(
+  "recovery sources do not change when the primary role moves to the copies %j in turn",
+  (slots, texts) => {
+    const swap = (cluster: StateFixture): void => {
+      for (const slot of slots) cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot }));
+    };
+    expect(recoveriesIn("started", swap)).toEqual(texts);
+  },
+);

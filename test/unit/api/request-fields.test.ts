@@ -6,7 +6,7 @@ import { messages } from "../../../src/net/protocol/load.js";
 import { limits } from "../../../src/state/limits.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
-it("firstFields returns a message unchanged if it has few fields or is malformed", () => {
+it("firstFields returns a protobuf message unchanged if it is short or malformed", () => {
   for (const bytes of [
     messages.ClusterStateResponse.serialize({ version: 2 ** 40, cluster_name: "a".repeat(300) }),
     Buffer.from([0x09, 1, 2, 3, 4, 5, 6, 7, 8, 0x0d, 1, 2, 3, 4]),
@@ -18,7 +18,7 @@ it("firstFields returns a message unchanged if it has few fields or is malformed
   }
 });
 
-it("firstFields cuts a message after the given number of fields, of any wire type", () => {
+it("firstFields truncates a protobuf message after N fields of any wire type", () => {
   const fields = [
     [0x08, 0x80, 0x01],
     [0x12, 0x02, 0x08, 0x08],

@@ -52,7 +52,7 @@ afterEach(async () => {
 });
 
 describe("GET /", () => {
-  it("identifies the server in the form that clients check", async () => {
+  it("returns the distribution and version fields that OpenSearch clients check", async () => {
     const { json, headers } = await ask("/");
     const three = expect.stringMatching(/^\d+\.\d+\.\d+$/) as string;
     expect(json).toMatchObject({
@@ -65,8 +65,8 @@ describe("GET /", () => {
   });
 });
 
-describe("indices", () => {
-  it("are found by lists, patterns, exclusions and aliases", async () => {
+describe("GET /{index}", () => {
+  it("selects indices by lists, patterns and exclusions", async () => {
     const names = async (path: string): Promise<string[]> => Object.keys((await ask(path)).json);
     expect(await names("/logs")).toEqual(["logs"]);
     expect(await names("/*/_settings")).toEqual(["logs", "other"]);
@@ -77,7 +77,7 @@ describe("indices", () => {
     expect((await ask("/gone", { method: "HEAD" })).status).toBe(404);
   });
 
-  it("that do not exist give an error in OpenSearch's format", async () => {
+  it("returns 404 in OpenSearch's error format for a missing index", async () => {
     for (const path of ["/gone", "/gone/_settings", "/_cat/indices/gone", "/gone/_stats"]) {
       const { status, json } = await ask(path);
       expect(status, path).toBe(404);
@@ -87,7 +87,7 @@ describe("indices", () => {
     expect((await ask("/gone*?allow_no_indices=false")).status).toBe(404);
   });
 
-  it("have settings with string values, nested or flat, and defaults on request", async () => {
+  it("returns settings as strings, and supports flat_settings and include_defaults", async () => {
     const { json } = await ask("/logs/_settings");
     const settings = { index: { number_of_shards: "2", number_of_replicas: "1" } };
     expect(json).toMatchObject({ logs: { settings } });
@@ -152,31 +152,34 @@ describe("/_cluster/state", () => {
     });
   });
 
-  it("accepts the versions of a revived cluster, which have 16 digits", async () => {
+  it("accepts a 16-digit wait_for_metadata_version", async () => {
     const path =
       "/_cluster/state/version?wait_for_metadata_version=1798295925794421&wait_for_timeout=0";
     expect((await ask(path)).json).toMatchObject({ wait_for_timed_out: true });
   });
 });
 
-describe("the health of a pattern", () => {
+describe("/_cluster/health/{pattern}", () => {
   async function untilWaiting(): Promise<void> {
     while (controlPlane.watchCount === 0) await new Promise((done) => setImmediate(done));
   }
 
-  it.each(["new-*", "other,n*,-none*", "_all"])("%s includes later indices", async (names) => {
-    const count = names === "_all" ? "2" : "1";
-    const query = `wait_for_active_shards=${count}&expand_wildcards=open&timeout=5s`;
-    const waiting = ask(`/_cluster/health/${names}?${query}`);
-    await untilWaiting();
-    controlPlane.accept(indexCreate("new-1"));
-    await untilWaiting();
-    startPrimary(controlPlane, "new-1");
-    clock.advanceSync(5_000);
-    expect(await waiting).toMatchObject({ status: 200, json: { timed_out: false } });
-  });
+  it.each(["new-*", "other,n*,-none*", "_all"])(
+    "includes an index that is created while the request for %j waits",
+    async (names) => {
+      const count = names === "_all" ? "2" : "1";
+      const query = `wait_for_active_shards=${count}&expand_wildcards=open&timeout=5s`;
+      const waiting = ask(`/_cluster/health/${names}?${query}`);
+      await untilWaiting();
+      controlPlane.accept(indexCreate("new-1"));
+      await untilWaiting();
+      startPrimary(controlPlane, "new-1");
+      clock.advanceSync(5_000);
+      expect(await waiting).toMatchObject({ status: 200, json: { timed_out: false } });
+    },
+  );
 
-  it("includes the indices of later aliases", async () => {
+  it("includes the index of a matching alias that is added while the request waits", async () => {
     controlPlane.state = { ...controlPlane.state, featureVersion: 6 };
     const waiting = ask("/_cluster/health/new-*?wait_for_active_shards=1&timeout=5s");
     await untilWaiting();
@@ -190,14 +193,14 @@ describe("the health of a pattern", () => {
     ["wait_for_status=yellow", 408],
     ["wait_for_status=red", 200],
     ["wait_for_no_relocating_shards=true", 200],
-  ])("is red if allow_no_indices=false finds none, so %s gives %i", async (condition, status) => {
+  ])("is red with allow_no_indices=false and no match (%s gives %i)", async (condition, status) => {
     const got = await ask(`/_cluster/health/none-*?allow_no_indices=false&timeout=0&${condition}`);
     expect(got).toMatchObject({ status, json: { status: "red", timed_out: status === 408 } });
   });
 });
 
 describe("statistics", () => {
-  it("of copies are grouped by the awareness labels", async () => {
+  it("health with level=awareness_attributes counts shards per zone", async () => {
     const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
     controlPlane.accept({ kind: "cluster.settings", changes });
     const { attributes } = nodeRegister("n2");
@@ -209,7 +212,7 @@ describe("statistics", () => {
     expect(json).toMatchObject({ awareness_attributes: { zone } });
   });
 
-  it("of the cluster sum up its indices and nodes", async () => {
+  it("/_cluster/stats returns totals for indices and nodes", async () => {
     expect((await ask("/_cluster/stats")).json).toMatchObject({
       status: "yellow",
       indices: {
@@ -222,7 +225,7 @@ describe("statistics", () => {
     });
   });
 
-  it("of indices are what data nodes reported", async () => {
+  it("/_stats and _cat tables show the counts and sizes that data nodes reported", async () => {
     const { json } = await ask("/_stats/docs,store?level=shards");
     expect(json).toMatchObject({
       indices: {
@@ -242,7 +245,7 @@ describe("statistics", () => {
     );
   });
 
-  it("of a node omit recovering copies, both in total and per index", async () => {
+  it("/_nodes/stats does not count the documents of recovering copies", async () => {
     const scene = new AllocationScene(controlPlane);
     scene.nodes("n2");
     scene.assign("logs", 1, "n2");
@@ -253,7 +256,7 @@ describe("statistics", () => {
     expect(json).toMatchObject({ nodes: { n1: docs(5), n2: docs(0) } });
   });
 
-  it("of nodes are returned for the requested node", async () => {
+  it("/_nodes/{filter}/stats returns only the selected nodes", async () => {
     const { json } = await ask("/_nodes/_local/stats");
     const ofSelf = { roles: ["master", "cluster_manager"], jvm: { mem: {} }, process: {} };
     expect(json).toMatchObject({ _nodes: { total: 1 }, nodes: { "master-1": ofSelf } });
@@ -265,7 +268,7 @@ describe("statistics", () => {
 });
 
 describe("/_cluster/allocation/explain", () => {
-  it("rejects an incomplete body, and explains the named or an unassigned copy", async () => {
+  it("explains the requested copy, or an unassigned copy if there is no body", async () => {
     const wrong = await post("/_cluster/allocation/explain", { index: "logs", shard: 0 });
     const type = "action_request_validation_exception";
     expect(wrong).toMatchObject({ status: 400, json: { error: { type } } });
@@ -284,8 +287,8 @@ describe("/_cluster/allocation/explain", () => {
   });
 });
 
-describe("a search", () => {
-  it("with size 0 returns the document count, and with a query returns 501", async () => {
+describe("POST /_search", () => {
+  it("returns the document count for size 0, and status 501 for a query", async () => {
     const { status, json } = await post("/_search", { size: 0 });
     expect(status).toBe(200);
     expect(json).toMatchObject({ hits: { total: { value: 12, relation: "eq" }, hits: [] } });
@@ -302,7 +305,7 @@ it.each([
   ["/_snapshot", {}],
   ["/_recovery", {}],
   ["/_aliases", { logs: { aliases: {} }, other: { aliases: {} } }],
-])("%s is well-formed while there is no data", async (path, body) => {
+])("GET %s returns a well-formed response if there is nothing to list", async (path, body) => {
   const { status, json } = await ask(path);
   expect(status).toBe(200);
   expect(json).toMatchObject(body);

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { prioritizeWrite, Slicer } from "../../../src/api/slicer.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-it("Slicer runs one slice per event loop iteration, and tasks take turns", async () => {
+it("Slicer runs one step per event loop iteration, in round-robin order of the tasks", async () => {
   const clock = new VirtualClock();
   clock.ticks = true;
   const slices: string[] = [];
@@ -48,7 +48,7 @@ it("Slicer prefers short tasks, but long tasks still progress", async () => {
   expect(shortBefore).toBeLessThan(120);
 });
 
-it("Slicer starts only a few tasks per iteration, however many arrive at once", async () => {
+it("Slicer starts only a few tasks per event loop iteration if 100 arrive at once", async () => {
   const clock = new VirtualClock();
   clock.ticks = true;
   const countsByTurn = new Map<number, number>();
@@ -70,7 +70,7 @@ it("Slicer starts only a few tasks per iteration, however many arrive at once", 
   expect(Math.max(...countsByTurn.values())).toBeLessThan(10);
 });
 
-it("Slicer waits extra iterations between slices while a write is in progress", async () => {
+it("Slicer pauses longer between the steps of a task while a write is in progress", async () => {
   const clock = new VirtualClock();
   clock.ticks = true;
   let turnsCount = 0;

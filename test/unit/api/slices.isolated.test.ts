@@ -68,6 +68,6 @@ it.each([
     "/metrics",
   ],
   ...["/_cluster/allocation/explain", "/_dashboard/indices", "/_dashboard/unassigned"],
-])("%s is answered in slices", async (path) => {
+])("GET %s yields to the event loop on a large cluster", async (path) => {
   expect(await turnsOf(path)).toBeGreaterThan(turnsCountMin);
 });

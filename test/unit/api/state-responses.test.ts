@@ -74,7 +74,7 @@ describe("the encoded routing of an index", () => {
       "INITIALIZING",
     ],
     [
-      "unassigned from a node",
+      "unassigned because its node left",
       {
         ...base,
         state: "UNASSIGNED",
@@ -111,7 +111,7 @@ describe("a GetClusterState response", () => {
   it.each([
     [100, 1_000],
     [10_000, 10],
-  ])("fits the clients' limit with %i indices of %i shards", async (indices, shardsPerIndex) => {
+  ])("fits the gRPC size limit for %i indices of %i shards", async (indices, shardsPerIndex) => {
     const state = largeState({ indices, shardsPerIndex, nodes: 100 });
     const { answers, near } = newAnswers();
     const bytes = await answers.response(viewOf(state), all);
@@ -122,7 +122,7 @@ describe("a GetClusterState response", () => {
     expect(near.some((isNear) => isNear)).toBe(bytes.length >= responseBytesMax * 0.8);
   });
 
-  it("that is too large fails with a hint at page_token, and can be read in pages", async () => {
+  it("must be read in pages with page_token if it exceeds the size limit", async () => {
     const state = largeState({ indices: 300, shardsPerIndex: 1_000, nodes: 100 });
     const { answers } = newAnswers();
     for (let tries = 0; tries < 2; tries += 1) {

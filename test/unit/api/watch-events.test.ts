@@ -50,18 +50,21 @@ it("watch events carry the right mapping for each index, for every watcher", () 
   expect(fieldCounts(snapshotEvents(after))).toEqual(counts);
 }, 30_000);
 
-it.each([1, 1000])("cached events of %i fields retain no cluster state", async (fieldsCount) => {
-  const encoded = (): { changes: unknown; states: WeakRef<object>[] } => {
-    const { state: before } = new FakeControlPlane(new VirtualClock());
-    const command = { ...indexCreate("logs"), mappings: keywordFields(fieldsCount) };
-    const context = { nowMs: 1, epoch: 1, uuid: "u".repeat(22) };
-    const { state: after, changes } = apply(before, command, context);
-    expect(fieldCounts(eventsOf({ before, after, changes }, () => false))).toHaveProperty("logs");
-    return { changes, states: [new WeakRef(before), new WeakRef(after)] };
-  };
-  // The history for watchers keeps the changes, and with them their events.
-  const { changes, states } = encoded();
-  await collectGarbage();
-  expect(changes).not.toEqual([]);
-  expect(states.filter((state) => state.deref() !== undefined)).toHaveLength(0);
-});
+it.each([1, 1000])(
+  "cached watch events keep no cluster state in memory (mapping of %i fields)",
+  async (fieldsCount) => {
+    const encoded = (): { changes: unknown; states: WeakRef<object>[] } => {
+      const { state: before } = new FakeControlPlane(new VirtualClock());
+      const command = { ...indexCreate("logs"), mappings: keywordFields(fieldsCount) };
+      const context = { nowMs: 1, epoch: 1, uuid: "u".repeat(22) };
+      const { state: after, changes } = apply(before, command, context);
+      expect(fieldCounts(eventsOf({ before, after, changes }, () => false))).toHaveProperty("logs");
+      return { changes, states: [new WeakRef(before), new WeakRef(after)] };
+    };
+    // The history for watchers keeps the changes, and with them their events.
+    const { changes, states } = encoded();
+    await collectGarbage();
+    expect(changes).not.toEqual([]);
+    expect(states.filter((state) => state.deref() !== undefined)).toHaveLength(0);
+  },
+);

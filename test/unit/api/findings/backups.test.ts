@@ -24,26 +24,29 @@ function rounds(count: number, everyHours: number, mastersCount = 1): number[] {
 
 describe("backupFindings", () => {
   it.each<readonly [string, readonly number[], number]>([
-    ["a single backup is followed by one a day", [0], 72],
-    ["a few quick backups by hand are not a schedule", [0, minute, 2 * minute], 72],
+    ["a single backup", [0], 72],
+    ["three manual backups within minutes", [0, minute, 2 * minute], 72],
     ["hourly backups", rounds(20, 1), 3],
-    ["backups every 5 minutes count as hourly", rounds(20, 5 * minute), 3],
+    ["backups every 5 minutes", rounds(20, 5 * minute), 3],
     ["daily backups", rounds(20, 24), 72],
-    ["weekly backups, from the second one", rounds(2, 168), 504],
+    ["two weekly backups", rounds(2, 168), 504],
     ["hourly backups by three masters", rounds(10, 1, 3), 3],
     ["daily backups by three masters", rounds(10, 24, 3), 71.5],
-    ["daily backups by three masters, in the second round", rounds(2, 24, 3), 72],
+    ["two days of daily backups by three masters", rounds(2, 24, 3), 72],
     ["hourly backups with two long gaps", [0, 50, ...rounds(25, 1).map((hour) => hour + 99)], 3],
-  ])("%s", (_case, backups, overdueHours) => {
-    expect(findingsAfter(overdueHours, backups)).toEqual([]);
-    expect(findingsAfter(overdueHours + minute, backups)).toHaveLength(1);
-  });
+  ])(
+    "after %s, reports an overdue backup once $2 hours have passed",
+    (_case, backups, overdueHours) => {
+      expect(findingsAfter(overdueHours, backups)).toEqual([]);
+      expect(findingsAfter(overdueHours + minute, backups)).toHaveLength(1);
+    },
+  );
 
   it("reports nothing for a cluster without backups", () => {
     expect(findingsAfter(10_000, [])).toEqual([]);
   });
 
-  it("ignores a clock that is behind the last backup", () => {
+  it("reports nothing if the time of the last backup is in the future", () => {
     expect(findingsAfter(-1, rounds(20, 1))).toEqual([]);
   });
 

@@ -75,20 +75,20 @@ const refusal: Finding = {
   commands: [],
 };
 
-describe("a data node", () => {
-  it("has no finding while it reports to all masters and copies from all nodes", () => {
+describe("findings about the connections of a data node", () => {
+  it("are empty if the node reaches all masters and all other nodes", () => {
     expect(findings({})).toEqual([]);
   });
 
   const rows: readonly (readonly [string, Parameters<typeof findings>[0], string, string[]])[] = [
     [
-      "that cannot call any master",
+      "cannot reach any master",
       { access: { n1: { heartbeatAgeMs: 60_000, connectionProblems: [problem({})] } } },
       "node_cannot_report",
       ["has sent no heartbeat for 60 s: m1:9301 requires TLS", "Start n1 with --ca"],
     ],
     [
-      "of a release that does not report problems, refused by the masters",
+      "is rejected by the masters and reports no problem itself",
       { access: { n1: { heartbeatAgeMs: 60_000 } }, own: [refusal] },
       "node_cannot_report",
       [
@@ -97,19 +97,19 @@ describe("a data node", () => {
       ],
     ],
     [
-      "that is silent for an unknown reason",
+      "sends no heartbeats for an unknown reason",
       { access: { n1: { heartbeatAgeMs: 60_000 } } },
       "node_cannot_report",
       ["has sent no heartbeat for 60 s", "log of n1"],
     ],
     [
-      "that can call some masters only",
+      "reaches only some of the masters",
       { access: { n1: { connectionProblems: [problem({ lastsMs: 70_000 })] } } },
       "node_cannot_report",
       ["can only use some of the masters: m1:9301 requires TLS"],
     ],
     [
-      "that restarted and cannot register",
+      "cannot register after a restart",
       {
         nodes: [node("n1", { status: "unhealthy", statusReason: "wrong_process: another" })],
         access: { n1: { isReachable: false, connectionProblems: [problem({})] } },
@@ -117,9 +117,9 @@ describe("a data node", () => {
       "node_cannot_register",
       ["not registered again: m1:9301 requires TLS"],
     ],
-    ["that only masters know", { own: [refusal] }, "node_cannot_register", ["Masters m1 and m2: "]],
+    ["cannot register", { own: [refusal] }, "node_cannot_register", ["Masters m1 and m2: "]],
   ];
-  it.each(rows)("%s is named with the reason", (_name, facts, kind, texts) => {
+  it.each(rows)("warn about a node that %s", (_name, facts, kind, texts) => {
     const found = findings(facts);
     expect(found).toMatchObject([{ kind, subjects: ["n1"], severity: "warning" }]);
     for (const text of texts)
@@ -127,29 +127,29 @@ describe("a data node", () => {
   });
 
   it.each([
-    ["is an existing Go node, which sends no heartbeats", { heartbeatAgeMs: undefined }, false],
+    ["runs the Go release, which sends no heartbeats", { heartbeatAgeMs: undefined }, false],
     [
-      "does not answer either, which is another finding",
+      "is unreachable, because another finding covers that",
       { isReachable: false, heartbeatAgeMs: 60_000 },
       false,
     ],
     [
-      "could not call a master for a moment",
+      "has failed to reach a master for only 5 s",
       { connectionProblems: [problem({ lastsMs: 5_000 })] },
       false,
     ],
-    ["cannot call a master that is down", { connectionProblems: [problem({})] }, true],
-  ])("has no finding if it %s", (_name, access, isMasterLost) => {
+    ["cannot reach a master that is down", { connectionProblems: [problem({})] }, true],
+  ])("are empty if the node %s", (_name, access, isMasterLost) => {
     expect(findings({ access: { n1: access }, isMasterLost })).toEqual([]);
   });
 });
 
 it.each([
-  ["advertises an address that the leader cannot reach", {}, "no answer at n1.example:9303"],
-  ["is down", { heartbeatAgeMs: 60_000 }, ""],
-  ["was killed 5 s ago", { heartbeatAgeMs: 5_000 }, ""],
-  ["was down when the leader was elected", { hasSentHeartbeat: false }, ""],
-])("unreachableAdvice advises only if the node runs: a node that %s", (_name, changes, advice) => {
+  ["names the address of a running but unreachable node", {}, "no answer at n1.example:9303"],
+  ["is empty for a node that is down", { heartbeatAgeMs: 60_000 }, ""],
+  ["is empty for a node that was killed 5 s ago", { heartbeatAgeMs: 5_000 }, ""],
+  ["is empty for a node that was down at the leader election", { hasSentHeartbeat: false }, ""],
+])("unreachableAdvice %s", (_name, changes, advice) => {
   const access = { ...healthy, isReachable: false, ...changes };
   const dataNodes = new Map([["n1", { access }]]);
   const found = unreachableAdvice({ dataNodes }, [node("n1")]);
@@ -165,7 +165,7 @@ it("unreachableAdvice ignores a heartbeat from before the node was lost", () => 
   expect(unreachableAdvice({ dataNodes }, [node("n1")], 60_000)).toContain("no answer at");
 });
 
-describe("a pair of data nodes", () => {
+describe("the finding node_cannot_copy", () => {
   const toN2 = problem({
     address: "n2.example:9303",
     isMaster: false,
@@ -177,14 +177,14 @@ describe("a pair of data nodes", () => {
     detail: "No connection established. Last error: Failed to connect (2026-12-21T01:52:59Z).",
   };
 
-  it("has one finding if neither can connect to the other", () => {
+  it("is reported once if two data nodes cannot connect to each other", () => {
     const access = { n1: { connectionProblems: [toN2] }, n2: { connectionProblems: [toN1] } };
     const found = findings({ access, failures: [failure] });
     expect(found).toMatchObject([{ kind: "node_cannot_copy", subjects: ["n1", "n2"] }]);
     expect(found[0]?.text).toContain("n1 reports that n2 has a firewall");
   });
 
-  it("is named in a finding if only the report of a failed copy shows the problem", () => {
+  it("names both nodes if a recovery between them fails with a connection error", () => {
     const nodes = [node("n1"), node("n2", { capabilities: ["fencing", "peer_recovery", "tls"] })];
     const [found, ...others] = findings({ nodes, failures: [failure] });
     expect(others).toEqual([]);
@@ -195,16 +195,16 @@ describe("a pair of data nodes", () => {
   });
 
   it.each([
-    ["a copy failed for another reason", { failures: [{ ...failure, detail: "disk full" }] }],
+    ["a recovery failed on a full disk", { failures: [{ ...failure, detail: "disk full" }] }],
     [
-      "one of them is offline",
+      "the source node of the recovery is offline",
       { nodes: [node("n1", { status: "offline" }), node("n2")], failures: [failure] },
     ],
     [
-      "one of them restarts",
+      "the connection has failed for only 3 s, as during a restart",
       { access: { n1: { connectionProblems: [{ ...toN2, lastsMs: 3_000 }] } } },
     ],
-  ])("has no finding if %s", (_name, facts) => {
+  ])("is not reported if %s", (_name, facts) => {
     expect(findings(facts)).toEqual([]);
   });
 });

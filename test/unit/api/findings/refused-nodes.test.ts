@@ -30,7 +30,7 @@ function refusedAfter(
 const plain = { reason: "it speaks plain text" };
 
 it.each([
-  ["a known node in plain text", plain, ["n1"], "warning", "the API requires TLS"],
+  ["a known node without TLS", plain, ["n1"], "warning", "the API requires TLS"],
   ["an unknown host", { ...plain, host: "10.0.0.9" }, ["10.0.0.9"], "info", "10.0.0.9 are refused"],
   [
     "a node with a revoked certificate",
@@ -40,13 +40,13 @@ it.each([
     "its certificate was revoked",
   ],
   [
-    "a node that rejects the certificate of the master",
+    "a node that does not trust the master's CA",
     { reason: "ERR_SSL_TLSV1_ALERT_UNKNOWN_CA" },
     ["n1"],
     "warning",
     "rejected the certificate of this master",
   ],
-] as const)("a finding reports repeated refused connections from %s", (...row) => {
+] as const)("a master reports repeated failed connections from %s", (...row) => {
   const [, peer, subjects, severity, text] = row;
   const found = refusedAfter(3, peer).refused.findings([node as NodeRecord]);
   expect(found).toMatchObject([{ kind: "node_cannot_register", subjects, severity }]);
@@ -55,17 +55,17 @@ it.each([
 
 it.each([
   ["a port scan", 1, plain],
-  ["a client of another port", 5, { ...plain, listener: "http" }],
+  ["a client of the HTTP port", 5, { ...plain, listener: "http" }],
   [
     "a client that is not a data node",
     5,
     { reason: "revoked", subject: "quidditch://c/client/ann" },
   ],
-])("no finding reports refused connections from %s", (_name, times, peer) => {
+])("a master does not report failed connections from %s", (_name, times, peer) => {
   expect(refusedAfter(times, peer).refused.findings([node as NodeRecord])).toEqual([]);
 });
 
-it("the finding ends 31 s after the node's last connection attempt", () => {
+it("the finding about a rejected node is gone 31 s after its last connection attempt", () => {
   const { refused, clock } = refusedAfter(3, plain);
   clock.nowMs = 31_000;
   expect(refused.findings([node as NodeRecord])).toEqual([]);

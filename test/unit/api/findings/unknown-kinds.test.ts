@@ -4,10 +4,13 @@ import { fromMessage, toMessage } from "../../../../src/api/findings-report.js";
 import { hasFlag } from "../../../../src/base/finding-kinds.js";
 import type { Finding__Output } from "../../../../src/generated/quidditch/master/Finding.js";
 
-it.each(["kind_of_a_newer_release", "constructor"])("a finding keeps the new kind %s", (kind) => {
-  const content = { kind, subjects: ["m1"], text: "New", advice: "Wait", since_ms: 7 };
-  const message = { ...content, consequences: [], commands: [], severity: "SEVERITY_NEW" };
-  const finding = fromMessage(message as unknown as Finding__Output);
-  expect(toMessage(finding)).toEqual({ ...message, severity: "SEVERITY_WARNING" });
-  expect(hasFlag(finding, "isLeaderless")).toBe(false);
-});
+it.each(["kind_of_a_newer_release", "constructor"])(
+  "a finding of the unknown kind %j keeps its content in a protobuf round trip",
+  (kind) => {
+    const content = { kind, subjects: ["m1"], text: "New", advice: "Wait", since_ms: 7 };
+    const message = { ...content, consequences: [], commands: [], severity: "SEVERITY_NEW" };
+    const finding = fromMessage(message as unknown as Finding__Output);
+    expect(toMessage(finding)).toEqual({ ...message, severity: "SEVERITY_WARNING" });
+    expect(hasFlag(finding, "isLeaderless")).toBe(false);
+  },
+);

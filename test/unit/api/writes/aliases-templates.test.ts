@@ -97,7 +97,7 @@ describe("/{index}/_alias/{name}", () => {
   });
 });
 
-describe("an index template", () => {
+describe("index templates", () => {
   const component = {
     template: {
       settings: { number_of_shards: 2, "index.codec": "zstd" },
@@ -119,7 +119,7 @@ describe("an index template", () => {
     await done("PUT /_index_template/low", low);
   });
 
-  it("is merged with its components, and the request overrides both", async () => {
+  it("a template is merged with its components, and the index request overrides both", async () => {
     const made = await create("logs-1", {
       settings: { refresh_interval: "1s" },
       mappings: { properties: { id: { type: "long" }, n: { type: "text" } } },
@@ -138,7 +138,7 @@ describe("an index template", () => {
     expect((await create("other")).settings.numberOfShards).toBe(9);
   });
 
-  it("also applies to an index created over gRPC", async () => {
+  it("a template applies to an index that is created over gRPC", async () => {
     const context = {
       caller: plainCaller(["admin"]),
       peerHost: "127.0.0.1",
@@ -157,7 +157,7 @@ describe("an index template", () => {
     expect(toMappingTree(index("logs-grpc").mappings)).toEqual(component.template.mappings);
   });
 
-  it("can be simulated by index name, by template name, or from a body", async () => {
+  it("a template can be simulated by index name, by template name, or from a body", async () => {
     const simulated = {
       template: {
         settings: {
@@ -184,7 +184,7 @@ describe("an index template", () => {
     });
   });
 
-  it("request is rejected for a conflict, a missing part or an unknown setting", async () => {
+  it("conflicting, incomplete or invalid template requests are rejected", async () => {
     const rival = { ...template, index_patterns: ["*-1"] };
     expect(await refused("PUT /_index_template/rival", rival)).toContain(
       "matching patterns from existing templates [logs] with patterns (logs => [logs-*]) that have " +
@@ -203,7 +203,7 @@ describe("an index template", () => {
     expect(await refused("PUT /_component_template/c", wrong)).toContain("[index.shards]");
   });
 
-  it("of the legacy kind applies only if no composable template matches", async () => {
+  it("a legacy template applies only if no composable template matches", async () => {
     await done("DELETE /_index_template/low");
     const old = { order: 1, settings: { number_of_shards: 3 }, aliases: { "{index}-all": {} } };
     await done("PUT /_template/old", { ...old, index_patterns: ["*"] });
@@ -220,7 +220,7 @@ describe("an index template", () => {
   });
 });
 
-describe("patterns", () => {
+describe("doOverlap", () => {
   it.each([
     ["a*", "*b", true],
     ["a*", "b*", false],
@@ -230,7 +230,7 @@ describe("patterns", () => {
     ["logs-*", "logs", false],
     ["a*b*c", "ac", false],
     ["*", "", true],
-  ])("%s and %s can match the same name: %s", (one, other, expected) => {
+  ])("given the index patterns %j and %j, returns %s", (one, other, expected) => {
     expect([doOverlap(one, other), doOverlap(other, one)]).toEqual([expected, expected]);
   });
 });

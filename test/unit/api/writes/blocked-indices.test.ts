@@ -20,22 +20,25 @@ it.each([
   ["read_only", ["DELETE /a", "DELETE /*", "POST /a/_close", "PUT /a/_alias/x"], "GET /a"],
   ["metadata", ["DELETE /a", "GET /a", "GET /a/_alias", "GET /_cat/indices"], "GET /b"],
   ["write", [], "DELETE /a"],
-])("the index block %s rejects %j, and allows %s", async (block, rejected, allowed) => {
-  expect((await http.ask(`PUT /a/_block/${block}`)).json).toEqual({
-    acknowledged: true,
-    shards_acknowledged: true,
-    indices: [{ name: "a", blocked: true }],
-  });
-  const { state } = http.controlPlane;
-  for (const request of rejected) {
-    const { status, json } = await http.ask(request);
-    expect({ request, status, json }).toMatchObject({
-      status: 403,
-      json: { error: { type: "cluster_block_exception" } },
+])(
+  "with a %s block on index a, the requests %j are rejected and %j is allowed",
+  async (block, rejected, allowed) => {
+    expect((await http.ask(`PUT /a/_block/${block}`)).json).toEqual({
+      acknowledged: true,
+      shards_acknowledged: true,
+      indices: [{ name: "a", blocked: true }],
     });
-  }
-  expect(http.controlPlane.state).toBe(state);
-  expect((await http.ask(allowed)).status).toBe(200);
-  const removal = { [`index.blocks.${block}`]: null };
-  if (rejected.length > 0) expect((await http.ask("PUT /a/_settings", removal)).status).toBe(200);
-});
+    const { state } = http.controlPlane;
+    for (const request of rejected) {
+      const { status, json } = await http.ask(request);
+      expect({ request, status, json }).toMatchObject({
+        status: 403,
+        json: { error: { type: "cluster_block_exception" } },
+      });
+    }
+    expect(http.controlPlane.state).toBe(state);
+    expect((await http.ask(allowed)).status).toBe(200);
+    const removal = { [`index.blocks.${block}`]: null };
+    if (rejected.length > 0) expect((await http.ask("PUT /a/_settings", removal)).status).toBe(200);
+  },
+);

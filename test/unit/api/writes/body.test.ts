@@ -27,26 +27,26 @@ function refusal(text: string | Uint8Array, type?: string): string {
   return "taken";
 }
 
-describe("a request body", () => {
+describe("request body parsing", () => {
   it.each([
-    ["curl -d", '{"settings":{"number_of_shards":2}}', json],
-    ["Kibana's console", '{\n  "settings": {\n    "number_of_shards": 2\n  }\n}\n', json],
-    ["a file from Windows", '\ufeff{\r\n "settings": {"number_of_shards": 2}\r\n}\r\n', json],
-    ["opensearch-js", JSON.stringify(asked), "application/json"],
-    ["a charset", JSON.stringify(asked), "application/json; charset=UTF-8"],
+    ["JSON from curl -d", '{"settings":{"number_of_shards":2}}', json],
+    ["JSON from Kibana's console", '{\n  "settings": {\n    "number_of_shards": 2\n  }\n}\n', json],
+    ["JSON with BOM and CRLF", '\ufeff{\r\n "settings": {"number_of_shards": 2}\r\n}\r\n', json],
+    ["JSON from opensearch-js", JSON.stringify(asked), "application/json"],
+    ["a Content-Type with a charset", JSON.stringify(asked), "application/json; charset=UTF-8"],
     [
-      "Elasticsearch 8",
+      "the media type of Elasticsearch 8",
       JSON.stringify(asked),
       "application/vnd.elasticsearch+json;compatible-with=8",
     ],
-    ["OpenSearch 3", JSON.stringify(asked), "Application/Vnd.OpenSearch+JSON"],
+    ["the media type of OpenSearch 3", JSON.stringify(asked), "Application/Vnd.OpenSearch+JSON"],
     ["YAML", "settings:\n  number_of_shards: 2\n", "application/yaml"],
     [
-      "YAML with a document mark",
+      "YAML that starts with ---",
       "---\r\nsettings: {number_of_shards: 2}\r\n",
       "application/x-yaml",
     ],
-  ])("of %s is read", (_sender, text, type) => {
+  ])("accepts %s", (_sender, text, type) => {
     expect(parse(text, type)).toEqual(asked);
   });
 
@@ -54,28 +54,28 @@ describe("a request body", () => {
     ["", json],
     ["", undefined],
     [" \r\n", json],
-  ])("that is empty counts as absent: %j with the type %j", (text, type) => {
+  ])("treats the blank body %j as absent (Content-Type %j)", (text, type) => {
     expect(parse(text, type)).toBeUndefined();
   });
 
   it.each([
     ["curl without -H", "{}", "application/x-www-form-urlencoded", /^406 .*\[application\/json\]/],
-    ["a web page that sends no preflight request", "{}", "text/plain", /^406 .*text\/plain/],
-    ["no type", "{}", undefined, /^406 Content-Type header \[\] is not/],
-    ["half a type", "{}", "json", /^400 .*\[json\]/],
-    ["half a text", '{"settings":', json, /^400 the request body is not JSON: /],
-    ["two values", "{} {}", json, /^400 the request body is not JSON: /],
-    ["Latin-1", Uint8Array.of(0x22, 0xe9, 0x22), json, /^400 the request body is not UTF-8/],
+    ["text/plain, which needs no CORS preflight", "{}", "text/plain", /^406 .*text\/plain/],
+    ["a missing Content-Type", "{}", undefined, /^406 Content-Type header \[\] is not/],
+    ["a Content-Type without a slash", "{}", "json", /^400 .*\[json\]/],
+    ["truncated JSON", '{"settings":', json, /^400 the request body is not JSON: /],
+    ["two JSON values in one body", "{} {}", json, /^400 the request body is not JSON: /],
+    ["Latin-1 text", Uint8Array.of(0x22, 0xe9, 0x22), json, /^400 the request body is not UTF-8/],
     [
       "YAML that repeats a key",
       "a: 1\na: 2",
       "application/yaml",
       /^400 .* not YAML: line 2, column 1: the key \[a\]/,
     ],
-    ["YAML that refers to itself", "a: &a [1]\nb: *a", "application/yaml", /^400 .* not YAML: /],
-    ["too many levels", `${"[".repeat(5_000)}${"]".repeat(5_000)}`, json, /^400 .*100 levels/],
-    ["YAML of any size", `a: ${"x".repeat(70_000)}`, "application/yaml", /^400 .*send JSON/],
-  ])("with %s is refused", (_what, text, type, reason) => {
+    ["YAML with an alias", "a: &a [1]\nb: *a", "application/yaml", /^400 .* not YAML: /],
+    ["deeply nested JSON", `${"[".repeat(5_000)}${"]".repeat(5_000)}`, json, /^400 .*100 levels/],
+    ["70 kB of YAML", `a: ${"x".repeat(70_000)}`, "application/yaml", /^400 .*send JSON/],
+  ])("rejects %s", (_what, text, type, reason) => {
     expect(refusal(text, type)).toMatch(reason);
   });
 });
@@ -98,12 +98,12 @@ describe("comments in JSON", () => {
     ['{"a":1/2}', "line 1, column 7: unexpected `/`; start a comment with"],
     ['{"a":1 # x\n}', "line 1, column 8: unexpected `#`; remove the comment"],
     ['{"a":1, /*\n*/ }', "line 2, column 4: unexpected `}`; remove the comma before it"],
-  ])("keep the position of a syntax error in %j", (text, reason) => {
+  ])("do not shift the reported position of the syntax error in %j", (text, reason) => {
     expect(refusal(text, json)).toContain(reason);
   });
 });
 
-describe("YAML", () => {
+describe("the YAML parser", () => {
   // The expected values come from the parser of OpenSearch 2.19.
   it.each([
     [
@@ -122,11 +122,11 @@ describe("YAML", () => {
     ["[!!str 5, !!int '5', !!int x, !!float 5, ! 5]", '["5",5,"x",5.0,5]'],
     ["[!!bool 'y', !!bool x, !!null x]", '[true,"x",null]'],
     ["{yes: 1, 010: 2, ~: 3, <<: {a: 1}}", '{"yes":1,"010":2,"~":3,"<<":{"a":1}}'],
-  ])("%j is %s", (value, expected) => {
+  ])("reads %j as %s, like OpenSearch", (value, expected) => {
     expect(JSON.stringify(parse(`v: ${value}`, yaml))).toBe(`{"v":${expected}}`);
   });
 
-  it.each(["block", "flow"] as const)("in %s style keeps collections of any length", (style) => {
+  it.each(["block", "flow"] as const)("reads lists and maps of any length in %s style", (style) => {
     const item = fc.jsonValue({ maxDepth: 1 });
     const list = fc.array(item, { maxLength: 200, size: "max" });
     fc.assert(
@@ -143,7 +143,7 @@ describe("YAML", () => {
     );
   });
 
-  it.each([1, 62, 63, 64, 65, 128])("checks the syntax after %i items", (count) => {
+  it.each([1, 62, 63, 64, 65, 128])("detects a syntax error after %i valid items", (count) => {
     const start = `v: [${"1,".repeat(count)}`;
     expect(parse(`${start}]`, yaml)).toEqual({ v: Array.from({ length: count }, () => 1) });
     for (const end of [",1]", '"a" "b"]', "1", ".inf]", "{[a]: 1}]", "]]", "]\n---\nb: 1"]) {
@@ -157,7 +157,7 @@ describe("YAML", () => {
     ["lists in brackets", (count: number) => `${"[".repeat(count)}1${"]".repeat(count)}`],
     ["lists with dashes", (count: number) => `${"- ".repeat(count)}1`],
     ["maps", (count: number) => `${"{a: ".repeat(count)}1${"}".repeat(count)}`],
-  ])("with %s nests at most 100 levels", (_kind, nested) => {
+  ])("rejects %s that are nested more than 100 levels deep", (_kind, nested) => {
     expect(refusal(`v:\n ${nested(99)}`, yaml)).toBe("taken");
     for (const count of [100, 3_000]) {
       const reason = refusal(`v:\n ${nested(count)}`, yaml);
@@ -165,7 +165,7 @@ describe("YAML", () => {
     }
   });
 
-  it("syntax errors name exactly one line and column", () => {
+  it("reports exactly one line and column for a syntax error", () => {
     expect(refusal("a:\n  b: [1,,2]", yaml)).toMatch(/^400 [^:]*: line 2, column 9: [^:]*$/);
   });
 
@@ -174,7 +174,7 @@ describe("YAML", () => {
     expect(parse(text, yaml)).toEqual({ a: true });
   });
 
-  it("in a response can have long keys", () => {
+  it("reads a YAML response of the master that has very long keys", () => {
     const key = "k".repeat(1_100);
     const value = { [key]: [{ [key]: { a: 1 }, b: 2 }, { [key]: [] }], c: { [key]: "d" } };
     const text = encodedWhole(value, "yaml", false);
@@ -183,28 +183,34 @@ describe("YAML", () => {
   });
 });
 
-describe("a large body", () => {
+describe("parsing of a large body", () => {
   const count = 10_000;
   const list = { v: Array.from({ length: count }, () => 1) };
   const map = Object.fromEntries(list.v.map((one, at) => [at.toString(36), one]));
 
-  it.each(["json", "cbor", "smile", "yaml"] as const)("in %s is parsed in many steps", (format) => {
-    for (const value of [list, map]) {
-      const bytes =
-        format === "yaml"
-          ? Buffer.from(JSON.stringify(value).replace(/"|:1/g, ""))
-          : encodedWhole(value, format, false);
-      expect([...bodySteps(bytes, `application/${format}`)].length).toBeGreaterThan(count / 200);
-    }
-  });
+  it.each(["json", "cbor", "smile", "yaml"] as const)(
+    "yields many times while it reads %s",
+    (format) => {
+      for (const value of [list, map]) {
+        const bytes =
+          format === "yaml"
+            ? Buffer.from(JSON.stringify(value).replace(/"|:1/g, ""))
+            : encodedWhole(value, format, false);
+        expect([...bodySteps(bytes, `application/${format}`)].length).toBeGreaterThan(count / 200);
+      }
+    },
+  );
 
-  it.each(["json", "cbor", "smile"] as const)("in %s can have many escapes", (format) => {
-    const value = { v: "\n😀".repeat(150_000) };
-    expect(parse(encodedWhole(value, format, false), `application/${format}`)).toEqual(value);
-  });
+  it.each(["json", "cbor", "smile"] as const)(
+    "accepts %s with many characters to escape",
+    (format) => {
+      const value = { v: "\n😀".repeat(150_000) };
+      expect(parse(encodedWhole(value, format, false), `application/${format}`)).toEqual(value);
+    },
+  );
 
   it.each(["cbor", "smile"] as const)(
-    "in %s is rejected if its control characters make the JSON too large",
+    "rejects %s that exceeds the size limit once control characters are escaped",
     (format) => {
       const text = "\u0001".repeat(1_000_000);
       for (const value of [{ v: text }, { [text]: 1 }]) {
@@ -214,7 +220,7 @@ describe("a large body", () => {
     },
   );
 
-  it.each([json, yaml])("in %s has numbers of at most 1000 characters", (type) => {
+  it.each([json, yaml])("limits numbers in %s to 1000 characters", (type) => {
     const text = `{"v":${"9".repeat(1_000)}}`;
     expect(JSON.stringify(parse(text, type))).toBe(text);
     expect(refusal(text.replace("9", "99"), type)).toContain(

@@ -47,7 +47,7 @@ describe("PUT /_cluster/settings", () => {
     [{ persistant: {} }, "action_request_validation_exception", "no settings to update"],
     [{ persistent: { foo: 1 } }, "illegal_argument_exception", "persistent setting [foo], not rec"],
     [{ persistent: { [enable]: "some" } }, "illegal_argument_exception", "Illegal value [some]"],
-  ])("refuses %j", async (body, type, reason) => {
+  ])("rejects the body %j", async (body, type, reason) => {
     const { status, json } = await http.ask("PUT /_cluster/settings", body);
     expect({ status, json }).toMatchObject({ status: 400, json: { error: { type } } });
     expect(JSON.stringify(json)).toContain(reason);
@@ -65,7 +65,7 @@ describe("POST /_cluster/reroute", () => {
   const copyState = (): string | undefined =>
     http.controlPlane.state.indices.get("logs")?.shards[0]?.copies[0]?.state;
 
-  it("executes the commands that elasticvue and curl send", async () => {
+  it("executes allocate_empty_primary and cancel, and supports dry_run", async () => {
     const dry = await http.ask(
       "POST /_cluster/reroute?dry_run=true&explain=true&metric=none",
       onto("n1", { accept_data_loss: true }),
@@ -92,7 +92,7 @@ describe("POST /_cluster/reroute", () => {
     expect(copyState()).toBe("UNASSIGNED");
   });
 
-  it("without a body returns the routing, and accepts retry_failed", async () => {
+  it("returns the routing table if there is no body, and accepts retry_failed", async () => {
     const looked = await http.ask("POST /_cluster/reroute");
     expect(looked).toMatchObject({
       status: 200,
@@ -102,7 +102,7 @@ describe("POST /_cluster/reroute", () => {
     expect((await http.ask("POST /_cluster/reroute?retry_failed=true")).status).toBe(200);
   });
 
-  it("explains a rejected command in an error, or in a decision with ?explain", async () => {
+  it("reports a rejected command as an error, or as a NO decision with ?explain", async () => {
     const { status, json } = await http.ask("POST /_cluster/reroute", onto("n1"));
     expect({ status, json }).toMatchObject({
       status: 400,
@@ -125,7 +125,7 @@ describe("POST /_cluster/reroute", () => {
       { commands: [{ cancel: { index: "logs", shard: 0, node: "a", force: true } }] },
       "unknown key [force] in [commands[0].cancel]",
     ],
-  ])("rejects %j and names the path of the error", async (body, text) => {
+  ])("rejects %j and names the invalid field", async (body, text) => {
     const { status, json } = await http.ask("POST /_cluster/reroute", body);
     expect([status, JSON.stringify(json)]).toEqual([400, expect.stringContaining(text)]);
   });

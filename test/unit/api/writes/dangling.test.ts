@@ -25,14 +25,17 @@ it.each(["lost-uuid", "lost"])(
   },
 );
 
-it.each(["lost-uuid", "lost"])("DELETE /_dangling/%s discards its shards", async (name) => {
-  const server = await start();
-  const { status, json } = await server.ask(`DELETE /_dangling/${name}?accept_data_loss=true`);
-  expect([status, json]).toEqual([202, { acknowledged: true }]);
-  const { tombstones, indices } = server.controlPlane.state;
-  expect(tombstones.get("lost-uuid")).toMatchObject({ indexName: "lost", holders: { n1: [0] } });
-  expect(indices.size).toBe(0);
-});
+it.each(["lost-uuid", "lost"])(
+  "DELETE /_dangling/%s discards the dangling shards",
+  async (name) => {
+    const server = await start();
+    const { status, json } = await server.ask(`DELETE /_dangling/${name}?accept_data_loss=true`);
+    expect([status, json]).toEqual([202, { acknowledged: true }]);
+    const { tombstones, indices } = server.controlPlane.state;
+    expect(tombstones.get("lost-uuid")).toMatchObject({ indexName: "lost", holders: { n1: [0] } });
+    expect(indices.size).toBe(0);
+  },
+);
 
 it.each([
   ["POST /_dangling/lost-uuid", 400, /accept_data_loss must be set to true/],
@@ -44,16 +47,19 @@ it.each([
     400,
     /illegal_argument_exception.*No dangling index found for UUID \[none\]/,
   ],
-] as const)("%s is rejected with advice", async (request, status, text) => {
-  const server = await start();
-  const answer = await server.ask(request);
-  expect([answer.status, JSON.stringify(answer.json)]).toEqual([
-    status,
-    expect.stringMatching(text),
-  ]);
-  const { indices, tombstones } = server.controlPlane.state;
-  expect([indices.size, tombstones.size]).toEqual([0, 0]);
-});
+] as const)(
+  "%s is rejected with the reason, and changes nothing",
+  async (request, status, text) => {
+    const server = await start();
+    const answer = await server.ask(request);
+    expect([answer.status, JSON.stringify(answer.json)]).toEqual([
+      status,
+      expect.stringMatching(text),
+    ]);
+    const { indices, tombstones } = server.controlPlane.state;
+    expect([indices.size, tombstones.size]).toEqual([0, 0]);
+  },
+);
 
 it("DELETE /_dangling is rejected below feature version 6", async () => {
   const server = await start(1);

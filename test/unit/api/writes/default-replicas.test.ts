@@ -39,7 +39,7 @@ function useGoNodes(): void {
   }
 }
 
-describe("the default number of replicas over HTTP", () => {
+describe("the replica count of an index over HTTP", () => {
   it.each([
     [undefined, 1],
     [{}, 1],
@@ -48,12 +48,12 @@ describe("the default number of replicas over HTTP", () => {
     [{ settings: { index: { number_of_replicas: null } } }, 1],
     [{ settings: { number_of_replicas: 0 } }, 0],
     [{ settings: { "index.number_of_replicas": "2" } }, 2],
-  ])("of an index created with %j is %i", async (body, replicas) => {
+  ])("creating an index with the body %j sets number_of_replicas to %i", async (body, replicas) => {
     await ask(`PUT /a${now}`, body);
     expect(replicasOf("a")).toBe(replicas);
   });
 
-  it("applies if the template omits number_of_replicas or sets it to null", async () => {
+  it("defaults to 1 if the template omits number_of_replicas or sets it to null", async () => {
     const settings = (replicas: unknown): object => ({
       settings: { number_of_replicas: replicas },
     });
@@ -68,7 +68,7 @@ describe("the default number of replicas over HTTP", () => {
     expect(["a", "b", "c", "d", "b2"].map(replicasOf)).toEqual([1, 2, 1, 1, 1]);
   });
 
-  it("applies again if number_of_replicas of an index is set to null", async () => {
+  it("is reset to 1 if number_of_replicas is set to null", async () => {
     await ask(`PUT /a${now}`, { settings: { number_of_replicas: 3 } });
     for (const body of [
       { index: { number_of_replicas: null } },
@@ -81,7 +81,7 @@ describe("the default number of replicas over HTTP", () => {
     }
   });
 
-  it("comes from cluster.default_number_of_replicas if that is set", async () => {
+  it("defaults to cluster.default_number_of_replicas if that is set", async () => {
     const setting = "cluster.default_number_of_replicas";
     expect(await ask("PUT /_cluster/settings", { persistent: { [setting]: 2 } })).toBe("");
     await ask(`PUT /a${now}`);
@@ -90,7 +90,7 @@ describe("the default number of replicas over HTTP", () => {
     expect(["a", "b"].map(replicasOf)).toEqual([2, 1]);
   });
 
-  it("is 0 with a warning if no data node can copy shards", async () => {
+  it("defaults to 0 with a warning if no data node supports peer recovery", async () => {
     useGoNodes();
     expect(await ask(`PUT /a${now}`)).toContain(warning);
     expect(await ask(`PUT /b${now}`, { settings: { number_of_replicas: 0 } })).not.toContain(
@@ -101,7 +101,7 @@ describe("the default number of replicas over HTTP", () => {
     expect(replicasOf("a")).toBe(0);
   });
 
-  describe("with capable nodes in the tier hot, and only Go nodes in the tier cold", () => {
+  describe("if the hot tier supports peer recovery and the cold tier does not", () => {
     const preference = "index.routing.allocation.include._tier_preference";
     beforeEach(() => {
       const attributes = { ...nodeRegister("go").attributes, storageTier: "cold" };
@@ -112,7 +112,7 @@ describe("the default number of replicas over HTTP", () => {
       [{ [preference]: "cold" }, 0],
       [{ [preference]: "warm,cold,hot" }, 0],
       [{ [preference]: "hot,cold" }, 1],
-    ])("follows the tier that placement uses for %j", async (settings, replicas) => {
+    ])("the settings %j give a default replica count of %i", async (settings, replicas) => {
       await ask(`PUT /new${now}`, { settings });
       await ask(`PUT /reset${now}`, { settings: { ...settings, number_of_replicas: 2 } });
       await ask("PUT /reset/_settings", { number_of_replicas: null });
@@ -125,20 +125,23 @@ describe("the default number of replicas over HTTP", () => {
       ["cold", {}, 0],
       ["warm,cold", {}, 0],
       ["cold", { [preference]: "hot" }, 1],
-    ])("follows the default tier %s, unless %j replaces it", (defaultTier, named, replicas) => {
-      const fields = { tiering: { defaultTier, tierRules: {} } };
-      const { settings } = newIndexSettings({ fields, named }, http.controlPlane.state);
-      expect(settings.numberOfReplicas).toBe(replicas);
-    });
+    ])(
+      "the default tier %j with the settings %j gives a replica count of %i",
+      (defaultTier, named, replicas) => {
+        const fields = { tiering: { defaultTier, tierRules: {} } };
+        const { settings } = newIndexSettings({ fields, named }, http.controlPlane.state);
+        expect(settings.numberOfReplicas).toBe(replicas);
+      },
+    );
 
-    it("ignores a preference that the same request removes", async () => {
+    it("a reset of the count ignores a tier preference that the same request removes", async () => {
       await ask(`PUT /a${now}`, { settings: { [preference]: "cold" } });
       await ask("PUT /a/_settings", { [preference]: null, number_of_replicas: null });
       expect(replicasOf("a")).toBe(1);
     });
   });
 
-  it("is not used for an empty setting value, which is rejected", async () => {
+  it("an empty setting value is rejected, and does not select the default", async () => {
     await ask(`PUT /a${now}`);
     for (const settings of [{ number_of_replicas: "" }, { "blocks.write": "" }]) {
       expect((await http.ask("PUT /a/_settings", settings)).status).toBe(400);
@@ -149,12 +152,12 @@ describe("the default number of replicas over HTTP", () => {
   });
 });
 
-describe("the default number of replicas of a QuidditchIndex", () => {
+describe("the replica count of a QuidditchIndex", () => {
   it.each([
     [{ shards: 1 }, 1],
     [{ shards: 1, replicas: 0 }, 0],
     [{ shards: 1, settings: { "index.number_of_replicas": "2" } }, 2],
-  ])("with spec %j is %i", (spec, replicas) => {
+  ])("the spec %j sets number_of_replicas to %i", (spec, replicas) => {
     const object = { metadata: { name: "a" }, name: "a", spec } as unknown as IndexObject;
     const { command } = creationOf(object, new StateFixture().state);
     expect(command.settings.numberOfReplicas).toBe(replicas);

@@ -28,7 +28,7 @@ function store(template: "index" | "component" | "legacy", name: string, body: o
   http.controlPlane.accept({ kind: "template.set", template, name, body: text, mustBeNew: false });
 }
 
-describe("a stored template with an invalid part", () => {
+describe("an invalid template that an earlier release stored", () => {
   const parts: readonly (readonly [part: object, stored: object])[] = [
     [{ aliases: { x: { filter: { unknown: {} } } } }, { aliases: { x: '{"unknown":{}}' } }],
     [{ aliases: { x: { filter: "tenant=1" } } }, { aliases: { x: "tenant=1" } }],
@@ -46,7 +46,7 @@ describe("a stored template with an invalid part", () => {
     ],
   ];
 
-  it.each(parts)("%j still applies to new indices", async (part, stored) => {
+  it.each(parts)("is applied to new indices although it contains %j", async (part, stored) => {
     await http.start();
     store("index", "composed", { index_patterns: ["a*"], template: part });
     store("legacy", "legacy", { index_patterns: ["b*"], order: 0, ...part });
@@ -60,7 +60,7 @@ describe("a stored template with an invalid part", () => {
     await accepted("GET /_template/legacy");
   });
 
-  it("still creates indices if it sorts by a text field", async () => {
+  it("does not prevent index creation although it sorts by a text field", async () => {
     await http.start();
     const mappings = { properties: { a: { type: "text" } } };
     store("legacy", "sorted", {
@@ -80,8 +80,8 @@ describe("a stored template with an invalid part", () => {
   });
 });
 
-describe("stored index settings", () => {
-  it("can be changed and removed, even if new ones with their names are rejected", async () => {
+describe("an index setting that an earlier release stored", () => {
+  it("can be changed and removed although its name is no longer accepted", async () => {
     await http.start();
     const name = "index.quidditch.retention";
     http.controlPlane.accept(indexCreate("a", { custom: { [name]: "7d" } }));
@@ -96,14 +96,14 @@ describe("stored index settings", () => {
   });
 });
 
-describe("stored cluster settings", () => {
+describe("a cluster setting that an earlier release stored", () => {
   const enable = "cluster.routing.allocation.enable";
 
   function set(changes: Readonly<Record<string, string>>): void {
     http.controlPlane.accept({ kind: "cluster.settings", changes });
   }
 
-  it("can be removed, even if new ones with their names are rejected", async () => {
+  it("can be removed although its name is no longer accepted", async () => {
     await http.start();
     const changes = { "node.name": "a", "cluster.name": "b", "discovery.zen.x": "1", foo: "2" };
     set(changes);
@@ -115,7 +115,7 @@ describe("stored cluster settings", () => {
     expect(http.controlPlane.state.settings).toEqual({});
   });
 
-  it("that an earlier release set as transient are reset as transient during the upgrade", async () => {
+  it("can be reset as a transient setting until the upgrade is finished", async () => {
     await http.start(featureVersions.transientSettings - 1);
     set({ [enable]: "none" });
     await accepted("PUT /_cluster/settings", { transient: { [enable]: null } });
@@ -124,7 +124,7 @@ describe("stored cluster settings", () => {
     expect(http.controlPlane.state.settings).toEqual({ [enable]: "none" });
   });
 
-  it("get a hint to use persistent if they are reset as transient after the upgrade", async () => {
+  it("causes a hint to use persistent if it is reset as transient after the upgrade", async () => {
     await http.start();
     set({ [enable]: "none" });
     const reset = { transient: { [enable]: null } };

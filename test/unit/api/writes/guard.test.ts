@@ -31,7 +31,7 @@ describe("isFromThisHost", () => {
     ["127.0.0.1", "127.0.0.1.evil.example:9400", false],
     ["127.0.0.1", undefined, false],
     ["", "localhost", false],
-  ])("for the peer %s and the Host header %s is %s", (peer, host, expected) => {
+  ])("given the peer %j and the Host header %j, returns %s", (peer, host, expected) => {
     expect(isFromThisHost({ peer, headers: { host } })).toBe(expected);
   });
 
@@ -53,7 +53,7 @@ describe("isOwnPage", () => {
     ["http://localhost:8080", "localhost:9400", false],
     ["null", "localhost:9400", false],
     ["http://localhost:9400", undefined, false],
-  ])("for the Origin %s and the Host header %s is %s", (origin, host, expected) => {
+  ])("given the Origin %j and the Host header %j, returns %s", (origin, host, expected) => {
     expect(isOwnPage(origin, host, { advertiseHost: "m1.example.org" })).toBe(expected);
   });
 });
@@ -84,7 +84,7 @@ function send(
   });
 }
 
-describe("DNS rebinding, Host header: the HTTP port", () => {
+describe("DNS rebinding protection of the HTTP port", () => {
   let http: HttpWrites | undefined;
 
   afterEach(async () => {
@@ -122,7 +122,7 @@ describe("DNS rebinding, Host header: the HTTP port", () => {
     expect((await ask(put, { host: "master-1:9400" }, { takesWrites: true })).status).toBe(200);
   });
 
-  it("rejects changes from a page of another origin, whatever its name resolves to", async () => {
+  it("rejects changes from a foreign web page whose domain resolves to this host", async () => {
     const server = await start();
     const { state } = server.controlPlane;
     const origin = "http://evil.example:9400";

@@ -35,7 +35,7 @@ function logsOf(days: number): string {
   return `logs-${date.slice(0, 10).replaceAll("-", ".")}`;
 }
 
-describe("an alias stands for its indices", () => {
+describe("aliases in index expressions", () => {
   beforeEach(async () => {
     for (const name of ["a", "b", "c"]) http.controlPlane.accept(indexCreate(name));
     const add = [
@@ -52,7 +52,7 @@ describe("an alias stands for its indices", () => {
     ["*,-bo*", ["c"]],
     ["*,-on*", ["a", "b"]],
     ["one", ["c"]],
-  ])("in reads and changes of /%s", async (expression, indices) => {
+  ])("reads and changes of /%s apply to the indices %j", async (expression, indices) => {
     await ok(`PUT /${expression}/_settings`, { "index.refresh_interval": "7s" });
     await ok(`PUT /${expression}/_mapping`, { properties: { at: { type: "date" } } });
     const changed = names().filter((name) => {
@@ -74,7 +74,7 @@ describe("an alias stands for its indices", () => {
     expect(states()).toEqual([]);
   });
 
-  it("except in requests that delete an index or add an alias", async () => {
+  it("requests that delete an index or add an alias reject an alias as the index", async () => {
     const actions = [{ remove_index: { index: "one" } }];
     const refused: readonly (readonly [string, unknown])[] = [
       ["DELETE /one", undefined],
@@ -91,7 +91,7 @@ describe("an alias stands for its indices", () => {
     expect(names()).toEqual(["a", "b", "c"]);
   });
 
-  it("but write_index_only=true changes only the mapping of the write index", async () => {
+  it("write_index_only=true changes only the mapping of the alias's write index", async () => {
     const mapping = { properties: { at: { type: "date" } } };
     const path = "/both/_mapping?write_index_only=true";
     expect((await http.ask(`PUT ${path}`, mapping)).status).toBe(400);
@@ -154,14 +154,14 @@ describe("date math in index names", () => {
   });
 });
 
-describe("the alias of an index", () => {
+describe("alias requests", () => {
   it.each([
     ["PUT /_alias", { index: "a", alias: "x" }],
     ["PUT /_alias/x", { index: "a" }],
     ["POST /_aliases/x", { index: "a" }],
     ["PUT /a/_alias", { alias: "x", routing: "1" }],
     ["PUT /a/_aliases/x", undefined],
-  ])("is set by %s with %j", async (request, body) => {
+  ])("%s with the body %j adds the alias", async (request, body) => {
     http.controlPlane.accept(indexCreate("a"));
     await ok(request, body);
     expect(http.controlPlane.state.indices.get("a")?.aliases).toEqual({ x: "" });
@@ -170,7 +170,7 @@ describe("the alias of an index", () => {
   it.each([
     { remove_index: { index: "gone", must_exist: false } },
     { add: { index: "a", alias: "x", must_exist: true } },
-  ])("is not changed by the action %j, which OpenSearch does not know", async (action) => {
+  ])("must_exist is rejected in the action %j, as in OpenSearch", async (action) => {
     http.controlPlane.accept(indexCreate("a"));
     const { status, json } = await http.ask("POST /_aliases", { actions: [action] });
     expect(status).toBe(400);

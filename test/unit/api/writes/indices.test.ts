@@ -107,7 +107,7 @@ describe("PUT /{index}", () => {
     ],
     ["/a?wait_for_active_shards=x", {}, "illegal_argument_exception", "[wait_for_active_shards]"],
     ["/a?wait=1", {}, "illegal_argument_exception", "unrecognized parameter: [wait]"],
-  ])("%s with %j is refused as %s", async (path, body, type, reason) => {
+  ])("rejects the path %s with the body %j as %s", async (path, body, type, reason) => {
     await create("there");
     const { status, json } = await http.ask(`PUT ${path}`, body);
     expect({ status, json }).toMatchObject({ status: 400, json: { status: 400, error: { type } } });
@@ -117,7 +117,7 @@ describe("PUT /{index}", () => {
 });
 
 describe("a cluster that has not finished its upgrade", () => {
-  it("accepts mappings that older members can store, and says what other mappings require", async () => {
+  it("accepts only mappings that members of the older release can store", async () => {
     await http.stop();
     http = new HttpWrites();
     await http.start(1);
@@ -142,7 +142,7 @@ describe("DELETE /{index}", () => {
     ["_all", []],
     ["none,b?ignore_unavailable=true", ["a1", "a2", "c"]],
     ["x*", ["a1", "a2", "b", "c"]],
-  ])("of %s leaves %j", async (expression, left) => {
+  ])("DELETE /%s leaves %j of the indices a1, a2, b and c", async (expression, left) => {
     await create("a1", "a2", "b", "c");
     const { status, json } = await http.ask(`DELETE /${expression}`);
     expect({ status, json }).toEqual({ status: 200, json: { acknowledged: true } });
@@ -177,8 +177,8 @@ describe("DELETE /{index}", () => {
   });
 });
 
-describe("existing indices", () => {
-  it("are closed and opened", async () => {
+describe("changes to existing indices", () => {
+  it("_close closes indices, and _open opens them", async () => {
     await create("a1", "a2");
     const closed = await http.ask(`POST /a*/_close${now}`);
     const indices = { a1: { closed: true }, a2: { closed: true } };
@@ -195,7 +195,7 @@ describe("existing indices", () => {
     ["read_only_allow_delete", 429, 200],
     ["read_only", 403, 403],
     ["metadata", 403, 403],
-  ])("with the block %s reject changes", async (block, status, statusOfDelete) => {
+  ])("the index block %s rejects changes with status %i", async (block, status, statusOfDelete) => {
     await create("logs");
     const set = (value: boolean | null): Promise<{ readonly status: number }> =>
       http.ask("PUT /logs/_settings", { [`index.blocks.${block}`]: value });
@@ -209,7 +209,7 @@ describe("existing indices", () => {
     expect((await http.ask("PUT /logs/_settings", refresh)).status).toBe(200);
   });
 
-  it("accept nested and flat settings, resets with null, and preserve_existing", async () => {
+  it("PUT _settings supports nested and flat keys, null, and preserve_existing", async () => {
     await create("a1", "a2");
     const path = "/a*/_settings";
     for (const body of [
@@ -235,7 +235,7 @@ describe("existing indices", () => {
     expect([kept, added]).toEqual([1, { "index.priority": "3" }]);
   });
 
-  it("reject a change of number_of_shards, and an empty settings body", async () => {
+  it("PUT _settings rejects a change of number_of_shards, and an empty body", async () => {
     await http.ask(`PUT /two${now}`, { settings: { number_of_shards: 2 } });
     await create("one");
     const { status, json } = await http.ask("PUT /one,two/_settings", { number_of_shards: 2 });
@@ -254,23 +254,26 @@ describe("existing indices", () => {
     ["doc_values", { type: "binary" }, { type: "binary", doc_values: true }],
     ["doc_values", { type: "binary", doc_values: true }, { type: "binary" }],
     ["doc_values", { type: "wildcard" }, { type: "wildcard", doc_values: true }],
-  ])("reject a change of %s in the field or multi-field %j", async (key, before, after) => {
-    const both = (field: object, raw: object): object => ({
-      properties: { field, title: { type: "text", fields: { raw } } },
-    });
-    await http.ask(`PUT /a${now}`, { mappings: both(before, before) });
-    expect((await http.ask("PUT /a/_mapping", both(before, before))).status).toBe(200);
-    for (const [name, mapping] of [
-      ["field", both(after, before)],
-      ["title.raw", both(before, after)],
-    ] as const) {
-      const { status, text } = await http.send("PUT /a/_mapping", JSON.stringify(mapping));
-      expect([status, text]).toEqual([400, expect.stringContaining(`Mapper for [${name}]`)]);
-      expect(text).toContain(`Cannot update parameter [${key}]`);
-    }
-  });
+  ])(
+    "PUT _mapping rejects a change of %s in the field or multi-field %j",
+    async (key, before, after) => {
+      const both = (field: object, raw: object): object => ({
+        properties: { field, title: { type: "text", fields: { raw } } },
+      });
+      await http.ask(`PUT /a${now}`, { mappings: both(before, before) });
+      expect((await http.ask("PUT /a/_mapping", both(before, before))).status).toBe(200);
+      for (const [name, mapping] of [
+        ["field", both(after, before)],
+        ["title.raw", both(before, after)],
+      ] as const) {
+        const { status, text } = await http.send("PUT /a/_mapping", JSON.stringify(mapping));
+        expect([status, text]).toEqual([400, expect.stringContaining(`Mapper for [${name}]`)]);
+        expect(text).toContain(`Cannot update parameter [${key}]`);
+      }
+    },
+  );
 
-  it("accept new fields, but reject a change of a field's type", async () => {
+  it("PUT _mapping adds new fields, but rejects a change of a field's type", async () => {
     await http.ask(`PUT /a${now}`, { mappings: { properties: { id: { type: "keyword" } } } });
     const added = { properties: { text: { type: "text" } } };
     expect((await http.ask("PUT /a/_mapping", added)).json).toEqual({ acknowledged: true });

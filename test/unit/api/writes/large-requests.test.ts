@@ -41,12 +41,12 @@ const aliases = record(count, { routing: "x".repeat(50) });
 const create = "PUT /logs?wait_for_active_shards=0";
 
 it.each([
-  [create, { mappings }],
-  [create, { aliases }],
-  ["PUT /_component_template/t", { template: { mappings } }],
-  ["PUT /_template/t", { index_patterns: ["x"], mappings }],
-  ["GET /_openapi.json?filter_path=**.none", undefined],
-])("%s yields to other work after each item", async (request, body) => {
+  [create, "mapping fields", { mappings }],
+  [create, "aliases", { aliases }],
+  ["PUT /_component_template/t", "mapping fields", { template: { mappings } }],
+  ["PUT /_template/t", "mapping fields", { index_patterns: ["x"], mappings }],
+  ["GET /_openapi.json?filter_path=**.none", "response fields", undefined],
+])("%s yields to the event loop between %s", async (request, _items, body) => {
   expect(await pausesOf(request, body)).toBeGreaterThanOrEqual(count);
 });
 
@@ -54,13 +54,13 @@ it.each([
   ...["/logs", "/logs/_mapping?filter_path=**.type", "/logs/_mapping/field/x*", "/logs/_alias"],
   ...["/_cat/aliases/x*", "/_cluster/state/metadata/logs", "/_template/t"],
   "/_cluster/state/metadata?filter_path=metadata.templates",
-])("GET %s yields to other work within one large index or template", async (path) => {
+])("GET %s yields to the event loop within one large index or template", async (path) => {
   await http.ask(create, { mappings, aliases });
   await http.ask("PUT /_template/t", { index_patterns: ["x"], mappings });
   expect(await pausesOf(`GET ${path}`)).toBeGreaterThanOrEqual(count);
 });
 
-it("a large mapping is returned like a small one in each view", async () => {
+it("a large mapping is returned correctly with ?pretty and ?filter_path", async () => {
   await http.ask(create, { mappings });
   const views = {
     "/logs/_mapping?pretty": { logs: { mappings } },
@@ -94,12 +94,15 @@ it.each([
     { actions: [{ add: { index: "logs", alias: "a", filter } }] },
     "an alias filter has more than",
   ],
-])("%s checks size limits before it validates the content", async (request, body, message) => {
-  const { status, text } = await http.send(request, JSON.stringify(body));
-  expect([status, text]).toEqual([400, expect.stringContaining(message)]);
-});
+])(
+  '%s reports the size error "$2" before it validates the content',
+  async (request, body, message) => {
+    const { status, text } = await http.send(request, JSON.stringify(body));
+    expect([status, text]).toEqual([400, expect.stringContaining(message)]);
+  },
+);
 
-it("only the first unknown parameters get a suggestion", async () => {
+it("only the first 10 unknown parameters get a 'did you mean' suggestion", async () => {
   const names = Object.keys(record(50, "")).map((name) => `pretty${name}`);
   const { json } = await http.ask(`GET /?${names.join("&")}`);
   const { reason } = (json as { error: { reason: string } }).error;
@@ -114,7 +117,7 @@ it("the time spent on a long validation does not count towards master_timeout", 
   expect(propose.mock.calls[0]?.[1].deadlineMs).toBeGreaterThan(startMs + 30_000 + count);
 });
 
-it("a reroute yields to other work between its commands", async () => {
+it("a reroute yields to the event loop between its commands", async () => {
   const commands = Array.from({ length: count }, (_, at) => ({
     allocate_replica: { index: "logs", shard: 0, node: `none-${String(at)}` },
   }));
@@ -130,7 +133,7 @@ it.each([
   ["PUT /_template/t", { template: longList }, "[template] has 20001 items"],
   ["POST /_index_template/_simulate", { composed_of: longList }, "[composed_of] has 20001 items"],
   ["PUT /logs", { settings: record(settingGroupsCountMax, {}) }, "more than 20000 objects"],
-])("%s rejects too many items before other checks", async (request, body, text) => {
+])("%s rejects a body with too many items before other checks", async (request, body, text) => {
   const { status, json } = await http.ask(request, body);
   expect(status).toBe(400);
   expect(JSON.stringify(json)).toContain(text);
@@ -139,7 +142,7 @@ it.each([
 it.each([
   ["POST /_aliases", { actions: [{ add: { index: "x".repeat(900_000), alias: "a" } }] }],
   ["PUT /_alias", { index: `logs${",".repeat(900_000)}x`, alias: "a".repeat(100_000) }],
-])("%s does not repeat a long name in its error", async (request, body) => {
+])("%s returns a short error for a huge index name", async (request, body) => {
   const { status, json } = await http.ask(request, body);
   expect(status).toBeGreaterThanOrEqual(400);
   expect(JSON.stringify(json).length).toBeLessThan(10 * errorTextLengthMax);

@@ -42,12 +42,12 @@ async function refusal(
   return `${String(status)} ${error?.reason ?? text}`;
 }
 
-describe("numbers in a body", () => {
+describe("number precision in request bodies", () => {
   const meta = `"_meta":{"n":${numbers}}`;
   const aliases = `{"tenant":{"filter":{"terms":{"id":${numbers}}}}}`;
   const part = `{"mappings":{${meta}},"aliases":${aliases}}`;
 
-  it("of an index are returned as they were sent, in JSON and YAML", async () => {
+  it("numbers in mappings and alias filters are returned as sent, in JSON and YAML", async () => {
     await accepted(`PUT /docs?${now}`, part);
     await accepted("PUT /docs/_mapping", '{"properties":{"a":{"type":"long","null_value":5.0}}}');
     const paths = ["/docs", "/docs/_mapping", "/_cluster/state/metadata", "/docs?pretty"];
@@ -62,7 +62,7 @@ describe("numbers in a body", () => {
     expect(await accepted("GET /docs/_mapping?filter_path=*.mappings._meta.n")).toContain(numbers);
   });
 
-  it("of a template keep their digits in indices, simulations and the cluster state", async () => {
+  it("numbers in a template keep their digits in new indices and in all responses", async () => {
     await accepted("PUT /_component_template/c", `{"template":${part},"version":9007199254740993}`);
     await accepted(
       "PUT /_index_template/i",
@@ -86,7 +86,7 @@ describe("numbers in a body", () => {
     }
   });
 
-  it("keep their digits in settings and routing values", async () => {
+  it("numbers in settings and routing values keep their digits", async () => {
     const key = "cluster.routing.allocation.disk.watermark.low";
     await accepted("PUT /_cluster/settings", `{"persistent":{"${key}":0.850}}`);
     expect(await accepted("GET /_cluster/settings?flat_settings")).toContain(`"${key}":"0.850"`);
@@ -95,7 +95,7 @@ describe("numbers in a body", () => {
     expect(await accepted("GET /_alias/t")).toContain('"search_routing":"1524753829371840599"');
   });
 
-  it("of YAML also keep their digits, and keys are unchanged", async () => {
+  it("numbers in a YAML body keep their digits, as values and as keys", async () => {
     const yaml = { "content-type": "application/yaml", accept: "application/json" };
     const filter =
       "{terms: {1524753829371840599: [1524753829371840599, 1.0, +5, .5, 0xff, 1e400]}}";
@@ -110,7 +110,7 @@ describe("numbers in a body", () => {
     );
   });
 
-  it("that would be rounded are rejected below feature version 7", async () => {
+  it("numbers that would be rounded are rejected below feature version 7", async () => {
     await http.stop();
     http = new HttpWrites();
     await http.start(6);
@@ -135,7 +135,7 @@ describe("numbers in a body", () => {
     expect([...itemsOf(http.controlPlane.state)]).toEqual(before);
   });
 
-  it("are normalized below feature version 7 if that does not change their value", async () => {
+  it("numbers such as 1.0 are normalized below feature version 7", async () => {
     await http.stop();
     http = new HttpWrites();
     await http.start(6);
@@ -162,7 +162,7 @@ describe("a duplicate key in a JSON object", () => {
     ["POST /_cluster/reroute", '{"commands":[],"commands":[]}', 16, "commands"],
     ["POST /_cluster/allocation/explain", '{"index":"a","index":"b"}', 14, "index"],
     ["POST /_search", '{"size":0,"size":0}', 11, "size"],
-  ])("is rejected by %s", async (request, body, column, key) => {
+  ])('is rejected by %s (key "$3")', async (request, body, column, key) => {
     const place = `line 1, column ${String(column)}: the key [${key}] appears twice`;
     expect(await refusal(request, body)).toContain(`400 the request body is not JSON: ${place}`);
   });
@@ -183,7 +183,7 @@ it("the body of a GET request is parsed and checked like any other body", async 
   expect(await explained("x".repeat(2 * httpBodyBytesMax))).toMatchObject({ status: 413 });
 });
 
-it("the error for a large body names the limit", async () => {
+it("the error for an oversized body states the size limit", async () => {
   const reason = await refusal("PUT /docs", " ".repeat(httpBodyBytesMax + 1));
   expect(reason).toMatch(/^413 .*more than 1048576 bytes; split it/);
 });
@@ -193,12 +193,12 @@ describe("a compressed body", () => {
   const encoded = (encoding: string): Record<string, string> => ({ "content-encoding": encoding });
 
   it.each([
-    ["gzip", gzipSync(body)],
-    ["GZIP", gzipSync(body)],
-    ["deflate", deflateSync(body)],
-    ["deflate", deflateRawSync(body)],
-    ["identity", Buffer.from(body)],
-  ])("is accepted as %s", async (encoding, bytes) => {
+    ["gzip", "gzip", gzipSync(body)],
+    ["gzip", "GZIP", gzipSync(body)],
+    ["zlib", "deflate", deflateSync(body)],
+    ["raw deflate", "deflate", deflateRawSync(body)],
+    ["plain", "identity", Buffer.from(body)],
+  ])("is accepted as %s data with Content-Encoding: %s", async (_format, encoding, bytes) => {
     const { status } = await http.send(`PUT /a?${now}`, bytes, encoded(encoding));
     expect(status).toBe(200);
     expect(http.controlPlane.state.indices.get("a")?.settings.numberOfShards).toBe(2);
@@ -206,29 +206,32 @@ describe("a compressed body", () => {
 
   it.each([
     ["too large", "gzip", gzipSync(Buffer.alloc(200 * httpBodyBytesMax)), /^413 .*1048576 bytes/],
-    ["cut off", "gzip", gzipSync(body).subarray(0, -9), /^400 .*not valid gzip: unexpected end/],
-    ["not compressed", "gzip", Buffer.from(body), /^400 .*not valid gzip: incorrect header/],
+    ["truncated", "gzip", gzipSync(body).subarray(0, -9), /^400 .*not valid gzip: unexpected end/],
+    ["not valid gzip", "gzip", Buffer.from(body), /^400 .*not valid gzip: incorrect header/],
     ["in an unknown encoding", "br", Buffer.from(body), /^415 .*\[br\].*use \[gzip\]/],
     ["compressed twice", "gzip, gzip", gzipSync(gzipSync(body)), /^415 .*use \[gzip\]/],
-  ])("that is %s is rejected", async (_what, encoding, bytes, reason) => {
+  ])("is rejected if it is %s", async (_what, encoding, bytes, reason) => {
     expect(await refusal(`PUT /a?${now}`, bytes, encoded(encoding))).toMatch(reason);
     expect(http.controlPlane.state.indices.has("a")).toBe(false);
   });
 });
 
-it.each([",", "a, b,", " ", '[","]'])("the analysis value %j stays a string", async (text) => {
-  const analysis = {
-    tokenizer: { t: { type: "pattern", pattern: text } },
-    char_filter: { c: { type: "pattern_replace", pattern: "x", replacement: text } },
-    filter: { f: { type: "stop", stopwords: [] }, g: { type: "stop", stopwords: ["a"] } },
-  };
-  const settings = { analysis };
-  await accepted(`PUT /a?${now}`, JSON.stringify({ settings }));
-  await accepted("PUT /_template/t", JSON.stringify({ index_patterns: ["b"], settings }));
-  await accepted(`PUT /b?${now}`);
-  const shown = { settings: { index: settings } };
-  expect(JSON.parse(await accepted("GET /a,b/_settings"))).toMatchObject({ a: shown, b: shown });
-  expect(JSON.parse(await accepted("GET /a/_settings?flat_settings"))).toMatchObject({
-    a: { settings: { "index.analysis.tokenizer.t.pattern": text } },
-  });
-});
+it.each([",", "a, b,", " ", '[","]'])(
+  "the value %j of an analysis setting is returned as a string, not a list",
+  async (text) => {
+    const analysis = {
+      tokenizer: { t: { type: "pattern", pattern: text } },
+      char_filter: { c: { type: "pattern_replace", pattern: "x", replacement: text } },
+      filter: { f: { type: "stop", stopwords: [] }, g: { type: "stop", stopwords: ["a"] } },
+    };
+    const settings = { analysis };
+    await accepted(`PUT /a?${now}`, JSON.stringify({ settings }));
+    await accepted("PUT /_template/t", JSON.stringify({ index_patterns: ["b"], settings }));
+    await accepted(`PUT /b?${now}`);
+    const shown = { settings: { index: settings } };
+    expect(JSON.parse(await accepted("GET /a,b/_settings"))).toMatchObject({ a: shown, b: shown });
+    expect(JSON.parse(await accepted("GET /a/_settings?flat_settings"))).toMatchObject({
+      a: { settings: { "index.analysis.tokenizer.t.pattern": text } },
+    });
+  },
+);

@@ -58,7 +58,7 @@ async function fill(): Promise<void> {
   await Promise.all(names.slice(16).map(create));
 }
 
-it("at the memory limit, growth is rejected, but deletions and replica changes pass", async () => {
+it("at the memory limit, rejects growth but accepts deletions and replica changes", async () => {
   await fill();
   const { state } = http.controlPlane;
   expect(stateBytes(state)).toBeLessThanOrEqual(capacityBytes);
@@ -82,7 +82,7 @@ it("at the memory limit, growth is rejected, but deletions and replica changes p
 });
 
 it.each([1, 100, 400])(
-  "a new index of %i shards does not purge a deleted index whose mapping it shares",
+  "a deleted index is not purged to fit a new index with the same mapping (%i shards)",
   async (shardsCount) => {
     const put = (name: string, count: number): ReturnType<HttpWrites["ask"]> =>
       http.ask(`PUT /${name}?wait_for_active_shards=0`, {
@@ -103,7 +103,7 @@ it.each([1, 100, 400])(
   },
 );
 
-it("more replicas and short settings may exceed the memory limit only slightly", async () => {
+it("at the memory limit, accepts a few more replicas but not many more", async () => {
   await fill();
   const { controlPlane } = http;
   controlPlane.accept(indexCreate("wide", { numberOfShards: 1000, numberOfReplicas: 0 }));
@@ -153,16 +153,19 @@ it.each<Command>([
   { kind: "index.settings", name: "a", patch: { custom: long(8000) } },
   indexAdopt("b", ["n1"], { mappings: `{"_meta":{"pad":"${pad}"}}` }),
   { kind: "index.mappings", name: "a", mapping: `{"_meta":{"pad":"${pad}"}}` },
-])("growthBytes and stateBytes cover the stored bytes that command %# adds", (command) => {
-  const { controlPlane } = http;
-  const storedLength = (): number => [...itemsOf(controlPlane.state)].join("").length;
-  controlPlane.accept(indexCreate("a"));
-  const before = { state: controlPlane.state, length: storedLength() };
-  controlPlane.accept(command);
-  const added = storedLength() - before.length;
-  expect(growthBytes(before.state, command)).toBeGreaterThan(0.9 * added);
-  expect(stateBytes(controlPlane.state) - stateBytes(before.state)).toBeGreaterThan(0.9 * added);
-});
+])(
+  "growthBytes and stateBytes count the bytes that a large $kind command adds (case %#)",
+  (command) => {
+    const { controlPlane } = http;
+    const storedLength = (): number => [...itemsOf(controlPlane.state)].join("").length;
+    controlPlane.accept(indexCreate("a"));
+    const before = { state: controlPlane.state, length: storedLength() };
+    controlPlane.accept(command);
+    const added = storedLength() - before.length;
+    expect(growthBytes(before.state, command)).toBeGreaterThan(0.9 * added);
+    expect(stateBytes(controlPlane.state) - stateBytes(before.state)).toBeGreaterThan(0.9 * added);
+  },
+);
 
 it("growthBytes is 0 for a moved alias, and counts a repeated removal only once", () => {
   const { controlPlane } = http;
@@ -174,7 +177,7 @@ it("growthBytes is 0 for a moved alias, and counts a repeated removal only once"
   expect(growthBytes(controlPlane.state, twice)).toBeGreaterThan(0);
 });
 
-it("a new index purges the oldest deleted one for memory, but not in a short peak", async () => {
+it("the oldest deleted index is purged to fit a new index if memory stays low", async () => {
   const { controlPlane } = http;
   for (const name of ["old", "new"]) {
     await create(name);
@@ -219,7 +222,7 @@ it.each([
   { heap: 1048, cgroup: 2048, capacity: 693 },
   { heap: 280, cgroup: 256, capacity: 16 },
   { heap: 4120, cgroup: 0, capacity: 2844 },
-])("the capacity is $capacity MiB with a heap of $heap MiB and a cgroup of $cgroup MiB", (one) => {
+])("the state size limit is $capacity MiB for a $heap MiB heap and a $cgroup MiB cgroup", (one) => {
   const limits = { heapBytes: one.heap * mebibyte, cgroupBytes: one.cgroup * mebibyte };
   expect(Math.abs(stateCapacityBytes(limits) / mebibyte - one.capacity)).toBeLessThan(1);
 });
@@ -229,7 +232,7 @@ it("stateBytes counts two bytes per character for a mapping that is not Latin-1"
   expect(stateBytes(http.controlPlane.state)).toBeGreaterThan(2 * pad.length);
 });
 
-it("the capacity drops while the heap stays fuller than the state size explains", () => {
+it("the state size limit drops while heap usage stays higher than estimated", () => {
   const capacity = new MeasuredCapacity({ heapBytes: 280 * mebibyte, cgroupBytes: 0 });
   const after = (liveMib: number): number => {
     capacity.note(liveMib * mebibyte, () => 100 * mebibyte, 0);
@@ -238,7 +241,7 @@ it("the capacity drops while the heap stays fuller than the state size explains"
   expect([240, 60, 240, 234, 244, 120].map(after)).toEqual([156, 156, 156, 90, 90, 156]);
 });
 
-it("the lasting capacity drops only after the heap was full for a minute", () => {
+it("MeasuredCapacity.lastingBytes drops only after the heap was full for a minute", () => {
   const capacity = new MeasuredCapacity({ heapBytes: 280 * mebibyte, cgroupBytes: 0 });
   const lasting = [234, 234, 234, 234, 120, 234, 234].map((liveMib, step) => {
     capacity.note(liveMib * mebibyte, () => 100 * mebibyte, step * 25_000);

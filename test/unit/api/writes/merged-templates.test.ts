@@ -20,7 +20,7 @@ function filters(prefix: string, count: number): object {
   return { settings: Object.fromEntries(keys.map((key) => [key, "stop"])) };
 }
 
-it("a component cannot make a template that uses it exceed a limit", async () => {
+it("a component update is rejected if an index template would then exceed a limit", async () => {
   const path = "PUT /_component_template/part";
   await http.ask(path, { template: {} });
   const user = { index_patterns: ["a*"], composed_of: ["part"], template: filters("a", 600) };
@@ -39,34 +39,40 @@ it.each([
     { tokenizer: "icu_tokenizer", filter: ["own", "stored"], char_filter: ["html_strip"] },
     undefined,
   ],
-])("the analyzer %j gets a warning for %s", async (analyzer, missing) => {
-  const settings = { "analysis.filter.stored.type": "stop" };
-  await http.ask("PUT /_template/t", { index_patterns: ["a"], settings });
-  const analysis = { analyzer: { analyzer }, filter: { own: { type: "stop" } } };
-  const { status, headers } = await http.ask("PUT /a?wait_for_active_shards=0", {
-    settings: { analysis },
-  });
-  expect(status).toBe(200);
-  expect(/no definition of ([^;]*)/.exec(headers.get("warning") ?? "")?.[1]).toBe(missing);
-});
+])(
+  "a new index gets a warning only for unknown components of the analyzer %j",
+  async (analyzer, missing) => {
+    const settings = { "analysis.filter.stored.type": "stop" };
+    await http.ask("PUT /_template/t", { index_patterns: ["a"], settings });
+    const analysis = { analyzer: { analyzer }, filter: { own: { type: "stop" } } };
+    const { status, headers } = await http.ask("PUT /a?wait_for_active_shards=0", {
+      settings: { analysis },
+    });
+    expect(status).toBe(200);
+    expect(/no definition of ([^;]*)/.exec(headers.get("warning") ?? "")?.[1]).toBe(missing);
+  },
+);
 
 it.each([
   { name: "a-high", source: "legacy template [high]" },
   { name: "a-own", source: "the request" },
-])("the error names $source if a new type rejects a parameter", async ({ name, source }) => {
-  const mappingsOf = (f: object): object => ({ properties: { o: { properties: { f } } } });
-  const [text, keyword] = [{ type: "text", analyzer: "english" }, { type: "keyword" }].map(
-    mappingsOf,
-  );
-  await http.ask("PUT /_template/low", { index_patterns: ["a*"], mappings: text });
-  await http.ask("PUT /_template/other", { index_patterns: ["a*"], order: 1 });
-  await http.ask("PUT /_template/high", {
-    index_patterns: ["a-high"],
-    order: 2,
-    mappings: keyword,
-  });
-  const { json } = await http.ask(`PUT /${name}`, name === "a-own" ? { mappings: keyword } : {});
-  expect(JSON.stringify(json)).toContain(
-    `${source} changes the type that field [o.f] has in legacy template [low]; use the same type`,
-  );
-});
+])(
+  "the mapping error names $source if it overrides a field's type incompatibly",
+  async ({ name, source }) => {
+    const mappingsOf = (f: object): object => ({ properties: { o: { properties: { f } } } });
+    const [text, keyword] = [{ type: "text", analyzer: "english" }, { type: "keyword" }].map(
+      mappingsOf,
+    );
+    await http.ask("PUT /_template/low", { index_patterns: ["a*"], mappings: text });
+    await http.ask("PUT /_template/other", { index_patterns: ["a*"], order: 1 });
+    await http.ask("PUT /_template/high", {
+      index_patterns: ["a-high"],
+      order: 2,
+      mappings: keyword,
+    });
+    const { json } = await http.ask(`PUT /${name}`, name === "a-own" ? { mappings: keyword } : {});
+    expect(JSON.stringify(json)).toContain(
+      `${source} changes the type that field [o.f] has in legacy template [low]; use the same type`,
+    );
+  },
+);

@@ -26,7 +26,7 @@ function change(scope: (typeof scopes)[number], settings: object): ReturnType<Ht
 }
 
 it.each(scopes)(
-  "sets and resets each dynamic %s setting",
+  "every dynamic %s setting of OpenSearch can be set and reset",
   async (scope) => {
     const problems: string[] = [];
     const all = [...knownSettingsOf(scope).byKey.values()];
@@ -51,7 +51,7 @@ it.each(scopes)(
  * Each line has a scope, a name and a value that a running OpenSearch 2.19 has accepted.
  * The names are those of its registry of settings, and those that it lists with `include_defaults`.
  */
-it("accepts each change of a setting that the real OpenSearch has accepted", async () => {
+it("every setting change that OpenSearch 2.19 accepted in a recording is accepted", async () => {
   const file = new URL("../../../opensearch/dynamic-settings.jsonl", import.meta.url);
   const lines = readFileSync(file, "utf8").trim().split("\n");
   const problems: string[] = [];
@@ -73,7 +73,7 @@ function exampleOf(kind: string): string {
 }
 
 it.each(["balanse", "awareness.balanse", "awareness.zone", "disk.nothing", "includes"])(
-  "the hint for the unknown routing setting %s never suggests an allocation filter",
+  "the error for the unknown setting routing.allocation.%s suggests no allocation filter",
   (end) => {
     for (const scope of scopes) {
       const problem = checkSetting(scope, `${scope}.routing.allocation.${end}`, "1") as string;
@@ -85,7 +85,7 @@ it.each(["balanse", "awareness.balanse", "awareness.zone", "disk.nothing", "incl
 );
 
 it.each(["127.0.0.0/8", "10.0.0.1,10.1.0.0/16", "fe80::/10", "300.0.0.1"])(
-  "rejects %s as an address filter, like OpenSearch",
+  "the allocation filter exclude._ip rejects %s, as in OpenSearch",
   async (value) => {
     for (const scope of scopes) {
       const { status, json } = await change(scope, {
@@ -105,20 +105,26 @@ it.each(["_ip", "_host", "_host_ip", "_publish_ip"])(
   },
 );
 
-it.each(scopes)("checks the number and length of %s names before their spelling", async (scope) => {
-  const many = Array.from({ length: 5000 }, (_, at) => [`${scope}.routing.x${String(at)}`, "1"]);
-  const tooMany = await change(scope, Object.fromEntries(many) as object);
-  expect(JSON.stringify(tooMany.json)).toContain("has 5000 settings; use at most 1000");
-  const tooLong = await change(scope, { [`${scope}.routing.${"x".repeat(9000)}`]: "1" });
-  expect(JSON.stringify(tooLong.json)).toContain("characters; use at most 255");
-});
+it.each(scopes)(
+  "too many or too long %s setting names are rejected before unknown names",
+  async (scope) => {
+    const many = Array.from({ length: 5000 }, (_, at) => [`${scope}.routing.x${String(at)}`, "1"]);
+    const tooMany = await change(scope, Object.fromEntries(many) as object);
+    expect(JSON.stringify(tooMany.json)).toContain("has 5000 settings; use at most 1000");
+    const tooLong = await change(scope, { [`${scope}.routing.${"x".repeat(9000)}`]: "1" });
+    expect(JSON.stringify(tooLong.json)).toContain("characters; use at most 255");
+  },
+);
 
 it.each([
   ["cluster", "action.auto_create_index", "false"],
   ["index", "index.max_result_window", "500"],
   ["index", "index.blocks.read", "true"],
   ["index", "index.default_pipeline", "p"],
-] as const)("a warning names quidditch-node for the %s setting %s", async (scope, key, value) => {
-  const { headers } = await change(scope, { [key]: value });
-  expect(headers.get("warning")).toContain("quidditch-node");
-});
+] as const)(
+  "a change of the %s setting %s returns a warning that mentions quidditch-node",
+  async (scope, key, value) => {
+    const { headers } = await change(scope, { [key]: value });
+    expect(headers.get("warning")).toContain("quidditch-node");
+  },
+);

@@ -18,7 +18,7 @@ afterEach(async () => {
   await http.stop();
 });
 
-it("a change of many indices gets a few warnings, and the number of the others", async () => {
+it("a change of many indices returns the first warnings and a count of the rest", async () => {
   for (let at = 0; at < 120; at += 1) http.controlPlane.accept(indexCreate(`logs-${String(at)}`));
   const { status, headers } = await http.ask("PUT /logs-*/_settings", { number_of_replicas: 5 });
   expect(status).toBe(200);
@@ -26,16 +26,16 @@ it("a change of many indices gets a few warnings, and the number of the others",
 });
 
 it.each([
-  ["many short ones", Array.from({ length: 5_000 }, (_, at) => String(at))],
-  ["long ones with quotes", ['"'.repeat(9_000), "\\".repeat(9_000)]],
-])("warnings fit in 2 KiB: %s", (_, warnings) => {
+  ["5000 short warnings", Array.from({ length: 5_000 }, (_, at) => String(at))],
+  ["long warnings that need escaping", ['"'.repeat(9_000), "\\".repeat(9_000)]],
+])("the Warning headers for %s fit in 2 KiB", (_, warnings) => {
   const lines = warningHeaders(warnings).map((value) => `warning: ${value}\r\n`);
   expect(Buffer.byteLength(lines.join(""))).toBeLessThanOrEqual(2_048);
   expect(lines.length).toBeGreaterThan(1);
   expect(lines.length).toBeLessThan(70);
 });
 
-it("HEAD gets the status of GET on every path", async () => {
+it("HEAD returns the same status as GET on every path", async () => {
   http.controlPlane.accept(indexCreate("x"));
   const paths = routes.filter(({ methods }) => methods.includes("GET")).flatMap((one) => one.paths);
   for (const pattern of paths.filter((one) => !/hot_?threads$/.test(one))) {
@@ -71,7 +71,7 @@ it.each([
   ["GET /_index_template", undefined],
   ["GET /_component_template", undefined],
   ["GET /_template", undefined],
-])("%s yields to other work if there are many templates", async (request, body) => {
+])("%s yields to the event loop if there are many templates", async (request, body) => {
   for (const name of names) {
     const index_patterns = [name];
     const bodies = [
@@ -97,14 +97,17 @@ it.each([
   { name: "zone.value", value: "a", kept: ["a,b"] },
   { name: "zone.values", value: "", kept: [] },
   { name: "zone.values", value: [], kept: [] },
-])("accepts $value for awareness.force.$name with a warning", async ({ name, value, kept }) => {
-  const put = (key: string, given: unknown): ReturnType<HttpWrites["ask"]> =>
-    http.ask("PUT /_cluster/settings", {
-      persistent: { [`cluster.routing.allocation.awareness.force.${key}`]: given },
-    });
-  await put("zone.values", "a,b");
-  const { status, headers } = await put(name, value);
-  expect(status).toBe(200);
-  expect(headers.get("warning")).toContain("is now unset");
-  expect(Object.values(http.controlPlane.state.settings)).toEqual(kept);
-});
+])(
+  "setting awareness.force.$name to '$value' warns that the setting is now unset",
+  async ({ name, value, kept }) => {
+    const put = (key: string, given: unknown): ReturnType<HttpWrites["ask"]> =>
+      http.ask("PUT /_cluster/settings", {
+        persistent: { [`cluster.routing.allocation.awareness.force.${key}`]: given },
+      });
+    await put("zone.values", "a,b");
+    const { status, headers } = await put(name, value);
+    expect(status).toBe(200);
+    expect(headers.get("warning")).toContain("is now unset");
+    expect(Object.values(http.controlPlane.state.settings)).toEqual(kept);
+  },
+);

@@ -44,7 +44,7 @@ it.each([
   { name: "read_only", layer: "persistent", deletion: blocked },
   { name: "read_only", layer: "transient", deletion: blocked },
   { name: "read_only_allow_delete", layer: "persistent", deletion: "200" },
-])("rejects changes with the $layer block $name", async ({ name, layer, deletion }) => {
+])("the $layer setting cluster.blocks.$name rejects changes", async ({ name, layer, deletion }) => {
   await start();
   const key = `cluster.blocks.${name}`;
   await set({ [key]: true }, layer);
@@ -83,7 +83,7 @@ it.each([
   ["cluster.blocks.read_only_allow_delete", "true"],
   ["cluster.blocks.create_index", "true"],
   ["cluster.max_shards_per_node", "1"],
-])("%s from before the upgrade takes effect only when it is set again", async (key, value) => {
+])("%s, if set before the upgrade, has no effect until it is set again", async (key, value) => {
   await start(featureVersions.protections - 1);
   const { headers } = await http.ask("PUT /_cluster/settings", { persistent: { [key]: value } });
   expect(headers.get("warning")).toContain("upgrade finish");
@@ -115,12 +115,12 @@ it("long setting values and alias filters are accepted only after the upgrade", 
 const manyAliases = Array.from({ length: 10_001 }, (_, at) => [`a${String(at)}`, {}] as const);
 
 it.each([
-  { settings: { "index.query.default_field": "x".repeat(524_289) } },
-  { aliases: Object.fromEntries(manyAliases) },
-  { settings: { number_of_replicas: 40 } },
-  { aliases: { a: { filter: { term: { a: "x".repeat(262_145) } } } } },
-  { mappings: { properties: { ["x".repeat(513)]: { type: "long" } } } },
-])("rejects template %# in each form, because its indices exceed a limit", async (template) => {
+  ["an oversized setting", { settings: { "index.query.default_field": "x".repeat(524_289) } }],
+  ["too many aliases", { aliases: Object.fromEntries(manyAliases) }],
+  ["too many replicas", { settings: { number_of_replicas: 40 } }],
+  ["an oversized filter", { aliases: { a: { filter: { term: { a: "x".repeat(262_145) } } } } }],
+  ["an overlong field name", { mappings: { properties: { ["x".repeat(513)]: { type: "long" } } } }],
+])("legacy, component and index templates with %s are rejected", async (_what, template) => {
   await start();
   const patterns = { index_patterns: ["t*"] };
   for (const [path, body] of [
@@ -185,13 +185,16 @@ it.each([
 it.each([
   ["index.routing.allocation.exclude._ip", "10.0.0.0/8", "matches no node"],
   ["index.sort.field", "missing", "unknown index sort field"],
-])("an invalid %s in an older template only causes a warning", async (key, value, text) => {
-  await start();
-  const body = `{"index_patterns":["old-*"],"template":{"settings":{"${key}":"${value}"}}}`;
-  const template = { template: "index", name: "t", body, mustBeNew: false } as const;
-  http.controlPlane.accept({ kind: "template.set", ...template });
-  const { status, headers } = await http.ask("PUT /old-1?wait_for_active_shards=0");
-  expect([status, headers.get("warning")]).toEqual([200, expect.stringContaining(text)]);
-  expect(http.controlPlane.state.indices.get("old-1")?.settings.custom[key]).toContain(value);
-  expect(await create("old-2", { [key]: value })).toContain("400");
-});
+])(
+  "an invalid %s in an already stored template causes only a warning",
+  async (key, value, text) => {
+    await start();
+    const body = `{"index_patterns":["old-*"],"template":{"settings":{"${key}":"${value}"}}}`;
+    const template = { template: "index", name: "t", body, mustBeNew: false } as const;
+    http.controlPlane.accept({ kind: "template.set", ...template });
+    const { status, headers } = await http.ask("PUT /old-1?wait_for_active_shards=0");
+    expect([status, headers.get("warning")]).toEqual([200, expect.stringContaining(text)]);
+    expect(http.controlPlane.state.indices.get("old-1")?.settings.custom[key]).toContain(value);
+    expect(await create("old-2", { [key]: value })).toContain("400");
+  },
+);

@@ -26,7 +26,7 @@ async function warningOf(request: string, body: unknown): Promise<string> {
 
 const replicas = (count: number): object => ({ index: { number_of_replicas: count } });
 
-it("too many replicas cause a warning in a new index, a change and a template", async () => {
+it("index and template requests warn if there are too few nodes for the replicas", async () => {
   const isWarned = /2 of 5 replicas .*can never be allocated, because only 4 data nodes/;
   expect(await warningOf(`PUT /wide${now}`, { settings: replicas(5) })).toMatch(isWarned);
   expect(await warningOf(`PUT /fits${now}`, { settings: replicas(3) })).toBe("");

@@ -8,7 +8,7 @@ import {
 } from "../../../../src/api/opensearch/requests/setting-checks.js";
 import { nestedSettings } from "../../../../src/api/opensearch/responses/settings.js";
 
-describe("settings of an index", () => {
+describe("parsing of index settings", () => {
   const same = { "index.number_of_shards": "2", "index.blocks.write": "true" };
 
   it.each([
@@ -17,11 +17,11 @@ describe("settings of an index", () => {
     [{ number_of_shards: 2, "blocks.write": true }],
     [{ number_of_shards: 2, blocks: { write: true } }],
     [{ "index.number_of_shards": "2", index: { "blocks.write": true } }],
-  ])("may be written as %j", (given) => {
+  ])("normalizes %j to flat index.* keys", (given) => {
     expect(Object.fromEntries(indexSettingsOf(given, "settings"))).toEqual(same);
   });
 
-  it("require number_of_routing_shards to be null or a multiple of number_of_shards", () => {
+  it("requires number_of_routing_shards to be null or a multiple of number_of_shards", () => {
     const check = (routing: number | null) => (): unknown =>
       newSettings(indexSettingsOf({ number_of_shards: 2, number_of_routing_shards: routing }, ""));
     expect(check(null)).not.toThrow();
@@ -29,7 +29,7 @@ describe("settings of an index", () => {
     expect(check(3)).toThrow("must be a factor of [3]");
   });
 
-  it("may have lists and null as values", () => {
+  it("accepts lists and null as values", () => {
     const given = {
       "routing.allocation.include._tier_preference": ["hot", "warm"],
       analysis: { char_filter: { comma: { mappings: ["a,b => c", "d => e"] } } },
@@ -53,25 +53,25 @@ describe("settings of an index", () => {
     [{ sort: [{ field: 1 }] }, 'setting [sort] does not take [{"field":1}]'],
     [[], "[settings] must be an object, not [[]]"],
     ["x", '[settings] must be an object, not ["x"]'],
-  ])("are rejected with the name of the invalid key: %j", (given, text) => {
+  ])("rejects %j and names the invalid key", (given, text) => {
     expect(() => indexSettingsOf(given, "settings")).toThrow(text);
   });
 });
 
-describe("names of settings", () => {
+describe("setting names", () => {
   const stored = ["cluster.routing.allocation.enable", "search.max_buckets", "made.up"];
   const cluster = { scope: "cluster", kind: "transient", stored } as const;
   const known = (given: unknown): unknown =>
     Object.fromEntries(changeableSettings(flatSettings(given, "transient"), cluster));
 
-  it("that end in * reset all matching stored settings", () => {
+  it("null for a name that ends in * resets all matching stored settings", () => {
     expect(known({ "cluster.routing.*": null, "search.*": null, "x.*": null })).toEqual({
       "cluster.routing.allocation.enable": null,
       "search.max_buckets": null,
     });
   });
 
-  it("of OpenSearch and its plugins are accepted, and any stored name can be reset", () => {
+  it("names from OpenSearch and its plugins are accepted, and any stored name can be reset", () => {
     const given = { search: { max_keep_alive: "24h" }, plugins: { index_state_management: "x" } };
     expect(known({ ...given, "made.up": null })).toEqual({
       "search.max_keep_alive": "24h",
@@ -82,7 +82,7 @@ describe("names of settings", () => {
     expect(Object.fromEntries(newSettings(flatSettings(ofIndex, "")))).toEqual(ofIndex);
   });
 
-  it("that do not exist are rejected with OpenSearch's messages", () => {
+  it("unknown names are rejected with OpenSearch's messages", () => {
     expect(() => known({ foo: { bar: 1 } })).toThrow("transient setting [foo.bar], not recognized");
     const given = flatSettings({ "index.lifecycle.name": "p" }, "settings");
     expect(() => newSettings(given)).toThrow(
@@ -92,7 +92,7 @@ describe("names of settings", () => {
 });
 
 describe("settings in responses", () => {
-  it("are nested at their dots, except below a name that has its own value", () => {
+  it("are nested objects, but a.b.c keeps a dotted key if a.b also has a value", () => {
     const flat = { "a.b": "1", "a.b.c": "2", "a.d.e": "3", f: "4" };
     expect(nestedSettings(flat)).toEqual({ a: { b: "1", "b.c": "2", d: { e: "3" } }, f: "4" });
   });

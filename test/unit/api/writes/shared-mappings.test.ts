@@ -61,28 +61,34 @@ it("a new index gets the current mapping of its template, plus its own fields", 
 });
 
 it.each([
-  { featureVersion: featureVersions.mappingReferences, isShort: true },
-  { featureVersion: featureVersions.mappingReferences - 1, isShort: false },
-])("the log omits a known mapping: $isShort at feature version $featureVersion", async (one) => {
-  await http.start(one.featureVersion);
-  await putTemplate("a");
-  await create("logs-1");
-  expect(await create("logs-2")).toEqual(["a"]);
-  expect(JSON.stringify(proposed.at(-1)).length < 1000).toBe(one.isShort);
-});
+  { featureVersion: featureVersions.mappingReferences, isShort: true, verb: "omits" },
+  { featureVersion: featureVersions.mappingReferences - 1, isShort: false, verb: "repeats" },
+])(
+  "a log entry $verb a mapping that another index has (feature version $featureVersion)",
+  async (one) => {
+    await http.start(one.featureVersion);
+    await putTemplate("a");
+    await create("logs-1");
+    expect(await create("logs-2")).toEqual(["a"]);
+    expect(JSON.stringify(proposed.at(-1)).length < 1000).toBe(one.isShort);
+  },
+);
 
 it.each<Command>([
   { kind: "index.delete", name: "logs-1" },
   { kind: "index.mappings", name: "logs-1", mapping: '{"properties":{"b":{"type":"long"}}}' },
-])("a new index gets its mapping even if $kind first changes the source index", async (change) => {
-  await http.start();
-  await putTemplate("a");
-  await create("logs-1");
-  beforeProposal = () => {
-    http.controlPlane.accept(change);
-  };
-  expect(await create("logs-2")).toEqual(["a"]);
-});
+])(
+  "a new index gets a shared mapping even if $kind concurrently changes the other index",
+  async (change) => {
+    await http.start();
+    await putTemplate("a");
+    await create("logs-1");
+    beforeProposal = () => {
+      http.controlPlane.accept(change);
+    };
+    expect(await create("logs-2")).toEqual(["a"]);
+  },
+);
 
 it("random changes keep the size estimate exact and each shared mapping correct", async () => {
   await http.start();
@@ -114,7 +120,7 @@ it("random changes keep the size estimate exact and each shared mapping correct"
 });
 
 it.each(["text", "fields"])(
-  "shares each of many %s mappings of one size after a restart",
+  "equal mappings are shared after a restart, even among many of one size (stored as %s)",
   async (form) => {
     await http.start();
     const random = createRandom(3);

@@ -31,7 +31,7 @@ async function listed(): Promise<unknown> {
 }
 
 it.each(["?node_names=m2", "?node_ids=102", "/m2", "?node_names=m1"])(
-  "rejects %s after m3 was excluded, until the exclusions are cleared",
+  "rejects the exclusion of a second of three masters (%s) until exclusions are cleared",
   async (second) => {
     expect(await statusOf(`POST ${path}?node_names=m3`)).toBe(200);
     expect(await statusOf(`POST ${path}?node_ids=103`)).toBe(200);
@@ -44,7 +44,7 @@ it.each(["?node_names=m2", "?node_ids=102", "/m2", "?node_names=m1"])(
   },
 );
 
-it("accepts at most one of two concurrent exclusions, and lists only that one", async () => {
+it("accepts and lists at most one of two concurrent exclusions", async () => {
   const statuses = await Promise.all(
     ["m2", "m3"].map((name) => statusOf(`POST ${path}?node_names=${name}`)),
   );
@@ -53,7 +53,7 @@ it("accepts at most one of two concurrent exclusions, and lists only that one", 
   expect(await listed()).toHaveLength(acceptedCount);
 });
 
-it("an exclusion request that fails in its last step does not block the next request", async () => {
+it("an exclusion that fails on an overlong name does not block the next request", async () => {
   expect(await statusOf(`POST ${path}?node_names=m2,${"x".repeat(250)}`)).toBe(400);
   expect(await statusOf(`POST ${path}?node_names=m3`)).toBe(200);
 });
@@ -76,7 +76,7 @@ it("exclusions do not appear in GET /_cluster/settings", async () => {
 });
 
 it.each([featureVersions.transientSettings - 1, featureVersionMax])(
-  "lets no change of settings add or remove an exclusion at feature version %i",
+  "PUT /_cluster/settings cannot add or remove an exclusion (feature version %i)",
   async (featureVersion) => {
     await http.stop();
     http = new HttpWrites(undefined, undefined, { memberAdmin });
@@ -94,6 +94,6 @@ it.each([featureVersions.transientSettings - 1, featureVersionMax])(
   },
 );
 
-it("clearing the exclusions rejects the parameter timeout, as in OpenSearch", async () => {
+it("DELETE of the exclusions rejects ?timeout, as in OpenSearch", async () => {
   expect(await statusOf(`DELETE ${path}?timeout=5s`)).toBe(400);
 });

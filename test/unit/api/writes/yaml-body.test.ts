@@ -58,19 +58,19 @@ function atOnce(text: string): unknown {
   return document.errors.length > 0 ? "rejected" : document.toJS();
 }
 
-describe("YAML that is parsed in steps", () => {
-  it("can have a key after a long nested block", () => {
+describe("the incremental YAML parser", () => {
+  it("reads a key that follows a long nested block", () => {
     const block = Array.from({ length: 200 }, (_, at) => `  k${String(at)}: value\n`).join("");
     expect(inSteps(`a:\n${block}b: c\n`)).toMatchObject({ a: { k199: "value" }, b: "c" });
   });
 
-  it.each(seeds)("has the values that the library reads (seed %i)", (seed) => {
+  it.each(seeds)("agrees with the yaml library on a random document (seed %i)", (seed) => {
     const text = randomText(createRandom(seed));
     expect(inSteps(text)).toEqual(atOnce(text));
   });
 
   it.each(seeds)(
-    "has the result of the library after one character is changed (seed %i)",
+    "agrees with the yaml library on a random document with one changed character (seed %i)",
     (seed) => {
       const random = createRandom(seed);
       const valid = randomText(random);
