@@ -1,6 +1,6 @@
 /**
- * Scenarios from user complaints about other cluster managers. Each title states a complaint; the
- * test recreates its situation and expects the behaviour that this project promises instead.
+ * Scenarios from user complaints about other cluster managers. Each test recreates the situation of
+ * a complaint. Its title states the behaviour that this project promises instead.
  * Numbers are public issues: es is elastic/elasticsearch, os is opensearch-project/OpenSearch, pd
  * is tikv/pd, druid is apache/druid; others are named in full.
  */
@@ -52,8 +52,8 @@ const gibibyte = 2 ** 30;
 /** Some scenarios are as large as the clusters that the complaints are about. */
 const patient = { timeout: minuteMs };
 
-describe("placement avoids this problem of other cluster managers:", patient, () => {
-  it("a new, empty node gets every new shard (es#17213, es#45851, es#38629, es#90118)", async () => {
+describe("shard placement", patient, () => {
+  it("an empty node gets no extra shards (es#17213, es#45851, es#38629, es#90118)", async () => {
     const harness = await withDocs(4, 60);
     harness.recoveryMs = hourMs;
     await harness.join(harness.addNode("n5", true));
@@ -66,7 +66,7 @@ describe("placement avoids this problem of other cluster managers:", patient, ()
     expect(harness.primariesPerNode("new")).toEqual([2, 2, 2, 2, 2]);
   });
 
-  it("balance counts shards, not their size or heat (os#1316, os#15520, es#7155)", async () => {
+  it("balancing considers shard size and CPU load (os#1316, os#15520, es#7155)", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     const isLarge = ({ shard }: { readonly shard: number }): boolean => shard < 4;
     const bytesOf = (shard: ReportedShard): number => (isLarge(shard) ? 50 * gibibyte : 1_000);
@@ -96,7 +96,7 @@ describe("placement avoids this problem of other cluster managers:", patient, ()
     expect(harness.perNode("new")).toEqual([0, 1, 1, 1]);
   });
 
-  it("primaries pile up where no node failed (os#12250, os#16470, os#17373, os#22467)", async () => {
+  it("a returning node regains primaries (os#12250, os#16470, os#17373, os#22467)", async () => {
     const harness = await withDocs(3, 30);
     const places = placesOf(harness);
     harness.node("n1").kill();
@@ -111,8 +111,8 @@ describe("placement avoids this problem of other cluster managers:", patient, ()
   });
 });
 
-describe("maintenance avoids this problem of other cluster managers:", patient, () => {
-  it("a rolling restart shuffles shards (es#8313, es#14387, es#10493, es#85052)", async () => {
+describe("node maintenance", patient, () => {
+  it("a rolling restart moves no shards (es#8313, es#14387, es#10493, es#85052)", async () => {
     const harness = await withDocs(6, 60);
     const places = placesOf(harness);
     for (const id of ["n1", "n2", "n3", "n4", "n5", "n6"]) {
@@ -127,7 +127,7 @@ describe("maintenance avoids this problem of other cluster managers:", patient, 
     expect(actionsOf(harness)).not.toContain("relocate");
   });
 
-  it("every node has to wait for green before it restarts (es#107909)", async () => {
+  it("several nodes can restart together without making the cluster RED (es#107909)", async () => {
     const harness = await withDocs(6, 6);
     const places = placesOf(harness);
     const { view, leaderStats } = leaderQueriesOf(harness);
@@ -145,7 +145,7 @@ describe("maintenance avoids this problem of other cluster managers:", patient, 
     expect(placesOf(harness)).toEqual(places);
   });
 
-  it("a drain that is stuck does not say why, or says so too early (es#58030, es#89486)", async () => {
+  it("a drain reports only the stuck copies, with the cause (es#58030, es#89486)", async () => {
     const harness = await withDocs(3, 20);
     await harness.createIndex("wide", { numberOfReplicas: 2 });
     await harness.clock.advance(5_000);
@@ -165,7 +165,7 @@ describe("maintenance avoids this problem of other cluster managers:", patient, 
     expect(progressOf(harness)).toMatchObject({ isEmpty: true, fractionDone: 1 });
   });
 
-  it("explain is unhelpful, or differs from what happens (es#83983, es#56010, es#127060)", async () => {
+  it("the advice of explain works as predicted (es#83983, es#56010, es#127060)", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     const changes = { "cluster.routing.allocation.exclude._name": "n3" };
     await harness.propose({ kind: "cluster.settings", changes });
@@ -191,8 +191,8 @@ describe("maintenance avoids this problem of other cluster managers:", patient, 
   });
 });
 
-describe("recoveries avoid this problem of other cluster managers:", patient, () => {
-  it("a stalled recovery never ends (es#9344, es#9226, es#57708, es#22043)", async () => {
+describe("shard recovery", patient, () => {
+  it("a stalled recovery restarts elsewhere (es#9344, es#9226, es#57708, es#22043)", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     harness.recoveryMs = Infinity;
     await harness.createIndex("docs", { numberOfReplicas: 1 });
@@ -206,7 +206,7 @@ describe("recoveries avoid this problem of other cluster managers:", patient, ()
     expect(harness.node(nodeId).shards).toEqual([]);
   });
 
-  it("large shards run into a timeout, and others are moved at random (pd#4136)", async () => {
+  it("a slow recovery does not time out while it makes progress (pd#4136)", async () => {
     const harness = await withDocs(3, 4);
     const node = harness.addNode("n4", true);
     node.bytesOf = () => harness.clock.nowMs;
@@ -218,7 +218,7 @@ describe("recoveries avoid this problem of other cluster managers:", patient, ()
     expect(harness.plane.proposed.some(({ kind }) => kind === "shard.failed")).toBe(false);
   });
 
-  it("balancing uses the capacity that urgent moves need (pd#5465, tikv/tikv#14214)", async () => {
+  it("rebalancing does not delay a new index (pd#5465, tikv/tikv#14214)", async () => {
     const harness = await withDocs(4, 40);
     harness.recoveryMs = 10 * hourMs;
     await harness.join(harness.addNode("n5", true));
@@ -231,7 +231,7 @@ describe("recoveries avoid this problem of other cluster managers:", patient, ()
     expect(harness.states("docs")).toContain("RELOCATING");
   });
 
-  it("balancing leaves more copies than configured (druid#12881)", async () => {
+  it("rebalancing leaves no extra copies if delete requests are lost (druid#12881)", async () => {
     const harness = await withDocs(3, 12);
     for (const id of ["n1", "n2", "n3"]) {
       // Every first order to drop a copy is lost on its way.
@@ -250,8 +250,8 @@ describe("recoveries avoid this problem of other cluster managers:", patient, ()
   });
 });
 
-describe("the planner avoids this problem of other cluster managers:", patient, () => {
-  it("new nodes stay idle, the balancer never converges (es#128021, es#105832, pd#4990)", () => {
+describe("the rebalancing planner", patient, () => {
+  it("fills new nodes, and moves no copy twice (es#128021, es#105832, pd#4990)", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(3);
     for (let i = 0; i < 1_500; i += 1) cluster.addIndex(`i${String(i)}`, 10);
@@ -276,7 +276,7 @@ describe("the planner avoids this problem of other cluster managers:", patient, 
     expect([...cluster.copiesPerNode().values()]).toEqual([5000, 5000, 5000, 5000, 5000, 5000]);
   });
 
-  it("a new index and lost primaries wait for the planner (os#14848, os#15872, es#53559)", async () => {
+  it("does not delay new indices or primary failover (os#14848, os#15872, es#53559)", async () => {
     // It has all of its work before it and never gets a turn.
     const startPlanner = (): InlinePlanner => new InlinePlanner(() => undefined);
     const harness = await LeaderFixture.start({ capable: 4, startPlanner });
@@ -291,7 +291,7 @@ describe("the planner avoids this problem of other cluster managers:", patient, 
     expect(harness.primariesPerNode("docs").reduce((a, b) => a + b)).toBe(20);
   });
 
-  it("load jitter moves shards back and forth (pingcap/tidb#18012, pd#7248)", async () => {
+  it("moves no shards because of load jitter (pingcap/tidb#18012, pd#7248)", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await createMany(harness, 20);
     const random = createRandom(1);
@@ -313,7 +313,7 @@ describe("the planner avoids this problem of other cluster managers:", patient, 
   });
 });
 
-describe("the masters avoid this problem of other cluster managers:", patient, () => {
+describe("the masters", patient, () => {
   let members: SimCluster | undefined;
 
   afterEach(async () => {
@@ -322,7 +322,7 @@ describe("the masters avoid this problem of other cluster managers:", patient, (
     await last?.close();
   });
 
-  it("waiting tasks fill the memory (es#21568, es#9018, es#21439, es#26610)", async () => {
+  it("limit the number of queued proposals (es#21568, es#9018, es#21439, es#26610)", async () => {
     members = await SimCluster.formed({ size: 3 });
     const at = members.others(await members.leader())[0] ?? 0;
     const plane = members.plane(at);
@@ -341,7 +341,7 @@ describe("the masters avoid this problem of other cluster managers:", patient, (
     await members.settle(plane.propose(indexCreate("after"), more));
   });
 
-  it("exclusions of absent voters are refused or left behind (es#47990, es#53455)", async () => {
+  it("can replace stopped voters many times in a row (es#47990, es#53455)", async () => {
     members = await SimCluster.formed({ size: 3 });
     for (let round = 0; round < 11; round += 1) {
       const leader = await members.leader();
@@ -361,7 +361,7 @@ describe("the masters avoid this problem of other cluster managers:", patient, (
     expect(votersOf(members, await members.leader())).toHaveLength(3);
   });
 
-  it("a new leader works through the whole state before it leads (os#7002)", async () => {
+  it("need little CPU time for a leader change with 20,000 shards (os#7002)", async () => {
     members = await SimCluster.formed({ size: 3 });
     const call = { origin: "test", budgetMs: 8_000 };
     for (let n = 0; n < 20; n += 1) {
@@ -388,7 +388,7 @@ describe("the masters avoid this problem of other cluster managers:", patient, (
     expect(Math.min(...cpuMicros)).toBeLessThan(150_000);
   });
 
-  it("a wrong number of masters splits the cluster (es#10935, es#18573, es#108920)", async () => {
+  it("do not split the cluster if peers is empty (es#10935, es#18573, es#108920)", async () => {
     members = await SimCluster.formed({ size: 3 });
     const call = { origin: "test", budgetMs: 5_000 };
     await members.settle(members.plane(0).propose(indexCreate("before"), call));
@@ -408,7 +408,7 @@ describe("the masters avoid this problem of other cluster managers:", patient, (
   });
 });
 
-describe("unlike in other cluster managers, a large state", patient, () => {
+describe("a large cluster state", patient, () => {
   it("does not make small changes slow (os#22659, os#22660, os#14164)", () => {
     const small = costOfChange(largeState({ indices: 10, shardsPerIndex: 10, nodes: 5 }));
     const large = costOfChange(largeState({ indices: 5_000, shardsPerIndex: 10, nodes: 5 }));

@@ -52,10 +52,10 @@ describe("the parser of conformance files", () => {
   });
 
   it.each([
-    ["verb\nno separator\n\nnext\n----\nok\n", "line 1"],
-    ["a\n----\nok\n\nverb x=(1\n----\nok\n", "not an argument"],
-    ["verb\n----\n----\none\n", "no end"],
-  ])("rejects the malformed text %j", (wrong, message) => {
+    ["a directive without a separator", "verb\nno separator\n\nnext\n----\nok\n", "line 1"],
+    ["an unclosed argument list", "a\n----\nok\n\nverb x=(1\n----\nok\n", "not an argument"],
+    ["expected output without an end", "verb\n----\n----\none\n", "no end"],
+  ])("rejects %s", (_, wrong, message) => {
     expect(() => {
       parseDirectives(wrong);
     }).toThrow(message);
@@ -67,37 +67,40 @@ describe("the parser of conformance files", () => {
   });
 });
 
-describe("quorum files", () => {
+describe("conformance files for quorums", () => {
   const chart = ["    idx", "x>    4    (id=1)", "?     0    (id=2)", ">     3    (id=5)"];
   it.each([
     { name: "a majority", lines: ["committed cfg=(1,2,5) idx=(4,_,3)", "----", ...chart, "3"] },
-    { name: "nobody", lines: ["committed", "----", "<empty majority quorum>∞"] },
+    { name: "an empty quorum", lines: ["committed", "----", "<empty majority quorum>∞"] },
     { name: "a won vote", lines: ["vote cfg=(1,2,3) votes=(y,_,y)", "----", "VoteWon"] },
-    { name: "two halves", lines: ["vote cfg=(1) cfgj=(2) votes=(y,_)", "----", "VotePending"] },
-    { name: "an empty half", lines: ["vote cfg=(1) cfgj=zero votes=(n)", "----", "VoteLost"] },
+    { name: "a joint quorum", lines: ["vote cfg=(1) cfgj=(2) votes=(y,_)", "----", "VotePending"] },
     {
-      name: "too few values",
+      name: "a joint quorum with an empty half",
+      lines: ["vote cfg=(1) cfgj=zero votes=(n)", "----", "VoteLost"],
+    },
+    {
+      name: "fewer log indexes than voters",
       lines: [
         "committed cfg=(1,2) idx=(4)",
         "----",
         "error: mismatched input (explicit or _) for voters [1 2]: [4]",
       ],
     },
-  ])("pass with the correct result for the case: $name", ({ lines }) => {
+  ])("pass if they expect the correct result for $name", ({ lines }) => {
     expect(counts(run(quorumSuite, lines))).toEqual([1, 0]);
   });
 
   it.each([
-    ["another result", [...chart, "4"]],
-    ["another figure", ["    idx", "x>    5    (id=1)", ...chart.slice(2), "3"]],
+    ["a wrong commit index", [...chart, "4"]],
+    ["a wrong log index for one voter", ["    idx", "x>    5    (id=1)", ...chart.slice(2), "3"]],
     [
-      "a report that was not made",
+      "index 0 for a voter that has reported no index",
       [...chart.slice(0, 2), "      0    (id=2)", ">     3    (id=5)", "3"],
     ],
-    ["a member that is missing", [...chart.slice(0, 3), "3"]],
-    ["another way to the result that differs", [...chart, "4 <-- via symmetry", "3"]],
-    ["nothing", []],
-  ])("fail if they wrongly expect %s", (_, expected) => {
+    ["a chart that lacks one voter", [...chart.slice(0, 3), "3"]],
+    ["a cross-check with a different result", [...chart, "4 <-- via symmetry", "3"]],
+    ["empty output", []],
+  ])("fail if they expect %s", (_, expected) => {
     const lines = ["committed cfg=(1,2,5) idx=(4,_,3)", "----", ...expected];
     expect(counts(run(quorumSuite, lines))).toEqual([0, 1]);
   });
@@ -108,7 +111,7 @@ describe("quorum files", () => {
   });
 });
 
-describe("membership files", () => {
+describe("conformance files for membership changes", () => {
   const first = ["simple", "v1", "----", "voters=(1)", "1: StateProbe match=0 next=1"];
   it("keep one configuration across directives", () => {
     const report = run(
@@ -143,13 +146,13 @@ describe("membership files", () => {
 
   it.each([
     [
-      "another configuration",
+      "a wrong set of voters",
       ["simple", "v1", "----", "voters=(1 2)", "1: StateProbe match=0 next=1"],
     ],
-    ["another position", ["simple", "v1", "----", "voters=(1)", "1: StateProbe match=0 next=2"]],
-    ["a refusal", ["simple", "v1", "----", "removed all voters"]],
-    ["a success", ["enter-joint", "v1", "----", "voters=(1)"]],
-  ])("fail if they wrongly expect %s", (_, lines) => {
+    ["a wrong next index", ["simple", "v1", "----", "voters=(1)", "1: StateProbe match=0 next=2"]],
+    ["an error for a valid change", ["simple", "v1", "----", "removed all voters"]],
+    ["success for an invalid change", ["enter-joint", "v1", "----", "voters=(1)"]],
+  ])("fail if they expect %s", (_, lines) => {
     expect(counts(run(membershipSuite, lines))).toEqual([0, 1]);
   });
 
@@ -216,7 +219,7 @@ const two: readonly (readonly string[])[] = [
   ["status 1", "----", "1: StateReplicate match=5 next=6", "2: StateProbe match=4 next=5"],
 ];
 
-describe("interaction files", () => {
+describe("conformance files for Raft interactions", () => {
   it("pass if the members behave as the file expects", () => {
     expect(describeReport(run(interactionSuite, ...alone))).toEqual([
       "ok      own.txt: 5 passed, 0 failed",

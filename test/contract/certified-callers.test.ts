@@ -65,7 +65,7 @@ function codeOf(client: Client, method: Method, request: object = {}): Promise<n
   });
 }
 
-describe("over gRPC", () => {
+describe("client certificates over gRPC", () => {
   it("a caller has the permissions of its certificate", async () => {
     const { clientOf } = await startGrpc();
     const index = { index_name: "missing" };
@@ -98,7 +98,7 @@ describe("over gRPC", () => {
     );
   });
 
-  it.each(["is over", "was revoked"])("a watch ends when its certificate %s", async (why) => {
+  it.each(["has expired", "was revoked"])("a watch ends if the certificate %s", async (why) => {
     const clock = new VirtualClock();
     const { tls, clientOf } = await startGrpc(clock);
     const client = clientOf("reader");
@@ -111,7 +111,7 @@ describe("over gRPC", () => {
     });
     clock.advanceSync(39 * dayMs);
     expect(await codeOf(client, "GetClusterState")).toBe(status.OK);
-    if (why === "is over") clock.advanceSync(2 * dayMs);
+    if (why === "has expired") clock.advanceSync(2 * dayMs);
     else certificates.revoke("reader");
     await tls.reload();
     expect(await ended).toMatchObject({ code: status.UNAVAILABLE });

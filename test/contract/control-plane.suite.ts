@@ -75,13 +75,13 @@ export function controlPlaneContract(
     for (const fixture of fixtures) await fixture.close();
   });
   for (const size of [1, 3]) {
-    describe(`${name}: a control plane of ${String(size)}`, () => {
+    describe(`${name}: a ${String(size)}-member control plane`, () => {
       describeCalls(() => start(size));
       describeWatches(() => start(size));
       describeLeadership(() => start(size));
     });
   }
-  describe(`${name}: a control plane of 3`, () => {
+  describe(`${name}: a 3-member control plane`, () => {
     describeFailures(() => start(3));
   });
 }
@@ -158,7 +158,7 @@ function describeCalls(start: () => Promise<ControlPlaneFixture>): void {
     expect(await codeOf(plane.read("linearizable", options))).toBe("no_leader");
   });
 
-  it("a stopped member rejects new calls as stopping, and ends waiting calls", async () => {
+  it("a stopped member fails new calls with 'stopping', and ends waiting calls", async () => {
     const fixture = await start();
     const plane = planeOf(fixture, 0);
     const waiting = codeOf(plane.propose(create("w"), { origin: "test", budgetMs: undefined }));
@@ -194,7 +194,7 @@ function describeWatches(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("a watch resumes from a past or future version, and gets a snapshot for 0", async () => {
+  it("a watch can start at a past or future version, and version 0 gets a snapshot", async () => {
     const fixture = await start();
     const plane = planeOf(fixture, 0);
     const first = await write(fixture, 0, "a");
@@ -262,7 +262,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("a closed listener is not notified", async () => {
+  it("a closed listener is not notified of leader changes", async () => {
     const fixture = await start();
     const seen: LeaderView[] = [];
     planeOf(fixture, 0)
@@ -272,7 +272,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     expect(seen).toEqual([]);
   });
 
-  it("a proposal with an epoch fails with not_leader except on that epoch's leader", async () => {
+  it("a proposal for a given leader epoch fails with not_leader on any other member", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     const plane = planeOf(fixture, leader);

@@ -26,8 +26,8 @@ async function fixtureOf(
 }
 
 controlPlaneContract("kubernetes", (size) => fixtureOf(new ModelWorld(), { size }));
-// With so few places, each test causes a full log, snapshots and lapped members.
-controlPlaneContract("kubernetes, 8 places", (size) =>
+// With so few slots, the log fills up in each test, and slow members need snapshots.
+controlPlaneContract("kubernetes (log of 8 slots)", (size) =>
   fixtureOf(new ModelWorld(), { size, ringSize: 8 }),
 );
 
@@ -43,7 +43,7 @@ if (noApiServer === undefined) {
     await server.close();
   });
 } else {
-  it("the real API server serves masters as the model does", (context) => {
+  it("the control plane contract holds on a real Kubernetes API server", (context) => {
     context.skip(noApiServer);
   });
 }

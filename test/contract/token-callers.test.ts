@@ -49,7 +49,7 @@ function shown(authorization: string): { readonly metadata: Metadata } {
   return { metadata };
 }
 
-describe("over gRPC", () => {
+describe("access tokens over gRPC", () => {
   it("a valid token grants its role, and an invalid one grants nothing", async () => {
     const harness = await started();
     const reader = tokenFor(harness, "grafana", {});

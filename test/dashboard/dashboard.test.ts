@@ -45,7 +45,7 @@ async function shows(page: Page, section: string, text: string | RegExp): Promis
   await page.locator(`#${section}`).filter({ hasText: text }).waitFor();
 }
 
-it("the dashboard shows the same data on each master, and loads no other host", async (context) => {
+it("each master serves the same dashboard data, without external resources", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   for (const [position, { page }] of pages.entries()) {
     await shows(page, "health", "Every shard has all its copies.");

@@ -78,7 +78,7 @@ const copies: readonly State[] = [
     },
   },
   {
-    name: "replicas without a place",
+    name: "unassignable replicas",
     heading: "attention",
     change: ({ scene }) => {
       scene.commit(indexCreate("wide", { numberOfReplicas: 5 }));
@@ -132,10 +132,13 @@ const rows = copies.flatMap((copy, row) =>
     const states = [other, copy, leaders[(row + column) % leaders.length] ?? nothing];
     const rank = Math.max(...states.map(({ heading }) => ranks.indexOf(heading)));
     const names = states.map(({ name }) => name).filter((name) => name !== "");
-    const name = names.length === 0 ? "a healthy cluster" : names.join(", ");
+    const name = names.length === 0 ? "a healthy cluster" : names.join(" plus ");
     return { name, states, heading: ranks[rank] ?? "ok" };
   }),
 );
+
+/** Vitest truncates `$name` in a title, but not `%s`. */
+const titledRows = rows.map((row) => [row.name, row] as const);
 
 async function arrange(states: readonly State[]): Promise<{ port: number; httpPort: number }> {
   const masters = new FakeMemberAdmin();
@@ -186,8 +189,9 @@ async function headingOfMetric(httpPort: number): Promise<string> {
   return countOf("warning") > 0 ? "attention" : "ok";
 }
 
-it.for(rows)("status, metrics and page agree on $name", async ({ states, heading }, context) => {
+it.for(titledRows)("status, metrics and dashboard agree on %s", async ([, row], context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
+  const { states, heading } = row;
   const { port, httpPort } = await arrange(states);
   const status = await runStatus(port);
   expect(status.text.split("\n")[0]).toBe(heading);
@@ -201,7 +205,7 @@ it.for(rows)("status, metrics and page agree on $name", async ({ states, heading
   await page.close();
 });
 
-it("a finding fits 320 px, and names its setting outside the headline", async (context) => {
+it("a finding fits a 320 px screen, and its headline omits the setting name", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const setting = "cluster.routing.allocation.total_shards_per_node";
   const full: State = {

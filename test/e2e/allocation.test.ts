@@ -163,8 +163,8 @@ async function settled(asked: MasterClient): Promise<void> {
 }
 
 // Faster: unit/data-nodes/allocator, unit/placement/histories, e2e/rollout
-describe.runIf(runsSlowScenarios)("data nodes that restart", () => {
-  it("one at a time, within the allocation delay, cause no move and no data loss", async () => {
+describe.runIf(runsSlowScenarios)("a rolling restart of data nodes", () => {
+  it("moves no shard and loses no data if nodes return within the allocation delay", async () => {
     const started = await start([[], [], [], []]);
     const { asked, admin } = started;
     await asked.createIndex("docs", { shards: 10, replicas: 1 });
@@ -297,8 +297,8 @@ describe.runIf(runsSlowScenarios)("a drain", () => {
   }, 90_000);
 });
 
-describe("one of three zones, with forced awareness", () => {
-  it("fails and returns without a lost shard or an extra copy in the other zones", async () => {
+describe("forced awareness with three zones", () => {
+  it("loses no shard and adds no copies elsewhere when a zone fails and returns", async () => {
     const zones = ["a", "b", "c", "a", "b", "c"];
     const started = await start(zones.map((zone) => ["--zone", zone]));
     const { asked, admin } = started;

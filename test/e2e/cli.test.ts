@@ -268,8 +268,8 @@ async function atTerminal(line: string, variables: Record<string, string> = {}):
   return (await script).stdout;
 }
 
-describe("an error", () => {
-  it.each(unknownNames)("for an unknown name says what is missing: %s", async (line, says) => {
+describe("error handling of quidditch-admin", () => {
+  it.each(unknownNames)("reports the unknown name in '%s'", async (line, says) => {
     const { exit, text } = await run(line);
     expect({ exit, text }).toEqual({
       exit: refusedExit,
@@ -277,7 +277,7 @@ describe("an error", () => {
     });
   });
 
-  it("for an unknown flag is one line that points to --help", async () => {
+  it("reports an unknown flag in one line that points to --help", async () => {
     for (const { group, name } of commands) {
       const call = `${group} ${name}`.trim();
       const { exit, text } = await run(`${call} --no-such-flag`);
@@ -288,7 +288,7 @@ describe("an error", () => {
     }
   });
 
-  it("is reported for a token with an insufficient role", { timeout: patienceMs }, async () => {
+  it("reports that the role of a token is insufficient", { timeout: patienceMs }, async () => {
     const certificates = new Certificates();
     onTestFinished(() => {
       certificates.remove();
@@ -323,7 +323,7 @@ describe("an error", () => {
   });
 
   it(
-    "is reported for a cluster without a leader, and nothing is changed",
+    "reports that the cluster has no leader, and changes nothing",
     { timeout: 2 * patienceMs },
     async () => {
       await Promise.all([cluster.master(1).kill(), cluster.master(2).kill()]);
@@ -359,7 +359,7 @@ describe("an error", () => {
   );
 
   it(
-    "that destroys most masters' data is handled by cluster revive, as in docs/members.md",
+    "cluster revive recovers from the loss of most masters' data, as in docs/members.md",
     { timeout: patienceMs },
     async () => {
       const { stdout } = await runBlock("docs/members.md", "cluster revive", {
@@ -378,7 +378,7 @@ describe("an error", () => {
   );
 });
 
-it("every command is covered: a new one needs a line in live-commands.ts", () => {
+it("live-commands.ts has a test case for every command", () => {
   const missing = commands.filter((spec) => !seen.has(spec));
   expect(missing.map(({ group, name }) => `${group} ${name}`)).toEqual([]);
 });

@@ -28,7 +28,7 @@ function replace(path: string, by: "file" | "folder"): void {
   else mkdirSync(path);
 }
 
-describe("a data directory", () => {
+describe("a master with a damaged data directory", () => {
   let cluster: ProcessCluster;
   let client: MasterClient;
   let paths: DataPaths;
@@ -60,49 +60,49 @@ describe("a data directory", () => {
   const isReplaced = /found a file instead of a directory, or the reverse: replace this member/;
   it.each([
     [
-      "whose log is gone",
+      "the log directory is missing",
       () => {
         rmSync(paths.wal, { recursive: true });
       },
       /wal is missing.*replace this member/,
     ],
     [
-      "whose log is a file",
+      "the log directory is replaced by a file",
       () => {
         replace(paths.wal, "file");
       },
       isReplaced,
     ],
     [
-      "with a folder for a segment",
+      "a log segment is replaced by a directory",
       () => {
         replace(logEnd(paths).file, "folder");
       },
       isReplaced,
     ],
     [
-      "whose identity is a folder",
+      "the identity file is replaced by a directory",
       () => {
         replace(paths.identity, "folder");
       },
       isReplaced,
     ],
     [
-      "whose snapshots are a file",
+      "the snapshot directory is replaced by a file",
       () => {
         replace(paths.snapshots, "file");
       },
       isReplaced,
     ],
     [
-      "without snapshots",
+      "the snapshot directory is missing",
       () => {
         rmSync(paths.snapshots, { recursive: true });
       },
       /no snapshot reaches that far: there is no snapshot in .*\/snapshots; replace this member/,
     ],
     [
-      "whose snapshots were cut",
+      "the snapshots are truncated",
       () => {
         for (const name of readdirSync(paths.snapshots)) {
           truncateSync(join(paths.snapshots, name), 1000);
@@ -111,7 +111,7 @@ describe("a data directory", () => {
       /\.snap is damaged at byte \d+: the file ends inside.*replace this member/,
     ],
     [
-      "with another member's log",
+      "the log belongs to another member",
       () => {
         rmSync(paths.identity);
         writeIdentity(createDisk(), paths.directory, { memberId: 7, nodeId: "m1", createdMs: 1 });
@@ -119,7 +119,7 @@ describe("a data directory", () => {
       /not this member's log.*nothing was changed/,
     ],
   ] as const)(
-    "%s makes the master exit with status 79 and one explanatory log line",
+    "exits with status 79 and logs the reason if %s",
     async (_, spoil, words) => {
       const before = cluster.master(0).log().length;
       putBack();

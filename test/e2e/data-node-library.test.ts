@@ -156,7 +156,7 @@ it("the manual's example runs with the built package, whose types catch a bad ca
   expect(stdout).toContain("engine");
 }, 90_000);
 
-it("a stopping node unregisters first, and keeps its port open during linger", async () => {
+it("a stopping node unregisters first, and keeps its port open for the linger period", async () => {
   const cluster = await startMasters(1);
   const masters = [cluster.grpcAddress(0)];
   const dataDir = join(cluster.directory, "n1");

@@ -137,7 +137,7 @@ describe("a full disk", () => {
     });
   }, 120_000);
 
-  it("on one member makes that member forward reads and writes to the leader", async (context) => {
+  it("makes the affected member forward reads and writes to the leader", async (context) => {
     const disk = smallDisk(400);
     if (disk === undefined) return skipOptional(context, "needs a user who may mount a tmpfs");
     const made = await ProcessCluster.create(3, disk);
@@ -297,7 +297,7 @@ describe("a data directory", () => {
     expect(statSync(file).mtimeMs).toBe(before);
   }, 60_000);
 
-  it("with a torn write at the end of its log opens, and loses no acknowledged write", async () => {
+  it("opens after a torn write at the log's end, and loses no acknowledged write", async () => {
     const { made, asked } = await withIndices(20);
     await made.master(0).kill();
     tearTail(dataPaths(made.place(0).dataDir));

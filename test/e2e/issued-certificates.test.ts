@@ -82,8 +82,8 @@ function httpAddress(): string {
   return `127.0.0.1:${String(cluster.place(0).httpPort)}`;
 }
 
-describe("an issued certificate is enough for", () => {
-  it("curl", async (context) => {
+describe("a certificate issued by quidditch-admin", () => {
+  it("works with curl", async (context) => {
     await need(context, "curl", ["--version"]);
     const statusOf = async (name: string, path: string): Promise<string> => {
       const [ca, cert, key] = files(name);
@@ -101,7 +101,7 @@ describe("an issued certificate is enough for", () => {
     expect(await statusOf("scraper", "/_cluster/health")).toBe("403");
   });
 
-  it("Prometheus", async (context) => {
+  it("works with Prometheus", async (context) => {
     await need(context, "prometheus", ["--version"]);
     const [ca_file, cert_file, key_file] = files("scraper");
     const scrape = {
@@ -138,7 +138,7 @@ describe("an issued certificate is enough for", () => {
     });
   });
 
-  it("Python's gRPC client", async (context) => {
+  it("works with Python's gRPC client", async (context) => {
     await need(context, "/usr/bin/python3", ["-c", "import grpc"]);
     const address = cluster.grpcAddress(0);
     const args = ["-c", pythonClient, ...files("anna"), address, grpcMethod];
@@ -146,7 +146,7 @@ describe("an issued certificate is enough for", () => {
     expect(Number(stdout)).toBeGreaterThan(10);
   });
 
-  it("Go's gRPC client", { timeout: 600_000 }, async (context) => {
+  it("works with Go's gRPC client", { timeout: 600_000 }, async (context) => {
     if (go === "") skipOptional(context, "GO names no program");
     const program = join(cluster.directory, "client");
     await run(go, ["build", "-o", program, "."], { cwd: goClient });

@@ -170,7 +170,7 @@ describe("cluster formation", () => {
   );
 });
 
-describe("without a quorum", () => {
+describe("a cluster without a quorum", () => {
   it("the health command reports an unhealthy master, with the reason", async () => {
     const made = await prepare();
     const { httpPort } = made.place(0);

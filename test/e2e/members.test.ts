@@ -224,7 +224,7 @@ describe("quidditch-admin member", () => {
 });
 
 describe("a master that waits to be added", () => {
-  it("gets the heading attention from status, which also names the cluster's leader", async () => {
+  it("reports 'attention' and the cluster's leader in quidditch-admin status", async () => {
     const { made, leader } = await started();
     const place = await newcomer(made, "m4");
     const shown = await eventually("it has reached the leader", async () => {
@@ -323,7 +323,7 @@ describe("the admin program", () => {
   }, 60_000);
 });
 
-describe("without a leader", () => {
+describe("a cluster without a leader", () => {
   it("member list prints the member's local view, and exits with status 75", async () => {
     cluster = await ProcessCluster.create(3);
     const made = cluster;

@@ -101,7 +101,7 @@ function auditLinesOf(secured: SecuredCluster): object[] {
   return texts.map((text) => JSON.parse(text) as object);
 }
 
-describe("with TLS", () => {
+describe("data nodes with TLS", () => {
   let secured: SecuredCluster;
   let node: StartedNode;
   let clients: TestClient[];
@@ -190,7 +190,7 @@ describe("with TLS", () => {
   });
 });
 
-describe("while the masters also accept plain text", () => {
+describe("data nodes whose masters accept both TLS and plain text", () => {
   let secured: SecuredCluster;
 
   beforeAll(async () => {
@@ -227,7 +227,7 @@ describe("while the masters also accept plain text", () => {
   });
 });
 
-describe("without TLS", () => {
+describe("data nodes without TLS", () => {
   let secured: SecuredCluster;
   let node: StartedNode;
 

@@ -114,9 +114,9 @@ async function crashDuring(node: StartedNode, step: number, work: Promise<unknow
   await Promise.all([restart(node), ended]);
 }
 
-describe("kill -9", patience, () => {
+describe("kill -9 during index creation, writes, recovery or deletion", patience, () => {
   it.each(isLongRun ? [1, 2, 3, 4, 5, 6, 7, 8] : [2])(
-    "at file change %i of an index creation, write, recovery or deletion loses no document",
+    "loses no document if the node is killed at its file change number %i",
     async (step) => {
       const index = `crash-${step}`;
       const [steady, crashing] = [cluster.node(0), cluster.node(1)];
@@ -148,7 +148,7 @@ describe("kill -9", patience, () => {
 });
 
 describe("a flipped bit", patience, () => {
-  it("in a write-ahead log or in shard.json is repaired from the other copy", async () => {
+  it("is repaired from the other copy if it is in a write-ahead log or in shard.json", async () => {
     for (const index of ["wal", "record"]) await create(index, 1).then(() => fill(index));
     const node = await holderOf(cluster, "wal", "p");
     // Without a master, the copies keep their roles and stay in-sync.
@@ -165,7 +165,7 @@ describe("a flipped bit", patience, () => {
     }
   });
 
-  it("in the write-ahead log of the last in-sync copy is reported, not served", async () => {
+  it("is reported, not served, if it is in the WAL of the last in-sync copy", async () => {
     await create("last", 1).then(() => fill("last"));
     const damaged = await holderOf(cluster, "last", "r");
     const intact = await holderOf(cluster, "last", "p");
@@ -182,7 +182,7 @@ describe("a flipped bit", patience, () => {
     await requireAll("last");
   });
 
-  it("in a database is repaired from the replica, or reported if there is none", async () => {
+  it("is repaired if it is in a database with a replica, and reported otherwise", async () => {
     await create("lone", 0).then(() => fill("lone"));
     await create("paired", 1).then(() => fill("paired"));
     const node = await holderOf(cluster, "lone", "p");
@@ -210,7 +210,7 @@ describe("a flipped bit", patience, () => {
     await send(cluster.master(), "DELETE /lone");
   });
 
-  it("in data-node.json or fence.json makes the node exit and name the file", async () => {
+  it("makes the node exit and name the file if it is in data-node.json or fence.json", async () => {
     const { process, dataDir } = cluster.node(1);
     await process.stop();
     for (const name of ["data-node.json", "fence.json"]) {
@@ -265,7 +265,7 @@ describe("a full disk", patience, () => {
   });
 });
 
-it("after all these faults, each index has two identical, intact copies", patience, async () => {
+it("each index has two identical, intact copies after all fault tests", patience, async () => {
   await untilGreen(cluster, "*");
   await cluster.masters.master(0).kill();
   await Promise.all(cluster.nodes.map(({ process }) => process.stop()));

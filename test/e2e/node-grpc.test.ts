@@ -90,7 +90,7 @@ it("Search returns only the hits that fit a gRPC message, but the exact total", 
   expect([hits.total.value, hits.hits.length]).toEqual([30, 19]);
 });
 
-it("a query error avoids the words 'not found', which mean a missing document to Go", async () => {
+it("a query error never says 'not found', which Go clients read as a missing document", async () => {
   const query = queryOf({ "not found": {} });
   await expect(call("Search", { index_name: "books", query })).rejects.toMatchObject({
     code: status.INVALID_ARGUMENT,

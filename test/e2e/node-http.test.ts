@@ -28,7 +28,7 @@ async function idsOf(line: string, body?: object): Promise<string[]> {
 }
 
 describe("a document", () => {
-  it("creates a missing index from a template, and is visible on each node at once", async () => {
+  it("is written to an auto-created index, and is visible on each node at once", async () => {
     const template = { settings: { number_of_shards: 3 } };
     await send(cluster.node(), "PUT /_index_template/t", { index_patterns: ["auto*"], template });
     const writes = cluster.nodes.map((node, at) => send(node, `PUT /auto/_doc/${at}`, { at }));
@@ -61,7 +61,7 @@ describe("a document", () => {
     }
   });
 
-  it.each([[["other"]], [{ name: "other" }]])("in _mget gets 400 for _index %j", async (name) => {
+  it.each([[["other"]], [{ name: "other" }]])("gets 400 in _mget if _index is %j", async (name) => {
     const docs = [{ _index: name, _id: "1" }];
     expect((await send(cluster.node(), "POST /exact/_mget", { docs })).status).toBe(400);
   });
@@ -80,7 +80,7 @@ describe("a bulk request", () => {
   const text = jsonLines([{ index: { _id: "1" } }, { name: "Zoë" }, { create: {} }, { n: 1 }]);
   const forms: readonly (readonly [string, Uint8Array])[] = [
     ["a byte order mark", Buffer.from(`\ufeff${text}`)],
-    ["line ends of Windows", Buffer.from(`${text}\n`.replaceAll("\n", "\r\n"))],
+    ["CRLF line endings", Buffer.from(`${text}\n`.replaceAll("\n", "\r\n"))],
     ["UTF-16", Buffer.from(`\ufeff${text}`, "utf16le")],
     ["UTF-16 BE", Buffer.from(`\ufeff${text}`, "utf16le").swap16()],
     ["gzip", gzipSync(text)],
@@ -96,8 +96,8 @@ describe("a bulk request", () => {
   });
 
   it.each([
-    ["a second stream", "deflate", [deflateSync(text), deflateSync(text)]],
-    ["data after a zero byte", "gzip", [gzipSync(text), Buffer.alloc(1), gzipSync(text)]],
+    ["a second deflate stream", "deflate", [deflateSync(text), deflateSync(text)]],
+    ["data after gzip padding", "gzip", [gzipSync(text), Buffer.alloc(1), gzipSync(text)]],
     [
       "invalid UTF-16",
       "identity",
@@ -224,7 +224,7 @@ it("the example in docs/documents.md works, and the page lists the node's metric
   expect(served.sort()).toEqual(listed.sort());
 });
 
-it("all nodes serve documents while the master is down, even a node not used before", async () => {
+it("all nodes serve documents while the master is down, even a previously idle node", async () => {
   await untilReady(await cluster.launch("unused"));
   await cluster.createIndex("alone", { settings: { number_of_shards: 3 } });
   // Each node fetches the mappings of its copies once a second.

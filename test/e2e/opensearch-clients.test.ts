@@ -109,8 +109,8 @@ async function throughAllMasters<T>(makeCalls: () => Promise<T>): Promise<T> {
   return made;
 }
 
-describe("OpenSearch's client", () => {
-  it("for JavaScript gets the expected response to every call", async () => {
+describe("OpenSearch client libraries", () => {
+  it("the JavaScript client gets the expected response to every call", async () => {
     const client = new Client({ nodes: [...urls] });
     const outcomes = await throughAllMasters(async () => {
       const made: string[] = [];
@@ -121,17 +121,17 @@ describe("OpenSearch's client", () => {
     expect(surprises(outcomes)).toEqual([]);
   });
 
-  it("for Python gets the expected response to every call", async (context) => {
+  it("the Python client gets the expected response to every call", async (context) => {
     needClients(context, "python");
     expect(surprises(await throughAllMasters(() => programs.python(urls)))).toEqual([]);
   });
 
-  it("for Go gets the expected response to every call", async (context) => {
+  it("the Go client gets the expected response to every call", async (context) => {
     needClients(context, "go");
     expect(surprises(await throughAllMasters(() => programs.go(urls)))).toEqual([]);
   }, 60_000);
 
-  it("for Java, typed or high-level, gets the expected response to every call", async (context) => {
+  it("both Java clients get the expected response to every call", async (context) => {
     needClients(context, "java");
     // OpenSearch's response is text, too, but the typed client expects JSON.
     const unreadable = ["cat.help", "nodes.hotThreads"];

@@ -23,9 +23,9 @@ beforeAll(async () => {
 
 afterAll(() => cluster.close());
 
-describe("requests about", () => {
+describe("the REST API of a master", () => {
   it.each(topics())(
-    "%s get the same responses as from OpenSearch",
+    "responds like OpenSearch to the recorded requests of the topic '%s'",
     async (topic) => {
       const requests = requestsOf(topic);
       const found: string[] = [];

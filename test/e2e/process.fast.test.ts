@@ -63,15 +63,15 @@ async function lostLines(made: ProcessCluster): Promise<number> {
   return Number(/^quidditch_master_log_lines_dropped_total (\d+)$/m.exec(text)?.[1]);
 }
 
-describe("a master acknowledges writes", () => {
-  it("while stderr is on a full disk, and counts the dropped log lines", async () => {
+describe("a master that cannot write to stderr", () => {
+  it("acknowledges writes and counts dropped log lines if the disk is full", async () => {
     const made = await serving(opened("/dev/full", "w"));
     await client?.createIndex("a");
     expect(await lostLines(made)).toBeGreaterThan(0);
     expect(await made.master(0).stop()).toEqual({ code: 0, signal: null });
   }, 30_000);
 
-  it("after the reader of stderr has exited, and counts the dropped log lines", async () => {
+  it("acknowledges writes and counts dropped log lines if the reader has exited", async () => {
     const made = await serving();
     made.master(0).leaveLog();
     const operator = new AllocationClient(made.grpcAddress(0));
@@ -84,7 +84,7 @@ describe("a master acknowledges writes", () => {
     expect(await made.master(0).stop()).toEqual({ code: 0, signal: null });
   }, 30_000);
 
-  it("while stderr is a full pipe, and counts the dropped log lines", async () => {
+  it("acknowledges writes and counts dropped log lines if the pipe is full", async () => {
     const path = join(scratchDirectory(), "pipe");
     expect(spawnSync("mkfifo", [path]).status).toBe(0);
     // Opened for reading and writing, so the pipe has a reader that reads nothing.
@@ -102,8 +102,8 @@ describe("a master acknowledges writes", () => {
   }, 30_000);
 });
 
-describe("a master keeps running", () => {
-  it("after SIGHUP with a valid or invalid configuration, and after SIGUSR1 or 2", async () => {
+describe("a master", () => {
+  it("survives SIGUSR1, SIGUSR2, and SIGHUP with a valid or invalid configuration", async () => {
     const config = join(scratchDirectory(), "master.yml");
     writeFileSync(config, "disk_low_bytes: 256MB\n");
     const made = await serving("pipe", ["--config", config]);

@@ -71,16 +71,16 @@ function widened(permission: Permission, calls: string): readonly AccessRole[] {
   );
 }
 
-describe("Nested or composite request bypasses RBAC", () => {
+describe("authorization of composite requests", () => {
   const routes = [...httpPermissions].filter(([, permission]) => changing.has(permission));
 
-  it.each(routes)("%s requires at least the permissions of its calls", (route, permission) => {
+  it.each(routes)("%s needs the permissions of its gRPC equivalents", (route, permission) => {
     const [, calls = ""] = callsOfRoutes.find(([pattern]) => pattern.test(route)) ?? [];
     expect(calls, "say in the table above which calls do the same").not.toBe("");
     expect(widened(permission, calls)).toEqual([]);
   });
 
-  it.each(callsOfCalls)("%s requires at least the permissions of %s", (call, calls) => {
+  it.each(callsOfCalls)("%s needs the permissions of the calls that it can replace: %s", (call, calls) => {
     expect(widened(permissionOf(call), calls)).toEqual([]);
   });
 
@@ -104,7 +104,7 @@ describe("Nested or composite request bypasses RBAC", () => {
   });
 });
 
-describe("Nested or composite request bypasses RBAC: over HTTP", () => {
+describe("authorization of composite HTTP requests", () => {
   let http: HttpWrites;
 
   /** Each caller has the role that its token names. */

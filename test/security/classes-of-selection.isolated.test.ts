@@ -71,7 +71,7 @@ const part = fc.oneof(
 );
 const expressions = fc.array(part, { minLength: 1, maxLength: 4 }).map((parts) => parts.join(","));
 
-describe("Range widening: an HTTP index expression selects exactly what it names", () => {
+describe("an index expression in an HTTP request", () => {
   const clock = new VirtualClock();
   const controlPlane = new FakeControlPlane(clock);
   addIndices(controlPlane);
@@ -99,21 +99,21 @@ describe("Range widening: an HTTP index expression selects exactly what it names
       .map((one) => (one === alias ? aliased : one))
       .join(",");
 
-  it("in a deletion, where an alias selects no index", async () => {
+  it("selects only the named indices for a deletion, and does not resolve aliases", async () => {
     await check(
       (expression) => new Slicer(clock).runAll(selectNamedIndices(expression, {}, state)),
       meant,
     );
   });
 
-  it("in a change, where an alias selects its indices", async () => {
+  it("selects only the named indices and alias targets for a change", async () => {
     await check(
       (expression) => new Slicer(clock).runAll(selectIndices(expression, {}, state)),
       (expression) => meant(withoutAlias(expression)),
     );
   });
 
-  it("in a read, where an alias selects its indices", async () => {
+  it("selects only the named indices and alias targets for a read", async () => {
     await check(
       (expression) => {
         const view = controlPlane.local();
@@ -131,7 +131,7 @@ describe("Range widening: an HTTP index expression selects exactly what it names
   });
 });
 
-describe("Range widening: an empty name does not select all indices", () => {
+describe("an HTTP request with an empty index name", () => {
   let http: HttpWrites;
 
   beforeEach(async () => {
@@ -167,7 +167,7 @@ describe("Range widening: an empty name does not select all indices", () => {
   });
 });
 
-describe("Range widening: over gRPC", () => {
+describe("selection of indices and versions over gRPC", () => {
   let harness: GrpcHarness;
 
   beforeEach(async () => {

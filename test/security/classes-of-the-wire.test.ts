@@ -41,8 +41,8 @@ async function peers(): Promise<Running> {
 }
 
 const listeners: readonly (readonly [string, () => Promise<Running>])[] = [
-  ["the API", api],
-  ["the members' port", peers],
+  ["the gRPC API port", api],
+  ["the Raft port", peers],
 ];
 
 const kiB = 1024;
@@ -136,11 +136,11 @@ describe.each(listeners)("%s", (_, start) => {
   const times = (count: number, make: (n: number) => Buffer): Buffer =>
     Buffer.concat(Array.from({ length: count }, (_unused, n) => make(n)));
 
-  describe("HTTP/2 protocol denial of service", () => {
+  describe("HTTP/2 denial of service", () => {
     const block = (): Buffer => encodeHeaders([...requestHeaders, ...grpcFields]);
     const floods: readonly (readonly [string, () => readonly Buffer[]])[] = [
       [
-        "calls that are given up at once (rapid reset)",
+        "a flood of cancelled calls (rapid reset)",
         () =>
           Array.from({ length: 20 }, (_unused, n) =>
             times(500, (m) => {
@@ -150,7 +150,7 @@ describe.each(listeners)("%s", (_, start) => {
           ),
       ],
       [
-        "a header that never ends (CONTINUATION)",
+        "a flood of CONTINUATION frames",
         () => [
           frame(frameType.headers, 0, 1, block()),
           ...Array.from({ length: 200 }, () =>
@@ -159,7 +159,7 @@ describe.each(listeners)("%s", (_, start) => {
         ],
       ],
       [
-        "a header that is small only where it is encoded",
+        "an HPACK bomb",
         () => {
           const value = Buffer.from("x".repeat(3000));
           const field = Buffer.concat([Buffer.from([0x40, 1, 0x61, 0x7f, 0xb9, 0x16]), value]);
@@ -177,31 +177,31 @@ describe.each(listeners)("%s", (_, start) => {
         ],
       ],
       [
-        "windows that grow without end",
+        "a flood of WINDOW_UPDATE frames",
         () => [
           times(5000, () =>
             frame(frameType.windowUpdate, 0, 0, Buffer.from([0x7f, 0xff, 0xff, 0xff])),
           ),
         ],
       ],
-      ["settings without end", () => Array<Buffer>(20).fill(times(500, () => settingsFrame([])))],
+      ["a flood of SETTINGS frames", () => Array<Buffer>(20).fill(times(500, () => settingsFrame([])))],
       [
-        "pings without end",
+        "a flood of PING frames",
         () => Array<Buffer>(20).fill(times(500, () => frame(6, 0, 0, Buffer.alloc(8)))),
       ],
       [
-        "empty frames without end",
+        "a flood of empty DATA frames",
         () => [head(1), ...Array<Buffer>(20).fill(times(500, () => frame(frameType.data, 0, 1)))],
       ],
-      ["another protocol", () => [Buffer.from("GET / HTTP/1.1\r\nhost: a\r\n\r\n")]],
+      ["an HTTP/1.1 request", () => [Buffer.from("GET / HTTP/1.1\r\nhost: a\r\n\r\n")]],
     ];
 
-    it.each(floods)("%s", async (_name, parts) => {
+    it.each(floods)("serves other clients, with bounded memory, after %s", async (_name, parts) => {
       await survives(...parts());
     });
   });
 
-  describe("Memory above the message limit", () => {
+  describe("decompression limit", () => {
     it("a message that exceeds the limit after decompression is rejected", async () => {
       const before = memoryBytes();
       const client = connect();
@@ -217,7 +217,7 @@ describe.each(listeners)("%s", (_, start) => {
     });
   });
 
-  describe("Unbounded body", () => {
+  describe("request size limit", () => {
     it("a message that announces a size above the limit is rejected", async () => {
       const client = connect();
       const length = server.messageBytesMax + 1;
@@ -232,26 +232,26 @@ describe.each(listeners)("%s", (_, start) => {
     });
   });
 
-  describe("Malformed streams and compressed messages", () => {
+  describe("malformed requests", () => {
     const bodies: readonly (readonly [string, Buffer, readonly Header[]])[] = [
       [
-        "compressed and broken",
+        "invalid gzip data",
         message(Buffer.alloc(9), { isCompressed: true }),
         [["grpc-encoding", "gzip"]],
       ],
       [
-        "compressed in an unknown way",
+        "an unknown grpc-encoding",
         message(Buffer.alloc(9), { isCompressed: true }),
         [["grpc-encoding", "x"]],
       ],
-      ["compressed without saying how", message(Buffer.alloc(9), { isCompressed: true }), []],
-      ["cut off", message(Buffer.alloc(2), { length: 9 }), []],
-      ["empty", Buffer.alloc(0), []],
+      ["compression but no grpc-encoding", message(Buffer.alloc(9), { isCompressed: true }), []],
+      ["a truncated message", message(Buffer.alloc(2), { length: 9 }), []],
+      ["an empty body", Buffer.alloc(0), []],
       ["two messages", Buffer.concat([message(Buffer.alloc(0)), message(Buffer.alloc(0))]), []],
-      ["no protobuf", message(Buffer.alloc(40, 0xff)), []],
-      ["with a time that is none", message(Buffer.alloc(0)), [["grpc-timeout", "soon"]]],
+      ["invalid protobuf", message(Buffer.alloc(40, 0xff)), []],
+      ["an invalid grpc-timeout", message(Buffer.alloc(0)), [["grpc-timeout", "soon"]]],
     ];
-    it.each(bodies)("%s", async (_name, body, fields) => {
+    it.each(bodies)("rejects a call with %s, and serves other clients", async (_name, body, fields) => {
       const client = connect();
       client.send(head(1, server.path, fields), data(1, body));
       expect(await statusOf(client, 1)).not.toBe("0");
@@ -259,7 +259,7 @@ describe.each(listeners)("%s", (_, start) => {
     });
   });
 
-  describe("Path parsing against policy", () => {
+  describe("path matching", () => {
     const variants = (path: string): readonly string[] => [
       path.slice(1),
       `/${path}`,

@@ -55,10 +55,10 @@ async function open(
   return socket;
 }
 
-describe.each(kinds)("the listener %s", (kind) => {
+describe.each(kinds)("TLS on the %s port", (kind) => {
   // They all have the same way in.
   const count = kind === "gRPC" ? 2000 : 200;
-  it(`TLS handshake never finishes: ${String(count)} stalled handshakes block no other client`, async () => {
+  it(`${String(count)} stalled handshakes block no other client`, async () => {
     const clock = new VirtualClock();
     const running = await listener(kind, clock);
     // Silent, and with the beginnings of a handshake, a request, and a plain connection of members.
@@ -89,13 +89,13 @@ describe.each(kinds)("the listener %s", (kind) => {
     await eventually("all are over", () => !silent.some(isOpen) || undefined);
   });
 
-  it("grpc-js returns unauthorised client cert: a certificate from another CA is rejected", async () => {
+  it("a client certificate from another CA is rejected", async () => {
     const { port, protocol } = await listener(kind);
     expect(await knock(port, protocol, certificates.shown("stranger"))).toBe("refused");
     expect(await knock(port, protocol, certificates.shown("m2"))).toBe("served");
   });
 
-  it("TLS in Node: no session is resumed, because that would skip the certificate check", async () => {
+  it("no TLS session is resumed, because that would skip the certificate check", async () => {
     const running = await listener(kind);
     const first = await open(running, "m2");
     let session = first.getSession();
@@ -114,9 +114,9 @@ describe.each(kinds)("the listener %s", (kind) => {
   });
 });
 
-describe("Peer role confusion", () => {
+describe("the Raft port", () => {
   it.each(["client", "node"] as const)(
-    "a %s is not accepted as a member, with any session",
+    "rejects a %s certificate, even with a TLS session from the gRPC port",
     async (holder) => {
       const api = await listener("gRPC");
       const allowed = await open(api, holder);

@@ -49,8 +49,8 @@ const readers: readonly (readonly [string, unknown, (body: unknown) => unknown])
   ],
 ];
 
-describe("fuzzed request bodies are parsed or rejected with a client error", () => {
-  it.each(readers)("%s", async (_name, sample, read) => {
+describe("REST request parsers", () => {
+  it.each(readers)("accept or cleanly reject a fuzzed body for %s", async (_name, sample, read) => {
     await judge({ inputs: disorderedJson(fc.constant(sample)), read, isRefusal, runsCount: 200 });
   });
 
@@ -61,7 +61,7 @@ describe("fuzzed request bodies are parsed or rejected with a client error", () 
     ["application/cbor", encodedWhole(index, "cbor", false)],
     ["application/smile", encodedWhole(index, "smile", false)],
     [undefined, text],
-  ])("as bytes: %s", async (type, sample) => {
+  ])("accept or cleanly reject fuzzed bytes with the content type %s", async (type, sample) => {
     await judge({
       inputs: disordered(fc.constant(sample)),
       read: (bytes) => runToEnd(bodySteps(bytes, type)),

@@ -20,7 +20,7 @@ const isFatal = (thrown: unknown): boolean => thrown instanceof FatalError;
 const isExpected = (thrown: unknown): boolean =>
   thrown instanceof MasterError && thrown.code !== "internal";
 
-describe("fuzzed configuration is loaded or rejected with a FatalError", () => {
+describe("the configuration loader", () => {
   const load = (text: string): unknown =>
     loadConfig({
       argv: ["--config", "m.yml"],
@@ -30,7 +30,7 @@ describe("fuzzed configuration is loaded or rejected with a FatalError", () => {
       hostname: "host-a",
     });
 
-  it("YAML files with altered bytes", async () => {
+  it("loads or cleanly rejects YAML files with altered bytes", async () => {
     const files = [
       "node_id: m1\npeers: [10.0.0.1:9300, 10.0.0.2:9300]\nbind_addr: 10.0.0.1\n",
       "tls:\n  ca_file: /a\n  grpc: &all\n    mode: optional\n  http: *all\n  raft: {<<: *all}\n",
@@ -44,7 +44,7 @@ describe("fuzzed configuration is loaded or rejected with a FatalError", () => {
     });
   });
 
-  it("YAML with deep nesting, or with aliases that expand to a billion values", async () => {
+  it("loads or cleanly rejects deeply nested YAML and billion-laughs aliases", async () => {
     const names = Array.from({ length: 30 }, (_, n) => `a${String(n)}`);
     const nested = (line: (name: string, before: string | undefined) => string): string =>
       names.map((name, n) => line(name, names[n - 1])).join("\n");
@@ -64,13 +64,13 @@ describe("fuzzed configuration is loaded or rejected with a FatalError", () => {
   });
 });
 
-describe("fuzzed TLS files are parsed or rejected with a FatalError", () => {
+describe("the parser of TLS files", () => {
   const certificates = new Certificates();
   afterAll(() => {
     certificates.remove();
   });
 
-  it("CA, certificate, key and revocation files with altered bytes", async () => {
+  it("accepts or cleanly rejects fuzzed CA, certificate, key and revocation files", async () => {
     const paths = {
       ca: certificates.path("m1", "authority"),
       cert: certificates.path("m1", "certificate"),
@@ -90,7 +90,7 @@ describe("fuzzed TLS files are parsed or rejected with a FatalError", () => {
     });
   });
 
-  it("a CA certificate with valid PEM encoding and altered content", async () => {
+  it("accepts or cleanly rejects a CA certificate with valid PEM but fuzzed content", async () => {
     const paths = { ca: certificates.path("m1", "authority") };
     const { ca } = await readTexts(paths);
     const der = Buffer.from(ca.replace(/-----.*-----|\s/g, ""), "base64");
@@ -107,7 +107,7 @@ describe("fuzzed TLS files are parsed or rejected with a FatalError", () => {
   });
 });
 
-describe("fuzzed data from the Kubernetes API is parsed or rejected", () => {
+describe("the Kubernetes client", () => {
   let answer: (response: ServerResponse) => void = () => undefined;
   let client: KubeClient;
   const server = createServer((_, response) => {
@@ -132,7 +132,7 @@ describe("fuzzed data from the Kubernetes API is parsed or rejected", () => {
     (items ?? []).map((item) => item.metadata?.resourceVersion?.length),
   ];
 
-  it("responses", async () => {
+  it("parses or cleanly rejects fuzzed responses", async () => {
     const bodies = disorderedJson(fc.constant({ ...object, items: [object] }));
     const texts = bodies.map((body) => Buffer.from(jsonText(body)));
     await judge({
@@ -146,7 +146,7 @@ describe("fuzzed data from the Kubernetes API is parsed or rejected", () => {
     });
   });
 
-  it("watch events", async () => {
+  it("parses or cleanly rejects fuzzed watch events", async () => {
     const event = fc.constantFrom("ADDED", "DELETED", "BOOKMARK", "ERROR").map((type) => ({
       type,
       object,
@@ -167,7 +167,7 @@ describe("fuzzed data from the Kubernetes API is parsed or rejected", () => {
     });
   });
 
-  it("settings and mappings of a QuidditchIndex", async () => {
+  it("parses or cleanly rejects fuzzed settings and mappings of a QuidditchIndex", async () => {
     const { state } = StateFixture.withNodes(2);
     const spec = {
       shards: 1,

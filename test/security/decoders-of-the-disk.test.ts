@@ -49,14 +49,14 @@ function someCluster(): StateFixture["state"] {
   return cluster.state;
 }
 
-describe("fuzzed snapshots are read or rejected as corrupt", () => {
+describe("snapshot decoders", () => {
   const cluster = someCluster();
   const state = { ...emptyMachineState(founders), cluster, hash: hashState(cluster, hashText) };
   const id = { logIndex: 7, term: 2 };
   const storeOn = (disk: MemoryDisk): SnapshotStore =>
     new SnapshotStore({ disk, directory: "/snapshots", clusterUuid });
 
-  it("a snapshot that is received from another member", async () => {
+  it("read or cleanly reject a fuzzed snapshot from another member", async () => {
     const disk = new MemoryDisk();
     await writeSnapshot(storeOn(disk), { ...id, meta: metaOf(state, clusterUuid) }, cluster);
     const whole = disk.bytesOf(`/snapshots/${snapshotId(id)}.snap`);
@@ -73,7 +73,7 @@ describe("fuzzed snapshots are read or rejected as corrupt", () => {
     });
   });
 
-  it("a snapshot with altered content and valid checksums", async () => {
+  it("read or cleanly reject a snapshot with fuzzed content and valid checksums", async () => {
     const lines = [...(await linesOf(cluster))];
     const meta = metaOf(state, clusterUuid);
     const { directory, ...rest } = meta;
@@ -98,7 +98,7 @@ describe("fuzzed snapshots are read or rejected as corrupt", () => {
     });
   });
 
-  it("a snapshot that is stored in objects of the Kubernetes API", async () => {
+  it("read or cleanly reject a fuzzed snapshot in Kubernetes objects", async () => {
     const texts: string[] = [];
     for await (const text of textsOf(cluster, pause)) texts.push(text);
     await judge({
@@ -117,8 +117,8 @@ async function linesOf(cluster: StateFixture["state"]): Promise<unknown[]> {
   return lines;
 }
 
-describe("fuzzed files are read or rejected as corrupt", () => {
-  it("segments of the log", async () => {
+describe("file decoders", () => {
+  it("read or cleanly reject fuzzed log segments", async () => {
     const written = wal.writtenDisk();
     const paths = segmentPaths(written);
     const { directory, identity, smallSegmentBytes: segmentBytes } = wal;
@@ -142,7 +142,7 @@ describe("fuzzed files are read or rejected as corrupt", () => {
     });
   });
 
-  it("small files, such as the identity file", async () => {
+  it("read or cleanly reject a fuzzed identity file", async () => {
     const disk = new MemoryDisk();
     const kind = { name: "identity", version: 1, remedy: "restore it" };
     writeSmallFile(disk, "/identity", kind, { memberId: 7, nodeId: "m1" });
@@ -156,7 +156,7 @@ describe("fuzzed files are read or rejected as corrupt", () => {
     });
   });
 
-  it("records of the state store", async () => {
+  it("read or cleanly reject fuzzed records of the state store", async () => {
     const applied = { logIndex: 3, term: 1, hash: "h", meta: "{}" };
     const pairs = [
       ["applied", sealedApplied(applied, 2)],
@@ -179,7 +179,7 @@ describe("fuzzed files are read or rejected as corrupt", () => {
   });
 });
 
-describe("fuzzed log entries are applied or rejected", () => {
+describe("the state machine", () => {
   const tag = { member: 1, boot: 1, sequence: 1 };
   const head = { epoch: 1, timeMs: 5, tag, uuid: "u".repeat(22), origin: "someone" };
   const command = encodeEnvelope({
@@ -201,10 +201,10 @@ describe("fuzzed log entries are applied or rejected", () => {
   const membership = encodeMembershipChange({ transition: "auto", steps, context });
 
   it.each([
-    ["commands", "normal", command],
-    ["beginnings of a leadership", "normal", epoch],
-    ["changes of the members", "membership", membership],
-  ] as const)("%s", async (_, kind, sample) => {
+    ["a command", "normal", command],
+    ["a new leader epoch", "normal", epoch],
+    ["a membership change", "membership", membership],
+  ] as const)("applies or cleanly rejects a fuzzed log entry for %s", async (_, kind, sample) => {
     await judge({
       inputs: disordered(fc.constant(sample)),
       read: (data) => {
@@ -216,7 +216,7 @@ describe("fuzzed log entries are applied or rejected", () => {
     });
   });
 
-  it("commands of every kind with any content change the state or are rejected", async () => {
+  it("applies or cleanly rejects commands of every kind with fuzzed JSON", async () => {
     const cluster = someCluster();
     const all = fc.oneof(...(Object.values(commandArbitraries) as fc.Arbitrary<object>[]));
     const near = fc.constantFrom(nodeRegister("n1"), indexCreate("logs"), indexCreate("more"));
@@ -233,7 +233,7 @@ describe("fuzzed log entries are applied or rejected", () => {
     });
   });
 
-  it("batches of entries that are stored in the Kubernetes API", async () => {
+  it("decodes or cleanly rejects fuzzed entry batches from the Kubernetes API", async () => {
     const batch = Buffer.from(encodeBatch([command, epoch]));
     await judge({
       inputs: disordered(fc.constant(batch)),

@@ -62,8 +62,8 @@ const turn = (): Promise<void> =>
     setImmediate(resolve);
   });
 
-describe("fuzzed HTTP/2 input is parsed or causes a connection error", () => {
-  it("frames", async () => {
+describe("the HTTP/2 server", () => {
+  it("parses fuzzed frames, or raises a connection error", async () => {
     const server = new EchoServer();
     const calls = fc.array(
       fc.oneof(
@@ -97,7 +97,7 @@ describe("fuzzed HTTP/2 input is parsed or causes a connection error", () => {
     });
   });
 
-  it("header blocks", async () => {
+  it("parses fuzzed header blocks, or raises a connection error", async () => {
     // Requests of RFC 7541, C.4 and C.6: with Huffman codes, and fields that later ones name.
     const published = ["828684418cf1e3c2e5f23a6ba0ab90f4ff", "828684be5886a8eb10649cbf"];
     const blocks = fc.oneof(
@@ -193,7 +193,7 @@ describe("the gRPC client of a leader", () => {
   });
 });
 
-describe("fuzzed messages from other members are decoded or rejected as invalid", () => {
+describe("decoders of messages between members", () => {
   const { service } = wire.PeerService;
   const frames = fc
     .array(anyMessage, { maxLength: 5 })
@@ -211,7 +211,7 @@ describe("fuzzed messages from other members are decoded or rejected as invalid"
   const readers: readonly (readonly [string, fc.Arbitrary<Buffer>, (bytes: Buffer) => unknown])[] =
     [
       [
-        "Stream",
+        "Stream request",
         frames,
         (bytes) => {
           const { messages, report } = decoded(service.Stream.requestDeserialize, bytes);
@@ -220,7 +220,7 @@ describe("fuzzed messages from other members are decoded or rejected as invalid"
         },
       ],
       [
-        "ForwardProposal",
+        "ForwardProposal request",
         fc.constant(
           service.ForwardProposal.requestSerialize({
             cluster_uuid: "c",
@@ -236,17 +236,17 @@ describe("fuzzed messages from other members are decoded or rejected as invalid"
         (bytes) => decodeForward(decoded(service.ForwardProposal.requestDeserialize, bytes)),
       ],
       [
-        "Probe",
+        "Probe request",
         fc.constant(service.Probe.requestSerialize(probeRequest)),
         (bytes) => decodeNotice(decoded(service.Probe.requestDeserialize, bytes)),
       ],
       [
-        "the answer of Probe",
+        "Probe response",
         anyFields,
         (bytes) => decodeProbe(decoded(service.Probe.responseDeserialize, bytes)),
       ],
       [
-        "Administer",
+        "Administer request",
         fc
           .constantFrom<MemberRequest>(
             { kind: "list" },
@@ -257,18 +257,18 @@ describe("fuzzed messages from other members are decoded or rejected as invalid"
         (bytes) => decodeAdminister(decoded(service.Administer.requestDeserialize, bytes)),
       ],
       [
-        "the answer of Administer",
+        "Administer response",
         anyFields,
         (bytes) => decodeAdministered(decoded(service.Administer.responseDeserialize, bytes)),
       ],
     ];
 
-  it.each(readers)("%s over gRPC", async (_, samples, read) => {
+  it.each(readers)("decode or cleanly reject a fuzzed %s", async (_, samples, read) => {
     const inputs = disordered(fc.oneof(samples, anyFields));
     await judge({ inputs, read, isRefusal: isInvalid, runsCount: 600 });
   });
 
-  it("frames of the direct protocol, with valid and invalid checksums", async () => {
+  it("decode or cleanly reject fuzzed direct-protocol frames, with any checksum", async () => {
     const ends = { from: 1, to: 2 };
     const records = fc
       .array(

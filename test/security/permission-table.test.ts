@@ -288,7 +288,7 @@ async function overHttp({ port }: Running, shown: Shown): Promise<Ask> {
 
 const modes = ["off", "optional", "required"] as const;
 
-describe("Method without authorization check", () => {
+describe("authorization of API calls", () => {
   it("every gRPC method has an entry in the permission table", () => {
     const services = [wire.MasterService, wire.AdminService, wire.AllocationAdmin];
     const methods = services.flatMap(({ service }) => Object.values(service));
@@ -310,8 +310,8 @@ describe("Method without authorization check", () => {
   });
 });
 
-describe("Listener split loses a check", () => {
-  it.each(modes)("the members' port in mode %s accepts only masters", async (mode) => {
+describe("authorization between members", () => {
+  it.each(modes)("the Raft port in TLS mode %s accepts only masters", async (mode) => {
     const tls = await certificates.daemon(mode, { clock: systemClock, log: new FakeLog() });
     const running = await started("members", tls, (end) => ends.push(end));
     const paths = Object.values(wire.PeerService.service).map(({ path }) => path);

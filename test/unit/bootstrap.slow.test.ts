@@ -90,15 +90,15 @@ async function start(name: string): Promise<Started> {
 }
 
 it.each<[string, (started: Started) => void]>([
-  ["SIGTERM for npm", ({ npm }) => npm.kill("SIGTERM")],
-  ["SIGHUP for npm", ({ npm }) => npm.kill("SIGHUP")],
+  ["SIGTERM to npm", ({ npm }) => npm.kill("SIGTERM")],
+  ["SIGHUP to npm", ({ npm }) => npm.kill("SIGHUP")],
   [
-    "SIGHUP for all, as from a closed terminal",
+    "SIGHUP to the whole process group",
     ({ npm }) => process.kill(-(npm.pid ?? 0), "SIGHUP"),
   ],
-  ["SIGKILL for npm", ({ npm }) => npm.kill("SIGKILL")],
-  ["SIGKILL for bootstrap.mjs", ({ bootstrap }) => process.kill(bootstrap, "SIGKILL")],
-  ["SIGKILL for the demo", ({ demo: pid }) => process.kill(pid, "SIGKILL")],
+  ["SIGKILL to npm", ({ npm }) => npm.kill("SIGKILL")],
+  ["SIGKILL to bootstrap.mjs", ({ bootstrap }) => process.kill(bootstrap, "SIGKILL")],
+  ["SIGKILL to the demo", ({ demo: pid }) => process.kill(pid, "SIGKILL")],
 ])("npm start leaves no process after %s", async (name, end) => {
   const started = await start(name.replaceAll(" ", "-"));
   end(started);
@@ -113,7 +113,7 @@ it.each([
   [["--long", "forecast"], "long run --testTimeout=30000 forecast"],
   [["--all", "--reporter=dot"], "all run --testTimeout=30000 --reporter=dot"],
   [["test/e2e/masters.test.ts"], "named run --testTimeout=30000 test/e2e/masters.test.ts"],
-])("npm test with %j selects the matching part of the suite", (args, expected) => {
+])("npm test with the arguments %j selects the suite and flags '%s'", (args, expected) => {
   const command = [join(folder, "src/bootstrap.mjs"), "test", ...args];
   expect(execFileSync(process.execPath, command, { encoding: "utf8" }).trim()).toBe(expected);
 });

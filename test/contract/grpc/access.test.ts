@@ -40,7 +40,7 @@ function endOf(client: Client, path: string, bytes: Buffer): Promise<ServiceErro
 /** Invalid for every method, so a server that decodes it returns a different error. */
 const unreadable = Buffer.from([0xff, 0xff, 0xff]);
 
-describe("the server", () => {
+describe("the gRPC server", () => {
   it("denies every method to a caller without a role, before reading the request", async () => {
     const { client } = await started(new Admission({ plainRoles: [] }));
     const guarded = [...grpcPermissions].filter(([, permission]) => permission !== "open");

@@ -157,7 +157,7 @@ describe("ListMembers", () => {
   });
 });
 
-describe("a membership change", () => {
+describe("membership changes", () => {
   it.each([
     [
       "AddMember",
@@ -224,7 +224,7 @@ describe("a membership change", () => {
     ["ReplaceMember", { member_id: 103 }],
     ["UpdateMember", { member_id: 103 }],
     ["TransferLeadership", { member_id: "9007199254740993" }],
-  ] as const)("%s with %j fails with INVALID_ARGUMENT", async (method, request) => {
+  ] as const)("%s returns INVALID_ARGUMENT for %j", async (method, request) => {
     expect(await refused(method, request)).toMatchObject({
       code: status.INVALID_ARGUMENT,
       text: expect.stringMatching(/member_id|peer_address/) as string,
@@ -240,7 +240,7 @@ describe("a membership change", () => {
     ["leader_lost", status.UNAVAILABLE],
     ["deadline", status.DEADLINE_EXCEEDED],
     ["overloaded", status.RESOURCE_EXHAUSTED],
-  ] as const)("returns and logs the error %s", async (code, grpc) => {
+  ] as const)("RemoveMember returns and logs the control plane's error %s", async (code, grpc) => {
     const text = "removing m3 leaves the voters m1, m2: 2 of 2 are required, only m1 is reachable";
     admin.failures.push(new MasterError(code, text));
     expect(await refused("RemoveMember", { member_id: 103 })).toEqual({
@@ -260,7 +260,7 @@ describe("a membership change", () => {
     });
   });
 
-  it("is refused while the server stops", async () => {
+  it("a change is refused while the server stops", async () => {
     const stopped = harness.server.stop(1_000);
     const { code } = await refused("RemoveMember", { member_id: 103 });
     expect([status.FAILED_PRECONDITION, status.UNAVAILABLE]).toContain(code);
@@ -269,7 +269,7 @@ describe("a membership change", () => {
   });
 });
 
-describe("on a control plane that does not manage members", () => {
+describe("a control plane that does not manage members", () => {
   beforeEach(async () => {
     client.close();
     await harness.stop();

@@ -237,7 +237,7 @@ describe("SafeToRestart", () => {
   });
 });
 
-describe("the owner of a move", () => {
+describe("the owner name of a shard move", () => {
   async function planDrain(): Promise<string> {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
@@ -254,7 +254,7 @@ describe("the owner of a move", () => {
   it.each([
     ["letters", "e".repeat(128), "e".repeat(119)],
     ["surrogate pairs", "🦉".repeat(64), "🦉".repeat(59)],
-  ])("is truncated in the history if ApplyPlan gets a long name of %s", async (_, owner, shown) => {
+  ])("is truncated in the history if ApplyPlan gets many %s", async (_, owner, shown) => {
     await client.ok("ApplyPlan", { plan_id: await planDrain(), owner });
     expect(await lastOrigin()).toBe(`operator ${shown}`);
   });

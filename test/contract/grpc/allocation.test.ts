@@ -66,7 +66,7 @@ describe("node intents", () => {
     expect((await client.ok("ListNodeIntents", { node_id: "n1" })).intents).toEqual([]);
   });
 
-  it("of other kinds remain if ClearNodeIntent names one kind", async () => {
+  it("are kept if ClearNodeIntent names another kind", async () => {
     for (const kind of ["NODE_INTENT_KIND_DRAIN", "NODE_INTENT_KIND_EXCLUDE"] as const) {
       await client.ok("SetNodeIntent", { node_id: "n1", kind, owner: "eve", reason: "old" });
     }
@@ -127,7 +127,7 @@ describe("cluster settings", () => {
     expect(harness.controlPlane.state.settings[key]).toBeUndefined();
   });
 
-  it("all stay unchanged if one value is invalid, and the error lists valid values", async () => {
+  it("are all rejected if one value is invalid, and the error lists valid values", async () => {
     const changes = [
       { key: "cluster.routing.rebalance.enable", value: "none" },
       { key: "cluster.routing.allocation.enable", value: "sometimes" },

@@ -99,7 +99,7 @@ describe("AdoptIndex", () => {
     expect((await client.ok("AdoptIndex", request)).shards).toHaveLength(2);
   });
 
-  it("finds shards that are missing from a node's full dangling list in the state", async () => {
+  it("finds shards that did not fit into a node's dangling list in the cluster state", async () => {
     scene.commit(nodeRegister("g1", { capabilities: [] }));
     const nameless = copy({ indexUuid: "", allocationId: "", primaryTerm: 0 });
     show("g1", { "books/0": nameless, "books/2": nameless }, fullList);
@@ -122,7 +122,7 @@ describe("AdoptIndex", () => {
   it.each([
     ["one shard", ""],
     ["all shards", "disk broke"],
-  ])("names the failure if the only copy of %s has failed", async (_which, failure) => {
+  ])("reports the cause if the only copy of %s has failed", async (_which, failure) => {
     show("n1", { "books/0": copy({ failure: "disk broke" }), "books/1": copy({ failure }) });
     const request = { index_name: "books", settings: { number_of_shards: 2 } };
     const { text } = await client.refused("AdoptIndex", request);
@@ -130,36 +130,36 @@ describe("AdoptIndex", () => {
   });
 
   it.each([
-    ["a name that no node shows", { index_name: "none" }, /no data node reports a dangling/],
-    ["no name", {}, /index_name is required/],
-    ["no number of shards", { index_name: "books" }, /specify how many shards index \[books\] had/],
+    ["an index that no node reports as dangling", { index_name: "none" }, /no data node reports a dangling/],
+    ["a request without index_name", {}, /index_name is required/],
+    ["a request without a shard count", { index_name: "books" }, /specify how many shards index \[books\] had/],
     [
-      "too small a number",
+      "a shard count below the number of shards found",
       { index_name: "books", settings: { number_of_shards: 1 } },
       /had 2 shards or more, not 1/,
     ],
     [
-      "a shard that is nowhere",
+      "an index with a shard that no node has",
       { index_name: "books", settings: { number_of_shards: 3 } },
       /\[books\]\[2\] is on no data node that responds/,
     ],
     [
-      "two copies of which neither is later",
+      "a shard with two copies of the same primary term",
       { index_name: "twice", settings: { number_of_shards: 1 } },
       /is on several nodes \(n1 with \d+ documents?, n2 with .*--accept-data-loss/,
     ],
     [
-      "a node that does not have it",
+      "a node in node_ids that does not have the shard",
       { index_name: "books", node_ids: ["n3"] },
       /is not on node \[n3\]/,
     ],
     [
-      "fewer nodes than shards",
+      "fewer node_ids than shards",
       { index_name: "books", node_ids: ["n1", "n1"], settings: { number_of_shards: 5 } },
       /node_ids must have one entry for each shard: 5, not 2/,
     ],
     [
-      "more nodes than shards",
+      "more node_ids than shards",
       { index_name: "books", node_ids: ["n1", "n1"], settings: { number_of_shards: 1 } },
       /node_ids must have one entry for each shard: 1, not 2/,
     ],
@@ -206,20 +206,20 @@ describe("DiscardIndex", () => {
   });
 
   it.each([
-    ["without consent", { index_name: "books" }, /accept_data_loss must be set/],
-    ["nothing", { ...accepted }, /index_name is required/],
-    ["what no node holds", { index_name: "none", ...accepted }, /no data node holds dangling/],
+    ["a request without accept_data_loss", { index_name: "books" }, /accept_data_loss must be set/],
+    ["a request without index_name", { ...accepted }, /index_name is required/],
+    ["an index that no node has", { index_name: "none", ...accepted }, /no data node holds dangling/],
     [
-      "two indices of a name",
+      "a name that two dangling indices share",
       { index_name: "twice", ...accepted },
       /specify one of their UUIDs: t, u/,
     ],
     [
-      "what is known by name only",
+      "dangling shards without an index UUID",
       { index_name: "plain", ...accepted },
       /node \[g1\] identifies shards/,
     ],
-    ["what a node away holds", { index_name: "away", ...accepted }, /\[n3\] does not answer/],
+    ["shards on an unreachable node", { index_name: "away", ...accepted }, /\[n3\] does not answer/],
   ])("refuses %s", async (_, request, text) => {
     scene.commit(nodeRegister("g1", { capabilities: [] }));
     show("n1", { "books/0": copy(), "twice/0": copy() });

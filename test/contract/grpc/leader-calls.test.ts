@@ -207,7 +207,7 @@ describe("a member whose disk accepts no more entries", () => {
     expect(follower.controlPlane.proposals).toEqual([]);
   });
 
-  it("returns the leader's rejections, and retries node registrations like the leader", async () => {
+  it("returns the leader's rejection of a write, but retries a node registration", async () => {
     const full = new MasterError("overloaded", "the disks of most members are nearly full");
     leader.controlPlane.failures.push(full, full);
     const refused = await follower.refused("CreateIndex", { index_name: "logs", settings: {} });

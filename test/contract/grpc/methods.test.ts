@@ -124,7 +124,7 @@ describe("CreateIndex", () => {
     ["cluster.routing.allocation.enable", "none", 1],
     ["cluster.routing.allocation.enable", "new_primaries", 2],
     ["index.routing.allocation.enable", "none", 1],
-  ])("does not wait if %s=%s prevents %i active copies", async (key, value, copies) => {
+  ])("does not wait if %s=%s blocks wait_for_active_shards=%i", async (key, value, copies) => {
     harness.controlPlane.accept(nodeRegister("n1"));
     const isOfIndex = key.startsWith("index.");
     if (!isOfIndex) {
@@ -174,8 +174,8 @@ describe("CreateIndex", () => {
   });
 
   it.each([
-    ["no name", { settings: {} }, status.INVALID_ARGUMENT],
-    ["no settings", { index_name: "logs" }, status.INVALID_ARGUMENT],
+    ["a request without index_name", { settings: {} }, status.INVALID_ARGUMENT],
+    ["a request without settings", { index_name: "logs" }, status.INVALID_ARGUMENT],
     ["a name that is a path", { index_name: "a/../b", settings: {} }, status.INVALID_ARGUMENT],
     ["an upper-case name", { index_name: "Logs", settings: {} }, status.INVALID_ARGUMENT],
     [
@@ -184,7 +184,7 @@ describe("CreateIndex", () => {
       status.INVALID_ARGUMENT,
     ],
     [
-      "more copies to wait for than there are",
+      "wait_for_active_shards above the number of copies",
       { index_name: "logs", settings: {}, wait_for_active_shards: 2 },
       status.INVALID_ARGUMENT,
     ],
@@ -308,7 +308,7 @@ describe("AllocateShard", () => {
 });
 
 describe("RebalanceShards", () => {
-  it("lists moves in a dry run and orders them otherwise", async () => {
+  it("only lists the moves in a dry run, and starts them in a real run", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     await startedIndex("logs", 4);
     harness.controlPlane.accept(nodeRegister("n2"));
@@ -333,10 +333,10 @@ describe("RebalanceShards", () => {
 
 describe("an index-not-found error", () => {
   it.each([
-    ["in another script", "索".repeat(1000)],
-    ["of many escapes", "%".repeat(1000)],
-    ["as long as a request allows", "x".repeat(1_000_000)],
-  ])("for a name %s fits the 8 KiB metadata limit of clients", async (_what, name) => {
+    ["1000 Chinese characters", "索".repeat(1000)],
+    ["1000 percent signs", "%".repeat(1000)],
+    ["a million letters", "x".repeat(1_000_000)],
+  ])("fits the 8 KiB metadata limit of clients if the name has %s", async (_what, name) => {
     const other = new GrpcHarness();
     await other.start();
     const { error, trailer } = await other.call("GetIndexMetadata", { index_name: name });
@@ -573,7 +573,7 @@ describe("NodeHeartbeat", () => {
   });
 });
 
-describe("errors", () => {
+describe("error handling", () => {
   it.each([
     ["no_leader", status.FAILED_PRECONDITION],
     ["not_leader", status.FAILED_PRECONDITION],

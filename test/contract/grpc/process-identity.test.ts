@@ -83,7 +83,7 @@ describe("a data node process", () => {
     expect(heartbeats[0]?.stats.disk).toEqual({ totalBytes: 100, usedBytes: 40 });
   });
 
-  it("has its disk figures ignored if they are invalid or incomplete", async () => {
+  it("cannot set its disk usage with invalid or incomplete values", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     for (const stats of [
       { disk_total_bytes: 0, disk_used_bytes: 0 },

@@ -57,7 +57,7 @@ const failing: Call = (client, metadata, done) =>
   client.DeleteIndex({ index_name: "none" }, metadata, done);
 const denied: Call = (client, metadata, done) => client.RebalanceShards({}, metadata, done);
 
-describe("the server", () => {
+describe("the gRPC server", () => {
   it("creates a request ID for failures and for audited changes", async () => {
     const { harness, entries } = await started();
     const ids = [await idOf(harness, create), await idOf(harness, failing)];

@@ -74,14 +74,14 @@ async function startBalancer(portOf: () => number): Promise<string> {
   return `127.0.0.1:${String((server.address() as AddressInfo).port)}`;
 }
 
-describe.each(["raft", "kubernetes"] as const)("after a move to %s", (to) => {
+describe.each(["raft", "kubernetes"] as const)("migration to the %s control plane", (to) => {
   const moved = {
     code: status.UNAVAILABLE,
     errorCode: "cluster_moved",
     text: movedError(to).message,
   };
 
-  it("an old master rejects changes but serves stale reads until the move finishes", async () => {
+  it("an old master rejects changes but serves stale reads during the migration", async () => {
     move(to, "closed");
     passChecks();
     old.controlPlane.failures.push(movedError(to));
@@ -89,7 +89,7 @@ describe.each(["raft", "kubernetes"] as const)("after a move to %s", (to) => {
     expect((await old.ok("GetClusterState", {})).stale).toBe(true);
   });
 
-  it("a retired master rejects reads and heartbeats, until the move is cancelled", async () => {
+  it("a retired master rejects reads and heartbeats until the migration is cancelled", async () => {
     const { leaderView } = old.controlPlane;
     move(to, "finished");
     expect(await old.refused("GetClusterState", {})).toEqual(moved);
@@ -145,7 +145,7 @@ describe.each(["raft", "kubernetes"] as const)("after a move to %s", (to) => {
   });
 });
 
-it("a change that the state machine rejects during a move fails with UNAVAILABLE", async () => {
+it("a change rejected by the state machine during a migration gets UNAVAILABLE", async () => {
   move("kubernetes", "closed");
   expect((await old.refused("CreateIndex", creation)).code).toBe(status.UNAVAILABLE);
 });
@@ -165,7 +165,7 @@ it("a retired master sends GOAWAY on an idle connection", async () => {
   expect(code).toBe(0);
 });
 
-it("quidditch-admin polls the move on a retired master, but sends changes elsewhere", async () => {
+it("quidditch-admin polls a retired master for progress, but sends changes elsewhere", async () => {
   const successor = await startSuccessor();
   const endpoints = [old, successor].map(({ port }) => `127.0.0.1:${String(port)}`);
   const client = new MasterClient(endpoints, systemClock);
@@ -178,7 +178,7 @@ it("quidditch-admin polls the move on a retired master, but sends changes elsewh
   expect(successor.controlPlane.state.indices.has("books")).toBe(true);
 });
 
-it("quidditch-admin status reports the move, even if its last call fails", async () => {
+it("quidditch-admin status reports the migration, even if its last call fails", async () => {
   move("kubernetes", "finished");
   const reports = [await old.deps.findings(false)];
   Object.assign(old.deps, {

@@ -75,7 +75,7 @@ function common(): Omit<GrpcApiServerOptions, "port" | "descriptorSetFile"> {
   return { networkClock: systemClock, host: "127.0.0.1", advertiseHost: "127.0.0.1" };
 }
 
-describe("the service", () => {
+describe("the gRPC API", () => {
   beforeEach(async () => {
     harness = new GrpcHarness();
     await harness.start();
@@ -85,8 +85,8 @@ describe("the service", () => {
     await harness.stop();
   });
 
-  describe("health", () => {
-    it("is SERVING for the server and the service while the member serves", async () => {
+  describe("the health service", () => {
+    it("reports SERVING for the server and each service while the member serves", async () => {
       const services = ["MasterService", "AdminService", "AllocationAdmin"];
       for (const name of ["", ...services.map((one) => `quidditch.master.${one}`)]) {
         expect(await healthOf(name)).toMatchObject({ status: "SERVING" });
@@ -103,7 +103,7 @@ describe("the service", () => {
     });
   });
 
-  describe("reflection", () => {
+  describe("the reflection service", () => {
     it.each(["v1", "v1alpha"] as const)("lists the available services in %s", async (version) => {
       expect(await reflect(version, { list_services: "" })).toMatchObject({
         list_services_response: {

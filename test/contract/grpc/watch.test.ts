@@ -32,7 +32,7 @@ function expectWhole(watch: TestWatch, from: number): void {
   }
 }
 
-describe("changes", () => {
+describe("changes in a watch", () => {
   it("arrive in order with their event types, starting after from_version", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version, cluster_uuid: "cluster-uuid" });
@@ -76,7 +76,7 @@ describe("changes", () => {
     watch.cancel();
   });
 
-  it("to node intents arrive as BOOKMARK events", async () => {
+  it("arrive as BOOKMARK events if they affect only node intents", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version, cluster_uuid: "cluster-uuid" });
     harness.controlPlane.accept(intentSet("n1"));
@@ -105,12 +105,12 @@ describe("changes", () => {
   });
 });
 
-describe("snapshots", () => {
+describe("snapshots in a watch", () => {
   it.each([
-    ["from 0", { from_version: 0 }],
-    ["of another cluster", { from_version: 2, cluster_uuid: "another" }],
-    ["of forgotten history", { from_version: 1 }],
-  ])("are sent in chunks below 1 MiB at the start of a watch %s", async (_what, request) => {
+    ["from version 0", { from_version: 0 }],
+    ["from a version of another cluster", { from_version: 2, cluster_uuid: "another" }],
+    ["from a version that is no longer in the history", { from_version: 1 }],
+  ])("are sent in chunks below 1 MiB if the watch starts %s", async (_what, request) => {
     for (let n = 0; n < 30; n += 1) {
       const name = `index-${String(n).padStart(2, "0")}`;
       harness.controlPlane.accept(indexCreate(name, { numberOfShards: 500, numberOfReplicas: 1 }));
@@ -220,7 +220,7 @@ async function untilWatched(count: number): Promise<void> {
   }
 }
 
-describe("the end of a watch", () => {
+describe("a watch", () => {
   it("releases all resources when the client disconnects", async () => {
     const watch = harness.watch({ from_version: 0 });
     await watch.untilVersion(harness.controlPlane.state.version);
@@ -231,7 +231,7 @@ describe("the end of a watch", () => {
     expect(metrics).toContain("quidditch_master_watchers 0");
   });
 
-  it("is UNAVAILABLE when the member stops, and the stop finishes in time", async () => {
+  it("ends with UNAVAILABLE when the member stops, and the stop finishes in time", async () => {
     const watch = harness.watch({ from_version: 0 });
     await watch.untilVersion(harness.controlPlane.state.version);
     const stopped = harness.server.stop(1_500);
@@ -241,7 +241,7 @@ describe("the end of a watch", () => {
     expect(harness.controlPlane.watchCount).toBe(0);
   });
 
-  it("is UNAVAILABLE when the control plane ends its watches", async () => {
+  it("ends with UNAVAILABLE when the control plane ends its watches", async () => {
     const watch = harness.watch({ from_version: 0 });
     await watch.untilVersion(harness.controlPlane.state.version);
     harness.controlPlane.endWatches();
@@ -249,7 +249,7 @@ describe("the end of a watch", () => {
     expect(watch.ended?.code).toBe(status.UNAVAILABLE);
   });
 
-  it("is RESOURCE_EXHAUSTED for a host that has reached its limit of watches", async () => {
+  it("ends with RESOURCE_EXHAUSTED if the client's host has too many watches", async () => {
     const held = Array.from({ length: watchersPerHostMax }, () =>
       harness.watch({ from_version: 0 }),
     );
@@ -260,7 +260,7 @@ describe("the end of a watch", () => {
     expect(refused.ended?.details).toContain("close some of them first");
   });
 
-  it("is RESOURCE_EXHAUSTED for a client that does not keep up, which can resume", async () => {
+  it("ends with RESOURCE_EXHAUSTED if the client is too slow, and can be resumed", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version });
     await untilWatched(1);

@@ -13,25 +13,25 @@ function standing(p50Ms: number, perSecond: number): Standing {
 
 describe("performance targets", () => {
   it.each([
-    { name: "at every limit", ours: standing(1.5, 2500), met: [true, true, true] },
-    { name: "slower alone", ours: standing(1.51, 2500), met: [false, true, true] },
-    { name: "under the rate", ours: standing(1.5, 2499), met: [true, false, true] },
-    { name: "under the floor", ours: standing(1.5, 999), met: [true, false, false] },
-  ])("for writes are judged correctly: $name", ({ ours, met }) => {
+    { name: "are all met exactly at the limits", ours: standing(1.5, 2500), met: [true, true, true] },
+    { name: "fail on single-client latency", ours: standing(1.51, 2500), met: [false, true, true] },
+    { name: "fail below etcd's throughput", ours: standing(1.5, 2499), met: [true, false, true] },
+    { name: "fail below 1000 writes/s", ours: standing(1.5, 999), met: [true, false, false] },
+  ])("write targets $name", ({ ours, met }) => {
     const verdicts = judgeWrites(ours, standing(1.25, 2500));
     expect(verdicts.map((verdict) => verdict.met)).toEqual(met);
   });
 
   it.each([
-    { name: "at every limit", ours: standing(0.7, 5200), met: [true, true] },
-    { name: "slower alone", ours: standing(0.71, 5200), met: [false, true] },
-    { name: "under the rate", ours: standing(0.7, 5199), met: [true, false] },
-  ])("for reads are judged correctly: $name", ({ ours, met }) => {
+    { name: "are all met exactly at the limits", ours: standing(0.7, 5200), met: [true, true] },
+    { name: "fail on single-client latency", ours: standing(0.71, 5200), met: [false, true] },
+    { name: "fail below etcd's throughput", ours: standing(0.7, 5199), met: [true, false] },
+  ])("read targets $name", ({ ours, met }) => {
     const verdicts = judgeReads(ours, standing(0.7, 5200));
     expect(verdicts.map((verdict) => verdict.met)).toEqual(met);
   });
 
-  it("count as missed if they need a peer's result and there is none", () => {
+  it("targets relative to etcd fail if there is no etcd result", () => {
     const met = [
       ...judgeWrites(standing(1, 1000), undefined),
       ...judgeReads(standing(1, 1000), undefined),
@@ -40,7 +40,7 @@ describe("performance targets", () => {
   });
 });
 
-describe("reports", () => {
+describe("benchmark reports", () => {
   it("align names left and numbers right, and accept rows with missing cells", () => {
     const table = formatTable(["name", "ms"], [["a", "10.25"], ["longer", "1"], ["none"]]);
     expect(table).toEqual([

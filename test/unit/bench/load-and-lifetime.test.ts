@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { Lifetime } from "../../bench/lifetime.js";
 import { measure, warmUp } from "../../bench/load.js";
 
-describe("a load", () => {
+describe("a benchmark run", () => {
   it("leaves failed calls out of the figures and counts them", async () => {
     let calls = 0;
     const result = await measure(
@@ -27,7 +27,7 @@ describe("a load", () => {
   });
 });
 
-describe("a warm-up", () => {
+describe("warmUp", () => {
   it("makes the requested number of calls across all callers", async () => {
     let calls = 0;
     const call = (): Promise<void> => {
@@ -39,7 +39,7 @@ describe("a warm-up", () => {
   });
 });
 
-describe("a lifetime", () => {
+describe("Lifetime", () => {
   it("closes each resource once, newest first, even if one of them fails", async () => {
     const closed: string[] = [];
     const lifetime = new Lifetime();

@@ -20,7 +20,7 @@ describe("percentile", () => {
     { values: oneToHundred, percent: 99, expected: 99 },
     { values: oneToHundred, percent: 99.5, expected: 100 },
     { values: [10, 9, 100], percent: 100, expected: 100 },
-  ])("is $expected at $percent % of $values.length values", ({ values, percent, expected }) => {
+  ])("p$percent of $values.length values is $expected", ({ values, percent, expected }) => {
     expect(percentile(values, percent)).toBe(expected);
   });
 
@@ -42,7 +42,7 @@ describe("median", () => {
     { values: [5], expected: 5 },
     { values: [10, 9, 100], expected: 10 },
     { values: [4, 1, 3, 2], expected: 2.5 },
-  ])("of $values is $expected", ({ values, expected }) => {
+  ])("returns $expected for $values", ({ values, expected }) => {
     expect(median(values)).toBe(expected);
   });
 
@@ -51,13 +51,13 @@ describe("median", () => {
   });
 });
 
-describe("figures of a load", () => {
-  it("counts the rate over the whole time, not over the sum of latencies", () => {
+describe("figuresOf", () => {
+  it("computes the throughput from the elapsed time, not from the sum of latencies", () => {
     const figures = figuresOf([1, 2, 3, 4], 500);
     expect(figures).toEqual({ p50Ms: 2, p99Ms: 4, perSecond: 8 });
   });
 
-  it("refuses a load that took no time", () => {
+  it("rejects an elapsed time of 0", () => {
     expect(() => figuresOf([1], 0)).toThrow("takes time");
   });
 });
@@ -73,7 +73,7 @@ describe("medians over rounds", () => {
   });
 });
 
-describe("a ratio by round", () => {
+describe("ratioByRound", () => {
   it("is the median of the ratios within each round", () => {
     const ratio = ratioByRound([10, 200, 31], [10, 100, 30], (ms) => ms);
     expect(ratio).toBeCloseTo(31 / 30);

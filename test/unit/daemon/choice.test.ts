@@ -37,94 +37,94 @@ type Row = readonly [
 
 const rows: readonly Row[] = [
   // An explicit setting wins, unless it would abandon a Raft cluster.
-  ["nothing said", { asked: "raft", askedAt: "default" }, "raft", "it is the default"],
-  ["raft in a pod", { asked: "raft", ...pod }, "raft", "control_plane_mode is set (m.yml:1)"],
+  ["chooses Raft by default", { asked: "raft", askedAt: "default" }, "raft", "it is the default"],
+  ["mode raft: chooses Raft in a pod", { asked: "raft", ...pod }, "raft", "control_plane_mode is set (m.yml:1)"],
   [
-    "raft, with data",
+    "mode raft: chooses Raft if Raft data exists",
     { asked: "raft", holdsCluster: true },
     "raft",
     "control_plane_mode is set (m.yml:1)",
   ],
   [
-    "kubernetes in a pod",
+    "mode kubernetes: chooses Kubernetes in a pod",
     { ...kubernetes, ...pod },
     "kubernetes",
     "control_plane_mode is set (m.yml:1)",
   ],
   [
-    "kubernetes, with a server",
+    "mode kubernetes: chooses Kubernetes if kubernetes_server is set",
     { ...kubernetes, ...server },
     "kubernetes",
     "control_plane_mode is set (m.yml:1)",
   ],
   [
-    "kubernetes, with peers",
+    "mode kubernetes: chooses Kubernetes even if peers is set",
     { ...kubernetes, ...pod, peersCount: 3 },
     "kubernetes",
     "control_plane_mode is set (m.yml:1)",
   ],
-  ["kubernetes, with data", { ...kubernetes, ...pod, holdsCluster: true }, "refused", moveIt],
+  ["mode kubernetes: fails if Raft data exists", { ...kubernetes, ...pod, holdsCluster: true }, "refused", moveIt],
   [
-    "kubernetes on a bare machine",
+    "mode kubernetes: fails outside a pod if kubernetes_server is not set",
     kubernetes,
     "refused",
     `the mode is kubernetes, because control_plane_mode is set (m.yml:1), but ${nameServer}${elseRaft}`,
   ],
   [
-    "kubernetes without the log",
+    "mode kubernetes: fails if the CRDs are not installed",
     { ...kubernetes, ...pod, logProblem: install },
     "refused",
     install + elseRaft,
   ],
   // The mode of a cluster never changes automatically.
-  ["auto with data", { holdsCluster: true }, "raft", "/d belongs to a Raft cluster"],
+  ["mode auto: chooses Raft if Raft data exists", { holdsCluster: true }, "raft", "/d belongs to a Raft cluster"],
   [
-    "auto with data in a pod",
+    "mode auto: chooses Raft in a pod if Raft data exists",
     { holdsCluster: true, ...pod },
     "raft",
     "/d belongs to a Raft cluster",
   ],
   [
-    "auto with data and a server",
+    "mode auto: chooses Raft if Raft data exists, even if kubernetes_server is set",
     { holdsCluster: true, ...server },
     "raft",
     "/d belongs to a Raft cluster",
   ],
-  ["auto with peers", { peersCount: 3 }, "raft", "peers contains members of a Raft cluster"],
+  ["mode auto: chooses Raft if peers is set", { peersCount: 3 }, "raft", "peers contains members of a Raft cluster"],
   [
-    "auto with peers in a pod",
+    "mode auto: chooses Raft in a pod if peers is set",
     { peersCount: 3, ...pod },
     "raft",
     "peers contains members of a Raft cluster",
   ],
-  ["auto with join in a pod", { join: true, ...pod }, "raft", "this member joins a Raft cluster"],
+  ["mode auto: chooses Raft in a pod if join is set", { join: true, ...pod }, "raft", "this member joins a Raft cluster"],
   // A new member follows its surroundings.
-  ["auto on a bare machine", {}, "raft", "this is not a pod, and no Kubernetes API is configured"],
-  ["auto in a pod", pod, "kubernetes", "this is a pod"],
-  ["auto with a server", server, "kubernetes", "kubernetes_server is set"],
+  ["mode auto: chooses Raft outside a pod", {}, "raft", "this is not a pod, and no Kubernetes API is configured"],
+  ["mode auto: chooses Kubernetes in a pod", pod, "kubernetes", "this is a pod"],
+  ["mode auto: chooses Kubernetes if kubernetes_server is set", server, "kubernetes", "kubernetes_server is set"],
   // Something missing in Kubernetes never causes a fallback to Raft.
   [
-    "auto with half a server",
+    "mode auto: fails outside a pod if only kubernetes_namespace is set",
     { kubernetesKeys: ["kubernetes_namespace"] },
     "refused",
     `the mode is kubernetes, because kubernetes_namespace is set, but ${nameServer}${elseRaft}`,
   ],
   [
-    "auto in a pod without a token",
+    "mode auto: fails in a pod without a service account token",
     { ...pod, missingFile: "/s/token" },
     "refused",
     `/s/token is missing, which is needed for the Kubernetes API: give the pod a serviceAccountName, and automountServiceAccountToken: true${elseRaft}`,
   ],
   [
-    "auto with a mistyped file",
+    "mode auto: fails if the Kubernetes CA file is missing",
     { ...server, missingFile: "/ca" },
     "refused",
     `/ca is missing, which is needed for the Kubernetes API: correct kubernetes_ca_file or kubernetes_token_file${elseRaft}`,
   ],
-  ["auto in a pod without CRDs", { ...pod, logProblem: install }, "refused", install + elseRaft],
+  ["mode auto: fails in a pod if the CRDs are not installed", { ...pod, logProblem: install }, "refused", install + elseRaft],
 ];
 
-describe("the choice of the control plane mode", () => {
+describe("control plane mode selection", () => {
   it.each(rows)("%s", (_name, facts, mode, why) => {
     const choice = chooseMode({ ...bare, ...facts });
     expect(choice).toEqual({ mode, why });

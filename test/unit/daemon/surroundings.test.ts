@@ -52,7 +52,7 @@ describe("mode detection", () => {
     "set-aside",
     "suspect",
     "raft/raft-log.db",
-  ])("chooses Raft if the data directory contains %s", async (name) => {
+  ])("chooses Raft if the data directory contains the path '%s'", async (name) => {
     const dataDir = scratchDirectory();
     const auto = configured(
       `control_plane_mode: auto\ndata_dir: ${dataDir}\nkubernetes_namespace: search`,
@@ -71,7 +71,7 @@ describe("mode detection", () => {
     [403, "refused", "kubectl apply -n search"],
     [401, "refused", "kubectl create token -n search"],
     [503, "kubernetes", "kubernetes_server is set"],
-  ])("accepts or refuses Kubernetes if its API answers %i", async (status, mode, why) => {
+  ])("maps status %i of the Kubernetes API to the result '%s'", async (status, mode, why) => {
     const asked: string[] = [];
     const address = await answering(status, asked);
     const choice = await detectMode(
@@ -104,7 +104,7 @@ describe("the location of the Kubernetes API", () => {
   const place = (kubernetes: KubernetesSettings, pod: Pod): KubernetesLocation =>
     placeOf({ clusterName: "quidditch-cluster", kubernetes }, pod);
 
-  it("comes from the pod, whose token is not sent to another configured server", () => {
+  it("comes from the pod by default, and the pod's token is not sent to other servers", () => {
     const folder = scratchDirectory();
     writeFileSync(join(folder, "namespace"), "search\n");
     const pod = { service: { host: "10.0.0.1", port: "6443" }, folder };

@@ -80,7 +80,7 @@ const rows: readonly (readonly [ListenerKind, TlsMode, Shown, boolean, string])[
   ["members", "required", "its certificate", false, "event tls-refused"],
 ];
 
-it.each(rows)("suggests a fix if the %s port with TLS %s is called with %s", async (...row) => {
+it.each(rows)("suggests a fix if a node calls the %s port (TLS %s) with %s", async (...row) => {
   const [kind, mode, shown, isWrongAddress, remedy] = row;
   const tls = await certificates.daemon(mode, { clock: systemClock, log: new FakeLog() });
   const { port } = await started(kind, tls, (end) => ends.push(end));

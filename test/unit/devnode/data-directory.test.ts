@@ -39,7 +39,7 @@ it("refuses to start on the data of a running master", async () => {
   await lock.release();
 });
 
-it.each(["stop", "kill"] as const)("starts on the data of a node after its %s", async (end) => {
+it.each(["stop", "kill"] as const)("reopens the data directory after a node %s", async (end) => {
   const before = await harness.node("n1");
   await harness.client(before).create(createEmpty("a"));
   await before[end]();

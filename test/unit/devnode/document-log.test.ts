@@ -130,7 +130,7 @@ describe("versions of a document", () => {
     { a: [1, 5], b: [1, 5], newer: false },
     { a: [2, 1], b: [1, 9], newer: true },
     { a: [1, 9], b: [2, 1], newer: false },
-  ] as const)("(term, sequence) $a is newer than $b: $newer", ({ a, b, newer }) => {
+  ] as const)("isNewer returns $newer for [term, sequence] $a against $b", ({ a, b, newer }) => {
     const of = ([term, sequence]: readonly [number, number]): {
       term: number;
       sequence: number;

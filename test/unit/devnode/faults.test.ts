@@ -33,7 +33,7 @@ async function restart(): Promise<void> {
 const gone = { code: status.UNAVAILABLE };
 
 describe("injected failures of CreateShard", () => {
-  it("fail the given number of orders with a message, then none", async () => {
+  it("fail only the configured number of requests, with a message", async () => {
     await client.setFaults({ fail_creates: 2, fail_text: "engine on fire" });
     for (let n = 0; n < 2; n += 1) {
       await expect(client.create(createEmpty("a1"))).rejects.toMatchObject({
@@ -75,7 +75,7 @@ describe("a crash injected with crash_at", () => {
     await expect(client.stats()).rejects.toMatchObject(gone);
   });
 
-  it("at create-ordered leaves no copy, but keeps the epoch of the order", async () => {
+  it("leaves no copy, but keeps the leader's epoch, at the step create-ordered", async () => {
     await client.setFaults({ crash_at: "create-ordered" });
     await expect(client.create(createEmpty("a1"))).rejects.toMatchObject(gone);
     await expect(client.stats()).rejects.toMatchObject(gone);
@@ -84,14 +84,14 @@ describe("a crash injected with crash_at", () => {
     expect(await client.stats()).toMatchObject({ total_shards: 0, epoch: 1 });
   });
 
-  it("at create-done fails the call, but the copy exists after the restart", async () => {
+  it("fails the call, but keeps the copy, at the step create-done", async () => {
     await client.setFaults({ crash_at: "create-done" });
     await expect(client.create(createEmpty("a1"))).rejects.toMatchObject(gone);
     await restart();
     expect(await client.shard()).toMatchObject({ allocation_id: "a1" });
   });
 
-  it("at delete-ordered keeps the copy, and a repeated order deletes it", async () => {
+  it("keeps the copy until DeleteShard is repeated, at the step delete-ordered", async () => {
     await client.create(createEmpty("a1"));
     await client.setFaults({ crash_at: "delete-ordered" });
     const request = { index_name: "books", shard_id: 0, order: order("a1") };
@@ -106,7 +106,7 @@ describe("a crash injected with crash_at", () => {
     ["recovery-filled", "SHARD_STATE_INITIALIZING", 0],
     ["recovery-recorded", "SHARD_STATE_STARTED", 0],
     ["recovery-reported", "SHARD_STATE_STARTED", 1],
-  ])("at %s leaves a recovery that resumes", async (step, state, reportsCount) => {
+  ])("leaves a resumable recovery at the step %s", async (step, state, reportsCount) => {
     await client.create(createEmpty("a1"));
     await client.update(update("a1", 1, []));
     await client.put("d1", "x");

@@ -19,8 +19,8 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-describe("Fence", () => {
-  it("accepts the cluster of the first order, and then equal or higher epochs", async () => {
+describe("Fence (rejects requests of stale leaders)", () => {
+  it("accepts the cluster of the first request, and then equal or higher epochs", async () => {
     const fence = await Fence.open(diskFiles, directory);
     await fence.admit({ clusterUuid: "one", epoch: 3 });
     await fence.admit({ clusterUuid: "one", epoch: 3 });
@@ -32,14 +32,14 @@ describe("Fence", () => {
     [{ clusterUuid: "two", epoch: 9 }, status.FAILED_PRECONDITION],
     [{ clusterUuid: "one", epoch: 2 }, status.FAILED_PRECONDITION],
     [{ clusterUuid: "", epoch: 9 }, status.INVALID_ARGUMENT],
-  ])("refuses %j after epoch 3 of cluster one, also after a restart", async (order, code) => {
+  ])("rejects %j after accepting epoch 3 of cluster 'one' and restarting", async (order, code) => {
     await (await Fence.open(diskFiles, directory)).admit({ clusterUuid: "one", epoch: 3 });
     const fence = await Fence.open(diskFiles, directory);
     await expect(fence.admit(order)).rejects.toMatchObject({ code });
     expect(fence.record).toEqual({ clusterUuid: "one", epoch: 3 });
   });
 
-  it.each(["{", "[]", '{"clusterUuid":"one"}'])("refuses to open the file %s", async (text) => {
+  it.each(["{", "[]", '{"clusterUuid":"one"}'])("rejects a fence.json that contains '%s'", async (text) => {
     writeFileSync(join(directory, "fence.json"), text);
     await expect(Fence.open(diskFiles, directory)).rejects.toMatchObject({
       exit: exitCode.dataRefused,

@@ -94,7 +94,7 @@ describe("a Go-mode node", () => {
     ["../escape", 0],
     ["a/b", 0],
     ["..", 0],
-  ])("refuses index '%s' shard %i", async (indexName, shard) => {
+  ])("rejects CreateShard for index '%s' and shard %i", async (indexName, shard) => {
     await expect(client.create({ index_name: indexName, shard_id: shard })).rejects.toMatchObject({
       code: status.INVALID_ARGUMENT,
     });

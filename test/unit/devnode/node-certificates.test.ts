@@ -83,12 +83,12 @@ async function serialNumber(): Promise<string> {
 }
 
 it.each([
-  ["m1", true],
-  ["node", true],
-  ["stranger", false],
-  ["expired", false],
-  [undefined, false],
-] as const)("serves a client with the certificate of %s: %s", async (holder, expected) => {
+  ["serves a client with a master's certificate", "m1", true],
+  ["serves a client with a data node's certificate", "node", true],
+  ["rejects a client with a certificate from another CA", "stranger", false],
+  ["rejects a client with an expired certificate", "expired", false],
+  ["rejects a client without a certificate", undefined, false],
+] as const)("%s", async (_, holder, expected) => {
   expect(await isServed(clientOf(holder))).toBe(expected);
 });
 

@@ -119,7 +119,7 @@ describe("the command line of a data node", () => {
     [[...minimal, "--master", "a:0"], exitCode.config, "--master 'a:0'"],
     [[...minimal, "--bind-addr", "a b"], exitCode.config, "--bind-addr 'a b'"],
     [[...minimal, "--node-id", "../n"], exitCode.config, "--node-id '../n'"],
-  ])("refuses %j", (args, exit, text) => {
+  ])("rejects the arguments %j with status %i and names %s", (args, exit, text) => {
     const refused = exitOf(args);
     expect(refused.exit).toBe(exit);
     expect(refused.text).toContain(text);

@@ -33,7 +33,7 @@ async function restart(): Promise<void> {
 }
 
 describe("a leader that queries the node's copies", () => {
-  it("makes the node reject orders of lower epochs, and the epoch survives a restart", async () => {
+  it("makes the node reject lower leader epochs, and the epoch survives a restart", async () => {
     const { cluster_uuid = "" } = order("a1");
     expect(await client.stats({ cluster_uuid, epoch: 7 })).toMatchObject({ epoch: 7, shards: [] });
     await expect(client.create(createEmpty("a1"))).rejects.toMatchObject({
@@ -55,7 +55,7 @@ describe("a leader that queries the node's copies", () => {
   });
 });
 
-describe("an order to create an empty copy", () => {
+describe("CreateShard for an empty copy", () => {
   it("makes a started copy that takes no writes until its start is committed", async () => {
     await client.create(createEmpty("a1"));
     expect(await client.shard()).toMatchObject({ state: "SHARD_STATE_STARTED" });
@@ -112,14 +112,14 @@ describe("an order to create an empty copy", () => {
   });
 
   it.each([
-    ["no order", { ...createEmpty("a1"), order: null }],
-    ["no source", { ...createEmpty("a1"), source: "RECOVERY_SOURCE_UNSPECIFIED" as const }],
-    ["no primary", { ...createEmpty("a1"), source: "RECOVERY_SOURCE_PEER" as const }],
-    ["no allocation", createEmpty("")],
-    ["a path for a uuid", createEmpty("a1", { index_uuid: "../../etc" })],
-    ["no cluster", createEmpty("a1", { cluster_uuid: "" })],
-    ["a negative shard", { ...createEmpty("a1"), shard_id: -1 }],
-  ])("is refused with %s", async (_what, request) => {
+    ["the order field is missing", { ...createEmpty("a1"), order: null }],
+    ["the recovery source is missing", { ...createEmpty("a1"), source: "RECOVERY_SOURCE_UNSPECIFIED" as const }],
+    ["a peer recovery names no primary", { ...createEmpty("a1"), source: "RECOVERY_SOURCE_PEER" as const }],
+    ["the allocation ID is empty", createEmpty("")],
+    ["the index UUID is a path", createEmpty("a1", { index_uuid: "../../etc" })],
+    ["the cluster UUID is empty", createEmpty("a1", { cluster_uuid: "" })],
+    ["the shard ID is negative", { ...createEmpty("a1"), shard_id: -1 }],
+  ])("is rejected if %s", async (_what, request) => {
     await expect(client.create(request)).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
     expect((await client.stats()).total_shards).toBe(0);
   });
@@ -143,7 +143,7 @@ describe("fencing", () => {
   });
 });
 
-describe("an order to update", () => {
+describe("UpdateShard", () => {
   it("is ignored when it is older than the last one", async () => {
     await client.create(createEmpty("a1"));
     await client.update(update("a1", 7, [], { primary_term: 2 }));
@@ -155,7 +155,7 @@ describe("an order to update", () => {
     });
   });
 
-  it("is refused for a copy that is not here", async () => {
+  it("is rejected for a copy that the node does not have", async () => {
     await client.create(createEmpty("a1"));
     await expect(client.update(update("a2", 1, []))).rejects.toMatchObject({
       code: status.NOT_FOUND,
@@ -169,7 +169,7 @@ describe("an order to update", () => {
   });
 });
 
-describe("an order to delete", () => {
+describe("DeleteShard", () => {
   const remove = (allocationId: string): Promise<unknown> =>
     client.remove({ index_name: "books", shard_id: 0, order: order(allocationId) });
 
@@ -185,7 +185,7 @@ describe("an order to delete", () => {
     expect((await client.stats()).total_shards).toBe(0);
   });
 
-  it("without an allocation ID deletes any copy of the shard", async () => {
+  it("deletes any copy of the shard if no allocation ID is given", async () => {
     await client.create(createEmpty("a1"));
     await remove("");
     expect((await client.stats()).total_shards).toBe(0);
@@ -232,7 +232,7 @@ describe("a restart", () => {
   });
 });
 
-describe("faults", () => {
+describe("injected faults", () => {
   it("failCreate and refuse make calls fail until the faults are cleared", async () => {
     node.setFaults({ failCreate: true });
     await expect(client.create(createEmpty("a1"))).rejects.toMatchObject({

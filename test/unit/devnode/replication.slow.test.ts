@@ -170,7 +170,7 @@ describe("a write", () => {
   });
 
   it.each([status.ABORTED, status.NOT_FOUND])(
-    "fails, and the primary stops, when the masters refuse the removal with %i",
+    "fails, and the primary stops, if its report of a dead replica gets gRPC status %i",
     async (code) => {
       await addReplica();
       await second.kill();
@@ -184,7 +184,7 @@ describe("a write", () => {
     },
   );
 
-  it("of an older primary term is refused by the replica, and that primary stops", async () => {
+  it("is rejected by the replica if its term is outdated, and the old primary stops", async () => {
     await addReplica();
     const promoted = update("b1", 4, [], { primary_term: 2 });
     await replica.update(promoted);
@@ -194,7 +194,7 @@ describe("a write", () => {
     expect(harness.master.failed).toEqual([]);
   });
 
-  it("of a promoted copy wins over what the old primary wrote alone", async () => {
+  it("wins over an unreplicated write of the old primary after a promotion", async () => {
     await addReplica();
     await primary.put("d1", "first");
     await replica.update(update("b1", 4, [], { primary_term: 2 }));
@@ -221,10 +221,10 @@ describe("a write", () => {
   });
 
   it.each([
-    ["", "body"],
-    ["x".repeat(600), "body"],
-    ["id", "x".repeat(1024 * 1024 + 1)],
-  ])("is rejected if the ID is empty or too long, or the body is too large", async (id, body) => {
+    ["the ID is empty", "", "body"],
+    ["the ID is too long", "x".repeat(600), "body"],
+    ["the body is too large", "id", "x".repeat(1024 * 1024 + 1)],
+  ])("is rejected if %s", async (_, id, body) => {
     await expect(primary.put(id, body)).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
   });
 });

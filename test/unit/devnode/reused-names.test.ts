@@ -15,9 +15,9 @@ async function createLogs(cluster: DevNodeCluster): Promise<void> {
   expect(await cluster.untilComplete("logs")).toBe(true);
 }
 
-describe.each([false, true])("a write by index name (node restarted: %s)", (restarts) => {
+describe.each([false, true])("a write to a reused index name (node restarted: %s)", (restarts) => {
   it.each([false, true])(
-    "goes to the index that has the name in the cluster state (backup restored: %s)",
+    "reaches the index that currently has the name (backup restored: %s)",
     async (restores) => {
       const cluster = await DevNodeCluster.withNodes(1, 0);
       const { clock, plane } = cluster;

@@ -6,7 +6,7 @@ const options = { shardsCount: 2, stormMs: 60_000 };
 
 // A storm is much work for one test: a busy machine may take its time.
 describe("data nodes under random faults", { timeout: 60_000 }, () => {
-  it.each([1, 2, 3, 4, 5, 6])("lose no write and recover all copies, seed %i", async (seed) => {
+  it.each([1, 2, 3, 4, 5, 6])("lose no write and recover all copies (seed %i)", async (seed) => {
     const report = await runChaos({ ...options, seed, nodesCount: 3 + (seed % 3) });
     expect(report.violations, report.copies.join("\n")).toEqual([]);
     expect(report.acknowledgedCount).toBeGreaterThan(20);

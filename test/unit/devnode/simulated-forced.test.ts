@@ -156,7 +156,7 @@ describe("a stale primary that an operator forces", () => {
 });
 
 describe("an empty primary that an operator forces", () => {
-  it.each(["stale", "third"] as const)("replaces all old copies (%s node)", async (which) => {
+  it.each(["stale", "third"] as const)("replaces all old copies when placed on the %s node", async (which) => {
     const lost = await lose();
     const nodeId = which === "third" ? lost.third : lost.stale.nodeId;
     await force("emptyPrimary", nodeId);

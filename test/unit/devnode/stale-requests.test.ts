@@ -41,7 +41,7 @@ async function restart(): Promise<void> {
 
 const folder = (): string => join(harness.dataDir("n1"), "shards", `i-${indexUuid}.0`);
 
-describe("an order to open a stale copy as primary", () => {
+describe("CreateShard that opens a stale copy as primary", () => {
   it("gives the files the new allocation ID, and allows writes after UpdateShard", async () => {
     await client.create(createStale("a2", { primary_term: 5 }));
     expect(await client.shard()).toMatchObject({
@@ -57,7 +57,7 @@ describe("an order to open a stale copy as primary", () => {
     expect(await client.list()).toEqual(["d1", "d2"]);
   });
 
-  it("makes later orders for the previous allocation ID ineffective", async () => {
+  it("makes later requests for the previous allocation ID ineffective", async () => {
     await client.create(createStale("a2", { primary_term: 2 }));
     await expect(client.update(update("a1", 8, []))).rejects.toMatchObject({
       code: status.NOT_FOUND,
@@ -144,13 +144,13 @@ describe("an order to open a stale copy as primary", () => {
   });
 });
 
-describe("an order to create an empty copy with accept_data_loss", () => {
+describe("CreateShard for an empty copy with accept_data_loss", () => {
   const accepted = (allocationId: string, term: number): ReturnType<typeof createEmpty> => ({
     ...createEmpty(allocationId, { primary_term: term }),
     accept_data_loss: true,
   });
 
-  it("replaces a started copy, which an order without the flag does not", async () => {
+  it("replaces a started copy, unlike a request without the flag", async () => {
     await expect(client.create(createEmpty("a2", { primary_term: 2 }))).rejects.toMatchObject({
       code: status.ALREADY_EXISTS,
     });
@@ -184,7 +184,7 @@ describe("an order to create an empty copy with accept_data_loss", () => {
 });
 
 describe("the process UUID of a node", () => {
-  it("must match the process_uuid of an order, or the order is rejected", async () => {
+  it("must match the process_uuid of a request, or the request is rejected", async () => {
     const meant = (processUuid: string): object => ({ primary_term: 2, process_uuid: processUuid });
     await expect(client.create(createStale("a2", meant("another")))).rejects.toMatchObject({
       code: status.FAILED_PRECONDITION,
@@ -241,7 +241,7 @@ describe("a copy that is recovered again", () => {
   });
 });
 
-describe("an order to create a copy that another copy has replaced", () => {
+describe("a delayed CreateShard for a copy that was already replaced", () => {
   const lateOrders = {
     empty: () => ({ ...createEmpty("b1"), accept_data_loss: true }),
     peer: () => createReplica("b1", node),
@@ -255,7 +255,7 @@ describe("an order to create a copy that another copy has replaced", () => {
     return other;
   }
 
-  it.each(Object.entries(lateOrders))("is rejected with the source %s", async (_, late) => {
+  it.each(Object.entries(lateOrders))("is rejected if its recovery source is '%s'", async (_, late) => {
     const other = await nodeWithSecondCopy();
     await expect(other.create({ ...late(), shard_version: 6 })).rejects.toMatchObject({
       code: status.ABORTED,

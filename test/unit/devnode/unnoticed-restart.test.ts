@@ -44,7 +44,7 @@ function contents(cluster: DevNodeCluster): string[] {
 }
 
 it.each([1, 2, 3, 4, 5, 6])(
-  "a write after several primary restarts replaces unacknowledged writes on replicas, seed %i",
+  "a write after several primary restarts replaces unacknowledged writes on replicas (seed %i)",
   async (seed) => {
     const cluster = await started(seed, 1);
     const random = createRandom(seed);
@@ -62,7 +62,7 @@ it.each([1, 2, 3, 4, 5, 6])(
 );
 
 it.each([1, 2, 3, 4])(
-  "a copy that began recovering from the previous process gets all later writes, seed %i",
+  "a recovering copy gets all later writes after its primary restarts (seed %i)",
   async (seed) => {
     const cluster = await started(seed, 1);
     const random = createRandom(seed);

@@ -55,20 +55,20 @@ function placeOf({ page, line }: Block): string {
 }
 
 describe("commands in the documentation", () => {
-  it.each(pages)("are run by tests: %s", (page) => {
+  it.each(pages)("the commands in %s are run by tests", (page) => {
     const unrun = blocksOf(page)
       .map(placeOf)
       .filter((place) => !run.has(place));
     if (unrun.length > (unrunCounts[page] ?? 0)) expect(unrun).toEqual([]);
   });
 
-  it.each(pages)("use sh, not bash or console, as the language of their code block: %s", (page) => {
+  it.each(pages)("the shell code blocks in %s are marked as sh", (page) => {
     const text = readFileSync(join(root, page), "utf8");
     expect(text.match(/^ *```(bash|shell|console|zsh)\b.*/gm) ?? []).toEqual([]);
   });
 });
 
-describe("a code block that runBlock runs", () => {
+describe("a documentation code block run by runBlock", () => {
   const page = "docs/settings.md";
   const part = "settings unset";
   /** Stands for the program. */

@@ -47,7 +47,7 @@ function brokenLinks(page: string, text: string): string[] {
 }
 
 describe("links in the documentation", () => {
-  it.each(pages)("lead to files and headings that exist: %s", (page) => {
+  it.each(pages)("lead from %s to existing files and headings", (page) => {
     expect(brokenLinks(page, read(page))).toEqual([]);
   });
 

@@ -8,7 +8,7 @@ function unclearIn(path: string, content: string): string[] {
   return found.map(({ line, text }) => `${String(line)}: ${text}`);
 }
 
-describe("a sentence in a comment", () => {
+describe("the wording checker for comments", () => {
   it.each([
     ["What a watcher gets, in order.", "Events for a watcher, in log order."],
     ["Whether the log is open.", "True while the log is open."],
@@ -24,17 +24,17 @@ describe("a sentence in a comment", () => {
     ["It restarts by itself.", "It restarts automatically."],
     ["A thread of its own.", "A separate thread."],
     ["See the file comment.", "See the limits in the configuration."],
-  ])("is unclear: %s", (unclear, clear) => {
+  ])("reports %j, but accepts %j", (unclear, clear) => {
     expect(unclearIn("a.ts", `/** ${unclear} */`)).toEqual([`1: ${unclear}`]);
     expect(unclearIn("a.ts", `/** ${clear} */`)).toEqual([]);
   });
 
-  it("is not reported if it is a question", () => {
+  it("accepts a question", () => {
     expect(unclearIn("a.ts", "// Whose turn is it?")).toEqual([]);
   });
 });
 
-describe("in a source file, the checker", () => {
+describe("the wording checker for source files", () => {
   it("finds unclear sentences in multi-line comments and in messages", () => {
     const code = [
       "/**",
@@ -64,7 +64,7 @@ describe("in a source file, the checker", () => {
   });
 });
 
-describe("in a Markdown page, the checker", () => {
+describe("the wording checker for Markdown", () => {
   it("finds unclear sentences in paragraphs, list items and table cells, but not in code", () => {
     const page = [
       "# What is over",

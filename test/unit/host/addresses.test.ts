@@ -11,7 +11,7 @@ describe("the advertised address", () => {
     { named: [], interfaces: ["fd00::1", "10.9.9.9"], found: "10.9.9.9" },
     { named: [], interfaces: ["::1", "fe80::1", "fd00::1"], found: "fd00::1" },
     { named: ["::1"], interfaces: ["127.0.0.1", "169.254.1.1"], found: undefined },
-  ])("of $named and $interfaces is $found", async ({ named, interfaces, found }) => {
+  ])("is $found if the host name resolves to $named and the interfaces have $interfaces", async ({ named, interfaces, found }) => {
     const host = {
       ...patient,
       byName: () => Promise.resolve(named),

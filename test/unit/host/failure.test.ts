@@ -7,8 +7,8 @@ function systemError(code: string): Error {
   return Object.assign(new Error(`${code}: as the system says it, write`), { code });
 }
 
-describe("a failure that ends the process", () => {
-  it("prints only its message if it was expected", () => {
+describe("classification of fatal errors", () => {
+  it("a FatalError keeps its exit status, message and details", () => {
     const thrown = new FatalError(exitCode.dataRefused, "refused", { file: "/a" });
     const failure = { code: exitCode.dataRefused, message: "refused", details: { file: "/a" } };
     expect(failureOf(thrown)).toEqual(failure);
@@ -37,10 +37,10 @@ describe("a failure that ends the process", () => {
   });
 
   it.each([
-    ["another system error", systemError("EBADF")],
-    ["a known kind of failure that is unexpected here", new MasterError("corrupt", "broken")],
-    ["an exception", new TypeError("broken")],
-    ["anything else", "broken"],
+    ["an unlisted system error (EBADF)", systemError("EBADF")],
+    ["an uncaught MasterError", new MasterError("corrupt", "broken")],
+    ["a TypeError", new TypeError("broken")],
+    ["a thrown string", "broken"],
   ])("%s counts as a bug, and includes the stack trace", (_what, thrown) => {
     const { code, message, details } = failureOf(thrown);
     expect(code).toBe(exitCode.bug);

@@ -11,16 +11,16 @@ it("the log check accepts a valid line", () => {
 });
 
 it.each([
-  [good.replace('"node"', '"event":"one-two","node"'), "a key stands twice in it"],
-  [good.replace('"node":"m1"', '"level":"low"'), "a key stands twice in it"],
-  [good.replace('"node":"m1"', '"disk":{"a":1,"a":2}'), "a key stands twice in it"],
-  [good.slice(1), "it is not JSON"],
-  ["[1]", "it is not an object"],
-  [good.replace("info", "low"), "it has no level"],
-  [good.replace("05.678Z", "05"), "it has no time"],
-  [good.replace("one-two", "One"), "its event is no kebab-case name"],
-  [good.replace("text", ""), "it has no text"],
-])("the log check rejects %s", (line, fault) => {
+  ["a duplicate event", good.replace('"node"', '"event":"one-two","node"'), "a key stands twice in it"],
+  ["a duplicate level", good.replace('"node":"m1"', '"level":"low"'), "a key stands twice in it"],
+  ["a duplicate nested key", good.replace('"node":"m1"', '"disk":{"a":1,"a":2}'), "a key stands twice in it"],
+  ["invalid JSON", good.slice(1), "it is not JSON"],
+  ["an array instead of an object", "[1]", "it is not an object"],
+  ["an unknown level", good.replace("info", "low"), "it has no level"],
+  ["an incomplete timestamp", good.replace("05.678Z", "05"), "it has no time"],
+  ["an upper-case event name", good.replace("one-two", "One"), "its event is no kebab-case name"],
+  ["an empty message", good.replace("text", ""), "it has no text"],
+])("the log check rejects a line with %s", (_, line, fault) => {
   expect(logFaults(`${good}\n${line}\n`)).toEqual([`${fault}: ${line}`]);
 });
 

@@ -32,7 +32,7 @@ function notifier(script: string, socketPath: string | undefined, watchdogMs = 0
   });
 }
 
-describe("a notifier", () => {
+describe("the systemd notifier", () => {
   it("sends READY=1 and STOPPING=1 in separate calls, in order, to NOTIFY_SOCKET", async () => {
     const out = join(folder, "out");
     const sut = notifier(`echo "$NOTIFY_SOCKET $*" >> ${out}`, "/run/n.sock");
@@ -43,10 +43,10 @@ describe("a notifier", () => {
   });
 
   it.each([
-    { name: "eight times in the time that systemd waits", watchdogMs: 120_000, expected: 8 + 3 },
-    { name: "every 15 s if systemd expects no signs of life", watchdogMs: 0, expected: 8 + 3 },
+    { name: "eight times per watchdog interval", watchdogMs: 120_000, expected: 8 + 3 },
+    { name: "every 15 s without a watchdog", watchdogMs: 0, expected: 8 + 3 },
   ])(
-    "repeats READY=1 until the stop, because systemd can lose it: $name",
+    "repeats READY=1 $name, because systemd can lose the message",
     async ({ watchdogMs, expected }) => {
       vi.useFakeTimers({ toFake: ["setInterval", "setTimeout", "clearTimeout"] });
       onTestFinished(() => {

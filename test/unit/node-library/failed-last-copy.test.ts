@@ -17,7 +17,7 @@ const cases: readonly (readonly [readonly Event[], boolean])[] = [
   [["is erased", "crashes"], true],
 ];
 
-it.each(cases)("if the last copy %j, its drained node is empty: %s", async (events, isEmpty) => {
+it.each(cases)("after the last copy %j, the drain reports is_empty=%s", async (events, isEmpty) => {
   const shard = await ScriptedShard.open(1);
   const { cluster, primary } = shard;
   const call = (method: string, request: object): Promise<object> => {

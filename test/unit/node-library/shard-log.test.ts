@@ -14,7 +14,7 @@ it.each([
   ["a search on an open copy", "INVALID_ARGUMENT", search, false],
   ["a search whose copy closes meanwhile", "INTERNAL", search, true],
   ["a read whose copy closes meanwhile", "INTERNAL", read, true],
-] as const)("reports an error of the store in %s as %s", async (_, code, call, closes) => {
+] as const)("reports a storage error during %s as %s", async (_, code, call, closes) => {
   const fail = async (): Promise<never> => {
     if (closes) await log.close();
     throw new Error("the store has failed");

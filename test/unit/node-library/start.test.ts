@@ -33,7 +33,7 @@ async function start(dataDir: string, kind = "memory-1", tuning = {}): Promise<D
 }
 
 it.each(["fence.json", "shards", "wal", "books"])(
-  "refuses a directory with %s of another program, and leaves it unchanged",
+  "refuses a data directory that contains another program's '%s', and leaves it unchanged",
   async (name) => {
     const path = newDirectory();
     writeFileSync(join(path, name), "");

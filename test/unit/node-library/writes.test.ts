@@ -12,7 +12,7 @@ const source = Buffer.from("x");
 it.each([
   ["a", 0xe40c292c],
   ["foobar", 0xbf9cf968],
-])("selects the shard of %s by its FNV-1a hash", (id, hash) => {
+])("routes the document ID '%s' by its FNV-1a hash", (id, hash) => {
   expect(shardOf(id, 1021)).toBe(hash % 1021);
 });
 
@@ -56,7 +56,7 @@ it.each([
   [70, 1],
   [1, 127],
   [1, 200],
-])("applies a retry only once after %i requests with %i documents", async (count, length) => {
+])("deduplicates a retry after %i other requests of size %i", async (count, length) => {
   const shard = await ScriptedShard.open(1);
   await shard.write([{ action: "index", id: "earlier", source }]);
   const { primary } = shard;

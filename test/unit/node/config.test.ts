@@ -37,7 +37,7 @@ it.each([
   ["--master m --http-port 70000", 78, "--http-port: http_port"],
   ["--master m --plain-text-roles admin", 78, "one of coordination, node"],
   ["--mastre m", 64, "did you mean --master?; see 'quidditch-node --help'"],
-])("rejects the flags '%s' with status %d", (flags, exit, words) => {
+])("exits for the flags '%s' with status %d", (flags, exit, words) => {
   expect(() => load(flags)).toThrow(
     expect.objectContaining({ exit, message: expect.stringContaining(words) as unknown }),
   );

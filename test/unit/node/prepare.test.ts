@@ -72,7 +72,7 @@ describe("preparing a document", () => {
     ["longer than 1000 characters", `{"${"a".repeat(600)}":{"${"b".repeat(600)}":1}}`],
     ["more than 10000 fields", JSON.stringify(manyFields)],
     ["invalid value [1e999]", '{"a":1e999}'],
-  ])("rejects a source with the reason: %s", (reason, source) => {
+  ])("rejects an invalid source with a reason that contains %j", (reason, source) => {
     expect(JSON.stringify(prepare(source))).toContain(reason);
   });
 

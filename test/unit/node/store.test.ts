@@ -114,7 +114,7 @@ describe("a damaged store", () => {
     900_000,
   );
 
-  it("fails all calls after the background check has found a changed word", async () => {
+  it("fails all calls after the background check has found a corrupt full-text index", async () => {
     const { folder, path } = await filledStore();
     const bytes = readFileSync(path);
     bytes.write("c", bytes.indexOf("zebra") + 2);
@@ -283,7 +283,7 @@ describe("the files of a store", () => {
     expect(await (await TestShard.open(engine, folder)).store.progress()).toBe("");
   });
 
-  it("of another format version are refused, and not reported as damaged", async () => {
+  it("are refused, but not reported as damaged, if they have another format version", async () => {
     const folder = testFolder();
     new DatabaseSync(join(folder, "shard-v2.db")).close();
     const error = await engine.open(folder).catch((thrown: unknown) => thrown);

@@ -27,13 +27,13 @@ function copiesIn(scene: Scene): ReturnedCopies {
 it.each<[string, Scene]>([
   ["is started", { activeIds: ["n1"] }],
   ["was rebuilt elsewhere", { activeIds: ["n2", "n3"] }],
-  ["has no source", { activeIds: [] }],
+  ["has no active copy to recover from", { activeIds: [] }],
   ["belongs to an earlier index", { activeIds: ["n2"], uuid: "later" }],
-])("does not wait for a copy that %s", async (_title, scene) => {
+])("a restarted node does not wait for a copy that %s", async (_title, scene) => {
   expect(await copiesIn(scene).whyNotBack()).toBeUndefined();
 });
 
-it("waits until the node is healthy and its copy is active, and never waits again", async () => {
+it("a restarted node waits only once, until it is healthy and its copy is active", async () => {
   const scene: Scene = { activeIds: ["n1", "n2"], isHealthy: false };
   const copies = copiesIn(scene);
   expect(await copies.whyNotBack()).toContain("healthy");

@@ -13,11 +13,11 @@ it.each([
   ["just past its deadline", -0.25, "10m"],
   ["long past its deadline", -60_000, "10m"],
   ["at its deadline", 0, "10m"],
-  ["with a fraction of a millisecond", 1e-9, "10m"],
-  ["with two seconds", 2000, "2048m"],
-  ["with more than eight digits can express", 1e12, "99999990m"],
+  ["with a fraction of a millisecond left", 1e-9, "10m"],
+  ["with two seconds left", 2000, "2048m"],
+  ["with more time left than eight digits can express", 1e12, "99999990m"],
   ["without a deadline", Infinity, "99999990m"],
   ["with a deadline that is not a number", NaN, "10m"],
-])("sends a timeout of digits only for a call %s", (_name, leftMs, expected) => {
+])("sends a valid grpc-timeout for a call %s", (_name, leftMs, expected) => {
   expect(timeoutFor(leftMs)).toBe(expected);
 });

@@ -95,19 +95,19 @@ type Row = readonly [string, (id: number) => readonly Buffer[], status, string];
 
 const shared: readonly Row[] = [
   [
-    "a status alone",
+    "a trailers-only error response",
     (id) => [end(id, ...goodHead, ["grpc-status", "5"], ["grpc-message", "not%20h%C3%A9re"])],
     status.NOT_FOUND,
     "not hére",
   ],
   [
-    "a status behind a message",
+    "an error status after a message",
     (id) => [good(id), data(id, packed("m")), end(id, ["grpc-status", "13"])],
     status.INTERNAL,
     "",
   ],
   [
-    "a text that is not encoded",
+    "a grpc-message that is not percent-encoded",
     (id) => [end(id, ...goodHead, ["grpc-status", "9"], ["grpc-message", "100% full"])],
     status.FAILED_PRECONDITION,
     "100% full",
@@ -119,7 +119,7 @@ const shared: readonly Row[] = [
     "Received HTTP status code 503",
   ],
   [
-    "HTTP status 404 with a page",
+    "HTTP status 404 with an HTML body",
     (id) => [
       headers(id, [
         [":status", "404"],
@@ -131,12 +131,12 @@ const shared: readonly Row[] = [
     "Received HTTP status code 404",
   ],
   [
-    "no status",
+    "a response without grpc-status",
     (id) => [good(id), data(id, packed("m"), true)],
     status.INTERNAL,
     "the response has no grpc-status",
   ],
-  ["no message", (id) => [good(id), end(id, ok)], status.UNIMPLEMENTED, "No message received"],
+  ["an OK response without a message", (id) => [good(id), end(id, ok)], status.UNIMPLEMENTED, "No message received"],
   [
     "a message that is too large",
     (id) => [good(id), data(id, packed(Buffer.alloc(responseBytesMax + 1))), end(id, ok)],
@@ -144,25 +144,25 @@ const shared: readonly Row[] = [
     "the answer message is larger than max (1001 vs 1000)",
   ],
   [
-    "a call that the server gave up",
+    "RST_STREAM with CANCEL",
     (id) => [resetFrame(id, errorCode.cancel)],
     status.CANCELLED,
     "Call cancelled",
   ],
   [
-    "a server that has enough",
+    "RST_STREAM with ENHANCE_YOUR_CALM",
     (id) => [resetFrame(id, errorCode.enhanceYourCalm)],
     status.RESOURCE_EXHAUSTED,
     "Bandwidth exhausted or memory limit exceeded",
   ],
   [
-    "a server that failed",
+    "RST_STREAM with INTERNAL_ERROR",
     (id) => [good(id), resetFrame(id, errorCode.internal)],
     status.INTERNAL,
     "Received RST_STREAM with code 2",
   ],
   [
-    "a server that refuses",
+    "RST_STREAM with REFUSED_STREAM",
     (id) => [resetFrame(id, errorCode.refusedStream)],
     status.UNAVAILABLE,
     "Stream refused by server",
@@ -172,13 +172,13 @@ const shared: readonly Row[] = [
 /** Cases in which the other client is wrong or waits forever. */
 const own: readonly Row[] = [
   [
-    "two messages",
+    "two messages in a unary response",
     (id) => [good(id), data(id, packed("m")), data(id, packed("m")), end(id, ok)],
     status.UNIMPLEMENTED,
     "Too many responses received",
   ],
   [
-    "an answer that is no gRPC",
+    "a response that is not gRPC",
     (id) => [
       headers(id, [
         [":status", "200"],
@@ -189,39 +189,39 @@ const own: readonly Row[] = [
     "the response is not gRPC: its content-type is text/html",
   ],
   [
-    "a compressed message",
+    "an unexpectedly compressed message",
     (id) => [good(id), data(id, packed("m", true)), end(id, ok)],
     status.INTERNAL,
     "the response is compressed, but the call does not allow that",
   ],
   [
-    "a message that is cut off",
+    "a truncated message",
     (id) => [good(id), data(id, packed("m").subarray(0, 5)), end(id, ok)],
     status.INTERNAL,
     "the response is incomplete",
   ],
   [
-    "a status that does not exist",
+    "an unknown grpc-status",
     (id) => [end(id, ...goodHead, ["grpc-status", "99"])],
     status.UNKNOWN,
     "unknown grpc-status 99: ",
   ],
   [
-    "a head that is none",
+    "response headers without :status",
     (id) => [headers(id, [["content-type", "application/grpc"]])],
     status.INTERNAL,
     "the response violates HTTP/2",
   ],
 ];
 
-describe("a call fails with the expected gRPC status after", () => {
-  it.each(shared)("%s, as with grpc-js", async (_name, frames, code, details) => {
+describe("the gRPC client", () => {
+  it.each(shared)("fails like grpc-js on %s", async (_name, frames, code, details) => {
     scripted.reply = (id) => Buffer.concat(frames(id));
     expect(await ours()).toMatchObject({ code, details });
     expect(await theirs()).toMatchObject({ code });
   });
 
-  it.each(own)("%s", async (_name, frames, code, details) => {
+  it.each(own)("fails with the right status on %s", async (_name, frames, code, details) => {
     scripted.reply = (id) => Buffer.concat(frames(id));
     expect(await ours()).toMatchObject({ code, details });
   });
@@ -232,7 +232,7 @@ describe("an idle connection", () => {
     // The operating system knows at once, but the client's event loop has not noticed yet.
     ["was reset", (socket: Socket): unknown => socket.resetAndDestroy()],
     ["was closed", (socket: Socket): unknown => once(socket.end(), "close")],
-  ])("that %s by the server does not fail the next call", async (_name, endIt) => {
+  ])("does not fail the next call if it %s by the server", async (_name, endIt) => {
     scripted.reply = (id) => Buffer.concat([good(id), data(id, packed("m")), end(id, ok)]);
     const client = newClient();
     sockets.clear();

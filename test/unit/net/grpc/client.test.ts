@@ -217,9 +217,9 @@ describe("a server that limits concurrent streams", () => {
   });
 
   it.each([
-    { name: "has no limit if it sets none", settings: [[], []], expected: 300 },
+    { name: "gets all calls if it sets no limit", settings: [[], []], expected: 300 },
     { name: "can set a limit later", settings: [[], [250]], expected: 250 },
-    { name: "keeps its limit if later settings have none", settings: [[150], []], expected: 150 },
+    { name: "keeps its limit if SETTINGS omit it", settings: [[150], []], expected: 150 },
   ])("$name", async ({ settings: [first, later], expected }) => {
     const settingsOf = (limits: readonly number[] = []): Buffer =>
       settingsFrame(limits.map((limit) => [settingId.streamsCountMax, limit]));
@@ -262,7 +262,7 @@ describe("a server that shuts down", () => {
     expect(first?.socket.destroyed).toBe(true);
   });
 
-  it("between calls causes no failure, because the client reconnects", async () => {
+  it("causes no failure between calls, because the client reconnects", async () => {
     server.reply = echoed;
     expect(await ask("a")).toBe("a");
     server.link.socket.push(null);
@@ -273,14 +273,14 @@ describe("a server that shuts down", () => {
     expect(server.links).toHaveLength(3);
   });
 
-  it("with a connection reset fails the running call at once with UNAVAILABLE", async () => {
+  it("fails the running call at once with UNAVAILABLE if it resets the connection", async () => {
     const asked = ask();
     await settled();
     server.link.socket.destroy(new Error("read ECONNRESET"));
     expect(await asked).toBe("UNAVAILABLE: read ECONNRESET");
   });
 
-  it("on every new connection fails the waiting calls with UNAVAILABLE", async () => {
+  it("fails waiting calls with UNAVAILABLE if it sends GOAWAY on every connection", async () => {
     const away = goAwayFrame(0, errorCode.none, "");
     server.greeting = Buffer.concat([settingsFrame([[settingId.streamsCountMax, 0]]), away]);
     const asked = [ask(), ask()];
@@ -317,9 +317,9 @@ describe("after a call times out", () => {
   });
 
   it.each([
-    ["one that nobody takes", connectMsMax, false],
-    ["one that is taken and silent", firstResponseMsMax, true],
-  ])("a connection is kept until its own timeout: %s", async (_name, patienceMs, isTaken) => {
+    ["a pending connection", connectMsMax, false],
+    ["an accepted but silent connection", firstResponseMsMax, true],
+  ])("%s is kept until the connection's timeout", async (_name, patienceMs, isTaken) => {
     server.isThere = isTaken;
     server.greeting = Buffer.alloc(0);
     const linksCounts: number[] = [];

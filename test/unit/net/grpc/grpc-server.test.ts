@@ -66,11 +66,11 @@ describe("a request", () => {
   });
 
   it.each<readonly [string, Buffer, number]>([
-    ["without a message", Buffer.alloc(0), status.UNIMPLEMENTED],
-    ["with two messages", Buffer.concat([framed(Buffer.alloc(1)), framed(Buffer.alloc(1))]), 12],
-    ["with half a message", framed(Buffer.alloc(9)).subarray(0, 9), status.INTERNAL],
-    ["that announces more than is allowed", Buffer.from([0, 0xff, 0, 0, 0]), 8],
-  ])("%s is refused", async (_how, body, code) => {
+    ["has no message", Buffer.alloc(0), status.UNIMPLEMENTED],
+    ["has two messages", Buffer.concat([framed(Buffer.alloc(1)), framed(Buffer.alloc(1))]), 12],
+    ["has a truncated message", framed(Buffer.alloc(9)).subarray(0, 9), status.INTERNAL],
+    ["announces an oversized message", Buffer.from([0, 0xff, 0, 0, 0]), 8],
+  ])("is rejected if it %s", async (_how, body, code) => {
     client.send(grpcRequest(1, "One"), data(1, body, true));
     expect(await endOf(1)).toMatchObject({ ":status": "200", "grpc-status": String(code) });
   });
@@ -100,11 +100,11 @@ describe("a request", () => {
   });
 
   it.each<readonly [string, string, Buffer, number]>([
-    ["in a way that is not known", "br", Buffer.alloc(9), status.UNIMPLEMENTED],
-    ["and broken", "gzip", Buffer.alloc(9), status.INTERNAL],
-    ["to hide its size", "gzip", gzipSync(Buffer.alloc(requestBytesMax + 1)), 8],
-    ["without a name for it", "identity", Buffer.alloc(9), status.INTERNAL],
-  ])("compressed %s is refused", async (_how, encoding, bytes, code) => {
+    ["has an unknown encoding", "br", Buffer.alloc(9), status.UNIMPLEMENTED],
+    ["is corrupt", "gzip", Buffer.alloc(9), status.INTERNAL],
+    ["expands beyond the size limit", "gzip", gzipSync(Buffer.alloc(requestBytesMax + 1)), 8],
+    ["is declared as identity", "identity", Buffer.alloc(9), status.INTERNAL],
+  ])("is rejected if its compressed message %s", async (_how, encoding, bytes, code) => {
     const body = data(1, framed(bytes, true), true);
     client.send(grpcRequest(1, "One", [["grpc-encoding", encoding]]), body);
     const end = await endOf(1);
@@ -114,12 +114,12 @@ describe("a request", () => {
   });
 });
 
-describe("a deadline", () => {
+describe("the grpc-timeout header", () => {
   it.each([
     ["2S", 2000],
     ["1500m", 1500],
     ["3000000u", 3000],
-  ])("of %s ends a call that is not answered by then", async (timeout, ms) => {
+  ])("ends an unanswered call after %s (%i ms)", async (timeout, ms) => {
     let over = false;
     const begun = new Promise<void>((resolve) => {
       service.handlers.one = (call) => {
@@ -146,7 +146,7 @@ describe("a deadline", () => {
     ["2M", 120_000],
     ["3H", 10_800_000],
     ["500000n", 0.5],
-  ])("of %s is converted to the right time in milliseconds", async (timeout, ms) => {
+  ])("converts %s to %d ms", async (timeout, ms) => {
     let deadlineMs: unknown;
     service.handlers.one = (call, respond) => {
       deadlineMs = call.getDeadline();
@@ -157,7 +157,7 @@ describe("a deadline", () => {
     expect(deadlineMs).toBe(clock.wallMs() + ms);
   });
 
-  it("of 99999999 hours is accepted, and a malformed timeout is rejected", async () => {
+  it("is accepted with 99999999 hours, and rejected if it is malformed", async () => {
     const body = (id: number): Buffer => data(id, framed(nothing), true);
     client.send(grpcRequest(1, "One", [["grpc-timeout", "99999999H"]]), body(1));
     expect((await endOf(1))["grpc-status"]).toBe("0");
@@ -167,21 +167,21 @@ describe("a deadline", () => {
 });
 
 describe("a client", () => {
-  it("that sends a non-gRPC content type gets HTTP status 415 and an explanation", async () => {
+  it("gets HTTP status 415 and an explanation for a non-gRPC content type", async () => {
     client.send(request(1, true, [["content-type", "application/json"]]));
     expect(await client.body(1)).toContain("gRPC");
     const head = client.frames.find(({ type }) => type === frameType.headers);
     expect(client.fields(head?.payload ?? nothing)).toMatchObject({ ":status": "415" });
   });
 
-  it("that speaks no HTTP/2 is disconnected", async () => {
+  it("is disconnected if it does not use HTTP/2", async () => {
     const other = new RawClient(service.port);
     other.send(Buffer.from("GET / HTTP/1.1\r\n\r\n"));
     expect(await other.goAwayCode()).toBe(1);
     expect(service.misbehaviours).toEqual(["this is not HTTP/2"]);
   });
 
-  it("that resets a call gets no response, and the handler gets a cancelled event", async () => {
+  it("gets no response after it resets a call, and the handler is cancelled", async () => {
     const gone = new Promise<void>((resolve) => {
       service.handlers.one = (call, respond) => {
         call.on("cancelled", () => {

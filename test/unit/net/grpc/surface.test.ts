@@ -121,7 +121,7 @@ describe("the server", () => {
     }
   });
 
-  it("grpc-js leaks handler error text: a client does not see what a handler threw", async () => {
+  it("hides the text of a handler's exception from the client", async () => {
     const { one } = service.handlers;
     const fail = (): never => {
       throw new Error("canary");

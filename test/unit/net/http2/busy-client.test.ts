@@ -86,12 +86,12 @@ function givenUp(first: number, count: number): Buffer {
   return Buffer.concat(calls);
 }
 
-describe("a client that cancels calls at a rate of", () => {
+describe("a client that cancels many calls", () => {
   it.each([
-    ["10 000 in half a minute", 30, 334],
-    ["9000 at once", 1, 9000],
-    ["2000 a second for long", 10, 2000],
-  ])("%s keeps its other calls and its watch", async (_name, seconds, perSecond) => {
+    ["10,000 calls in 30 s", 30, 334],
+    ["9000 calls at once", 1, 9000],
+    ["2000 calls per second for 10 s", 10, 2000],
+  ])("keeps its other calls and its watch if it cancels %s", async (_name, seconds, perSecond) => {
     const client = new MemoryClient();
     await client.send(request(1, true, [], silent));
     let id = 3;
@@ -106,7 +106,7 @@ describe("a client that cancels calls at a rate of", () => {
     expect(server.openCount).toBe(1);
   });
 
-  it("more than the RST_STREAM limit is disconnected, and the error names the limit", async () => {
+  it("is disconnected above the RST_STREAM limit, and the error names the limit", async () => {
     const client = new MemoryClient();
     const { burst } = limits.frameAllowances.reset;
     await client.send(givenUp(1, burst + 1));
@@ -158,7 +158,7 @@ describe("a client that gets large answers", () => {
 });
 
 describe("a client that stops reading one response", () => {
-  it("has only that stream reset, and keeps its other calls", async () => {
+  it("loses only that stream, and keeps its other calls", async () => {
     const client = new MemoryClient([[settingId.initialWindowBytes, 0]]);
     await client.send(request(1, true, [], silent), request(3, true));
     for (let ms = 0; ms <= limits.responseUnreadMsMax; ms += limits.sweepMs) {

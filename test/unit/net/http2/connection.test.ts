@@ -140,10 +140,10 @@ describe("a connection", () => {
   });
 
   describe.each([
-    ["the server stops", {}, 0],
-    ["it reaches its maximum age", { ageMsMax: 3000 }, 4000],
-    ["it was idle for too long", { idleMsMax: 3000 }, 3000],
-  ])("closes when %s", (_name, limits, waitMs) => {
+    ["a server stop", {}, 0],
+    ["the maximum connection age", { ageMsMax: 3000 }, 4000],
+    ["the idle timeout", { idleMsMax: 3000 }, 3000],
+  ])("graceful shutdown caused by %s", (_name, limits, waitMs) => {
     beforeEach(async () => {
       client.close();
       await server.close();
@@ -155,7 +155,7 @@ describe("a connection", () => {
       await client.find(({ type }) => type === frameType.goAway);
     });
 
-    it("after it has served the requests in progress", async () => {
+    it("closes after it has served the requests in progress", async () => {
       expect(client.lastStreams).toEqual([streamIdMax]);
       client.send(request(1, true), request(3, false), client.pong());
       expect(await client.body(1)).toBe("/echo");
@@ -170,13 +170,13 @@ describe("a connection", () => {
       expect(server.failures).toEqual([]);
     });
 
-    it("as soon as an idle client has acknowledged the shutdown ping", async () => {
+    it("closes as soon as an idle client has acknowledged the shutdown ping", async () => {
       client.send(client.pong());
       await client.find(() => false);
       expect(client.lastStreams).toEqual([streamIdMax, 0]);
     });
 
-    it("after a timeout if the client does not acknowledge the shutdown ping", async () => {
+    it("closes after a timeout if the client does not acknowledge the shutdown ping", async () => {
       server.clock.advanceSync(testLimits.keepaliveTimeoutMs + sweepMs);
       await client.find(() => false);
       expect(client.lastStreams).toEqual([streamIdMax, 0]);

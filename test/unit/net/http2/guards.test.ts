@@ -69,18 +69,18 @@ const { burst: emptyFrames } = limits.frameAllowances.emptyData;
 const { burst: others } = limits.frameAllowances.other;
 const block = encodeHeaders(requestHeaders);
 
-/** [what the client does, the frames, and one more that is too much, error code] */
+/** [limited resource, frames up to the limit, a frame beyond it, error code] */
 const floods: readonly (readonly [string, () => Buffer, Buffer, number])[] = [
-  ["pings", () => times(pings, () => ping), ping, errorCode.enhanceYourCalm],
+  ["PING frames", () => times(pings, () => ping), ping, errorCode.enhanceYourCalm],
   [
-    "changes its settings",
+    "SETTINGS frames",
     // The first ones were its greeting.
     () => times(settings - 1, () => settingsFrame([])),
     settingsFrame([]),
     errorCode.enhanceYourCalm,
   ],
   [
-    "resets what it asks for",
+    "RST_STREAM frames",
     () =>
       times(resets, (n) =>
         Buffer.concat([request(2 * n + 1, false), resetFrame(2 * n + 1, errorCode.cancel)]),
@@ -89,31 +89,31 @@ const floods: readonly (readonly [string, () => Buffer, Buffer, number])[] = [
     errorCode.enhanceYourCalm,
   ],
   [
-    "sends window updates",
+    "WINDOW_UPDATE frames",
     () => times(windowUpdates, () => windowUpdateFrame(0, 1)),
     windowUpdateFrame(0, 1),
     errorCode.enhanceYourCalm,
   ],
   [
-    "sends empty data",
+    "empty DATA frames",
     () => Buffer.concat([request(1, false), times(emptyFrames, () => frame(0, 0, 1))]),
     frame(frameType.data, 0, 1),
     errorCode.enhanceYourCalm,
   ],
   [
-    "sends priorities",
+    "PRIORITY frames",
     () => times(others, () => frame(frameType.priority, 0, 1, Buffer.alloc(5))),
     frame(frameType.priority, 0, 1, Buffer.alloc(5)),
     errorCode.enhanceYourCalm,
   ],
   [
-    "sends frames of unknown types",
+    "frames of unknown types",
     () => times(others, () => frame(0xfa, 0, 0)),
     frame(0xfa, 0, 0),
     errorCode.enhanceYourCalm,
   ],
   [
-    "sends a header block in tiny pieces",
+    "CONTINUATION frames",
     () =>
       Buffer.concat([
         frame(frameType.headers, 0, 1, block),
@@ -123,7 +123,7 @@ const floods: readonly (readonly [string, () => Buffer, Buffer, number])[] = [
     errorCode.enhanceYourCalm,
   ],
   [
-    "sends a header block without end",
+    "the size of a header block",
     () =>
       Buffer.concat([
         frame(frameType.headers, 0, 1, Buffer.alloc(limits.frameBytesMax)),
@@ -133,28 +133,28 @@ const floods: readonly (readonly [string, () => Buffer, Buffer, number])[] = [
     errorCode.enhanceYourCalm,
   ],
   [
-    "opens a window wider than there can be",
+    "the flow-control window",
     () => windowUpdateFrame(0, limits.windowBytesMax - limits.windowBytesDefault),
     windowUpdateFrame(0, 1),
     errorCode.flowControl,
   ],
   [
-    "has the table of headers grow",
+    "the size of the HPACK table",
     // A new size of 4096 bytes is allowed, one more is not.
     () => frame(frameType.headers, 5, 1, Buffer.concat([Buffer.from([0x3f, 0xe1, 0x1f]), block])),
     frame(frameType.headers, 5, 3, Buffer.concat([Buffer.from([0x3f, 0xe2, 0x1f]), block])),
     errorCode.compression,
   ],
   [
-    "sends a frame that is too large",
+    "the size of a frame",
     () => nothing,
     new FrameWriter(9).head(limits.frameBytesMax + 1, frameType.data, 0, 1).done(),
     errorCode.frameSize,
   ],
 ];
 
-describe.each(floods)("a client that %s", (_name, allowed, tooMuch, code) => {
-  it("is served up to the limit and disconnected beyond it", async () => {
+describe.each(floods)("the limit on %s", (_name, allowed, tooMuch, code) => {
+  it("disconnects a client only when it exceeds the limit", async () => {
     const client = greeted();
     client.send(allowed());
     await server.hasRead(client.socket);
@@ -166,8 +166,8 @@ describe.each(floods)("a client that %s", (_name, allowed, tooMuch, code) => {
   });
 });
 
-describe("a client that is slow", () => {
-  it("to send its initial SETTINGS is disconnected", async () => {
+describe("a slow client", () => {
+  it("is disconnected if it does not send its initial SETTINGS in time", async () => {
     const client = new RawClient(server.port);
     clients.push(client);
     client.send(preface);
@@ -179,7 +179,7 @@ describe("a client that is slow", () => {
     expect(await client.goAwayCode()).toBe(errorCode.enhanceYourCalm);
   });
 
-  it("to finish the headers of a request is disconnected", async () => {
+  it("is disconnected if it does not finish the headers of a request in time", async () => {
     const client = greeted();
     client.send(frame(frameType.headers, frameFlag.none, 1, block));
     await server.hasRead(client.socket);
@@ -190,7 +190,7 @@ describe("a client that is slow", () => {
     expect(await client.goAwayCode()).toBe(errorCode.enhanceYourCalm);
   });
 
-  it("to send a request body has only that stream reset", async () => {
+  it("loses only the affected stream if it does not send a request body in time", async () => {
     const client = greeted();
     client.send(request(1, false));
     await server.hasRead(client.socket);
@@ -205,7 +205,7 @@ describe("a client that is slow", () => {
     expect(await client.body(3)).toBe("/echo");
   });
 
-  it("to read a response has only that stream reset and released", async () => {
+  it("loses only the affected stream if it does not read a response in time", async () => {
     const client = greeted([[settingId.initialWindowBytes, 0]]);
     client.send(request(1, true));
     await client.find(({ type }) => type === frameType.headers);
@@ -221,7 +221,7 @@ describe("a client that is slow", () => {
     expect(await client.body(3)).toBe("/echo");
   });
 
-  it("to answer a keepalive ping is disconnected", async () => {
+  it("is disconnected if it does not answer a keepalive ping in time", async () => {
     const client = greeted();
     await server.hasRead(client.socket);
     server.clock.advanceSync(testLimits.keepaliveIntervalMs);
@@ -234,7 +234,7 @@ describe("a client that is slow", () => {
 });
 
 describe("a client that requests too much at once", () => {
-  it("has streams above the limit refused", async () => {
+  it("gets REFUSED_STREAM for streams above the limit", async () => {
     const client = greeted();
     const { streamsCountMax } = testLimits;
     client.send(times(streamsCountMax + 1, (n) => request(2 * n + 1, false)));
@@ -245,7 +245,7 @@ describe("a client that requests too much at once", () => {
     expect(await client.body(2 * streamsCountMax + 3)).toBe("/echo");
   });
 
-  it("has a stream reset whose small header block decodes to a huge header list", async () => {
+  it("gets RST_STREAM if a small header block decodes to a huge header list", async () => {
     const client = greeted();
     const value = Buffer.from("x".repeat(3000));
     // A field that is remembered, and then named by one byte a time.
@@ -257,7 +257,7 @@ describe("a client that requests too much at once", () => {
     expect(await client.body(3)).toBe("/echo");
   });
 
-  it("has a stream reset whose body exceeds the memory limit, and keeps the others", async () => {
+  it("gets RST_STREAM only for the stream whose body exceeds the memory limit", async () => {
     const client = greeted([[settingId.initialWindowBytes, testLimits.heldBytesMax]]);
     client.send(windowUpdateFrame(0, testLimits.heldBytesMax));
     const data = Buffer.alloc(limits.frameBytesMax);
@@ -274,7 +274,7 @@ describe("a client that requests too much at once", () => {
     expect(await client.body(11)).toBe("again");
   });
 
-  it("has a stream reset that sends more than its flow-control window", async () => {
+  it("gets RST_STREAM if it exceeds the flow-control window of a stream", async () => {
     const client = greeted();
     const data = Buffer.alloc(limits.frameBytesMax);
     client.send(request(1, false));

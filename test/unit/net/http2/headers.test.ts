@@ -22,7 +22,7 @@ function fieldsOf(decoder: HeaderDecoder, hex: string): readonly Header[] {
   return fields.map(({ name, value }) => [name, value]);
 }
 
-describe("the decoder", () => {
+describe("the HPACK decoder", () => {
   it("reads the requests of RFC 7541, C.4, where later ones refer to earlier ones", () => {
     const decoder = new HeaderDecoder();
     const first = fieldsOf(decoder, "8286 8441 8cf1 e3c2 e5f2 3a6b a0ab 90f4 ff");
@@ -45,15 +45,15 @@ describe("the decoder", () => {
   });
 
   it.each([
-    ["a field that does not exist", "be"],
+    ["an index beyond the table", "be"],
     ["index 0", "80"],
-    ["a text that is cut off", "400a61"],
-    ["a number is too long", "ffffffffffffff"],
-    ["a new size of the table behind a field", "8220"],
-    ["a table that is too large", "3fe21f"],
-    ["padding of a whole byte", "40 82 1f ff 00"],
-    ["padding that is no padding", "40 81 18 00"],
-    ["the end of a text within it", "40 84 ffffffff 00"],
+    ["a truncated string", "400a61"],
+    ["an overlong integer", "ffffffffffffff"],
+    ["a table size update after a field", "8220"],
+    ["a table size above the limit", "3fe21f"],
+    ["a whole byte of Huffman padding", "40 82 1f ff 00"],
+    ["Huffman padding with zero bits", "40 81 18 00"],
+    ["the EOS symbol inside a string", "40 84 ffffffff 00"],
   ])("refuses %s", (_what, hex) => {
     expect(() => fieldsOf(new HeaderDecoder(), hex)).toThrow("header block");
   });
@@ -70,7 +70,7 @@ describe("the decoder", () => {
   });
 });
 
-describe("a request head", () => {
+describe("the header block of a request", () => {
   const good: readonly Header[] = requestHeaders;
   function read(headers: readonly Header[]): unknown {
     const block = encodeHeaders(headers);
@@ -98,21 +98,21 @@ describe("a request head", () => {
   it.each<readonly [string, readonly Header[]]>([
     ["without a path", good.slice(0, 2)],
     ["with an empty path", [...good.slice(0, 2), [":path", ""]]],
-    ["with a method twice", [...good, [":method", "GET"]]],
-    ["with an unknown pseudo-field", [...good, [":other", "x"]]],
-    ["with a pseudo-field behind others", [["a", "b"], ...good]],
-    ["with capitals", [...good, ["Name", "x"]]],
-    ["with a line break", [...good, ["name", "x\r\ny"]]],
-    ["of HTTP/1", [...good, ["connection", "close"]]],
-    ["with another te", [...good, ["te", "gzip"]]],
-    ["with a length that is none", [...good, ["content-length", "1e3"]]],
+    ["with a duplicate :method", [...good, [":method", "GET"]]],
+    ["with an unknown pseudo-header", [...good, [":other", "x"]]],
+    ["with a pseudo-header after a regular header", [["a", "b"], ...good]],
+    ["with an upper-case header name", [...good, ["Name", "x"]]],
+    ["with a line break in a value", [...good, ["name", "x\r\ny"]]],
+    ["with an HTTP/1 connection header", [...good, ["connection", "close"]]],
+    ["with a te header other than trailers", [...good, ["te", "gzip"]]],
+    ["with an invalid content-length", [...good, ["content-length", "1e3"]]],
   ])("is malformed %s", (_how, headers) => {
     expect(read(good)).toMatchObject({ method: "POST", path: "/echo" });
     expect(read(headers)).toBe("malformed");
   });
 });
 
-describe("a request head that differs from the previous one in one value", () => {
+describe("a header block that differs from the cached one in one value", () => {
   const all: readonly Header[] = [
     [":method", "PUT"],
     [":scheme", "http"],
@@ -140,13 +140,13 @@ describe("a request head that differs from the previous one in one value", () =>
   }
 
   it.each<readonly [string, number, string, object | string]>([
-    ["another time", 5, "499m", { path: "/a", method: "PUT", contentLength: 5 }],
-    ["another path", 2, "/b", { path: "/b", method: "PUT", contentLength: 5 }],
-    ["another length", 3, "7", { path: "/a", contentLength: 7 }],
-    ["a length that is none", 3, "x", "malformed"],
-    ["another te", 4, "gzip", "malformed"],
-    ["a line break", 5, "1\r\n", "malformed"],
-  ])("is parsed and validated normally: %s", (_what, at, value, expected) => {
+    ["parsed with its new grpc-timeout", 5, "499m", { path: "/a", method: "PUT", contentLength: 5 }],
+    ["parsed with its new path", 2, "/b", { path: "/b", method: "PUT", contentLength: 5 }],
+    ["parsed with its new content-length", 3, "7", { path: "/a", contentLength: 7 }],
+    ["rejected for an invalid content-length", 3, "x", "malformed"],
+    ["rejected for an invalid te header", 4, "gzip", "malformed"],
+    ["rejected for a line break in the value", 5, "1\r\n", "malformed"],
+  ])("is %s", (_what, at, value, expected) => {
     const head = readAfter(at, value);
     if (typeof expected === "string") expect(head).toBe(expected);
     else expect(head).toMatchObject(expected);

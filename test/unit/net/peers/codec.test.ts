@@ -30,8 +30,8 @@ function refusedField(run: () => unknown): unknown {
   return undefined;
 }
 
-describe("peer messages", () => {
-  it("of every kind survive a round trip", () => {
+describe("the codec of Raft messages", () => {
+  it("round-trips every kind of message", () => {
     fc.assert(
       fc.property(fc.array(anyMessage, { maxLength: 20 }), (messages) => {
         expect(comparable(throughWire(messages))).toEqual(comparable(messages));
@@ -40,7 +40,7 @@ describe("peer messages", () => {
     );
   });
 
-  it("that reject a vote are decoded without a commit position if it is absent or 0", () => {
+  it("decodes a vote rejection without a commit index if that is absent or 0", () => {
     const refusal: Message = { from: 1, to: 2, term: 3, kind: "voteResponse", reject: true };
     expect(throughWire([refusal])).toEqual([refusal]);
     const nothing: Message = { ...refusal, commit: 0, commitTerm: 0 };
@@ -52,45 +52,45 @@ describe("peer messages", () => {
   const append: RaftMessage = { ...good, kind: "KIND_APPEND", log_index: 7, log_term: 1 };
   const many = Array.from({ length: membersCountMax + 1 }, (_, n) => n + 1);
   it.each<[string, RaftMessage, string | undefined]>([
-    ["as it should be", good, undefined],
-    ["from nobody", { ...good, from: 0 }, "from"],
-    ["to nobody", { ...good, to: 0 }, "to"],
-    ["an id beyond safe integers", { ...good, from: 2 ** 60 }, "from"],
-    ["a term beyond safe integers", { ...good, term: 2 ** 53 }, "term"],
-    ["a commit beyond safe integers", { ...good, commit: 2 ** 60 }, "commit"],
-    ["a context beyond safe integers", { ...good, context: 2 ** 60 }, "context"],
-    ["no kind", { ...good, kind: "KIND_UNSPECIFIED" }, "kind"],
-    ["a kind of the future", { ...good, kind: 99 as 0 }, "kind"],
-    ["proposals, which go another way", { ...good, kind: "KIND_PROPOSE" }, "kind"],
-    ["a snapshot without its description", { ...good, kind: "KIND_SNAPSHOT" }, "snapshot"],
+    ["accepts a valid heartbeat", good, undefined],
+    ["rejects the sender ID 0", { ...good, from: 0 }, "from"],
+    ["rejects the receiver ID 0", { ...good, to: 0 }, "to"],
+    ["rejects a sender ID that is not a safe integer", { ...good, from: 2 ** 60 }, "from"],
+    ["rejects a term that is not a safe integer", { ...good, term: 2 ** 53 }, "term"],
+    ["rejects a commit index that is not a safe integer", { ...good, commit: 2 ** 60 }, "commit"],
+    ["rejects a context that is not a safe integer", { ...good, context: 2 ** 60 }, "context"],
+    ["rejects a message without a kind", { ...good, kind: "KIND_UNSPECIFIED" }, "kind"],
+    ["rejects an unknown message kind", { ...good, kind: 99 as 0 }, "kind"],
+    ["rejects a proposal in the Raft stream", { ...good, kind: "KIND_PROPOSE" }, "kind"],
+    ["rejects a snapshot without metadata", { ...good, kind: "KIND_SNAPSHOT" }, "snapshot"],
     [
-      "a snapshot of too many members",
+      "rejects a snapshot with too many voters",
       { ...good, kind: "KIND_SNAPSHOT", snapshot: { log_index: 1, term: 1, voters: many } },
       "voters",
     ],
     [
-      "a snapshot with member 0",
+      "rejects a snapshot with the member ID 0",
       { ...good, kind: "KIND_SNAPSHOT", snapshot: { log_index: 1, term: 1, learners: [0] } },
       "learners",
     ],
-    ["entries in order", { ...append, entries: [entry, { ...entry, log_index: 9 }] }, undefined],
+    ["accepts consecutive entries", { ...append, entries: [entry, { ...entry, log_index: 9 }] }, undefined],
     [
-      "entries with a gap",
+      "rejects entries with a gap",
       { ...append, entries: [{ ...entry, log_index: 9 }] },
       "entries.log_index",
     ],
-    ["entries twice", { ...append, entries: [entry, entry] }, "entries.log_index"],
+    ["rejects duplicate entries", { ...append, entries: [entry, entry] }, "entries.log_index"],
     [
-      "an entry of an unknown kind",
+      "rejects an entry of an unknown kind",
       { ...append, entries: [{ ...entry, kind: 2 }] },
       "entries.kind",
     ],
-    ["an entry's term", { ...append, entries: [{ ...entry, term: 2 ** 60 }] }, "entries.term"],
-  ])("are accepted, or rejected with the name of the invalid field: %s", (_, message, field) => {
+    ["rejects an entry whose term is not a safe integer", { ...append, entries: [{ ...entry, term: 2 ** 60 }] }, "entries.term"],
+  ])("%s", (_, message, field) => {
     expect(refusedField(() => receive([message]))).toBe(field);
   });
 
-  it("are rejected as a whole frame if one is invalid or there are too many", () => {
+  it("rejects a whole frame if it has an invalid message or too many messages", () => {
     expect(refusedField(() => receive([good, { ...good, to: 0 }]))).toBe("to");
     const full = Array.from({ length: frameMessagesMax }, () => good);
     expect(receive(full)).toHaveLength(frameMessagesMax);

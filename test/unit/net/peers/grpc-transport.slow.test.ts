@@ -88,13 +88,13 @@ function heartbeat(commit: number): Message {
   return { kind: "heartbeat", from: 1, to: 2, term: 1, commit, readRound: 0 };
 }
 
-describe("a probe of another service", () => {
+describe("a probe of a port that is not a Raft port", () => {
   it.each([
-    ["a data node", "the gRPC port of a master or data node", devnodePort],
-    ["an API port of a master", "the gRPC port of a master or data node", apiPort],
-    ["an HTTP port", "an HTTP port", httpPort],
-    ["an unused port", undefined, unusedPort],
-  ])("identifies the service, if any, at %s", async (_name, service, open) => {
+    ["recognizes the gRPC port of a data node", "the gRPC port of a master or data node", devnodePort],
+    ["recognizes the gRPC port of a master", "the gRPC port of a master or data node", apiPort],
+    ["recognizes an HTTP port", "an HTTP port", httpPort],
+    ["names no service at an unused port", undefined, unusedPort],
+  ])("%s", async (_name, service, open) => {
     const { one } = await members.pair();
     const port = await open();
     const probing = one.transport.probe(`127.0.0.1:${String(port)}`, 2000);
@@ -171,9 +171,9 @@ describe("a member that restarts at new addresses", () => {
 });
 
 describe.each([
-  ["gRPC streams alone", false],
-  ["plain connections beside gRPC streams", true],
-])("members over %s", (_, isPlain) => {
+  ["gRPC only", false],
+  ["gRPC and direct TCP", true],
+])("Raft members (%s)", (_, isPlain) => {
   const listen = (memberId: number, address: string, bootCount = 1): Promise<Peer> =>
     members.listen(memberId, address, { bootCount, direct: isPlain });
   const pair = (): ReturnType<typeof members.pair> => members.pair({ direct: isPlain });
@@ -333,7 +333,7 @@ describe.each([
     expect(warnings).toEqual([]);
   });
 
-  it("give the reason for a rejected hello: wrong cluster, wrong receiver, older disk", async () => {
+  it("explain a rejected handshake: wrong cluster, wrong receiver, older disk", async () => {
     const cluster = await formationOf(3);
     const two = await listen(2, addressOf(cluster, 1));
     two.transport.join(cluster);

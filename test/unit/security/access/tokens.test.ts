@@ -59,7 +59,7 @@ it("after a rotation, the old and the new secret are both valid until the overla
 describe("a jump of the wall clock", () => {
   const hourMs = 3_600_000;
 
-  it.each([hourMs, -hourMs])("by %d ms makes no secret expire early or late", (jumpMs) => {
+  it.each([hourMs, -hourMs])("does not change when secrets expire (jump of %d ms)", (jumpMs) => {
     const [old, young, other] = [newSecret(), newSecret(), newSecret()];
     const clock = new VirtualClock();
     const cluster = new StateFixture();
@@ -88,7 +88,7 @@ describe("a jump of the wall clock", () => {
     expect(reader.tokenOf(cluster.state, other).kind).toBe("caller");
   });
 
-  it("by more than a day counts as a suspended process, so tokens expire", () => {
+  it("counts as a suspended process if it exceeds a day, so tokens expire", () => {
     const secret = newSecret();
     const clock = new VirtualClock();
     const cluster = new StateFixture();

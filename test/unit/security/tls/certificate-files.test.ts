@@ -124,21 +124,21 @@ it("warns before a certificate expires, with the remaining time", async () => {
 
 const mistakes: readonly (readonly [string, RegExp, () => void])[] = [
   [
-    "a key that others may read",
+    "a key file that other users can read",
     /m1\/tls\.key: other users can read this key \(mode 644\); run: chmod 600 \//,
     () => {
       chmodSync(certificates.path("m1", "key"), 0o644);
     },
   ],
   [
-    "a key that is not there",
+    "a missing key file",
     /m1\/tls\.key \(tls\.key_file\): there is no such file; correct the path/,
     () => {
       rmSync(certificates.path("m1", "key"));
     },
   ],
   [
-    "a folder in the place of a certificate",
+    "a directory as the certificate file",
     /m1\/tls\.crt \(tls\.grpc\.cert_file\): it is a directory; use a file in it/,
     () => {
       rmSync(certificates.path("m1", "certificate"));
@@ -146,7 +146,7 @@ const mistakes: readonly (readonly [string, RegExp, () => void])[] = [
     },
   ],
   [
-    "a certificate of another role",
+    "a data node's certificate for a master",
     /m1\/tls\.crt: this is not the certificate of a master: it must contain the URI quidditch:\/\/c\/master/,
     () => {
       copyFileSync(
@@ -157,7 +157,7 @@ const mistakes: readonly (readonly [string, RegExp, () => void])[] = [
     },
   ],
   [
-    "a certificate that the others would not accept",
+    "a certificate from another CA with the same name",
     /m1\/tls\.crt: a different CA with the same name, CN=c authority, has issued this certificate/,
     () => {
       const [from, to] = ["stranger", "m1"] as const;
@@ -166,14 +166,14 @@ const mistakes: readonly (readonly [string, RegExp, () => void])[] = [
     },
   ],
   [
-    "an empty file",
+    "an empty certificate file",
     /m1\/tls\.crt: the file is empty; copy the file again/,
     () => {
       writeFileSync(certificates.path("m1", "certificate"), "");
     },
   ],
   [
-    "a list of revoked certificates that is none",
+    "a revocation list with an invalid serial number",
     /m1\/revoked\.txt:2: this line is not a hexadecimal serial number/,
     () => {
       writeFileSync(certificates.path("m1", "revoked"), "# numbers\nm2\n");

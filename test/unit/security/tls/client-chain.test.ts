@@ -40,17 +40,17 @@ const otherCa = newCertificate({ name: "root", isCa: true });
 const oldCa = newCertificate({ name: "old", isCa: true, issuer: rootCa, fromDays: -9, toDays: -1 });
 const node = client({ name: "n1", uri: "quidditch://c/node/n1" });
 const invalid: Readonly<Record<string, readonly MadeCertificate[]>> = {
-  "no certificate": [],
-  "a node": [node],
-  "a master": [client({ uri: "quidditch://c/master/m1" })],
-  "another cluster": [client({ uri: "quidditch://d/admin/ann" })],
-  "no role": [client({ uri: undefined })],
+  "an empty certificate chain": [],
+  "a data node's certificate": [node],
+  "a master's certificate": [client({ uri: "quidditch://c/master/m1" })],
+  "a certificate for another cluster": [client({ uri: "quidditch://d/admin/ann" })],
+  "a certificate without a role": [client({ uri: undefined })],
   "an expired certificate": [client({ fromDays: -9, toDays: -1 })],
-  "an expired issuer": [client({ issuer: oldCa }), oldCa],
-  "another CA with the same name": [client({ issuer: otherCa }), otherCa],
+  "a certificate from an expired CA": [client({ issuer: oldCa }), oldCa],
+  "a certificate from another CA with the same name": [client({ issuer: otherCa }), otherCa],
   "a self-signed certificate": [client({ issuer: undefined })],
   "a certificate that a node has signed": [client({ issuer: node }), node],
-  "a certificate for servers": [client({ extendedUsages: ["serverAuth"] })],
+  "a certificate that is only for serverAuth": [client({ extendedUsages: ["serverAuth"] })],
 };
 
 it.each(Object.entries(invalid))("rejects %s", (_, chain) => {

@@ -68,7 +68,7 @@ async function greeting(
 
 const placements: readonly (readonly [string, ca: string, chain: string])[] = [
   ["in the CA file", intermediateCa.cert, ""],
-  ["behind each certificate", rootCa.cert, intermediateCa.cert],
+  ["appended to each certificate", rootCa.cert, intermediateCa.cert],
 ];
 
 it.each(placements)("all clients connect if the intermediate CA is %s", async (_, ca, chain) => {
@@ -91,7 +91,7 @@ it.each(placements)("all clients connect if the intermediate CA is %s", async (_
 });
 
 const masters: readonly (readonly [string, MadeCertificate, chain: string, reason: RegExp])[] = [
-  ["from the same CA", master, intermediateCa.cert, /^the intermediate certificate is missing$/],
+  ["from the intermediate CA", master, intermediateCa.cert, /^the intermediate certificate is missing$/],
   ["from the root CA", masterCertificate(), "", /, or the intermediate certificate is missing$/],
 ];
 

@@ -48,7 +48,7 @@ function shownBy(caller: (typeof callers)[number]): Shown {
   return certificates.shown(caller === "no certificate" ? undefined : caller);
 }
 
-describe.each(["members", "gRPC", "HTTP"] as const)("the listener %s", (kind) => {
+describe.each(["members", "gRPC", "HTTP"] as const)("the %s port", (kind) => {
   const everybody = ["m2", "node", "client"];
   const rows: readonly (readonly [TlsMode, readonly string[]])[] = [
     ["off", ["plain text"]],
@@ -58,7 +58,7 @@ describe.each(["members", "gRPC", "HTTP"] as const)("the listener %s", (kind) =>
     ],
     ["required", kind === "members" ? ["m2"] : ["no certificate", ...everybody]],
   ];
-  it.each(rows)("in mode %s serves only %j", async (mode, served) => {
+  it.each(rows)("in TLS mode %s, serves only the callers %j", async (mode, served) => {
     const { port, protocol } = await started(kind, await daemon(mode));
     const outcomes = await Promise.all(
       callers.map(async (caller) => [caller, await knock(port, protocol, shownBy(caller))]),
@@ -115,15 +115,15 @@ describe("a secured listener", () => {
   });
 });
 
-describe("members", () => {
-  const rows: readonly (readonly [TlsMode, TlsMode, "secured" | "plain text" | "apart"])[] = [
+describe("TLS between members", () => {
+  const rows: readonly (readonly [TlsMode, TlsMode, "TLS" | "plain text" | "no connection"])[] = [
     ["off", "optional", "plain text"],
-    ["optional", "optional", "secured"],
-    ["optional", "required", "secured"],
-    ["required", "required", "secured"],
-    ["off", "required", "apart"],
+    ["optional", "optional", "TLS"],
+    ["optional", "required", "TLS"],
+    ["required", "required", "TLS"],
+    ["off", "required", "no connection"],
   ];
-  it.each(rows)("with the TLS modes %s and %s end up: %s", async (mode, other, how) => {
+  it.each(rows)("the modes %s and %s result in %s", async (mode, other, how) => {
     const logs = [new FakeLog(), new FakeLog()] as const;
     const one = await certificates.daemon(mode, { clock: systemClock, log: logs[0] });
     const two = await certificates.daemon(other, { clock: systemClock, log: logs[1] }, "m2");
@@ -134,7 +134,7 @@ describe("members", () => {
       ),
     );
     for (const { transport } of peers) transport.join(formation);
-    if (how === "apart") {
+    if (how === "no connection") {
       await eventually("a connection was refused", () =>
         logs[1].lines.some(({ fields }) => fields["reason"] === "it speaks plain text")
           ? true
@@ -151,7 +151,7 @@ describe("members", () => {
     expect(two.isUnsecuredMember("127.0.0.1")).toBe(how === "plain text");
   });
 
-  it("with different CAs each log that once, and connect when they trust both CAs", async () => {
+  it("members log a CA mismatch once, and connect when they trust both CAs", async () => {
     const strangers = new Certificates();
     ends.push(() => {
       strangers.remove();
@@ -197,7 +197,7 @@ describe("members", () => {
     ["required", "another CA"],
     ["required", "no TLS"],
     ["optional", "no TLS"],
-  ] as const)("in mode %s log nothing about a former address with %s", async (mode, other) => {
+  ] as const)("mode %s logs nothing if a peer's former address has %s", async (mode, other) => {
     const strangers = new Certificates();
     ends.push(() => {
       strangers.remove();
@@ -219,7 +219,7 @@ describe("members", () => {
     expect(tls.distrustedPeers).toEqual([]);
   });
 
-  it("do not fall back to plain text if the peer's certificate is revoked", async () => {
+  it("a member does not fall back to plain text if the peer's certificate is revoked", async () => {
     const log = new FakeLog();
     const one = await certificates.daemon("optional", { clock: systemClock, log });
     // Its certificate was revoked since, which this member knows and the other one does not.

@@ -55,183 +55,183 @@ const lockedKey = good.keys.privateKey
 /** With the reason, and a part of the advice or the command. */
 const unusable: readonly (readonly [name: string, files: Files, reason: RegExp, help: string])[] = [
   [
-    "without the extended key usage clientAuth",
+    "a certificate without the extended key usage clientAuth",
     filesOf(issued({ extendedUsages: ["serverAuth"] })),
     /tls\.crt: the certificate lacks the extended key usage clientAuth, which ports 9300/,
     command,
   ],
   [
-    "without the extended key usage serverAuth, and expired",
+    "an expired certificate without the extended key usage serverAuth",
     filesOf(issued({ extendedUsages: ["clientAuth"], ...past })),
     /tls\.crt: the certificate lacks the extended key usage serverAuth/,
     command,
   ],
   [
-    "from a CA without the extended key usage clientAuth",
+    "a certificate from a CA without the extended key usage clientAuth",
     issuedBy({ extendedUsages: ["serverAuth"] }),
     /its CA CN=ca lacks the extended key usage clientAuth/,
     command,
   ],
   [
-    "without the key usage digitalSignature",
+    "a certificate without the key usage digitalSignature",
     filesOf(issued({ keyUsages: ["crlSign"] })),
     /the key usage of this certificate or of its CA does not permit TLS/,
     command,
   ],
   [
-    "from a CA that ca_file does not have",
+    "a certificate from a CA that is not in ca_file",
     filesOf(issued({ issuer: strangeCa })),
     /the certificate of its issuer CN=stranger is missing: it is neither in this file nor in .*ca\.crt/,
     "if CN=stranger is an intermediate CA, append its certificate to this file",
   ],
   [
-    "from an earlier CA with the same name",
+    "a certificate from an earlier CA with the same name",
     { ca: newCa.cert },
     /a different CA with the same name, CN=root, has issued this certificate/,
     command,
   ],
   [
-    "with its root CA, which ca_file does not have",
+    "a certificate chain whose root CA is not in ca_file",
     withChain(strangeCa),
     /the CA CN=stranger has issued this certificate, and .*ca\.crt does not have that CA/,
     "add the CA to that file on every master",
   ],
   [
-    "in ca_file instead of its CA",
+    "a ca_file that has the master's certificate instead of the CA",
     { ca: good.cert },
     /the certificate of its issuer CN=root is missing/,
     "add it to",
   ],
   [
-    "without its intermediate certificate",
+    "a certificate without its intermediate certificate",
     filesOf(ofIntermediate),
     /the certificate of its issuer CN=intermediate is missing/,
     "append its certificate to this file",
   ],
   [
-    "from a CA without the key usage keyCertSign",
+    "a certificate from a CA without the key usage keyCertSign",
     issuedBy({ keyUsages: ["crlSign"] }),
     /CN=ca has issued this certificate, but it is not a CA: its key usage lacks keyCertSign/,
     "create a CA with this key usage",
   ],
   [
-    "that is self-signed",
+    "a self-signed certificate",
     filesOf(selfSigned),
     /the certificate is self-signed, and .*ca\.crt does not have it/,
     command,
   ],
   [
-    "with the key of another certificate",
+    "a key that belongs to another certificate",
     { key: selfSigned.key },
     /tls\.key is not the key of this certificate/,
     "copy the certificate and its key together",
   ],
   [
-    "behind its intermediate certificate",
+    "a certificate chain in the wrong order",
     { cert: intermediate.cert + ofIntermediate.cert, key: ofIntermediate.key },
     /the certificate of .*tls\.key comes after 1 other certificates/,
     "move it to the beginning of the file",
   ],
   [
-    "for another cluster",
+    "a certificate for another cluster",
     filesOf(issued({ uri: "quidditch://other/master/m1" })),
     /the certificate is for the cluster other, but cluster_name is c/,
     command,
   ],
   [
-    "for a data node",
+    "a certificate for a data node",
     filesOf(issued({ uri: "quidditch://c/node/m1" })),
     /this is not the certificate of a master: it must contain the URI quidditch:\/\/c\/master\/m1/,
     command,
   ],
   [
-    "without a role",
+    "a certificate without a role",
     filesOf(issued({ uri: undefined })),
     /this is not the certificate of a master/,
     command,
   ],
   [
-    "with a short key",
+    "a certificate with a 1024-bit RSA key",
     keyed(generateKeyPairSync("rsa", { modulusLength: 1024 })),
     /the key of this certificate or of its CA is too short/,
     "ECDSA P-256",
   ],
   [
-    "from a CA with a short key",
+    "a certificate from a CA with a 1024-bit RSA key",
     issuedBy({ keys: generateKeyPairSync("rsa", { modulusLength: 1024 }) }),
     /the key of this certificate or of its CA is too short/,
     "ECDSA P-256",
   ],
   [
-    "with a key that TLS 1.3 does not support",
+    "a key type that TLS 1.3 does not support",
     keyed(generateKeyPairSync("ec", { namedCurve: "secp256k1" })),
     /TLS 1\.3 does not support the type of its key/,
     "ECDSA P-256",
   ],
-  ["in an empty file", { cert: "" }, /tls\.crt: the file is empty/, "copy the file again"],
-  ["with an empty ca_file", { ca: "\n" }, /ca\.crt: the file is empty/, "copy the file again"],
+  ["an empty cert_file", { cert: "" }, /tls\.crt: the file is empty/, "copy the file again"],
+  ["an empty ca_file", { ca: "\n" }, /ca\.crt: the file is empty/, "copy the file again"],
   [
-    "in DER",
+    "a certificate in DER format",
     { cert: der(good.cert) },
     /tls\.crt: the file is not in PEM format, but binary/,
     "openssl x509 -inform der -in",
   ],
   [
-    "with a key in DER",
+    "a key in DER format",
     { key: der(good.key) },
     /tls\.key: the file is not in PEM format, but binary/,
     "openssl pkey -inform der -in",
   ],
   [
-    "that is written only in part",
+    "a truncated certificate",
     { cert: good.cert.slice(0, 300) },
     /tls\.crt: the file ends before the end of certificate 1/,
     "copy the file again",
   ],
   [
-    "with intermediate certificates that are written only in part",
+    "a truncated intermediate certificate",
     { cert: good.cert + intermediate.cert.slice(0, 300) },
     /tls\.crt: the file ends before the end of certificate 2/,
     "copy the file again",
   ],
   [
-    "with a ca_file that is written only in part",
+    "a truncated ca_file",
     { ca: root.cert + strangeCa.cert.slice(0, 300) },
     /ca\.crt: the file ends before the end of certificate 2/,
     "copy the file again",
   ],
   [
-    "with a key that is written only in part",
+    "a truncated key",
     { key: good.key.slice(0, 100) },
     /tls\.key: the private key in the file is incomplete or damaged/,
     "copy the file again",
   ],
   [
-    "with damaged content",
+    "a corrupt certificate",
     { cert: good.cert.replace(/^(.*\n.{20})..../, "$1AAAA") },
     /tls\.crt: certificate 1 in the file is damaged/,
     "copy the file again",
   ],
   [
-    "with a key that has a password",
+    "a password-protected key",
     { key: lockedKey },
     /tls\.key: the private key has a password/,
     "openssl pkey -in",
   ],
   [
-    "in key_file, too",
+    "a key_file that has a certificate instead of a key",
     { key: good.cert },
     /tls\.key: the file has a certificate, but no private key/,
     "check the paths",
   ],
   [
-    "with other text in ca_file",
+    "a ca_file that is not PEM",
     { ca: "see the wiki" },
     /ca\.crt: the file has no certificate in PEM format/,
     "check the path",
   ],
   [
-    "with a CRL in revoked_file",
+    "a revoked_file that is a CRL",
     { revoked: "-----BEGIN X509 CRL-----\nMA==\n-----END X509 CRL-----\n" },
     /revoked\.txt: this is a CRL, but the file must have a serial number in each line/,
     "openssl crl -in",
@@ -241,25 +241,25 @@ const unusable: readonly (readonly [name: string, files: Files, reason: RegExp, 
 /** A start accepts these certificates, because time or a new revocation causes the problem. */
 const distrusted: readonly (readonly [string, Files, finding: RegExp, help: string])[] = [
   [
-    "that has expired",
+    "an expired certificate",
     filesOf(issued(past)),
     /^certificate_expired: The certificate expired at 2\d{3}-.*Z \(.*tls\.crt\)$/,
     command,
   ],
   [
-    "that is not valid yet",
+    "a certificate that is not valid yet",
     filesOf(issued({ fromDays: 1 })),
     /^certificate_not_yet_valid: The certificate is not valid before 2\d{3}-/,
     "clock",
   ],
   [
-    "from an expired CA",
+    "a certificate from an expired CA",
     issuedBy(past),
     /^certificate_distrusted: The certificate of the CA CN=ca is only valid from .*ca\.crt\)$/,
     "create a new CA",
   ],
   [
-    "from an expired intermediate CA",
+    "a certificate from an expired intermediate CA",
     withChain(newCertificate({ name: "old", isCa: true, issuer: root, ...past })),
     /^certificate_distrusted: The certificate of the CA CN=old is only valid from .*tls\.crt\)$/,
     "create a new CA",
@@ -278,7 +278,7 @@ const suitable: readonly (readonly [string, Files])[] = [
   ],
   ["with an RSA key", keyed(generateKeyPairSync("rsa", { modulusLength: 2048 }))],
   [
-    "with CRLF",
+    "with CRLF line endings",
     { cert: good.cert.replaceAll("\n", "\r\n"), key: good.key.replaceAll("\n", "\r\n") },
   ],
   ["with a byte order mark", { cert: `\uFEFF${renewal.cert}`, key: renewal.key }],
@@ -345,8 +345,8 @@ function usesGoodFiles(tls: DaemonTls): boolean {
   return Math.round(tls.leftMs / 86_400_000) === goodDays;
 }
 
-describe("a certificate that cannot be used", () => {
-  it.each(unusable)("%s: the master does not start", async (_, changed, reason, help) => {
+describe("unusable TLS files", () => {
+  it.each(unusable)("a master does not start with %s", async (_, changed, reason, help) => {
     write(changed);
     const message = expect.stringMatching(reason) as string;
     const thrown: unknown = await open().catch((error: unknown) => error);
@@ -357,7 +357,7 @@ describe("a certificate that cannot be used", () => {
   });
 
   it.each(unusable)(
-    "%s: a running master keeps the old files",
+    "a running master keeps its old files if it reloads %s",
     async (_, changed, reason, help) => {
       const tls = await renewed(changed);
       expect(usesGoodFiles(tls)).toBe(true);
@@ -376,8 +376,8 @@ describe("a certificate that cannot be used", () => {
   );
 });
 
-describe("a certificate that peers reject at this time", () => {
-  it.each(distrusted)("%s: the master starts", async (_, changed, text, help) => {
+describe("certificates outside their validity period", () => {
+  it.each(distrusted)("a master starts, but warns, with %s", async (_, changed, text, help) => {
     write(changed);
     const [finding, ...others] = (await open()).findings();
     expect(others).toEqual([]);
@@ -387,15 +387,15 @@ describe("a certificate that peers reject at this time", () => {
     expect([mistakes.length, warnings.length]).toEqual([0, 1]);
   });
 
-  it.each(distrusted)("%s: a running master keeps the old files", async (_, changed) => {
+  it.each(distrusted)("a running master does not switch to %s", async (_, changed) => {
     const tls = await renewed(changed);
     expect(usesGoodFiles(tls)).toBe(true);
     expect(tls.findings()).toMatchObject([{ kind: "certificate_rejected" }]);
   });
 });
 
-describe("a suitable certificate", () => {
-  it.each(suitable)("%s is accepted", async (_, changed) => {
+describe("valid TLS files", () => {
+  it.each(suitable)("a master accepts a certificate %s", async (_, changed) => {
     write(changed);
     expect((await open()).findings()).toEqual([]);
     expect(await checkTlsFiles(files.config(), Date.now())).toEqual({ mistakes: [], warnings: [] });
@@ -406,7 +406,7 @@ describe("a suitable certificate", () => {
 });
 
 describe("the certificate in use", () => {
-  it("is reported as distrusted after its revocation, also after a restart", async () => {
+  it("causes a finding once it is revoked, also after a restart", async () => {
     const serial = new X509Certificate(good.cert).serialNumber;
     const tls = await renewed({ revoked: `${serial}\n` });
     const text = expect.stringMatching(/^The certificate is revoked/) as string;
@@ -415,7 +415,7 @@ describe("the certificate in use", () => {
     expect((await open()).findings()).toMatchObject(revoked);
   });
 
-  it("that has expired is replaced even by a certificate that is not valid yet", async () => {
+  it("is replaced after its expiry, even by a certificate that is not valid yet", async () => {
     write(filesOf(issued(past)));
     const tls = await open();
     write(filesOf(issued({ fromDays: 1 })));
@@ -429,7 +429,7 @@ describe("the certificate in use", () => {
     [365, 30],
   ];
   it.each(lifetimes)(
-    "that is valid for %d days is reported %d days before it expires",
+    "causes an expiry warning in time (lifetime: %d days, notice: %d days)",
     async (days, notice) => {
       write(filesOf(issued({ fromDays: 0, toDays: days })));
       const tls = await open();

@@ -51,7 +51,7 @@ describe("the demo's command line", () => {
     [["--restart", "3s"], "--restart '3s'"],
     [["--twice"], "--twice"],
     [["extra"], "extra"],
-  ])("refuses %j", (args, text) => {
+  ])("rejects the arguments %j", (args, text) => {
     const parse = (): unknown => parseDemoArguments(args, "/");
     expect(parse).toThrow(expect.objectContaining({ exit: exitCode.usage }) as Error);
     expect(parse).toThrow(text);

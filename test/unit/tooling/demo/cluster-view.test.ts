@@ -57,7 +57,7 @@ describe("the demo's readiness check", () => {
   });
 
   it.each([
-    ["the cluster is not", { ...green, status: "YELLOW" }, "the cluster is YELLOW"],
+    ["the cluster is YELLOW", { ...green, status: "YELLOW" }, "the cluster is YELLOW"],
     ["a shard is missing", { ...green, shards: green.shards.slice(1) }, "8 of 10 shard copies"],
     [
       "a copy is not started",
@@ -67,14 +67,14 @@ describe("the demo's readiness check", () => {
       "9 of 10 shard copies",
     ],
     ["a copy is missing", replaceShard(shardWith(3, copy("primary", "n1", "STARTED"))), "9 of 10"],
-    ["nobody answers", { ...green, status: "" }, "no master answers"],
-    ["nobody leads", { ...green, leaderId: "", status: "RED" }, "there is no leader"],
+    ["no master responds", { ...green, status: "" }, "no master answers"],
+    ["there is no leader", { ...green, leaderId: "", status: "RED" }, "there is no leader"],
     [
       "a node is not registered",
       { ...green, status: "YELLOW", registered: green.registered.slice(1) },
       "not registered: n1",
     ],
-  ])("names what is missing when %s", (_what, view, missing) => {
+  ])("reports the reason if %s", (_what, view, missing) => {
     if (view.status === "GREEN" && view.leaderId !== "") expect(isAllGreen(view, 1)).toBe(false);
     expect(whatIsMissing(view, 1)).toContain(missing);
   });

@@ -84,7 +84,7 @@ describe("the folder of a demo", () => {
     expect(await place({ "/d/demo": { kind: "plan", plan } }, [9201])).toMatchObject(fresh);
   });
 
-  it("is foreign if it cannot be listed, or has no plan", async () => {
+  it("counts as another program's if it cannot be listed, or has files but no plan", async () => {
     const directory = mkdtempSync(join(tmpdir(), "quidditch-demo-"));
     onTestFinished(() => {
       rmSync(directory, { recursive: true });
@@ -109,15 +109,15 @@ describe("a saved plan", () => {
     expect(parsePlan(JSON.parse(JSON.stringify(plan)))).toEqual(plan);
   });
 
-  it.each([
-    null,
-    [],
-    { masters: [] },
-    { masters: [{ id: "m1" }], nodes: [] },
-    { masters: [], nodes: [{ id: "n1", grpcPort: 70_000 }] },
-    { masters: [], nodes: [{ id: "n1", grpcPort: 7, httpPort: "9200" }] },
-    { masters: [], nodes: [{ id: 1, grpcPort: 7 }] },
-  ])("is rejected if it is %j", (value) => {
+  it.each<[string, unknown]>([
+    ["is null", null],
+    ["is an array", []],
+    ["has no list of nodes", { masters: [] }],
+    ["has a master without ports", { masters: [{ id: "m1" }], nodes: [] }],
+    ["has a port above 65535", { masters: [], nodes: [{ id: "n1", grpcPort: 70_000 }] }],
+    ["has a port as text", { masters: [], nodes: [{ id: "n1", grpcPort: 7, httpPort: "9200" }] }],
+    ["has a numeric node ID", { masters: [], nodes: [{ id: 1, grpcPort: 7 }] }],
+  ])("is rejected if it %s", (_, value) => {
     expect(parsePlan(value)).toBeUndefined();
   });
 });

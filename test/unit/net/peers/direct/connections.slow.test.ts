@@ -125,9 +125,9 @@ async function memberTwo(): Promise<{ two: Peer; address: string }> {
 
 describe("members of different releases", () => {
   it.each([
-    ["the newer one speaks", 1, {}, { direct: false }],
-    ["the older one speaks", 1, { direct: false }, {}],
-  ])("use only gRPC if one lacks plain: %s", async (_, commit, optionsOfOne, optionsOfTwo) => {
+    ["receiver", 1, {}, { direct: false }],
+    ["sender", 1, { direct: false }, {}],
+  ])("use only gRPC if the %s lacks direct TCP", async (_, commit, optionsOfOne, optionsOfTwo) => {
     const { one, two } = await pair(optionsOfOne, optionsOfTwo);
     one.transport.send([heartbeat(commit)]);
     await eventually("it arrives", () => (two.received.length > 0 ? true : undefined));
@@ -138,7 +138,7 @@ describe("members of different releases", () => {
 });
 
 describe("the peer port", () => {
-  it("accepts a plain connection and HTTP/2 whose bytes arrive one by one", async () => {
+  it("accepts direct TCP and HTTP/2 connections whose bytes arrive one by one", async () => {
     const { two, address } = await memberTwo();
     const { token = "", end } = await greet(address);
     const plain = await dial(address);
@@ -176,8 +176,8 @@ describe("the peer port", () => {
   });
 });
 
-describe("the token for a plain connection", () => {
-  it("is valid only after a hello, and only while the gRPC stream is open", async () => {
+describe("the token for a direct TCP connection", () => {
+  it("is valid only after a handshake, and only while the gRPC stream is open", async () => {
     const { two, address } = await memberTwo();
     const guess = await dial(address);
     guess.socket.write(encodeOpening("00".repeat(16)));
@@ -208,7 +208,7 @@ describe("the token for a plain connection", () => {
   });
 });
 
-describe("a plain connection that sends a corrupt frame", () => {
+describe("a direct TCP connection that sends a corrupt frame", () => {
   it("is closed with one log line, and its token stays valid for a new connection", async () => {
     const { two, address } = await memberTwo();
     const { token = "", end } = await greet(address);
@@ -343,7 +343,7 @@ describe("the link to a peer", () => {
   });
 });
 
-describe("a plain connection", () => {
+describe("a direct TCP connection", () => {
   /** A connection whose socket only records its writes. */
   function counted(): { connection: DirectConnection; writes: Buffer[] } {
     const writes: Buffer[] = [];
@@ -394,7 +394,7 @@ describe("a plain connection", () => {
 });
 
 describe("forwarded proposals", () => {
-  it("that are refused are answered at once, accepted ones together", async () => {
+  it("are answered at once if rejected, and in one batch if accepted", async () => {
     const { one, two } = await pair();
     const refused = await one.transport.forward(2, { ...request, epoch: 8 }, 2000);
     expect(refused).toEqual({ accepted: false, code: "not_leader", message: "another epoch" });

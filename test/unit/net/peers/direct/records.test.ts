@@ -99,8 +99,8 @@ function sealed(body: Buffer): Buffer {
   return Buffer.concat([head, body]);
 }
 
-describe("records", () => {
-  it("of every kind survive a round trip, however the frames are split", () => {
+describe("the codec of direct TCP connections", () => {
+  it("round-trips every kind of record, however the frames are split", () => {
     fc.assert(
       fc.property(records, records, fc.array(fc.nat(2000)), (first, second, cuts) => {
         const bytes = Buffer.concat([frameOf(first), frameOf(second)]);
@@ -113,7 +113,7 @@ describe("records", () => {
     );
   });
 
-  it("split at every byte survive a round trip", () => {
+  it("round-trips records that are split at every byte", () => {
     const [sent = []] = fc.sample(fc.array(record, { minLength: 30, maxLength: 30 }), {
       seed: 2,
       numRuns: 1,
@@ -127,7 +127,7 @@ describe("records", () => {
     expect(comparable(receive(single))).toEqual(comparable(sent));
   });
 
-  it("decode to the same Raft messages as over gRPC", () => {
+  it("decodes the same Raft messages as the gRPC codec", () => {
     fc.assert(
       fc.property(message, (one) => {
         const plain = receive([frameOf([one])]);
@@ -137,7 +137,7 @@ describe("records", () => {
     );
   });
 
-  it("are not delivered from an incomplete frame or a frame with a flipped bit", () => {
+  it("delivers no records from an incomplete frame or a frame with a flipped bit", () => {
     const [sent = []] = fc.sample(records, { seed: 4, numRuns: 1 });
     const frame = frameOf(sent);
     for (let at = 0; at < frame.length; at += 1) {
@@ -155,7 +155,7 @@ describe("records", () => {
   });
 });
 
-describe("the limits of a plain connection", () => {
+describe("the limits of a direct TCP connection", () => {
   const heartbeat: DirectRecord = {
     kind: "heartbeat",
     ...ends,
