@@ -29,7 +29,7 @@ const leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
 
 /** Runs the suite; `open` may take long and is called once. */
 export function apiServerContract(name: string, open: () => Promise<ApiServerFixture>): void {
-  describe(`${name}: the API server`, () => {
+  describe(`the ${name} API server`, () => {
     let fixture: ApiServerFixture;
     beforeAll(async () => {
       fixture = await open();
@@ -62,7 +62,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect((await call("GET", `${logs}/create`)).body.spec).toEqual({ position: 1, data: "1" });
   });
 
-  it("replaces an object only if the writer names its current version", async () => {
+  it("replaces an object only if the request has its current resourceVersion", async () => {
     const first = versionOf(await call("POST", logs, log("swap", 1)));
     const second = await call("PUT", `${logs}/swap`, log("swap", 2, first));
     expect(second).toMatchObject({ status: 200, body: { metadata: { generation: 2 } } });
@@ -72,7 +72,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect((await call("GET", `${logs}/swap`)).body.spec).toMatchObject({ position: 2 });
   });
 
-  it("accepts a log object only if it is unchanged, emptied or for a later position", async () => {
+  it("lets a QuidditchLog change only to empty data or to a later log position", async () => {
     const path = `${logs}/older`;
     const old = versionOf(await call("POST", logs, log("older", 5)));
     const version = versionOf(await call("PUT", path, log("older", 6, old)));
@@ -84,7 +84,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect(await statusOf("PUT", path, changed({ position: 6, data: "" }))).toBe(200);
   });
 
-  it("accepts a snapshot only if it is unchanged or for a later position", async () => {
+  it("lets a QuidditchSnapshot change only to a later log position", async () => {
     const path = `${custom}/quidditchsnapshots`;
     const spec = { position: 5, chunks: 2, writer: "1", data: "x" };
     const created = await call("POST", path, snapshot("kept", spec));
@@ -182,7 +182,7 @@ function describeStatus(call: Call): void {
     expect((await call("PATCH", `${indices}/merge`, stale)).status).toBe(409);
   });
 
-  it("keeps the version if a write changes nothing", async () => {
+  it("keeps the resourceVersion if a write changes nothing", async () => {
     const created = await call("POST", indices, index("same"));
     const again = await call("PATCH", `${indices}/same`, { spec: { replicas: 1 } });
     expect(again).toMatchObject({ status: 200 });
@@ -237,7 +237,7 @@ function describeLists(call: Call): void {
     expect(versions.size).toBe(1);
   });
 
-  it("selects by label and by name", async () => {
+  it("filters a list by label and by name", async () => {
     await call("POST", indices, index("chosen", { labels: { choice: "yes" } }));
     for (const query of ["labelSelector=choice%3Dyes", "fieldSelector=metadata.name%3Dchosen"]) {
       const { body } = await call("GET", `${indices}?${query}`);
@@ -262,7 +262,7 @@ class Heard {
 }
 
 function describeWatches(call: Call, fixture: () => ApiServerFixture): void {
-  it("sends a watch every change after its version, in order", async () => {
+  it("streams all changes after the resourceVersion of a watch, in order", async () => {
     const { body } = await call("GET", `${logs}?limit=1`);
     const from = body.metadata?.resourceVersion ?? "";
     const first = versionOf(await call("POST", logs, log("watched", 1)));

@@ -27,8 +27,8 @@ afterEach(async () => {
   await open?.close();
 });
 
-describe("in Kubernetes mode no acknowledged write is lost, and none is applied twice,", () => {
-  it("when the API server restarts", async () => {
+describe("acknowledged writes in Kubernetes mode", () => {
+  it("are applied exactly once if the API server restarts", async () => {
     const { world, ...rest } = await begun();
     world.server.stop();
     await world.pass(4000);
@@ -39,7 +39,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is applied 
     expect([...rest.writers.counts.keys()]).toEqual(["done"]);
   });
 
-  it("when etcd pauses with writes in flight", async () => {
+  it("are applied exactly once if etcd pauses with writes in flight", async () => {
     const { world, writers } = await begun();
     world.server.stall();
     await world.pass(4000);
@@ -49,7 +49,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is applied 
     expect([...writers.counts.keys()]).toEqual(["done"]);
   });
 
-  it("when the leader is cut off with a write in flight, which arrives late", async () => {
+  it("are applied exactly once if a partition delays a write of the leader", async () => {
     const { world, masters, writers } = await begun();
     const old = await masters.leader();
     const { epoch } = masters.plane(old).leader();
@@ -63,7 +63,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is applied 
     await writers.finish();
   });
 
-  it("when a master pauses for 15 s", async () => {
+  it("are applied exactly once if the leader pauses for 15 s", async () => {
     const { world, masters, writers } = await begun();
     const old = await masters.leader();
     masters.pause(old);
@@ -74,7 +74,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is applied 
     expect(writers.doneCount).toBeGreaterThan(100);
   });
 
-  it("when a master is killed with a write in flight, and restarts empty", async () => {
+  it("are applied exactly once if the leader is killed and restarts", async () => {
     const { world, masters, writers } = await begun();
     const old = await masters.leader();
     masters.kill(old);
@@ -84,7 +84,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is applied 
     await writers.finish();
   });
 
-  it("when a master is so far behind that its part of the log was overwritten", async () => {
+  it("are applied exactly once if a master lags behind the oldest log entry", async () => {
     const { world, masters, writers } = await begun(8);
     const [, , last = 2] = masters.places;
     masters.cut(last);
@@ -94,7 +94,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is applied 
     await writers.finish();
   });
 
-  it("when etcd is compacted while a master receives no updates", async () => {
+  it("are applied exactly once if etcd is compacted while a master is cut off", async () => {
     const { world, masters, writers } = await begun();
     masters.cut(0);
     await world.pass(2000);
@@ -105,7 +105,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is applied 
     await writers.finish();
   });
 
-  it("when all objects are rewritten unchanged while a master receives no updates", async () => {
+  it("are applied exactly once if the API server rewrites all objects unchanged", async () => {
     const { world, masters, writers } = await begun(16);
     await writers.pause();
     await masters.agreement();
@@ -121,7 +121,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is applied 
     await writers.finish();
   });
 
-  it("when requests and responses are lost, late or repeated", async () => {
+  it("are applied exactly once if requests and responses are lost, late or repeated", async () => {
     const { world, masters, writers } = await begun(16);
     for (const { faults } of world.clients) {
       Object.assign(faults, { requestLossRate: 0.03, answerLossRate: 0.03, repeatRate: 0.1 });
@@ -136,7 +136,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is applied 
     expect(masters.fatal).toEqual([]);
   });
 
-  it("when the database is full: writes fail, reads continue, and writes later resume", async () => {
+  it("are applied exactly once if etcd is full for a while", async () => {
     const { world, masters, writers } = await begun();
     await writers.pause();
     world.server.isFull = true;
@@ -153,7 +153,7 @@ describe("in Kubernetes mode no acknowledged write is lost, and none is applied 
     await writers.finish();
   });
 
-  it("when all masters write continuously: each gets its share", async () => {
+  it("are all applied, and no master starves, if all masters write continuously", async () => {
     const masters = await start();
     await masters.leader();
     const done = masters.places.map(() => 0);
@@ -228,7 +228,7 @@ describe("a master in Kubernetes mode", () => {
     expect(second - first).toBeGreaterThanOrEqual(3000);
   });
 
-  it("with a clock that is an hour ahead does not move the cluster's time", async () => {
+  it("does not advance the cluster's time if its own clock is an hour ahead", async () => {
     const masters = await start();
     masters.wallOffsetMs.set(0, 3_600_000);
     await masters.leader();
@@ -265,10 +265,10 @@ describe("a master in Kubernetes mode", () => {
   });
 });
 
-describe("masters that find their log damaged stop writing, report it, and keep their state,", () => {
+describe("masters with a damaged log", () => {
   it.each([
     [
-      "when an object of the log was deleted",
+      "the log objects were deleted",
       ({ world, name }: Cluster): void => {
         const path = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
         const { items = [] } = world.server.answer("GET", path).body;
@@ -279,18 +279,18 @@ describe("masters that find their log damaged stop writing, report it, and keep 
       },
     ],
     [
-      "when the CustomResourceDefinition was deleted",
+      "the CustomResourceDefinition was deleted",
       ({ world }: Cluster): void => {
         world.server.removeDefinition("quidditchlogs");
       },
     ],
     [
-      "when the namespace was deleted",
+      "the namespace was deleted",
       ({ world }: Cluster): void => {
         world.server.removeNamespace("default");
       },
     ],
-  ])("%s", async (_, damage) => {
+  ])("reject writes and keep their state if %s", async (_, damage) => {
     const masters = await start();
     await masters.leader();
     await masters.settle(masters.plane(0).propose(indexCreate("kept"), caller));
@@ -299,7 +299,7 @@ describe("masters that find their log damaged stop writing, report it, and keep 
     await expectStopped(masters);
   });
 
-  it("when etcd was restored from a backup", async () => {
+  it("reject writes and keep their state if etcd was restored from a backup", async () => {
     const masters = await start();
     await masters.leader();
     const backup = masters.world.server.backup();

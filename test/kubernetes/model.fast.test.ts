@@ -18,7 +18,7 @@ function open(seed = 1): { time: VirtualClock; server: ModelServer; client: Mode
   };
 }
 
-apiServerContract("the model", () => {
+apiServerContract("simulated", () => {
   const { time, server, client } = open();
   const until = async (what: string, probe: () => boolean): Promise<void> => {
     if (!(await time.advanceUntil(probe, 10_000))) throw new Error(`never: ${what}`);
@@ -135,7 +135,7 @@ describe("a connection to the simulated API server", () => {
   });
 });
 
-describe("the model of the API server", () => {
+describe("administration of the simulated API server", () => {
   it("restores a backup with its old resourceVersion, unless an increment is given", () => {
     const { server } = open();
     const lease = (name: string): string =>

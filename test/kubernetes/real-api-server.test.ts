@@ -6,7 +6,7 @@ import { realUntil } from "../support/kubernetes/real-time.js";
 import { apiServerContract } from "./api-server.suite.js";
 
 if (noApiServer === undefined) {
-  apiServerContract("the real one", async () => {
+  apiServerContract("real", async () => {
     const server = await RealServer.start();
     const api = new KubeClient(server.access, systemClock);
     return {
@@ -26,7 +26,7 @@ if (noApiServer === undefined) {
     };
   });
 } else {
-  it("the real API server behaves like the model", (context) => {
+  it("the real API server behaves like the simulated API server", (context) => {
     context.skip(noApiServer);
   });
 }

@@ -20,7 +20,7 @@ const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
 
 if (noApiServer === undefined) describeFailures();
 else {
-  it("no acknowledged write is lost on a real API server, either", (context) => {
+  it("masters lose no acknowledged write if a real API server or etcd fails", (context) => {
     context.skip(noApiServer);
   });
 }
@@ -66,8 +66,8 @@ function describeFailures(): void {
     }
   };
 
-  describe("with a real API server no acknowledged write is lost, and none is applied twice,", () => {
-    it("when the API server is killed and restarted", async () => {
+  describe("acknowledged writes on a real API server", () => {
+    it("are applied exactly once if the API server is killed and restarted", async () => {
       const writers = await begun();
       await server.kill("api");
       await server.restart("api");
@@ -75,7 +75,7 @@ function describeFailures(): void {
       await writers.finish();
     }, 90_000);
 
-    it("when etcd pauses with writes in flight", async () => {
+    it("are applied exactly once if etcd pauses with writes in flight", async () => {
       const writers = await begun();
       server.pause("etcd");
       await world.pass(4000);
@@ -84,7 +84,7 @@ function describeFailures(): void {
       await writers.finish();
     }, 90_000);
 
-    it("when the leader is cut off with a write in flight, and another master takes over", async () => {
+    it("are applied exactly once if the leader is cut off with a write in flight", async () => {
       const writers = await begun();
       const old = await masters.leader();
       masters.cut(old);
@@ -94,7 +94,7 @@ function describeFailures(): void {
       await writers.finish();
     }, 90_000);
 
-    it("when etcd is compacted while a master receives no updates", async () => {
+    it("are applied exactly once if etcd is compacted while a master is cut off", async () => {
       const writers = await begun();
       masters.cut(2);
       await world.pass(500);
@@ -106,7 +106,7 @@ function describeFailures(): void {
       await writers.finish();
     }, 90_000);
 
-    it("when etcd is full: writes fail, reads continue, and writes later resume", async () => {
+    it("stay readable while etcd is full and new writes fail", async () => {
       await kept();
       await server.fill();
       const full = masters.plane(0).propose(indexCreate("full"), { ...caller, budgetMs: 3000 });
@@ -120,8 +120,8 @@ function describeFailures(): void {
     }, 90_000);
   });
 
-  describe("masters that find their log damaged stop writing, report it, and keep their state,", () => {
-    it("when an object of the log was deleted", async () => {
+  describe("masters with a damaged log", () => {
+    it("reject writes and keep their state if the log objects were deleted", async () => {
       await kept();
       const api = new KubeClient(server.access, systemClock);
       const { body } = await api.call("GET", logs, { timeoutMs: 5000 });
@@ -133,7 +133,7 @@ function describeFailures(): void {
       await expectStopped();
     }, 90_000);
 
-    it("when etcd was restored from a backup", async () => {
+    it("reject writes and keep their state if etcd was restored from a backup", async () => {
       await server.kill("etcd");
       server.saveEtcd();
       await server.restart("etcd");
@@ -146,7 +146,7 @@ function describeFailures(): void {
       await expectStopped();
     }, 120_000);
 
-    it("when the CustomResourceDefinition was deleted", async () => {
+    it("reject writes and keep their state if the CRD was deleted", async () => {
       await kept();
       await server.removeDefinition("quidditchlogs.quidditch.io");
       await expectStopped();

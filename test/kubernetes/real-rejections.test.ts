@@ -47,9 +47,9 @@ function describeRejections(): void {
     await server.close();
   }, 60_000);
 
-  describe("one request of the leader that is rejected with Retry-After: 5", () => {
+  describe("a leader on a real API server", () => {
     it.concurrent.each(["PUT leases", "POST quidditchlogs"])(
-      "is retried after 5 s, while the leader keeps its Lease and sends other requests: %s",
+      "keeps its Lease and delays only that request if %s gets Retry-After: 5",
       async (kind) => {
         const world = new ProxiedWorld(server);
         const masters = await KubernetesCluster.start(world, { size: 2 });

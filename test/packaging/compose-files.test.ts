@@ -73,7 +73,7 @@ const tls = { cert: "/etc/quidditch/tls/tls.crt" };
 describe.each([
   { name: "without TLS", service: plain, security: {} },
   { name: "with TLS", service: withTls(plain), security: { tls } },
-])("a data node of Compose $name", ({ service, security }) => {
+])("a Docker Compose data node $name", ({ service, security }) => {
   const expected = {
     nodeId: "data-2",
     advertiseAddr: "data-2",
@@ -82,9 +82,12 @@ describe.each([
     ...security,
   };
 
-  it.each([[[]], [["data-node.json", "shards"]]])(
-    "runs quidditch-node if its volume contains %j",
-    async (names) => {
+  it.each<[string, string[]]>([
+    ["is empty", []],
+    ["has data of quidditch-node", ["data-node.json", "shards"]],
+  ])(
+    "runs quidditch-node if its volume %s",
+    async (_, names) => {
       const { calls } = await start(service, names);
       expect(calls.map(([program]) => program)).toEqual(["quidditch-node", "quidditch-node"]);
       const sources = {
@@ -102,7 +105,7 @@ describe.each([
     },
   );
 
-  it("still runs quidditch-devnode if that program created its volume", async () => {
+  it("runs quidditch-devnode if quidditch-devnode created its volume", async () => {
     const { calls, output } = await start(service, ["fence.json", "shards"]);
     expect(calls.map(([program]) => program)).toEqual(["quidditch-devnode"]);
     expect(parseCommandLine(calls[0]?.slice(1) ?? [])).toMatchObject({ options: expected });

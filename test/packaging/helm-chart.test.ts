@@ -56,7 +56,7 @@ describe("controlPlane.mode", () => {
   it.each([
     ["raft", "k8s", { Deployment: 0, StatefulSet: 3 }],
     ["k8s", "raft", { Deployment: 3, StatefulSet: 1 }],
-  ])("%s with %s also enabled renders both workloads behind one Service", (from, to, replicas) => {
+  ])("renders two workloads and one Service in mode %s with %s.enabled", (from, to, replicas) => {
     const both = render("q", `controlPlane.mode=${from}`, `controlPlane.${to}.enabled=true`);
     const names = both.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
     expect(new Set(names).size).toBe(names.length);
@@ -105,7 +105,7 @@ describe("the hook Jobs of a Helm upgrade", () => {
     expect(statuses).toEqual([0, 1]);
   });
 
-  it("do not finish the upgrade if finishUpgrade differs from the image's version", () => {
+  it("do not finish the upgrade if the value finishUpgrade is not the image's version", () => {
     const options = commandsOf(`controlPlane.finishUpgrade=${programVersion()}`)[1]?.at(-1) ?? "";
     const words = ["finish-upgrade", options.replace(programVersion(), "0.5.0")];
     const output = execFileSync(projectPath("dist/quidditch-hooks"), words, { encoding: "utf8" });
@@ -117,9 +117,9 @@ describe("the hook Jobs of a Helm upgrade", () => {
   });
 });
 
-describe("object names", () => {
+describe("the rendered chart", () => {
   it.each(["quidditch-cluster", "books", "my-quidditch-cluster"])(
-    "in the Role match the Lease name of the cluster %s",
+    "names the masters' Lease in the Role if clusterName is %s",
     (clusterName) => {
       const rules = render("q", `clusterName=${clusterName}`).flatMap((one) => one.rules ?? []);
       const named = rules.filter(({ resourceNames }) => resourceNames !== undefined);
@@ -129,7 +129,7 @@ describe("object names", () => {
     },
   );
 
-  it("have at most 52 characters, even if the release name has 53", () => {
+  it("has object names of at most 52 characters, even if the release name has 53", () => {
     const release = "a-release-whose-name-has-fifty-three-characters-xxxxx";
     for (const mode of ["k8s", "raft"]) {
       for (const { metadata } of render(release, `controlPlane.mode=${mode}`)) {
@@ -139,8 +139,8 @@ describe("object names", () => {
   });
 });
 
-describe("chart values", () => {
-  it("image.tag and env are applied to the masters' container", () => {
+describe("the Helm chart", () => {
+  it("applies image.tag and env to the masters' container", () => {
     const { container } = mastersOf(
       render("q", "image.tag=v7", "env[0].name=QUIDDITCH_BIND_ADDR", "env[0].value=::"),
     );
@@ -148,7 +148,7 @@ describe("chart values", () => {
     expect(container.env.at(-1)).toEqual({ name: "QUIDDITCH_BIND_ADDR", value: "::" });
   });
 
-  it.each(["k8s", "raft"])("mount volumes for masters in mode %s", (mode) => {
+  it.each(["k8s", "raft"])("mounts extra volumes in the masters in mode %s", (mode) => {
     const volume = ["volumes[0].name=tls", "volumes[0].secret.secretName=tls"];
     const mount = ["volumeMounts[0].name=tls", "volumeMounts[0].mountPath=/tls"];
     const { pod, container } = mastersOf(
@@ -158,7 +158,7 @@ describe("chart values", () => {
     expect(container.volumeMounts?.at(-1)).toEqual({ name: "tls", mountPath: "/tls" });
   });
 
-  it.each(["k8s", "raft"])("give masters in mode %s the certificate of a Secret", (mode) => {
+  it.each(["k8s", "raft"])("gives masters in mode %s the certificate of a Secret", (mode) => {
     const secured = ["tls.existingSecret=masters", "tls.mode=optional"];
     const { pod, container } = mastersOf(render("q", `controlPlane.mode=${mode}`, ...secured));
     const secret = { secretName: "masters", defaultMode: 0o440 };
@@ -191,12 +191,12 @@ describe("chart values", () => {
     }
   });
 
-  it("for other parts of the search engine are accepted and have no effect", () => {
+  it("accepts and ignores values for other parts of the search engine", () => {
     const values = ["coordination.replicas=3", "data.storage.size=500Gi"];
     expect(render("q", ...values)).toEqual(render("q"));
   });
 
-  it.each(["operator", "raft"])("of controlPlane.%s set replicas, memory and cpu", (name) => {
+  it.each(["operator", "raft"])("takes replicas and resources from controlPlane.%s", (name) => {
     const given = ["enabled=true", "replicas=5", "resources.memory=1Gi", "resources.cpu=2"];
     const mode = name === "raft" ? "raft" : "k8s";
     const values = given.map((value) => `controlPlane.${name}.${value}`);
@@ -208,12 +208,12 @@ describe("chart values", () => {
     });
   });
 
-  it("under controlPlane.operator add no second workload in mode raft", () => {
+  it("ignores controlPlane.operator.enabled in mode raft", () => {
     const raft = "controlPlane.mode=raft";
     expect(render("q", raft, "controlPlane.operator.enabled=true")).toEqual(render("q", raft));
   });
 
-  it("can turn off all rights outside the namespace", () => {
+  it("renders no cluster-scoped objects if the webhook and zoneLabel are off", () => {
     const sharedKinds = (...values: string[]): string[] =>
       render("q", "dataNodes.replicas=3", "tls.issue=true", ...values)
         .map(({ kind }) => kind)
@@ -223,15 +223,15 @@ describe("chart values", () => {
   });
 
   it.each([
-    [[], true],
-    [["tls.existingSecret=masters", "tls.mode=optional"], true],
-    [["tls.issue=true"], false],
-  ])("%j let masters accept forwarded changes in plain text: %s", (values, accepts) => {
+    ["enables", "TLS is off", [], true],
+    ["enables", "TLS is optional", ["tls.existingSecret=masters", "tls.mode=optional"], true],
+    ["disables", "tls.issue is true", ["tls.issue=true"], false],
+  ])("%s plain HTTP writes on the masters if %s", (_verb, _when, values, accepts) => {
     const { stdout } = helmTemplate("q", "dataNodes.replicas=3", ...values);
     expect(stdout.includes("QUIDDITCH_HTTP_WRITES")).toBe(accepts);
   });
 
-  it("from an older release render, but a new feature needs --reset-then-reuse-values", () => {
+  it("suggests --reset-then-reuse-values if a new feature is used with old values", () => {
     const without = ["evictions=null", "backup=null", "networkPolicy=null", "tls.issue=null"];
     expect(render("q", ...without, "dataNodes=null")).toEqual(render("q"));
     const { stderr } = helmTemplate("q", ...without, "dataNodes.replicas=3");
@@ -249,7 +249,7 @@ describe("chart values", () => {
     ["clusterName=Books", "/clusterName"],
     ["tls.mode=off", "/tls/mode"],
     ["controlPlain.mode=raft", "controlPlain"],
-  ])("that are invalid cause an error that names the key: %s", (value, place) => {
+  ])("rejects --set %s with an error that mentions %s", (value, place) => {
     const { status, stderr } = helmTemplate("q", value);
     expect(status).not.toBe(0);
     expect(stderr).toContain(place);

@@ -59,7 +59,7 @@ function environmentOf(manifests: readonly Manifest[]): Record<string, string> {
   return env;
 }
 
-describe.each(["kubernetes.yaml", "raft.yaml"] as const)("%s", (file) => {
+describe.each(["kubernetes.yaml", "raft.yaml"] as const)("the manifest %s", (file) => {
   const manifests = renderedManifests(file);
   const { labels, pod, container } = mastersOf(manifests);
 
@@ -86,7 +86,7 @@ describe.each(["kubernetes.yaml", "raft.yaml"] as const)("%s", (file) => {
     }
   });
 
-  it("runs as the image's user", () => {
+  it("runs the masters as the image's user", () => {
     const [, gid = "", uid = ""] = /--gid (\d+)[^]*--uid (\d+)/.exec(dockerfile) ?? [];
     expect(pod.securityContext).toMatchObject({ runAsUser: Number(uid), runAsGroup: Number(gid) });
   });
@@ -138,7 +138,7 @@ function configOf(manifests: readonly Manifest[]): MasterConfig {
 }
 
 describe("the masters' configuration", () => {
-  it("in kubernetes.yaml takes the node ID and address from the pod, and has no peers", () => {
+  it("takes the node ID and address from the pod in kubernetes.yaml", () => {
     expect(configOf(renderedManifests("kubernetes.yaml"))).toMatchObject({
       controlPlaneMode: "kubernetes",
       bindAddr: "0.0.0.0",
@@ -149,7 +149,7 @@ describe("the masters' configuration", () => {
     });
   });
 
-  it("in raft.yaml lets all pods form one cluster", () => {
+  it("lists all pods as peers in raft.yaml", () => {
     const manifests = renderedManifests("raft.yaml");
     const { spec } = mastersOf(manifests).workload;
     const config = configOf(manifests);

@@ -48,7 +48,7 @@ interface Packed {
   readonly files: readonly { readonly path: string }[];
 }
 
-it("contains only the files needed to run", async () => {
+it("the npm package contains only the files needed at run time", async () => {
   const { stdout } = await run("npm", ["pack", "--json", "--pack-destination", folder], {
     cwd: root,
     maxBuffer: 2 ** 24,
@@ -65,7 +65,7 @@ it("contains only the files needed to run", async () => {
   expect(paths).toEqual(expect.arrayContaining([...names, "dist/proto/api.binpb"]));
 }, 60_000);
 
-it("runs a master, a data node and an index from an empty prefix", async (context) => {
+it("a fresh npm install runs a master and a data node with a green index", async (context) => {
   if (missing !== undefined) skipOptional(context, missing);
   await runBlock("docs/install.md", "npm install -g ./", {
     before: `${hidden}\nPATH=${tools}`,

@@ -72,7 +72,7 @@ interface Components {
   readonly components: readonly { readonly purl: string; readonly licenses: readonly unknown[] }[];
 }
 
-describe("the packages", () => {
+describe("the release packages", () => {
   it("use one owner and one timestamp, so that they are reproducible", async () => {
     expect(readdirSync(packages).sort()).toEqual([tarball, ...(hasDpkg ? [debian] : [])].sort());
     const list = "tar --list --verbose --full-time --numeric-owner";
@@ -124,7 +124,7 @@ describe("the packages", () => {
     ]);
   });
 
-  it("restrict the service of the data node like that of the master", () => {
+  it("give the data node's systemd unit the same hardening as the master's", () => {
     const [master = "", node = ""] = ["master", "node"].map((name) =>
       readFileSync(join(unpacked, `usr/lib/systemd/system/quidditch-${name}.service`), "utf8"),
     );
@@ -170,7 +170,7 @@ describe("the packages", () => {
   });
 });
 
-describe("on a machine", () => {
+describe("installation on a machine", () => {
   const work = join(folder, "work");
   let missing: string | undefined;
 
@@ -187,7 +187,7 @@ describe("on a machine", () => {
     return stdout;
   }
 
-  it("the package replaces a manual installation", async (context) => {
+  it("the .deb replaces a manual installation", async (context) => {
     if (!hasDpkg) skipOptional(context, "there is no dpkg-deb");
     if (missing !== undefined) skipOptional(context, missing);
     const said = await onMachine(`
@@ -208,7 +208,7 @@ describe("on a machine", () => {
     expect(said).toMatch(/^disabled\nquidditch-node\nquidditch-node \d/m);
   }, 60_000);
 
-  it("the package keeps configuration and data until they are explicitly deleted", async (context) => {
+  it("the .deb keeps configuration and data until they are explicitly deleted", async (context) => {
     if (!hasDpkg) skipOptional(context, "there is no dpkg-deb");
     if (missing !== undefined) skipOptional(context, missing);
     const said = await onMachine(`

@@ -74,7 +74,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "3: the lost founders return with empty disks, and found no second cluster",
+    name: "3: the initial members return with empty disks, and form no second cluster",
     votersCount: 3,
     sparesCount: 2,
     script: async (stage) => {
@@ -108,7 +108,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "5: five voters shrink to three, and grow again only together",
+    name: "5: five voters shrink to three, and grow to five only when both lost members are back",
     votersCount: 5,
     sparesCount: 0,
     script: async (stage) => {
@@ -118,7 +118,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "6: a returned member takes the vote of another lost one first",
+    name: "6: a demoted member that returns replaces a voter that is lost later",
     votersCount: 5,
     sparesCount: 0,
     script: async (stage) => {
@@ -144,7 +144,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "8: a majority replaces members that are cut off, with their leader",
+    name: "8: the majority demotes a partitioned minority that includes the leader",
     votersCount: 5,
     sparesCount: 0,
     script: async (stage) => {
@@ -164,7 +164,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "9: an empty disk takes the place of a lost member, whose old disk is then rejected",
+    name: "9: a master rejoins with an empty disk, and its old disk is then rejected",
     votersCount: 3,
     sparesCount: 0,
     script: async (stage) => {

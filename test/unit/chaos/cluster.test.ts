@@ -42,7 +42,7 @@ it("ChaosCluster lets a stopping member exit cleanly before it discards the memb
   expect(cluster.findings).toEqual([]);
 });
 
-it("ChaosCluster reports a member's unexpected exit as a finding", async () => {
+it("ChaosCluster reports a member's unexpected exit as a problem", async () => {
   const member = cluster.join(place);
   await eventually("it runs", () => member.process.log().includes("ready") || undefined);
   member.process.signal("SIGTERM");

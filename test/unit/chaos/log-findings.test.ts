@@ -7,14 +7,14 @@ function line(level: string, event: string): string {
   return JSON.stringify({ ...fields, msg: 'says "event":"started"' });
 }
 
-describe("a member's log", () => {
+describe("the chaos test's log check", () => {
   it.each([
     ["error", "suspect"],
     ["warn", "reborn"],
     ["error", "peer-state-differs"],
     ["error", "states-differ"],
     ["error", "grpc-call-failed"],
-  ])("yields a finding for the line %s %s", (level, event) => {
+  ])("reports a line with level %s and event '%s' as a problem", (level, event) => {
     const bad = line(level, event);
     expect(logFindings([line("info", "starting"), bad, ""].join("\n"))).toEqual([bad]);
   });
@@ -26,11 +26,11 @@ describe("a member's log", () => {
     ["error", "removed"],
     ["fatal", "fatal"],
     ["warn", "peer-silent"],
-  ])("yields no finding for %s %s, which injected faults cause", (level, event) => {
+  ])("ignores a line with level %s and event '%s', which injected faults cause", (level, event) => {
     expect(logFindings(line(level, event))).toEqual([]);
   });
 
-  it("is still checked after a line that a kill has truncated", () => {
+  it("finds an error that directly follows a truncated line", () => {
     const bad = line("error", "suspect");
     expect(logFindings(`${line("info", "joined").slice(0, 40)}${bad}`)).toHaveLength(1);
   });

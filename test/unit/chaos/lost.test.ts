@@ -29,28 +29,28 @@ const index = (version: number, mark: string): { a: IndexView } => ({
 
 describe("the check for lost acknowledged writes", () => {
   it.each([
-    ["is there", [created], index(5, "c")],
-    ["was changed by a later write", [updated, created], index(7, "d")],
-    ["was deleted", [created, updated, deleted], {}],
-    ["was changed by one whose answer was lost", [created, lostUpdate], index(6, "x")],
-    ["may have been deleted by one whose answer was lost", [created, lostDelete], {}],
+    ["a created index exists", [created], index(5, "c")],
+    ["a later update changed the index", [updated, created], index(7, "d")],
+    ["an acknowledged deletion removed the index", [created, updated, deleted], {}],
+    ["an unacknowledged update changed the index", [created, lostUpdate], index(6, "x")],
+    ["an unacknowledged deletion removed the index", [created, lostDelete], {}],
     [
-      "was brought back by one whose answer was lost",
+      "a deleted index exists with the value of an unacknowledged write",
       [created, deleted, lostUpdate],
       index(10, "x"),
     ],
-    ["is not asked of names without acknowledged writes", [lostUpdate], {}],
-  ])("reports no loss in the case: %s", (_, operations, catalogue) => {
+    ["a missing index had no acknowledged write", [lostUpdate], {}],
+  ])("reports no loss if %s", (_, operations, catalogue) => {
     expect(lostWrites({ operations }, catalogue)).toEqual([]);
   });
 
   it.each([
-    ["a create", [created], {}],
+    ["an index creation", [created], {}],
     ["an update", [created, updated], index(5, "c")],
     ["a deletion", [created, deleted], index(5, "c")],
-    ["an update, though a later one may have come", [created, updated, lostUpdate], index(6, "x")],
-    ["a create, though an update may have come", [created, lostUpdate], {}],
-    ["a create, for a mark that was never written", [created, lostUpdate], index(8, "y")],
+    ["an update, despite an unacknowledged update", [created, updated, lostUpdate], index(6, "x")],
+    ["an index creation, despite an unacknowledged update", [created, lostUpdate], {}],
+    ["a write that an unknown value has replaced", [created, lostUpdate], index(8, "y")],
   ])("reports the loss of %s", (_, operations, catalogue) => {
     const problems = lostWrites({ operations }, catalogue);
     expect(problems).toHaveLength(1);

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 
 import { parseOptions } from "../../chaos/options.js";
 
-describe("the command line", () => {
+describe("the chaos test's command line", () => {
   it("accepts minutes, a seed, and exclusions", () => {
     const args = ["--minutes", "0.5", "--seed", "3", "--keep", "--without", "replace,transfer"];
     expect(parseOptions(args, 99)).toEqual({
@@ -33,7 +33,7 @@ describe("the command line", () => {
     [["--lost-masters", "0.5"], "--lost-masters is a whole number"],
     [["--lost-masters", "2", "--failover", "1"], "--failover stands alone"],
     [["--rain"], "Unknown option"],
-  ])("refuses %j", (args, why) => {
+  ])("rejects the arguments %j with '%s'", (args, why) => {
     expect(() => parseOptions(args, 1)).toThrow(why);
   });
 });

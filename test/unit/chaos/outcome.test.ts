@@ -7,17 +7,17 @@ function failure(code: number, details = ""): Error {
   return Object.assign(new Error(details), { code, details, metadata: new Metadata() });
 }
 
-describe("a failed call", () => {
+describe("the chaos test's classification of errors", () => {
   it.each([
     [status.ALREADY_EXISTS, "exists"],
     [status.NOT_FOUND, "missing"],
     [status.ABORTED, "conflict"],
-  ])("with status %i counts as the result %s", (code, kind) => {
+  ])("maps gRPC status %i to the definite result '%s'", (code, kind) => {
     const outcome = outcomeOfError(failure(code), false);
     expect(outcome).toEqual({ kind: "answered", output: { kind } });
   });
 
-  it("with NOT_FOUND counts as a successful read if the call was a get", () => {
+  it("treats NOT_FOUND as a successful read if the call was a get", () => {
     expect(outcomeOfError(failure(status.NOT_FOUND), true)).toEqual({
       kind: "answered",
       output: { kind: "read", version: undefined, index: undefined },
@@ -34,7 +34,7 @@ describe("a failed call", () => {
     [status.CANCELLED, "", "unknown"],
     [status.INTERNAL, "Received RST_STREAM with code 2 (Internal server error)", "unknown"],
     [status.UNKNOWN, "No status information received", "unknown"],
-  ])("with status %i (%s) has the outcome %s", (code, details, kind) => {
+  ])("maps gRPC status %i with details %j to the outcome '%s'", (code, details, kind) => {
     const outcome = outcomeOfError(failure(code, details), false);
     expect(outcome.kind).toBe(kind);
     expect(outcome).not.toHaveProperty("isFinding");
@@ -43,13 +43,13 @@ describe("a failed call", () => {
   it.each([
     ...[status.INVALID_ARGUMENT, status.UNIMPLEMENTED, status.DATA_LOSS, status.OUT_OF_RANGE],
     ...[status.INTERNAL, status.UNKNOWN, status.PERMISSION_DENIED],
-  ])("with status %i is a finding", (code) => {
+  ])("reports the unexpected gRPC status %i as a problem", (code) => {
     const outcome = outcomeOfError(failure(code, "why"), false);
     expect(outcome).toMatchObject({ kind: "unknown", isFinding: true });
     expect(outcome).toHaveProperty("status", `${status[code]}: why`);
   });
 
-  it("with an error that is not a gRPC status rethrows the error", () => {
+  it("rethrows an error that is not a gRPC status", () => {
     const bug = new TypeError("a bug");
     expect(() => outcomeOfError(bug, false)).toThrow(bug);
     const system = Object.assign(new Error("gone"), { code: "ENOENT" });

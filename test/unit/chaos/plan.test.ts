@@ -5,13 +5,13 @@ import { faultKinds, isFaultOfNodes, planFaults } from "../../chaos/plan.js";
 
 const minuteMs = 60_000;
 
-describe("a plan of faults", () => {
+describe("the chaos test's fault schedule", () => {
   it("depends on the seed and the duration alone", () => {
     expect(planFaults(7, minuteMs)).toEqual(planFaults(7, minuteMs));
     expect(planFaults(8, minuteMs)).not.toEqual(planFaults(7, minuteMs));
   });
 
-  it("of 75 seconds has every kind of fault, sorted by time and ending within the run", () => {
+  it("fits every kind of fault into a run of 75 s, sorted by time", () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {
         const durationMs = 75_000;
@@ -27,7 +27,7 @@ describe("a plan of faults", () => {
     );
   });
 
-  it("overlaps faults of members, but never more than two", () => {
+  it("has up to two faults of masters at a time", () => {
     let overlapsCount = 0;
     for (let seed = 0; seed < 50; seed += 1) {
       const plan = planFaults(seed, minuteMs).filter(({ kind }) => !isFaultOfNodes(kind));

@@ -5,20 +5,20 @@ import { longestGap, Recorder } from "../../chaos/recorder.js";
 
 const ms = (value: number): number => value * 1_000_000;
 
-describe("the longest time without an acknowledged write", () => {
+describe("the longest gap between acknowledged writes", () => {
   it.each([
     ["between two writes", [10, 20, 70, 80], { startMs: 20, lengthMs: 50 }],
-    ["before the first", [60, 70, 80, 90], { startMs: 0, lengthMs: 60 }],
-    ["after the last", [10, 20, 30], { startMs: 30, lengthMs: 70 }],
-    ["in no order of arrival", [80, 10, 70, 20], { startMs: 20, lengthMs: 50 }],
-    ["of no writes at all", [], { startMs: 0, lengthMs: 100 }],
-    ["of writes outside the checked period", [-50, 150], { startMs: 0, lengthMs: 100 }],
+    ["before the first write", [60, 70, 80, 90], { startMs: 0, lengthMs: 60 }],
+    ["after the last write", [10, 20, 30], { startMs: 30, lengthMs: 70 }],
+    ["if the writes are not sorted by time", [80, 10, 70, 20], { startMs: 20, lengthMs: 50 }],
+    ["to be the whole period if there are no writes", [], { startMs: 0, lengthMs: 100 }],
+    ["to be the whole period if no write is inside it", [-50, 150], { startMs: 0, lengthMs: 100 }],
   ])("is found %s", (_, moments, gap) => {
     expect(longestGap(moments.map(ms), 0, ms(100))).toEqual(gap);
   });
 });
 
-describe("the recorder", () => {
+describe("the chaos test's call recorder", () => {
   const get = { kind: "get", name: "a" } as const;
   const create = { kind: "create", name: "a", mark: "1" } as const;
 

@@ -6,8 +6,8 @@ import { searchMutants } from "../../search/mutants.js";
 import { startOf } from "../../search/scenarios.js";
 import { mutate, sourceOf } from "../../sim/mutants/mutant.js";
 
-describe("the search", () => {
-  it("reaches both outcomes of a cancellation, and finds no violation", () => {
+describe("the model checker for moves between Raft and Kubernetes", () => {
+  it("explores a cancellation that succeeds and one that fails, with no violation", () => {
     const budget = { writes: 1, requests: 1, cancels: 1, timeouts: 1 };
     const { violation, stepNames } = explore(
       startOf({ name: "", start: "raft", podsCount: 1, takersCount: 0, budget }),
@@ -33,7 +33,7 @@ describe("the search", () => {
     expect(explore(start).violation?.text).toBe("no side ever accepts writes");
   });
 
-  it.each(searchMutants)("can insert the bug $name", (mutant) => {
+  it.each(searchMutants.map((mutant) => [mutant.name, mutant] as const))("can apply the mutation '%s' to the source", (_, mutant) => {
     expect(mutate(mutant, sourceOf(mutant))).not.toHaveProperty("problem");
   });
 });

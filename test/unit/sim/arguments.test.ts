@@ -5,8 +5,8 @@ import { describe, expect, it } from "vitest";
 
 import { formatNumbers, parseArguments } from "../../sim/arguments.js";
 
-describe("the command line", () => {
-  it("has defaults for everything", () => {
+describe("the simulator's command line", () => {
+  it("has a default for every option", () => {
     expect(parseArguments([])).toMatchObject({
       seedsCount: 400,
       from: 1,
@@ -41,13 +41,13 @@ describe("the command line", () => {
         "--mode is one of raft, lost-masters, kubernetes, move, disaster, chart, system, documents",
     },
     { args: ["--often"], problem: "unknown option --often" },
-  ])("refuses $args", ({ args, problem }) => {
+  ])("rejects the invalid arguments $args", ({ args, problem }) => {
     expect(parseArguments(args)).toBe(problem);
   });
 });
 
 describe("--from random", () => {
-  it("chooses another start each time", () => {
+  it("chooses a different first seed each time", () => {
     const starts = Array.from({ length: 10 }, () => {
       const parsed = parseArguments(["--from", "random"]);
       return typeof parsed === "string" ? parsed : parsed.from;
@@ -67,12 +67,12 @@ describe("--from random", () => {
   });
 });
 
-describe("the numbers for --drop", () => {
+describe("the value of --drop", () => {
   it.each([
     { numbers: [], text: "" },
     { numbers: [4], text: "4" },
     { numbers: [1, 2, 3, 5, 8, 9], text: "1-3,5,8-9" },
-  ])("are written as $text", ({ numbers, text }) => {
+  ])("represents the list $numbers as '$text'", ({ numbers, text }) => {
     expect(formatNumbers(numbers)).toBe(text);
     const parsed = parseArguments(text === "" ? [] : ["--drop", text]);
     expect(parsed).toMatchObject({ dropped: new Set(numbers) });

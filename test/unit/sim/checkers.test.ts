@@ -94,15 +94,15 @@ function commitFirst(): void {
 
 const found = (): string | undefined => findings.first?.checker;
 
-describe("the masters' checker", () => {
-  it("accepts a commit that two of three have on disk", () => {
+describe("the simulator's Raft checker", () => {
+  it("accepts a committed entry that two of three members have on disk", () => {
     commitFirst();
     raft.check(1, statusOf(1, { commitLogIndex: 1, appliedLogIndex: 1 }));
     expect(found()).toBeUndefined();
     expect(reference.lastLogIndex).toBe(1);
   });
 
-  it("detects a commit that only one has on disk", () => {
+  it("detects a committed entry that only one of three members has on disk", () => {
     append(0, 1, [create], true);
     append(1, 1, [create], false);
     raft.check(0, statusOf(0, { role: "leader", commitLogIndex: 1 }));
@@ -164,7 +164,7 @@ describe("the masters' checker", () => {
   it.each([
     { hardState: { term: 0, vote: 0, commit: 0 }, checker: "durable term" },
     { hardState: { term: 1, vote: 0, commit: 0 }, checker: "durable vote" },
-  ])("detects a disk that lost its term or vote: $checker", ({ hardState, checker }) => {
+  ])("detects a restarted member that lost its $checker", ({ hardState, checker }) => {
     append(0, 1, [create], true);
     raft.onOpened(0, 11, { ...nothingRecovered, hardState, lastLogIndex: 1, entries: [create] });
     expect(found()).toBe(checker);
@@ -226,7 +226,7 @@ describe("the masters' checker", () => {
   });
 });
 
-describe("the catalogue's checker", () => {
+describe("the simulator's index checker", () => {
   const logs = indexCreate("logs");
   const done: CommandResult = { ok: true, indexUuid: "u".repeat(22), items: [] };
   let catalogue: CatalogueChecker;
@@ -244,20 +244,20 @@ describe("the catalogue's checker", () => {
   });
 
   it.each([
-    { what: "one that is made twice", command: logs, result: done },
-    { what: "one that is deleted and still there", command: deleteLogs, result: done },
+    { what: "an index that is created twice", command: logs, result: done },
+    { what: "an index that still exists after its deletion", command: deleteLogs, result: done },
     {
-      what: "a refusal for no reason",
+      what: "a valid deletion that is rejected",
       command: deleteLogs,
       result: { ok: false, code: "version_conflict", message: "", details: {} } as const,
     },
-  ])("notices $what", ({ command, result }) => {
+  ])("detects $what", ({ command, result }) => {
     catalogue.applied(command, result, { ...reference.state, version: 2 });
     expect(found()).toBe("catalogue");
   });
 });
 
-describe("the clients' checker", () => {
+describe("the simulator's checker of client responses", () => {
   const acknowledge = (version: number): void => {
     const committed = reference.committed(1);
     if (committed === undefined) throw new Error("the request is committed");

@@ -22,7 +22,7 @@ function stateWith(...marks: string[]): ClusterState {
   return { ...initialState(), settings, version: marks.length };
 }
 
-describe("the history", () => {
+describe("the simulator's linearizability checker", () => {
   function setUp(): { site: Site; raft: SiteMaster; pod: SiteMaster; a: string; b: string } {
     const site = newSite();
     const [a, b] = [site.history.newMark(), site.history.newMark()];
@@ -46,7 +46,7 @@ describe("the history", () => {
     expect(site.findings.first?.text).not.toContain(b);
   });
 
-  it("rejects concurrent writes that two sides acknowledge separately", () => {
+  it("rejects diverging writes that Raft and Kubernetes masters both acknowledge", () => {
     const { site, raft, pod, a, b } = setUp();
     const call = site.history.begin();
     site.history.onAnswer(raft, call, stateWith(a), a);
@@ -72,7 +72,7 @@ describe("the history", () => {
   });
 });
 
-describe("the check of moves", () => {
+describe("the simulator's checker of moves", () => {
   type Sent = readonly [MoveCall["command"], MoveCall["outcome"]];
 
   /** Sends the commands to Raft masters, one after the other. */
@@ -91,20 +91,20 @@ describe("the check of moves", () => {
   const move: Sent = ["move", "confirmed"];
   const cancel: Sent = ["cancel", "confirmed"];
 
-  it.each<[string, Sent[], string | undefined]>([
-    ["a cancellation", [move, cancel], "cancellation is final"],
-    ["a cancellation and a rejected move", [cancel, ["move", "rejected"]], "cancellation is final"],
-    ["a timed-out move and a cancellation", [["move", "unknown"], cancel], "cancellation is final"],
-    ["a cancellation and a new move", [cancel, move], undefined],
-    ["a cancellation with an unknown outcome", [move, ["cancel", "unknown"]], undefined],
-  ])("checks whether Kubernetes may acknowledge a write after %s", async (_, commands, checker) => {
+  it.each<[string, string, Sent[], string | undefined]>([
+    ["rejects", "a cancelled move", [move, cancel], "cancellation is final"],
+    ["rejects", "a cancellation and a rejected move", [cancel, ["move", "rejected"]], "cancellation is final"],
+    ["rejects", "a timed-out move and a cancellation", [["move", "unknown"], cancel], "cancellation is final"],
+    ["accepts", "a cancellation and a new move", [cancel, move], undefined],
+    ["accepts", "a cancellation with an unknown outcome", [move, ["cancel", "unknown"]], undefined],
+  ])("%s a write in Kubernetes mode after %s", async (_verb, _when, commands, checker) => {
     const { site } = await after(...commands);
     const write = { master: masterOn(site, "kubernetes"), sentMs: site.world.nowMs, version: 9 };
     for (const listener of site.clients.onAcknowledged) listener(write);
     expect(site.findings.first?.checker).toBe(checker);
   });
 
-  it("expects an accepted move until a cancellation may have ended it", async () => {
+  it("requires an accepted move to finish, unless it may have been cancelled", async () => {
     expect((await after(move)).checker.isMoveDue).toBe(true);
     expect((await after(move, ["cancel", "rejected"])).checker.isMoveDue).toBe(true);
     expect((await after(move, ["cancel", "unknown"])).checker.isMoveDue).toBe(false);

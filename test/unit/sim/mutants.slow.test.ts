@@ -5,16 +5,16 @@ import { describe, expect, it } from "vitest";
 import { allMutants } from "../../sim/mutants/all-mutants.js";
 import { mutate, sourceOf } from "../../sim/mutants/mutant.js";
 
-describe("known bugs", () => {
-  it("have unique names", () => {
+describe("mutation testing", () => {
+  it("has a unique name for each mutant", () => {
     const names = allMutants.map(({ name }) => name);
     expect(new Set(names).size).toBe(names.length);
     expect(names.length).toBeGreaterThanOrEqual(32);
   });
 
-  it.each(allMutants.map((mutant) => ({ mutant, name: mutant.name })))(
-    "$name matches and changes exactly one place in the source",
-    ({ mutant }) => {
+  it.each(allMutants.map((mutant) => [mutant.name, mutant] as const))(
+    "changes exactly one place in the source for the mutant '%s'",
+    (_, mutant) => {
       const source = sourceOf(mutant);
       const mutated = mutate(mutant, source);
       expect(mutated).not.toHaveProperty("problem");
@@ -22,14 +22,14 @@ describe("known bugs", () => {
     },
   );
 
-  it("report when their pattern matches nothing", () => {
+  it("reports a mutant whose pattern is not found in the source", () => {
     const [mutant] = allMutants;
     if (mutant === undefined) throw new Error("there are mutants");
     const problem = `${mutant.name}: found 0 times in src/${mutant.file}`;
     expect(mutate(mutant, "")).toEqual({ problem });
   });
 
-  it("are inserted into the simulated product only with --mutant", () => {
+  it("applies a mutant only if the simulator runs with --mutant", () => {
     const runWith = (mutant: readonly string[]): string => {
       const args = ["--worker", "--from", "1", "--seeds", "1", ...mutant];
       const program = ["--import", "./test/support/ts-imports.mjs", "test/sim/main.ts", ...args];

@@ -8,9 +8,9 @@ import { casesCount } from "../../support/cases.js";
 
 const seedsCount = casesCount({ fast: 1, all: 2, long: 4 });
 
-describe("scenario", () => {
+describe("the simulation of lost masters", () => {
   it.each(scenarios.map((scenario, at) => [scenario.name, scenario, at] as const))(
-    "%s",
+    "passes scenario %s",
     async (_, scenario, firstSeed) => {
       for (let seed = firstSeed; seed < firstSeed + seedsCount; seed += 1) {
         const { violation, counts } = await simulateScenario(seed, scenario);
@@ -22,13 +22,13 @@ describe("scenario", () => {
   );
 });
 
-describe("a script fails", () => {
+describe("a scripted scenario", () => {
   const first: Scenario = assertDefined(scenarios[0], "there are scenarios");
   it.each<readonly [string, Script]>([
-    ["after another change", (stage) => stage.becomes(10_000, "134 | 2x")],
-    ["after a late change", (stage) => stage.becomes(1000, "124 | 3x")],
-    ["after an unexpected change", (stage) => stage.stays(10_000, "124 | 3x")],
-  ])("%s", async (_, step) => {
+    ["a different membership change happens", (stage) => stage.becomes(10_000, "134 | 2x")],
+    ["the expected membership change comes too late", (stage) => stage.becomes(1000, "124 | 3x")],
+    ["the membership is not the one that must stay", (stage) => stage.stays(10_000, "124 | 3x")],
+  ])("fails if %s", async (_, step) => {
     const script: Script = (stage) => {
       stage.stop(3);
       return step(stage);

@@ -16,7 +16,7 @@ const runs = modeNames.flatMap((name) =>
 
 describe("the simulator", () => {
   it.each(runs)(
-    "finds no violation in two identical runs of seed $seed in the mode $name",
+    "keeps all invariants and is deterministic under random faults (mode $name, seed $seed)",
     async ({ name, seed }) => {
       const report = await runSeed(seed, { dropped: new Set(), isTwice: true, mode: modes[name] });
       expect(report.violation).toBeUndefined();
@@ -26,7 +26,7 @@ describe("the simulator", () => {
   );
 
   it.each(["move", "disaster"] as const)(
-    "moves the cluster in both directions in a few seeds of the mode %s",
+    "covers moves from Raft to Kubernetes and back in mode %s",
     async (name) => {
       const seen = new Set<string>();
       for (const seed of [1, 2, 3, 5, 6, 8]) {
@@ -40,7 +40,7 @@ describe("the simulator", () => {
     60_000,
   );
 
-  it("moves the cluster and changes its members in a few seeds of the mode chart", async () => {
+  it("covers moves between Raft and Kubernetes, and scaling, in mode chart", async () => {
     const seen = new Set<string>();
     for (const seed of [1, 2, 3, 4]) {
       const { violation, counts } = await modes.chart.simulate(seed, new Set());
@@ -51,11 +51,11 @@ describe("the simulator", () => {
     for (const verb of ["adding", "removing"]) expect(seen).toContain(`Job: ${verb} the member`);
   }, 60_000);
 
-  it("finds no violation in seed 410126569, where a failed replica is created late", async () => {
+  it("keeps all invariants if a failed replica is created late (seed 410126569)", async () => {
     expect((await modes.raft.simulate(410126569, new Set())).violation).toBeUndefined();
   }, 60_000);
 
-  it("finds no violation in seed 424, where a cancelled replica is created late", async () => {
+  it("keeps all invariants if a cancelled replica is created late (seed 424)", async () => {
     expect((await modes.raft.simulate(424, new Set())).violation).toBeUndefined();
   });
 
@@ -63,11 +63,11 @@ describe("the simulator", () => {
     ["raft", 435269507, "a copy of a deleted index is created late"],
     ["raft", 435269292, "a failed copy is created after its node has registered again"],
     ["lost-masters", 51180654, "a leader is elected again between two checks"],
-    ["disaster", 142826166, "a master that lags rewrites the log directly after a restore"],
-    ["disaster", 142826252, "a master that lags rewrites the log directly after a deletion"],
-    ["move", 471230514, "a claim in a full ring gets no snapshot"],
+    ["disaster", 142826166, "a lagging master rewrites the log right after an etcd restore"],
+    ["disaster", 142826252, "a lagging master rewrites the log right after its deletion"],
+    ["move", 471230514, "a new log replaces a full log but gets no snapshot"],
   ] as const)(
-    "finds no violation in the mode %s with seed %i, where %s",
+    "keeps all invariants in mode %s with seed %i, where %s",
     async (name, seed, _) => {
       expect((await modes[name].simulate(seed, new Set())).violation).toBeUndefined();
     },
@@ -75,7 +75,7 @@ describe("the simulator", () => {
   );
 
   // 971: an empty disk meets only a member without spares. 983: members change on a full disk.
-  it.each([971, 983])("finds no violation in seed %i with lost masters", async (seed) => {
+  it.each([971, 983])("keeps all invariants if masters are lost (seed %i)", async (seed) => {
     const { violation } = await modes["lost-masters"].simulate(seed, new Set());
     expect(violation).toBeUndefined();
   });
@@ -88,14 +88,14 @@ describe("the simulator", () => {
   }, 60_000);
 });
 
-describe("a plan", () => {
-  it("numbers its parts consecutively from 1", () => {
+describe("the simulator's plan of faults and requests", () => {
+  it("numbers its items consecutively from 1", () => {
     const numbers = numbersOf(drawPlan(3, drawConfig(3)));
     expect(numbers).toEqual(numbers.map((_, at) => at + 1));
     expect(numbers.length).toBeGreaterThan(20);
   });
 
-  it("keeps the parts that are not removed unchanged", () => {
+  it("keeps the other items unchanged if some items are dropped", () => {
     const plan = drawPlan(3, drawConfig(3));
     const rest = without(plan, new Set([1, 5]));
     expect(numbersOf(rest)).toEqual(numbersOf(plan).filter((no) => no !== 1 && no !== 5));

@@ -20,16 +20,16 @@ function failing(needed: readonly number[]): {
   return oracle;
 }
 
-describe("a failing plan", () => {
+describe("shrinking a failing simulation", () => {
   it.each([{ needed: [] }, { needed: [57] }, { needed: [3, 4, 99] }, { needed: [1, 100] }])(
-    "is reduced to $needed",
+    "keeps only the steps that cause the failure: $needed",
     async ({ needed }) => {
       const { fails } = failing(needed);
       expect(await reduce(hundred, 1000, fails)).toEqual(needed);
     },
   );
 
-  it("is partly reduced, and still fails, if the attempts run out", async () => {
+  it("returns a smaller plan that still fails if the attempts run out", async () => {
     const needed = [2, 40, 77];
     const oracle = failing(needed);
     const kept = await reduce(hundred, 8, oracle.fails);

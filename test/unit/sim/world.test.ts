@@ -17,7 +17,7 @@ function loopIn(world: World, rate = 1): EventLoop {
   return new EventLoop(world, { random: createRandom(1), faults, onTouched, onThrown });
 }
 
-describe("the world", () => {
+describe("the simulator's event loop", () => {
   it("runs events by time, and simultaneous events in the order of scheduling", async () => {
     const world = new World();
     const seen: string[] = [];
@@ -75,7 +75,7 @@ describe("the world", () => {
   });
 });
 
-describe("a process", () => {
+describe("a simulated process", () => {
   it("queues callbacks while it is paused, then runs them in order, one per event", async () => {
     const world = new World();
     const loop = loopIn(world);
@@ -98,7 +98,7 @@ describe("a process", () => {
     expect(seen).toEqual(["a", "a settled", "b", "b settled", "c", "c settled", "late"]);
   });
 
-  it("runs no callback after its end", async () => {
+  it("runs no callback after it has exited", async () => {
     const world = new World();
     const loop = loopIn(world);
     const seen: string[] = [];
@@ -124,7 +124,7 @@ describe("a process", () => {
   });
 });
 
-describe("the isolation", () => {
+describe("the simulator's guard against nondeterminism", () => {
   it.each([
     { label: "Date.now", touch: () => Date.now() },
     { label: "Math.random", touch: () => Math.random() },

@@ -79,7 +79,7 @@ function record(
   return { told, ended };
 }
 
-describe("a call", () => {
+describe("a call to the Kubernetes API", () => {
   it("sends the given request and returns the server's answer", async () => {
     const client = await plainClient((request, response, body) => {
       const { method, url, headers } = request;
@@ -96,7 +96,7 @@ describe("a call", () => {
     });
   });
 
-  it("is sent at once if it is urgent, while others use all connections", async () => {
+  it("is sent at once if it is urgent, even if other calls use all connections", async () => {
     const paths: string[] = [];
     const client = await plainClient((request, response) => {
       paths.push(request.url ?? "");
@@ -117,11 +117,11 @@ describe("a call", () => {
   });
 
   it.each<[string, Handler, number, RegExp]>([
-    ["no answer comes", () => undefined, 30, /no response to GET \/a in 30 ms/],
+    ["the request times out", () => undefined, 30, /no response to GET \/a in 30 ms/],
     ["the connection breaks", (_, response) => response.destroy(), 5000, /did not respond/],
-    ["an object is not JSON", (_, response) => response.end("hello"), 5000, /not a JSON object/],
+    ["a 200 body is not JSON", (_, response) => response.end("hello"), 5000, /not a JSON object/],
     [
-      "the answer is cut off",
+      "the response is truncated",
       (_, response) => {
         response.writeHead(200, { "content-length": "100" });
         response.write("{", () => response.destroy());
@@ -207,7 +207,7 @@ describe("a watch", () => {
   const event = (type: string, object: object): string => `${JSON.stringify({ type, object })}\n`;
   const named = (type: string, name: string): string => event(type, { metadata: { name } });
 
-  it("delivers objects in order, however they are split, and skips bookmarks", async () => {
+  it("delivers objects in order, even across chunk boundaries, and skips bookmarks", async () => {
     let asked = "";
     const client = await plainClient((request, response) => {
       asked = request.url ?? "";
@@ -224,14 +224,14 @@ describe("a watch", () => {
   });
 
   it.each<[string, Handler, number | string]>([
-    ["the server refuses it", (_, response) => response.writeHead(403).end("{}"), 403],
+    ["the server responds with 403", (_, response) => response.writeHead(403).end("{}"), 403],
     [
-      "the version is forgotten",
+      "the resourceVersion has expired (410)",
       (_, response) => response.end(event("ERROR", { code: 410 }) + named("ADDED", "late")),
       410,
     ],
     ["an event is malformed", (_, response) => response.end("oops\n"), "an event cannot be read"],
-  ])("ends with the reason when %s", async (_, handler, reason) => {
+  ])("ends and reports the cause if %s", async (_, handler, reason) => {
     const { told, ended } = record(await plainClient(handler));
     expect(await ended).toBe(reason);
     expect(told).toEqual([]);

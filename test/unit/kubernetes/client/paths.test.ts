@@ -15,31 +15,31 @@ describe("paths of resources", () => {
   });
 });
 
-describe("names of a cluster's objects", () => {
+describe("clusterObjectName", () => {
   it.each([
     ["", "quidditch"],
     ["quidditch-cluster", "quidditch"],
     ["search-2", "search-2"],
-  ])("%j is %s", (clusterName, expected) => {
+  ])("maps the cluster name %j to the object name %j", (clusterName, expected) => {
     expect(clusterObjectName(clusterName)).toBe(expected);
   });
 
-  it("are shortened to 40 characters with a hash if the cluster name is long", () => {
+  it("shortens a long cluster name to 40 characters that end with a hash", () => {
     expect(clusterObjectName("x".repeat(200))).toMatch(/^x{31}-[0-9a-f]{8}$/);
   });
 });
 
-describe("names of objects", () => {
-  it.each(["a", "node-1", "0"])("keep the valid name %s unchanged", (name) => {
+describe("objectName", () => {
+  it.each(["a", "node-1", "0"])("keeps the valid name %j unchanged", (name) => {
     expect(objectName(name)).toBe(name);
   });
 
-  it.each(["Node_1", "-a", "a-", "a.b", "é", "x".repeat(64)])("are made valid for %s", (name) => {
+  it.each(["Node_1", "-a", "a-", "a.b", "é", "x".repeat(64)])("makes %j a DNS label", (name) => {
     expect(objectName(name)).toMatch(/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/);
     expect(objectName(name).length).toBeLessThanOrEqual(63);
   });
 
-  it("stay distinct for inputs that differ only in case or invalid characters", () => {
+  it("returns distinct names for inputs that differ only in case or invalid characters", () => {
     const names = ["a_b", "a.b", "A-b", "a-b"].map((name) => objectName(name));
     expect(new Set(names).size).toBe(4);
   });

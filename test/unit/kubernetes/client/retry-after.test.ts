@@ -8,7 +8,7 @@ import type {
 } from "../../../../src/kubernetes/client/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
-describe("the header Retry-After", () => {
+describe("parseRetryAfter", () => {
   const nowMs = Date.UTC(2026, 11, 20, 7);
 
   it.each([
@@ -24,7 +24,7 @@ describe("the header Retry-After", () => {
     ["Someday GMT", 0],
     ["", 0],
     [undefined, 0],
-  ])("%j allows the next attempt after %i ms", (header, delayMs) => {
+  ])("turns the header value %j into a delay of %i ms", (header, delayMs) => {
     expect(parseRetryAfter(header, nowMs)).toBe(delayMs);
   });
 });
@@ -61,7 +61,7 @@ function setUp(): { clock: VirtualClock; server: ScriptedApi; api: RetryAfterApi
 const options = { timeoutMs: 2000 };
 const named = (name: string): object => ({ ...options, body: { metadata: { name } } });
 
-describe("a rejected request", () => {
+describe("the Retry-After handling of requests", () => {
   it.each([
     [429, 5000, 5000],
     [429, 0, 1000],
@@ -70,7 +70,7 @@ describe("a rejected request", () => {
     [503, 0, 0],
     [201, 5000, 0],
     [404, 5000, 0],
-  ])("with status %i and %i ms is not sent again for %i ms", async (status, given, expected) => {
+  ])("after status %i with Retry-After %i ms, waits %i ms", async (status, given, expected) => {
     const { clock, server, api } = setUp();
     server.answer = { status, retryAfterMs: given };
     expect((await api.call("PUT", "/a", options)).retryAfterMs).toBe(expected);
@@ -84,7 +84,7 @@ describe("a rejected request", () => {
     expect(server.requests).toHaveLength(2);
   });
 
-  it("does not delay any other request", async () => {
+  it("delays only the rejected request, and no other request", async () => {
     const { server, api } = setUp();
     server.answer = { status: 429, retryAfterMs: 5000 };
     await api.call("POST", "/logs", named("log-1") as typeof options);
@@ -108,7 +108,7 @@ describe("a rejected request", () => {
 });
 
 describe("a rejected watch", () => {
-  it("is not opened again before the server allows it", async () => {
+  it("is not reopened before the Retry-After time has passed", async () => {
     const { clock, server, api } = setUp();
     const ends: unknown[] = [];
     const sink = {

@@ -35,7 +35,7 @@ class Namespace {
   }
 }
 
-it("issues only missing certificates and those that expire soon, with the same CA", async () => {
+it("the Job issues only missing or expiring certificates, and keeps the CA", async () => {
   const namespace = new Namespace();
   await namespace.issue(1);
   const { publicKey } = namespace.certificate("ca", "ca.crt");
@@ -52,7 +52,7 @@ it("issues only missing certificates and those that expire soon, with the same C
   expect(namespace.certificate("nodes", "n1.crt").subjectAltName).toContain("books/node/n1");
 });
 
-it.each([0, 1, 2])("a Job completes a killed Job that saved %i Secrets", async (count) => {
+it.each([0, 1, 2])("a rerun succeeds if the Job was killed after %i Secrets", async (count) => {
   const namespace = new Namespace();
   namespace.savesCountMax = count;
   await expect(namespace.issue(1)).rejects.toThrow("killed");
@@ -63,7 +63,7 @@ it.each([0, 1, 2])("a Job completes a killed Job that saved %i Secrets", async (
   expect(namespace.certificate("nodes", "n0.crt").verify(publicKey)).toBe(true);
 });
 
-it("changes nothing if the CA is lost or belongs to another cluster", async () => {
+it("the Job fails and changes nothing if the CA is lost or from another cluster", async () => {
   const namespace = new Namespace();
   await namespace.issue(1);
   namespace.savesCountMax = 0;

@@ -34,14 +34,14 @@ async function startPair(): Promise<OperatedCluster> {
   return operated;
 }
 
-it("allows a dry-run eviction without recording a restart intent", async () => {
+it("the webhook allows a dry-run eviction, and records no planned restart", async () => {
   const operated = await startPair();
   const review = webhookOf(operated).reviewEviction(podOf("n1"), true);
   expect(await operated.finish(review)).toBeUndefined();
   expect(operated.state.intents.size).toBe(0);
 });
 
-it("rejects a ready pod whose node is unknown, and allows a pod that has not started", async () => {
+it("the webhook denies evicting an unknown data node only if its pod is ready", async () => {
   const operated = await startPair();
   const review = (pod: DataPod): Promise<string | undefined> =>
     operated.finish(webhookOf(operated).reviewEviction(pod, false));
@@ -50,9 +50,9 @@ it("rejects a ready pod whose node is unknown, and allows a pod that has not sta
 });
 
 it.each([
-  ["ends", "was not evicted after all", [], 0],
+  ["cancels", "keeps running after an allowed eviction", [], 0],
   ["keeps", "is still terminating", ["n1"], 1],
-])("%s the announcement of a pod that %s", async (_verb, _why, terminating, count) => {
+])("the webhook %s a planned restart if the pod %s", async (_verb, _why, terminating, count) => {
   const operated = await startPair();
   const webhook = webhookOf(operated, new Set(terminating));
   await operated.finish(webhook.reviewEviction(podOf("n1"), false));
@@ -64,7 +64,7 @@ it.each([
   expect(operated.state.intents.size).toBe(count);
 });
 
-it("denies a pod update while an evicted pod is down, but allows a manual deletion", async () => {
+it("the webhook denies pod updates, but not deletions, while an evicted pod is down", async () => {
   const operated = await startPair();
   const webhook = webhookOf(operated);
   await operated.finish(webhook.reviewEviction(podOf("n1"), false));
@@ -73,7 +73,7 @@ it("denies a pod update while an evicted pod is down, but allows a manual deleti
   expect(await operated.finish(webhook.reviewDeletion(podOf("n2"), false))).toBeUndefined();
 });
 
-it("denies the update of a draining pod while the node with the other copy is down", async () => {
+it("the webhook denies updating a draining pod while the other shard copy is down", async () => {
   const operated = await startPair();
   await operated.setIntent("drain", "n2");
   await operated.stopNode("n1");
@@ -81,7 +81,7 @@ it("denies the update of a draining pod while the node with the other copy is do
   expect(await operated.finish(review)).toContain("[books][0]");
 });
 
-it("allows the update of the next pod as soon as the previous pod is back", async () => {
+it("the webhook allows updating the next pod as soon as the previous pod is back", async () => {
   const operated = await startPair();
   const webhook = webhookOf(operated);
   await operated.finish(webhook.reviewDeletion(podOf("n2"), true));
@@ -90,7 +90,7 @@ it("allows the update of the next pod as soon as the previous pod is back", asyn
   expect(await operated.finish(webhook.reviewDeletion(podOf("n1"), true))).toBeUndefined();
 });
 
-it("allows the update of the only pod, although its replicas are unassigned", async () => {
+it("the webhook allows updating the only pod, although replicas are unassigned", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.requestIndex("books", 1, 1);
   await operated.cluster.clock.advance(5000);
@@ -98,7 +98,7 @@ it("allows the update of the only pod, although its replicas are unassigned", as
   expect(await operated.finish(review)).toBeUndefined();
 });
 
-it("does not remove a restart intent that an operator has set", async () => {
+it("the webhook does not cancel a restart that an operator has planned", async () => {
   const operated = await startPair();
   await operated.admin("node restart n1 --expires 1h");
   const webhook = webhookOf(operated);
@@ -110,9 +110,9 @@ it("does not remove a restart intent that an operator has set", async () => {
 });
 
 it.each([
-  [{ subResource: "eviction" }, { allowed: false, status: { code: 429 } }],
-  [{}, { allowed: true }],
-])("responds to %j with %j if it cannot read the pod", async (fields, response) => {
+  ["denies an eviction", { subResource: "eviction" }, { allowed: false, status: { code: 429 } }],
+  ["allows a deletion", {}, { allowed: true }],
+])("the webhook %s if it cannot read the pod", async (_, fields, response) => {
   const deps = {
     disruptions: webhookOf(await OperatedCluster.start(0)),
     findPod: () => Promise.reject(new Error("no response")),
@@ -155,7 +155,7 @@ async function evictRepeatedly(
 const seeds = Array.from({ length: casesCount({ all: 6, long: 200 }) }, (_, at) => at + 1);
 
 it.each(seeds)(
-  "keeps each shard usable under evictions, updates and elections: seed %i",
+  "the webhook keeps each shard available under random evictions and updates (seed %i)",
   async (seed) => {
     const random = createRandom(seed);
     const machine = { equipment: { recoveryMs: random.below(8000) } };

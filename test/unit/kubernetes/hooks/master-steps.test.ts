@@ -67,7 +67,7 @@ function rejection(text: string): MasterStep {
   return { kind: "reject", why: expect.stringContaining(text) as string };
 }
 
-describe("nextMasterStep", () => {
+describe("the Helm hook Job for masters", () => {
   const k8s = { count: 2 };
   const started = { count: 3, firstNewNumber: 3 };
   const members = all.map((node_id) => ({ node_id, suffrage: "SUFFRAGE_VOTER" }) as Member);
@@ -76,32 +76,32 @@ describe("nextMasterStep", () => {
 
   it.each<[string, Partial<Situation>, MasterStep]>([
     [
-      "starts Raft on its old volumes if the log on the API has moved to Raft",
+      "starts the Raft masters on their old volumes if the cluster has already moved to Raft",
       { workloads: { k8s }, pods: [retired] },
       start,
     ],
     [
-      "then waits for these masters",
+      "waits for a leader after it has restarted the Raft masters on their old volumes",
       { workloads: { k8s, raft: started }, pods: [retired, pod("m-0", "silent")] },
       leaderless,
     ],
     [
-      "then deletes the Deployment, and releases no volume",
+      "deletes the Deployment but keeps all volumes once the restarted Raft masters have a leader",
       { workloads: { k8s, raft: started }, pods: [retired, pod("m-0", "member")], leader: led },
       { kind: "deleteWorkload", mode: "k8s", release: [] },
     ],
     [
-      "then ends the change, and releases no volume",
+      "finishes the mode change and keeps all volumes once only the Raft masters remain",
       { workloads: { raft: started }, pods: all.map((name) => pod(name, "member")), leader: led },
       { kind: "endChange", release: [] },
     ],
     [
-      "starts no Raft masters while a silent pod can have the cluster",
+      "starts no Raft masters while an unresponsive pod may be running the cluster",
       { workloads: { k8s }, pods: [retired, pod("l", "silent")] },
       leaderless,
     ],
     [
-      "starts the Deployment if the Raft masters have never founded a cluster",
+      "starts the Deployment if the Raft masters have never formed a cluster",
       {
         plan: { ...plan, mode: "k8s" },
         workloads: { raft: { count: 1 } },
@@ -110,17 +110,17 @@ describe("nextMasterStep", () => {
       start,
     ],
     [
-      "leaves the number of masters to Helm if they have never founded a cluster",
+      "leaves scaling to Helm if the masters have never formed a cluster",
       { workloads: { raft: { count: 5 } }, pods: [pod("m-0", "empty"), pod("m-1", "silent")] },
       { kind: "done" },
     ],
     [
-      "restarts a majority that kubectl scale has removed",
+      "restarts the masters if kubectl scale has removed a majority",
       { workloads: { raft: { count: 1 } }, pods: [pod("m-0", "member", { memberNames: all })] },
       start,
     ],
     [
-      "does so also if a cancelled move has released their volumes",
+      "restarts a removed majority even if a cancelled mode change has released its volumes",
       {
         workloads: { raft: { count: 1 } },
         pods: [pod("m-0", "member", { memberNames: all })],
@@ -129,7 +129,7 @@ describe("nextMasterStep", () => {
       start,
     ],
     [
-      "rejects a rollback to the preparation of a move that has finished",
+      "rejects a rollback to a release with both workloads after the mode change has finished",
       {
         plan: { ...plan, keepsBoth: true },
         workloads: { k8s, raft: { count: 3 } },
@@ -138,7 +138,7 @@ describe("nextMasterStep", () => {
       rejection("controlPlane.k8s.enabled=false"),
     ],
     [
-      "restarts a StatefulSet that kubectl scale has emptied",
+      "restarts a StatefulSet that was scaled to 0",
       { workloads: { raft: { count: 0 } } },
       start,
     ],
@@ -148,7 +148,7 @@ describe("nextMasterStep", () => {
       leaderless,
     ],
     [
-      "marks a volume as new before it replaces that of a removed member",
+      "records which volumes will be new before it replaces the volume of a removed member",
       {
         workloads: { raft: started },
         volumes: volumes.map((one) => ({ ...one, releasedBy: "own" })),
@@ -157,7 +157,7 @@ describe("nextMasterStep", () => {
       { kind: "markChange", firstNewNumber: 1 },
     ],
     [
-      "rejects a move below feature version 11",
+      "rejects a mode change below feature version 11",
       { workloads: { k8s }, leader: { ...leader, mode: "k8s", featureVersion: 10 } },
       rejection("finish the upgrade"),
     ],
@@ -175,25 +175,25 @@ describe("nextMasterStep", () => {
   });
 });
 
-describe("nextUpgradeStep", () => {
+describe("the finish-upgrade Job", () => {
   it.each([
-    ["empty", "finishUpgrade"],
-    ["silent", "wait"],
-  ] as const)("with a pod that is %s returns %s", (state, kind) => {
+    ["finishes the upgrade if a pod has no data", "empty", "finishUpgrade"],
+    ["waits if a pod does not respond", "silent", "wait"],
+  ] as const)("%s", (_, state, kind) => {
     const pods = [pod("m-0", "member"), pod("m-1", state)];
     expect(nextUpgradeStep(situation({ pods, leader }), "1").kind).toBe(kind);
   });
 });
 
-describe("a master in Kubernetes mode that lists no members", () => {
+describe("the pod of a Kubernetes-mode master that lists no members", () => {
   const exit = (code: number): object => ({ terminated: { exitCode: code } });
 
   it.each([
-    ["silent", "while it reads the log", { state: { running: {} }, lastState: exit(78) }],
+    ["silent", "while the master reads the log", { state: { running: {} }, lastState: exit(78) }],
     ["silent", "after a crash", { state: { waiting: {} }, lastState: exit(137) }],
-    ["empty", "after it has refused to start", { state: exit(78) }],
-    ["empty", "until the kubelet starts it again", { state: { waiting: {} }, lastState: exit(78) }],
-  ])("is %s %s", async (state, _, container) => {
+    ["empty", "after the master has exited with status 78", { state: exit(78) }],
+    ["empty", "in back-off after exit status 78", { state: { waiting: {} }, lastState: exit(78) }],
+  ])("is classified as '%s' %s", async (state, _, container) => {
     const items = [
       { metadata: { name: "k" }, status: { podIP: "10.0.0.1", containerStatuses: [container] } },
     ];

@@ -31,7 +31,7 @@ function holders({ state }: OperatedCluster): string[] {
   return [...new Set(copies.map(({ nodeId }) => nodeId))].sort();
 }
 
-it.each([0, 5, 3000])("drains surplus pods after a Job was killed at %i ms", async (atMs) => {
+it.each([0, 5, 3000])("a scale-down Job resumes after a kill at %i ms", async (atMs) => {
   const operated = await start();
   let isKilled = false;
   inBackground(job(operated, drainSurplus, 2, () => isKilled));
@@ -47,7 +47,7 @@ it.each([0, 5, 3000])("drains surplus pods after a Job was killed at %i ms", asy
   expect((await operated.admin("node list")).output).toMatch(/^3 data nodes/);
 });
 
-it("rejects a replica count that leaves copies no node, and cancels its drains", async () => {
+it("a scale-down fails and cancels its drains if too few nodes would remain", async () => {
   const operated = await start();
   await expect(operated.finish(job(operated, drainSurplus, 0), 300_000)).rejects.toThrow(
     /cannot lower dataNodes.replicas to 0.*\[books\]\[\d\] cannot leave data-\d: \w/,
@@ -55,7 +55,7 @@ it("rejects a replica count that leaves copies no node, and cancels its drains",
   expect(operated.state.intents.size).toBe(0);
 });
 
-it("refuses to remove a pod that has the last copy of a deleted index", async () => {
+it("a scale-down fails if a pod to remove has the last copy of a deleted index", async () => {
   const operated = await start();
   await operated.createIndex("old", 5, 0);
   await operated.admin("index delete old");

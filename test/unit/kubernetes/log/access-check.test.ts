@@ -73,7 +73,7 @@ describe("the permission check of a member", () => {
       /in namespace search \(watch, update quidditchlogs; create leases\): .*kubectl apply -n search/,
     ],
     [
-      "the custom resources are missing",
+      "the CRDs are missing",
       new EmptyServer([], 404),
       /has no resource quidditchlogs: .*kubectl apply -f config\/kubernetes\/crds/,
     ],

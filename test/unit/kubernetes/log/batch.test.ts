@@ -19,12 +19,12 @@ describe("the entries of a log batch", () => {
   });
 
   it.each([
-    ["text that is no batch", "hello"],
-    ["an empty text", ""],
-    ["no entry", gzipSync("").toString("base64")],
-    ["a length without its entry", gzipSync(Buffer.from([0, 0, 0, 9, 1])).toString("base64")],
-    ["half a length", gzipSync(Buffer.from([0, 0])).toString("base64")],
-  ])("are not read from %s", (_, text) => {
+    ["text that is not gzip data", "hello"],
+    ["an empty string", ""],
+    ["a batch without entries", gzipSync("").toString("base64")],
+    ["a batch with a truncated entry", gzipSync(Buffer.from([0, 0, 0, 9, 1])).toString("base64")],
+    ["a batch with a truncated length prefix", gzipSync(Buffer.from([0, 0])).toString("base64")],
+  ])("cannot be decoded from %s", (_, text) => {
     expect(decodeBatch(text)).toBeUndefined();
   });
 });

@@ -13,8 +13,8 @@ import { RateBudget, WriteLimits } from "../../../../src/kubernetes/log/write-li
 import { ServerTime } from "../../../../src/kubernetes/log/server-time.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
-describe("a rate budget", () => {
-  it("allows a burst, then a fixed rate, and compensates for overuse", () => {
+describe("a rate limiter", () => {
+  it("allows a burst, then a fixed rate, and waits longer after overuse", () => {
     const clock = new VirtualClock();
     const budget = new RateBudget(clock, { perSecond: 10, burst: 5 });
     for (let no = 0; no < 5; no += 1) {
@@ -32,8 +32,8 @@ describe("a rate budget", () => {
   });
 });
 
-describe("writes", () => {
-  it("are rejected when the byte budget is used up, and resume after a while", () => {
+describe("the limit on writes to the API server", () => {
+  it("rejects writes until an exhausted byte budget has refilled", () => {
     const clock = new VirtualClock();
     const limits = new WriteLimits(clock);
     expect([limits.refusal, limits.waitMs]).toEqual([undefined, 0]);
@@ -44,7 +44,7 @@ describe("writes", () => {
     expect([limits.refusal, limits.waitMs]).toEqual([undefined, 0]);
   });
 
-  it("are at most fifty a second after the first ones", () => {
+  it("allows 50 writes per second after an initial burst", () => {
     const clock = new VirtualClock();
     const limits = new WriteLimits(clock);
     let count = 0;
@@ -59,7 +59,7 @@ describe("writes", () => {
     expect(count).toBeLessThanOrEqual(126);
   });
 
-  it("of snapshots wait instead of using the log's reserve, unless they are urgent", async () => {
+  it("lets only urgent snapshots use the bytes that are reserved for the log", async () => {
     const clock = new VirtualClock();
     const limits = new WriteLimits(clock);
     await limits.beforeSnapshotBytes(burstBytesMax - logReservedBytes, false);
@@ -72,11 +72,11 @@ describe("writes", () => {
   });
 });
 
-describe("the server's time", () => {
+describe("the estimate of the API server's time", () => {
   const wallMs = 1_700_000_000_400;
   const second = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
-  it("is estimated within 150 ms from whole-second Date headers, despite a wrong clock", () => {
+  it("is accurate to 150 ms from Date headers, even if the local clock is wrong", () => {
     const clock = new VirtualClock();
     const startMs = clock.monotonicMs();
     const time = new ServerTime(clock);
@@ -92,7 +92,7 @@ describe("the server's time", () => {
     expect(Math.abs(time.wallMs() - trueMs)).toBeLessThan(150);
   });
 
-  it("is unchanged as long as the answers agree with it", () => {
+  it("does not change while the Date headers agree with it", () => {
     const clock = new VirtualClock();
     const time = new ServerTime(clock);
     const before = time.wallMs();
@@ -101,8 +101,8 @@ describe("the server's time", () => {
   });
 });
 
-describe("a busy log", () => {
-  it("is written only by the leader for deferMs after another member yields to it", () => {
+describe("a follower", () => {
+  it("leaves log writes to a busy leader for 1 s after it has yielded", () => {
     const clock = new VirtualClock();
     let isLeaderElsewhere = true;
     const others = new OtherWriters(clock, () => isLeaderElsewhere);

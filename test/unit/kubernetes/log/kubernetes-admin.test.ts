@@ -38,8 +38,8 @@ afterEach(async () => {
   await open?.close();
 });
 
-describe("the masters", () => {
-  it("are listed by every master, with the same leader", async () => {
+describe("the member list in Kubernetes mode", () => {
+  it("shows the same masters and the same leader on every master", async () => {
     const masters = await start();
     const leader = await masters.leader();
     await masters.settle(masters.plane(0).propose(indexCreate("one"), caller));
@@ -60,7 +60,7 @@ describe("the masters", () => {
     }
   });
 
-  it("disappear from the list at once after a stop, and within 45 s after a kill", async () => {
+  it("drops a stopped master at once, and a killed master within 45 s", async () => {
     const masters = await start();
     await masters.stop(2);
     const after = async (): Promise<string[]> => {
@@ -78,8 +78,8 @@ describe("the masters", () => {
   });
 });
 
-describe("operations on masters", () => {
-  it("transfer leadership to the named master, whichever master gets the request", async () => {
+describe("master administration in Kubernetes mode", () => {
+  it("transfers leadership to the named master, whichever master gets the request", async () => {
     const masters = await start();
     const leader = await masters.leader();
     const [heir = 0, other = 0] = masters.others(leader);
@@ -94,7 +94,7 @@ describe("operations on masters", () => {
     expect(await masters.settle(codeOf(nobody))).toBe("node_not_found");
   });
 
-  it("fail with wrong_state for membership changes, or a transfer without a target", async () => {
+  it("rejects membership changes, and a leadership transfer with only one master", async () => {
     const masters = await start(1);
     const operations: MemberOperation[] = [
       { kind: "add", peerAddress: "10.0.0.9:9300", suffrage: "voter" },
@@ -121,7 +121,7 @@ describe("operations on masters", () => {
     expect(masters.plane(other).leader().isSelf).toBe(false);
   });
 
-  it("a leader that stops hands over to another master within 1.5 s", async () => {
+  it("a stopping leader transfers leadership to another master within 1.5 s", async () => {
     const masters = await start();
     const leader = await masters.leader();
     const beforeMs = masters.world.clock.monotonicMs();

@@ -85,7 +85,8 @@ const cases = [2000, 6000].flatMap((downMs) =>
 );
 
 it.each(cases)(
-  "a write $healMs ms after a $downMs ms restore fails (watches: $hasWatches, v$featureVersion)",
+  "a delayed write fails if it arrives $healMs ms after an etcd restore that took $downMs ms " +
+    "(watches work: $hasWatches, feature version $featureVersion)",
   async ({ downMs, healMs, hasWatches, featureVersion }) => {
     const { writer, late } = await afterRestore(downMs, featureVersion);
     await masters.world.pass(healMs);
@@ -99,7 +100,7 @@ it.each(cases)(
 );
 
 it.each(["cut", "kill"] as const)(
-  "a late write is not acknowledged if another master recorded the lost write before a %s",
+  "a write delayed past an etcd restore fails even if the other masters are gone (fault: %s)",
   async (fault) => {
     const { writer, late } = await afterRestore();
     await masters.world.pass(5000);
@@ -113,7 +114,7 @@ it.each(["cut", "kill"] as const)(
 );
 
 it.each([true, false])(
-  "a late write is not acknowledged by a master that ignores the Lease checksum (watches: %s)",
+  "a write delayed past an etcd restore fails on a master of release 0.5 (watches work: %s)",
   async (hasWatches) => {
     const { writer, late } = await afterRestore(2000, 10);
     ignoreRecordedBatch(writer);
@@ -125,7 +126,7 @@ it.each([true, false])(
   },
 );
 
-it("a late write is not applied by a restarted master if the lost write was recorded", async () => {
+it("a restarted master does not apply a write delayed past an etcd restore", async () => {
   const { witness, writer } = await afterRestore();
   await masters.world.pass(5000);
   masters.kill(witness);
@@ -139,7 +140,7 @@ it("a late write is not applied by a restarted master if the lost write was reco
   expect(masters.plane(writer).local().state.indices.sortedKeys()).toEqual(["one"]);
 });
 
-it("a late write is not acknowledged after a log rewrite has discarded it", async () => {
+it("a write delayed past an etcd restore fails if a log rewrite has discarded it", async () => {
   const { witness, writer, late } = await afterRestore();
   await interruptWait(writer);
   await masters.world.pass(2500);
@@ -149,7 +150,7 @@ it("a late write is not acknowledged after a log rewrite has discarded it", asyn
   expect(await masters.settle(late)).toBe("leader_lost");
 });
 
-it("a late write fails with leader_lost as soon as its master begins to stop", async () => {
+it("a write delayed past an etcd restore fails as soon as its master begins to stop", async () => {
   const { writer, late } = await afterRestore();
   await interruptWait(writer);
   masters.member(writer).endCalls();

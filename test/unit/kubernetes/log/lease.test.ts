@@ -21,7 +21,7 @@ function leaseOf(identity: string, clock: VirtualClock, server: ModelServer): Le
   return new Lease({ ...deps, ...callbacks }, options);
 }
 
-it("lets the Lease of a crashed master expire while its annotations change", async () => {
+it("the Lease of a crashed master expires even if its annotations change", async () => {
   const clock = VirtualClock.repeatable();
   const server = new ModelServer(() => clock.wallMs());
   const [crashed, next] = [leaseOf("m1", clock, server), leaseOf("m2", clock, server)];
@@ -37,9 +37,9 @@ it("lets the Lease of a crashed master expire while its annotations change", asy
 });
 
 it.each([
-  { successor: undefined, isHeld: false },
-  { successor: "m2", isHeld: true },
-])("after a transfer to $successor, a resignation leaves a holder: $isHeld", async (row) => {
+  { effect: "releases its own Lease", successor: undefined, isHeld: false },
+  { effect: "does not release a transferred Lease", successor: "m2", isHeld: true },
+])("a leader that resigns $effect", async (row) => {
   const clock = VirtualClock.repeatable();
   const server = new ModelServer(() => clock.wallMs());
   const settle = async (call: Promise<void>): Promise<void> => {

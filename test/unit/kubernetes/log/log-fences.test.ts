@@ -41,7 +41,7 @@ const surveys = fc
     return { ringSize, slots, snapshot: undefined, leasePosition, masters };
   });
 
-it("a new log overwrites the slot after every known position, and starts above them all", () => {
+it("a new log starts above all known positions, and blocks appends to the old log", () => {
   const property = fc.property(surveys, fc.constantFrom(ringSize, 1000), (survey, gapCount) => {
     const plan = planNewLog(survey, gapCount);
     const writes = [plan.claim, ...plan.fences];
@@ -67,7 +67,7 @@ it("a new log overwrites the slot after every known position, and starts above t
   fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
-it("a new log starts after an earlier claim without a snapshot, and does not overwrite it", () => {
+it("a new log starts after an unfinished new log, and does not overwrite its first entry", () => {
   const survey = {
     ringSize,
     slots: holding([1, 2, 11]),
@@ -82,7 +82,7 @@ it("a new log starts after an earlier claim without a snapshot, and does not ove
   });
 });
 
-it.each([3, 4, 9, 10])("the fence fails if the old log has grown to position %i", (length) => {
+it.each([3, 4, 9, 10])("fencing fails if the old log grew to position %i meanwhile", (length) => {
   const survey = {
     ringSize,
     slots: holding([1, 2]),

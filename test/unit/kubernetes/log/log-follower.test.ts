@@ -41,10 +41,10 @@ class LongLog implements KubeApi {
   }
 }
 
-describe("a snapshot that is read while the watch continues", () => {
+describe("a snapshot that loads while the log watch delivers entries", () => {
   it.each([
-    ["is taken when it leads further", 3, 9],
-    ["is not taken when the watch led as far", 7, 9],
+    ["is applied if it is ahead of the watch", 3, 9],
+    ["is discarded if the watch has passed its position", 7, 9],
   ])("%s", async (_, toldUpTo, expected) => {
     const kube = new LongLog();
     const clock = new VirtualClock();

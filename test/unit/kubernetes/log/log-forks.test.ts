@@ -112,8 +112,8 @@ async function storedIndices(): Promise<readonly string[]> {
     .state.indices.sortedKeys();
 }
 
-describe("a rewrite while the leader has not noticed the damage", () => {
-  it("keeps the writes that the leader has acknowledged since", async () => {
+describe("rewriting a damaged log before the leader notices the damage", () => {
+  it("keeps the writes that the leader acknowledged after the damage", async () => {
     const [leader, other] = await start();
     deleteUnseenBy(leader, 1);
     await untilDamaged(other);
@@ -138,7 +138,7 @@ describe("a rewrite while the leader has not noticed the damage", () => {
   });
 });
 
-describe("a rewrite that would lose a recorded position", () => {
+describe("a log rewrite that would lose acknowledged writes", () => {
   it("needs --accept-data-loss, and then continues with higher epochs", async () => {
     const [leader, other] = await start();
     masters.cut(other);
@@ -169,7 +169,7 @@ describe("a log whose last entries were lost", () => {
     expect(await rewrite(other)).toContain("cluster rewrite --accept-data-loss");
   });
 
-  it("is not continued by a master that starts right after a restore of etcd", async () => {
+  it("accepts no write from a master that starts right after an etcd restore", async () => {
     const [leader, other] = await start();
     await startOnRestoredEtcd(leader, other);
     expect(await write(other, "fork")).toBe(false);
@@ -177,7 +177,7 @@ describe("a log whose last entries were lost", () => {
     expect(await storedIndices()).toEqual(["first", "precious"]);
   });
 
-  it("is not continued after the Lease and the only up-to-date master are gone", async () => {
+  it("accepts no write after the Lease and the only up-to-date master are gone", async () => {
     const [leader, other] = await start();
     await startOnRestoredEtcd(leader, other);
     await untilDamaged(other);
@@ -194,7 +194,7 @@ describe("a log whose last entries were lost", () => {
     ["cut off", 1600],
     ["paused", 1600],
   ])(
-    "is not continued by a master that was %s since before a restore of etcd in %i ms",
+    "accepts no write from a master that was %s throughout an etcd restore of %i ms",
     async (fault, downMs) => {
       const [leader, other] = await start();
       const { server } = masters.world;
@@ -218,7 +218,7 @@ describe("a log whose last entries were lost", () => {
     },
   );
 
-  it("is not continued by a restarted master while the other's requests are lost", async () => {
+  it("accepts no write from a restarted master after the up-to-date one was cut off", async () => {
     for (let downMs = 20_000; downMs < 23_000; downMs += 300) {
       const [leader, other] = await start();
       const { server, clients } = masters.world;
@@ -237,7 +237,7 @@ describe("a log whose last entries were lost", () => {
     }
   });
 
-  it("is not continued by a master whose late request fills the lost position", async () => {
+  it("accepts no write from a master whose delayed request filled a lost position", async () => {
     const [leader, other] = await start();
     const { server } = masters.world;
     await write(other, "own");
@@ -259,7 +259,7 @@ describe("a log whose last entries were lost", () => {
     expect(await storedIndices()).toEqual(["first", "own", "precious"]);
   });
 
-  it("is not continued by a master that was cut off", async () => {
+  it("accepts no write from a master that missed these entries in a partition", async () => {
     const [leader, other] = await start();
     masters.cut(other);
     await write(leader, "precious");
@@ -295,13 +295,13 @@ describe("a log whose last entries were lost", () => {
 describe.each([
   { when: "in a new cluster", prepare: () => Promise.resolve() },
   {
-    when: "directly after the upgrade",
+    when: "directly after an upgrade",
     featureVersion: featureVersions.moveRecord,
     prepare: upgrade,
   },
-  { when: "directly after a rewrite", prepare: rewriteAfterDamage },
+  { when: "directly after a log rewrite", prepare: rewriteAfterDamage },
 ])(
-  "the newest object of the log, deleted $when before its position is recorded",
+  "undetected deletion of the newest log entry $when",
   ({ featureVersion, prepare }) => {
     /** Returns the position of an acknowledged write that only the leader has applied. */
     async function writeAndDelete(leader: number): Promise<number> {
@@ -315,7 +315,7 @@ describe.each([
       return position;
     }
 
-    it("is not written again by a master that lags", async () => {
+    it("does not let a lagging master write another entry at that position", async () => {
       const [leader, other] = await start(featureVersion);
       await writeAndDelete(leader);
       expect(await write(other, "fork")).toBe(false);
@@ -327,8 +327,8 @@ describe.each([
 
     it.each([
       ["is missing", false],
-      ["was reserved again by a late request", true],
-    ])("stops a new master if it %s, until the operator accepts the loss", async (_, isLate) => {
+      ["was recreated empty by a delayed request", true],
+    ])("blocks a restarted master until --accept-data-loss if the object %s", async (_, isLate) => {
       const [leader, other] = await start(featureVersion);
       const position = await writeAndDelete(leader);
       for (const at of masters.places) masters.kill(at);
@@ -345,7 +345,7 @@ describe.each([
   },
 );
 
-describe("a rewrite after all objects of the log were deleted", () => {
+describe("a log rewrite after all log objects were deleted", () => {
   it("needs no --accept-data-loss on a master that has watched the deletion", async () => {
     const [leader] = await start();
     deleteObjects(masters.world.server, "quidditchlogs");
@@ -381,7 +381,7 @@ describe("a rewrite after all objects of the log were deleted", () => {
   });
 });
 
-describe("reserved objects for future log positions", () => {
+describe("placeholder objects for future log entries", () => {
   it("are created again after a deletion, so that later writes succeed", async () => {
     const [leader] = await start();
     await masters.world.pass(100);
@@ -393,7 +393,7 @@ describe("reserved objects for future log positions", () => {
   it.each([
     [featureVersions.reservedObjects - 1, 0],
     [featureVersions.reservedObjects, 2],
-  ])("at feature version %i: %i exist", async (featureVersion, count) => {
+  ])("exist as expected at feature version %i (count: %i)", async (featureVersion, count) => {
     const [leader] = await start(featureVersion);
     await masters.world.pass(100);
     const { items = [] } = masters.world.server.answer("GET", logs).body;
@@ -402,7 +402,7 @@ describe("reserved objects for future log positions", () => {
 });
 
 describe("a rewritten log", () => {
-  it("is not continued if its first object was deleted", async () => {
+  it("accepts no write if its objects were deleted and only its snapshot remains", async () => {
     const [leader] = await start();
     await rewriteAfterDamage(leader);
     const base = masters.status(leader).position - 1;
@@ -417,9 +417,9 @@ describe("a rewritten log", () => {
 });
 
 describe.each([featureVersions.settingsHistory, featureVersionMax])(
-  "a rewrite after a restore of etcd at feature version %i",
+  "a log rewrite after an etcd restore (feature version %i)",
   (featureVersion) => {
-    it.each([1, ringSize + 5])("needs no consent after %i lost writes", async (count) => {
+    it.each([1, ringSize + 5])("recovers %i lost writes from the leader", async (count) => {
       const [leader] = await start(featureVersion);
       const { server } = masters.world;
       const backup = server.backup();
@@ -436,7 +436,7 @@ describe.each([featureVersions.settingsHistory, featureVersionMax])(
 
 describe("a log with a gap", () => {
   it.each([1, 3])(
-    "is not continued after %i deleted objects, even without a Lease",
+    "accepts no write if %i entries are missing, even if the Lease is deleted",
     async (count) => {
       const [leader] = await start();
       for (const name of ["a", "b", "c", "d"]) await write(leader, name);
@@ -451,7 +451,7 @@ describe("a log with a gap", () => {
 });
 
 describe("a deleted Lease", () => {
-  it("is created again at once, and the leader stays", async () => {
+  it("is recreated at once, and the leader does not change", async () => {
     const [leader] = await start();
     const path = `${leases}/${masters.name}`;
     masters.pause(1 - leader);
@@ -462,8 +462,8 @@ describe("a deleted Lease", () => {
   });
 });
 
-describe("a reserved object that remains from a deleted log", () => {
-  it.each([1, 2, 3])("does not block a new cluster silently (object %i)", async (position) => {
+describe("a new cluster", () => {
+  it.each([1, 2, 3])("does not hang on a leftover placeholder at position %i", async (position) => {
     await start();
     for (const at of masters.places) await masters.stop(at);
     deleteObjects(masters.world.server, "quidditchlogs", "quidditchsnapshots");

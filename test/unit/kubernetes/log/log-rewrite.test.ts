@@ -42,9 +42,9 @@ afterEach(async () => {
 
 describe("a damaged log", () => {
   it.each([
-    ["in its first round", 64],
-    ["in a later round, with a snapshot", 8],
-  ])("is rewritten by one master, and all masters then accept writes: %s", async (_, ringSize) => {
+    ["before it has wrapped around", 64],
+    ["after it has wrapped around", 8],
+  ])("accepts writes on all masters after a rewrite, if it was deleted %s", async (_, ringSize) => {
     const masters = await start(ringSize);
     for (let no = 0; no < 20; no += 1) await create(masters, no % 3, `before-${String(no)}`);
     await masters.agreement();
@@ -104,7 +104,7 @@ describe("a damaged log", () => {
   });
 
   it.each([0, 300, 900])(
-    "is not rewritten by a master that lags, %i ms after a restore",
+    "cannot be rewritten by a lagging master %i ms after an etcd restore",
     async (delayMs) => {
       const masters = await start(64);
       const { server } = masters.world;
@@ -129,7 +129,7 @@ describe("a damaged log", () => {
   it.each([
     ["the call is cancelled", "deadline"],
     ["the master begins to stop", "stopping"],
-  ])("is not rewritten if %s during the wait", async (_, code) => {
+  ])("is not rewritten if %s while the rewrite waits for other masters", async (_, code) => {
     const masters = await start(64);
     await create(masters, 0, "one");
     await masters.agreement();

@@ -41,8 +41,8 @@ async function cutAfterWrite(
   return masters;
 }
 
-describe("a write whose caller runs out of time", () => {
-  it("fails with leader_lost but is applied if a proxy's duplicate got a conflict", async () => {
+describe("a write that times out", () => {
+  it("fails with leader_lost but is applied if a proxy sent it twice and got 409", async () => {
     const masters = await cutAfterWrite((write) => {
       expect(write().status).toBe(201);
       return write();

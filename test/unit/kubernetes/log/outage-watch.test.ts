@@ -41,14 +41,14 @@ async function isOutage(fault: Fault, gapMs: number, hasWatch: boolean): Promise
 }
 
 it.each([
-  ["nothing", 2900, true, false],
-  ["nothing", 3100, true, true],
-  ["watch ends", 1400, true, false],
-  ["watch ends", 1600, true, true],
-  ["watch gets 429", 2900, true, false],
-  ["refused", 1600, false, true],
-  ["503", 2900, true, false],
-  ["503", 1600, false, true],
-] as const)("%s in a gap of %i ms (watch: %s) is an outage: %s", async (fault, gapMs, has, is) => {
+  [2900, "is no outage while the watch is open", "nothing", true, false],
+  [3100, "is an outage even while the watch is open", "nothing", true, true],
+  [1400, "is no outage even if the watch breaks", "watch ends", true, false],
+  [1600, "is an outage if the watch breaks", "watch ends", true, true],
+  [2900, "is no outage if the watch gets 429", "watch gets 429", true, false],
+  [1600, "is an outage after a refused connection with no watch open", "refused", false, true],
+  [2900, "is no outage after a 503 while the watch is open", "503", true, false],
+  [1600, "is an outage after a 503 with no watch open", "503", false, true],
+] as const)("a gap of %i ms between API responses %s", async (gapMs, _, fault, has, is) => {
   expect(await isOutage(fault, gapMs, has)).toBe(is);
 });

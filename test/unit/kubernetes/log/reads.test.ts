@@ -19,7 +19,7 @@ afterEach(async () => {
 });
 
 describe("a linearizable read", () => {
-  it("without a timeout fails with 'stopping' as soon as the member stops", async () => {
+  it("fails with 'stopping' as soon as the member stops, even if it has no timeout", async () => {
     const masters = await start();
     masters.cut(0);
     const read = codeOf(masters.plane(0).read("linearizable", { budgetMs: undefined }));
@@ -30,7 +30,7 @@ describe("a linearizable read", () => {
     expect(masters.world.clock.monotonicMs() - beforeMs).toBeLessThan(10);
   });
 
-  it("of a damaged log waits for its timeout, then fails with the cause", async () => {
+  it("times out with an error that names the cause if the log is damaged", async () => {
     const masters = await start();
     masters.world.server.removeDefinition("quidditchlogs");
     await masters.world.until("it says so", () => masters.member(0).waitsBecause !== undefined);

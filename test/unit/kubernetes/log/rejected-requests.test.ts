@@ -58,9 +58,9 @@ async function rejecting(
   return { cluster, requests };
 }
 
-describe("one request that is rejected with Retry-After: 5", () => {
+describe("the leader", () => {
   it.each(["PUT leases", "PUT quidditchmasters", "GET quidditchlogs", "POST quidditchlogs"])(
-    "is retried after 5 s, while the leader keeps its Lease and other requests continue: %s",
+    "keeps its Lease and delays only that request if %s gets Retry-After: 5",
     async (kind) => {
       let rejected: Request | undefined;
       const { cluster, requests } = await rejecting(1, (request) => {
@@ -89,7 +89,7 @@ describe("one request that is rejected with Retry-After: 5", () => {
   );
 });
 
-describe("a server that rejects every request of a kind", () => {
+describe("a master whose requests are rejected", () => {
   const kinds = ["WATCH quidditchlogs", "GET quidditchlogs", "POST quidditchlogs", "GET leases"];
   const answers: readonly Partial<KubeResponse>[] = [
     { status: 429, retryAfterMs: 1000 },
@@ -100,7 +100,7 @@ describe("a server that rejects every request of a kind", () => {
   ];
 
   it.each(kinds.flatMap((kind) => answers.map((answer) => [kind, answer] as const)))(
-    "gets each request at most once per second: %s with %j",
+    "retries %s at most once per second if the response is always %j",
     async (rejectedKind, answer) => {
       const { cluster, requests } = await rejecting(1, ({ kind }) =>
         kind === rejectedKind ? answer : undefined,
@@ -123,8 +123,8 @@ describe("a server that rejects every request of a kind", () => {
   );
 });
 
-describe("a server that refuses connections", () => {
-  it("gets at most 45 attempts in 10 s, and a leader is elected after its return", async () => {
+describe("a master whose connections are refused", () => {
+  it("sends at most 45 requests in 10 s, and leads once the API server is back", async () => {
     const { cluster } = await rejecting(1, () => undefined);
     const { server, clients } = cluster.world;
     let attempts = 0;

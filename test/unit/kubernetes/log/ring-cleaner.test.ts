@@ -64,8 +64,8 @@ describe("a log of large batches", () => {
   });
 });
 
-describe("an object that the server refuses to empty", () => {
-  it("is emptied after the next snapshot", async () => {
+describe("log compaction", () => {
+  it("retries after the next snapshot if the server refuses to empty a log object", async () => {
     const clock = new VirtualClock();
     const answers = [{ kind: "refused" }, { kind: "written" }];
     const emptied: number[] = [];

@@ -88,13 +88,13 @@ async function expectBothWrites(): Promise<void> {
   expect(masters.plane(lagging).local().state.indices.sortedKeys()).toEqual(["one", "two"]);
 }
 
-describe("a rewrite without --accept-data-loss", () => {
+describe("a log rewrite without --accept-data-loss", () => {
   const cases = [50, 10_000, 3 * masterSilentMs].flatMap((afterMs) =>
     [true, false].map((isListed) => ({ afterMs, isListed })),
   );
 
   it.each(cases)(
-    "names masters that are cut off $afterMs ms after a restore, listed in the backup: $isListed",
+    "fails and names unreachable masters $afterMs ms after a restore (in the backup: $isListed)",
     async ({ afterMs, isListed }) => {
       await loseTwoWrites({ isListed });
       for (const at of witnesses) masters.cut(at);
@@ -106,7 +106,7 @@ describe("a rewrite without --accept-data-loss", () => {
     },
   );
 
-  it.each([450, 700])("waits for masters with a latency of %i ms", async (delayMs) => {
+  it.each([450, 700])("does not overlook newer masters with %i ms latency", async (delayMs) => {
     await loseTwoWrites();
     const slow = masters.world.clients.slice(0, lagging);
     for (const { faults } of slow) faults.latencyMinMs = delayMs;
@@ -118,7 +118,7 @@ describe("a rewrite without --accept-data-loss", () => {
   });
 
   it.each([5000, 30_000, 3_600_000])(
-    "is rejected after the server's clock went back %i ms",
+    "is rejected while masters are unreachable, even if the server's clock went back %i ms",
     async (backMs) => {
       await loseTwoWrites();
       const { server } = masters.world;
@@ -133,7 +133,7 @@ describe("a rewrite without --accept-data-loss", () => {
     },
   );
 
-  it("is rejected if this master has found the damage only a minute after the restore", async () => {
+  it("is rejected while masters are unreachable, even if the damage is found late", async () => {
     await loseTwoWrites();
     for (const at of witnesses) masters.cut(at);
     const end = reject(lagging, "/quidditchlogs");
@@ -143,7 +143,7 @@ describe("a rewrite without --accept-data-loss", () => {
     expect(await rewrite(lagging)).toMatch(/have not reported their position/);
   });
 
-  it("is rejected if a master crashed during the restore, but works with the flag", async () => {
+  it("is rejected if a master crashed during the etcd restore", async () => {
     await loseTwoWrites();
     masters.kill(1);
     await masters.world.pass(5000);
@@ -151,7 +151,7 @@ describe("a rewrite without --accept-data-loss", () => {
     expect(await rewrite(0, true)).toBe("done");
   });
 
-  it.each(["stopped", "killed"])("ignores a master that was %s long before", async (how) => {
+  it.each(["stopped", "killed"])("ignores a master %s long before a restore", async (how) => {
     await start();
     const backup = masters.world.server.backup();
     await create(0, "one");

@@ -75,9 +75,9 @@ describe("a snapshot", () => {
   });
 
   it.each([
-    ["a part was deleted", undefined, /a part of it was deleted/],
-    ["a part was changed", "AAAA", /cannot be decompressed/],
-  ])("is not used when %s", async (_, data, message) => {
+    ["a chunk was deleted", undefined, /a part of it was deleted/],
+    ["a chunk was changed", "AAAA", /cannot be decompressed/],
+  ])("fails to load as corrupt if %s", async (_, data, message) => {
     const { server, writerOf } = setUp();
     await writerOf("1").save({ position: 7, base: 0, state: stateOf(10) });
     const chunk = "quidditch-7-1-0";
@@ -93,7 +93,7 @@ describe("a snapshot", () => {
   });
 });
 
-it.each([3, 100, 400])("a deleted snapshot is replaced at position %i of 512", async (position) => {
+it.each([3, 100, 400])("a deleted snapshot is recreated at log position %i", async (position) => {
   const snapshots = setUp().writerOf("1");
   const saved: unknown[] = [];
   const keeper = new SnapshotKeeper({

@@ -45,7 +45,7 @@ async function expectNoMove(): Promise<void> {
   expect(await acknowledges(homes, homes.kubernetes.plane(0), "meanwhile")).toBe(true);
 }
 
-it("the move starts once the Raft master is ready, which is not listed as a member", async () => {
+it("a move to Raft starts only once the new Raft master is ready", async () => {
   await expectNoMove();
   await startReady();
   await homes.pass(takeoverNoticeMs + 2000);
@@ -57,7 +57,7 @@ it("the move starts once the Raft master is ready, which is not listed as a memb
   expect((await requestMove()).isDone).toBe(true);
 });
 
-it("the move does not start if the ready Raft master has lost contact with the API", async () => {
+it("a move to Raft does not start if the new master has lost the API server", async () => {
   await startReady();
   homes.interfere = () => "fail";
   await homes.pass(takeoverNoticeMs + 2000);
@@ -65,7 +65,7 @@ it("the move does not start if the ready Raft master has lost contact with the A
   await expectNoMove();
 });
 
-it("the move does not start if the ready Raft master has stopped", async () => {
+it("a move to Raft does not start if the new master was ready but has stopped", async () => {
   await startReady();
   await homes.raft.stop(arriving);
   await homes.pass(500);

@@ -11,11 +11,11 @@ const kinds = Object.entries(state).flatMap(([key, value]) =>
   value instanceof PersistentMap && !["moves", "absences"].includes(key) ? [key] : [],
 );
 
-it("counts a new cluster as empty, and one with a setting as used", () => {
+it("isEmpty is true for a new cluster, and false for a cluster with a setting", () => {
   expect([isEmpty(state), isEmpty({ ...state, settings: { a: "1" } })]).toEqual([true, false]);
   expect(kinds).toContain("tombstones");
 });
 
-it.each(kinds)("counts a cluster that has only %s as used", (kind) => {
+it.each(kinds)("isEmpty is false for a cluster that has only %s", (kind) => {
   expect(isEmpty({ ...state, [kind]: PersistentMap.from([["key", {}]]) })).toBe(false);
 });

@@ -93,9 +93,9 @@ async function moveBack(): Promise<void> {
 
 describe("an outage of the API server", () => {
   it.each([
-    ["while the state is copied", false],
-    ["when the Raft masters are closed", true],
-  ])("%s only delays a move to Kubernetes", async (_, isClosed) => {
+    ["begins while the state is copied", false],
+    ["begins after Raft has stopped accepting writes", true],
+  ])("only delays a move to Kubernetes if it %s", async (_, isClosed) => {
     const isCopying = copyBegins();
     const moving = homes.moveOut();
     const isThere = (): boolean =>
@@ -111,9 +111,9 @@ describe("an outage of the API server", () => {
   });
 
   it.each([
-    ["for a moment, is waited for", 3000],
-    ["for long, leaves the cluster in one place", 12_000],
-  ])("during a move to Raft: a server that is lost %s", async (_, lostMs) => {
+    ["3 s", 3000],
+    ["12 s", 12_000],
+  ])("loses no write during a move to Raft if it lasts %s", async (_, lostMs) => {
     await homes.moveOut();
     await startNewcomer();
     const moving = moveBack();
@@ -129,14 +129,14 @@ describe("an outage of the API server", () => {
   });
 });
 
-describe("a Raft master that crashes during its takeover", () => {
-  it.each<ArrivalStep>([
-    "the copy has no snapshot",
-    "the log is not taken over",
-    "nobody told it that it has the log",
-    "the cluster is not recorded",
-    "it has not led",
-  ])("completes the takeover after a restart (crash point: %s)", async (step) => {
+describe("a Raft master that takes over a cluster from Kubernetes", () => {
+  it.each<[string, ArrivalStep]>([
+    ["before it saves its first snapshot", "the copy has no snapshot"],
+    ["before its write to the Kubernetes log", "the log is not taken over"],
+    ["before its write to the Kubernetes log returns", "nobody told it that it has the log"],
+    ["before it records the cluster on its disk", "the cluster is not recorded"],
+    ["before it becomes the leader", "it has not led"],
+  ])("completes the takeover after a crash %s", async (_, step) => {
     await homes.moveOut();
     const crash = new ArrivalCrash(step);
     await startNewcomer(crash);
@@ -147,7 +147,7 @@ describe("a Raft master that crashes during its takeover", () => {
   });
 });
 
-describe("a Raft master whose copy restarts from a newer state", () => {
+describe("a Raft master that copies the state from Kubernetes", () => {
   interface Step {
     readonly data: Uint8Array;
     /** State after the entry. */
@@ -171,7 +171,7 @@ describe("a Raft master whose copy restarts from a newer state", () => {
     return (at) => assertDefined(steps[at], "the entry was recorded");
   }
 
-  it("takes over, whether the old copy was opening, appending or idle", async () => {
+  it("completes the takeover even if it must restart the copy at any moment", async () => {
     await homes.moveOut();
     const step = await recordSteps();
     await homes.finish(writers);
@@ -211,11 +211,11 @@ describe("a Raft leader that is deposed during a move", () => {
   });
 });
 
-describe("a move that is cancelled after its source has closed", () => {
+describe("a move whose source has stopped accepting writes", () => {
   const orRefused = (call: Promise<unknown>): Promise<unknown> =>
     homes.raft.settle(call).catch((thrown: unknown) => MasterError.from(thrown).code);
 
-  it.each([0, 10])("leaves one leader (to Kubernetes, %i ms later)", async (delayMs) => {
+  it.each([0, 10])("has one leader if cancelled %i ms later (to Kubernetes)", async (delayMs) => {
     const moving = orRefused(homes.moveOut());
     await homes.until("the masters are closed", () =>
       homes.raft.members.some((at) => homes.raft.plane(at).leader().movedTo !== undefined),
@@ -228,7 +228,7 @@ describe("a move that is cancelled after its source has closed", () => {
     await moving;
   });
 
-  it.each([0, 10])("leaves one leader (to Raft, %i ms later)", async (delayMs) => {
+  it.each([0, 10])("has one leader if cancelled %i ms later (to Raft)", async (delayMs) => {
     await homes.moveOut();
     await startNewcomer();
     const { move } = homes.kubernetes.member(await homes.kubernetes.leader());

@@ -109,7 +109,7 @@ function lease(): ReturnType<TwoBackends["server"]["answer"]> {
 }
 
 describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (downMs) => {
-  it("does not undo a confirmed cancellation", async () => {
+  it("does not undo the confirmed cancellation of a move to Kubernetes", async () => {
     const { kubernetes, raft } = homes;
     await restore(await cancelMove(), downMs);
     kubernetes.heal();
@@ -127,15 +127,15 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
   });
 });
 
-describe("a restore of etcd does not undo a move to Raft", () => {
+describe("a finished move to Raft", () => {
   const requestMove = (): Promise<string> =>
     outcomeOf(assertDefined(homes.moves[4], "the master runs").move("kubernetes"));
 
   it.each([
-    ["a revival", () => revive(4)],
-    ["the request of a later move", requestMove],
+    ["cluster revive", () => revive(4)],
+    ["a request to move back", requestMove],
     [
-      "a later move that was refused",
+      "a rejected move back",
       async () => {
         const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
         homes.server.answer("DELETE", `${logs}/${homes.kubernetes.name}-0001`);
@@ -144,7 +144,7 @@ describe("a restore of etcd does not undo a move to Raft", () => {
         expect(await requestMove()).toContain("discard the log");
       },
     ],
-  ])("after %s and a restart", async (_, disturb) => {
+  ])("survives an etcd restore that follows %s and a restart", async (_, disturb) => {
     const { kubernetes, raft } = homes;
     const backup = await moveToRaft();
     await disturb();
@@ -157,7 +157,7 @@ describe("a restore of etcd does not undo a move to Raft", () => {
   });
 });
 
-describe("closed Raft masters that find a log from before their move", () => {
+describe("Raft masters whose move to Kubernetes an etcd restore has erased", () => {
   beforeEach(async () => {
     const { kubernetes, raft } = homes;
     const backup = await moveToRaft();
@@ -177,7 +177,7 @@ describe("closed Raft masters that find a log from before their move", () => {
     await homes.pass(35_000);
   });
 
-  it("complete a cancellation whose fence was interrupted", async () => {
+  it("complete a cancellation of the move that a restart has interrupted", async () => {
     const { kubernetes, raft } = homes;
     let failuresCount = 0;
     homes.interfere = (method, path) => {
@@ -200,7 +200,7 @@ describe("closed Raft masters that find a log from before their move", () => {
     expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
   });
 
-  it("do not treat the move as finished, and reopen with --accept-data-loss", async () => {
+  it("accept writes again only after a cancellation with --accept-data-loss", async () => {
     const { kubernetes, raft } = homes;
     expect(await cancel(false)).toContain("objects of the log on the Kubernetes API were deleted");
     expect(await cancel(true)).toBe("done");
@@ -210,7 +210,7 @@ describe("closed Raft masters that find a log from before their move", () => {
 });
 
 describe("a move directly after a restore of etcd", () => {
-  it("copies nothing until other masters had the time to record their position", async () => {
+  it("copies no state until other masters have had time to report their log position", async () => {
     const { server, kubernetes } = homes;
     for (const at of kubernetes.places) await kubernetes.stop(at);
     await restore({ ...server.backup(), objects: new Map() }, 10_000);
@@ -221,8 +221,8 @@ describe("a move directly after a restore of etcd", () => {
   });
 });
 
-describe("a return to Raft with data nodes", () => {
-  it("needs cluster revive, which cancels the move and exceeds the lost side's epoch", async () => {
+describe("a fallback to the old Raft masters after a move to Kubernetes", () => {
+  it("needs cluster revive if the log is lost and the cluster has data nodes", async () => {
     const { kubernetes, raft, server } = homes;
     await homes.change(await homes.raftPlane(), nodeRegister("n1"));
     await homes.moveOut();
@@ -237,7 +237,7 @@ describe("a return to Raft with data nodes", () => {
     expect(raft.plane(0).leader().epoch).toBeGreaterThan(lostEpoch);
   });
 
-  it("is not advised while the log on the API is intact", async () => {
+  it("is rejected without a hint to cluster revive if the Kubernetes log is intact", async () => {
     await homes.change(await homes.raftPlane(), nodeRegister("n1"));
     await homes.moveOut();
     const message = await cancel(true);
@@ -245,7 +245,7 @@ describe("a return to Raft with data nodes", () => {
     expect(message).not.toContain("revive");
   });
 
-  it("does not happen in a revival while the log on the API is intact", async () => {
+  it("is not triggered by cluster revive if the Kubernetes log is intact", async () => {
     await homes.moveOut();
     await stopRaft([1, 2]);
     await revive(0);
@@ -255,7 +255,7 @@ describe("a return to Raft with data nodes", () => {
   });
 });
 
-describe("a cancellation that accepts the loss of a rewritten log", () => {
+describe("cancelling a move with --accept-data-loss after a rewritten log is lost", () => {
   /** Returns a backup of that log, and its last version. */
   async function loseRewrittenLog(): Promise<{ backup: Backup; version: number }> {
     const { kubernetes, server } = homes;
@@ -280,7 +280,7 @@ describe("a cancellation that accepts the loss of a rewritten log", () => {
     expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
   });
 
-  it("gives the whole state to a watcher that knows a lost version", async () => {
+  it("sends a full snapshot to a watcher that resumes from a lost version", async () => {
     const { version } = await loseRewrittenLog();
     const sink = {
       onDelta: vi.fn<() => void>(),
@@ -295,7 +295,7 @@ describe("a cancellation that accepts the loss of a rewritten log", () => {
   });
 });
 
-describe.each(["restored", "deleted"])("closed Raft masters that find a %s log", (fault) => {
+describe.each(["restored", "deleted"])("old Raft masters with a %s Kubernetes log", (fault) => {
   /** The first Raft masters miss the end of their move, and the move to master 4. */
   beforeEach(async () => {
     const { kubernetes, server } = homes;
@@ -313,14 +313,14 @@ describe.each(["restored", "deleted"])("closed Raft masters that find a %s log",
     await homes.pass(10_000);
   });
 
-  it.each([false, true])("stay closed beside newer ones (accepts data loss: %s)", async (loses) => {
+  it.each([false, true])("reject writes while newer Raft masters run (--accept-data-loss: %s)", async (loses) => {
     expect(await cancel(loses)).toContain("first remove their mark");
     await homes.pass(30_000);
     expect(await acknowledges(homes, homes.raft.plane(0), "fork")).toBe(false);
     expect(await acknowledges(homes, homes.raft.plane(4), "open")).toBe(true);
   });
 
-  it("reopen after the operator has removed the mark of lost masters", async () => {
+  it("can resume once the operator removes the newer masters' Lease annotation", async () => {
     await stopRaft([4]);
     const patch = { metadata: { annotations: { "quidditch.io/on-raft": null } } };
     homes.server.answer("PATCH", leaseName(), JSON.stringify(patch));
@@ -329,8 +329,8 @@ describe.each(["restored", "deleted"])("closed Raft masters that find a %s log",
   });
 });
 
-describe("an obsolete log", () => {
-  it("is marked again if the Lease is deleted, even without a recorded move", async () => {
+describe("an obsolete Kubernetes log of a cluster that runs on Raft", () => {
+  it("rejects writes after the Lease is deleted, even if no move was recorded", async () => {
     const { kubernetes, raft, server } = homes;
     const identity = { clusterUuid: "moving", clusterName: "c", featureVersion: featureVersionMax };
     await homes.change(kubernetes.plane(await kubernetes.leader()), {
@@ -347,7 +347,7 @@ describe("an obsolete log", () => {
     expect(await acknowledges(homes, raft.plane(0), "open")).toBe(true);
   });
 
-  it("accepts writes only until the Raft masters reach the API again", async () => {
+  it("accepts writes after an etcd restore only until Raft masters reach the API", async () => {
     const { kubernetes } = homes;
     const backup = await moveToRaft();
     homes.interfere = () => "fail";
@@ -359,7 +359,7 @@ describe("an obsolete log", () => {
     expect(await acknowledges(homes, kubernetes.plane(0), "after")).toBe(false);
   });
 
-  it("is continued only by a rewrite that accepts data loss", async () => {
+  it("becomes writable only through a log rewrite with --accept-data-loss", async () => {
     const { kubernetes } = homes;
     await restore(await moveToRaft(), 10_000);
     await kubernetes.restart(0);
@@ -372,7 +372,7 @@ describe("an obsolete log", () => {
 });
 
 describe("the on-raft annotation of the Lease", () => {
-  it("has a version below the clock after a revival, a move, a rewrite and a return", async () => {
+  it("keeps the state version below the wall clock after repeated disaster recovery", async () => {
     const { kubernetes, raft, server } = homes;
     await stopRaft([1, 2]);
     await revive(0);
@@ -392,7 +392,7 @@ describe("the on-raft annotation of the Lease", () => {
   });
 
   it.each([401, 403, 429, 503])(
-    "is written again in time to prevent a fork if the API first responds with %i",
+    "is back in time to prevent split brain after an etcd restore, despite initial status %i",
     async (status) => {
       let untilMs = 0;
       const openLog = homes.openLog.bind(homes);
@@ -412,7 +412,7 @@ describe("the on-raft annotation of the Lease", () => {
     },
   );
 
-  it("holds the marks of two clusters without repeated writes", async () => {
+  it("holds the entries of two clusters without repeated writes", async () => {
     await moveToRaft();
     await homes.raft.settle(homes.openLog(3).keepMark({ clusterUuid: "other", version: 7 }));
     const before = lease().body;
@@ -421,7 +421,7 @@ describe("the on-raft annotation of the Lease", () => {
     expect(JSON.stringify(before)).toMatch(/[",]\d+ own,7 other"/);
   });
 
-  it("of newer Raft masters blocks a move by older masters, which stay writable", async () => {
+  it("blocks a move by older Raft masters if newer Raft masters have set it", async () => {
     await homes.kubernetes.leader();
     await homes.raft.settle(homes.openLog(3).keepMark({ clusterUuid: "moving", version: 500 }));
     const move = await leaderMove(homes);
@@ -431,7 +431,7 @@ describe("the on-raft annotation of the Lease", () => {
     expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
   });
 
-  it("does not hinder the next move", async () => {
+  it("does not block a new move after a cancelled move", async () => {
     await cancelMove();
     homes.kubernetes.heal();
     await homes.pass(6000);

@@ -17,7 +17,7 @@ afterEach(async () => {
 
 describe("a master that was killed", () => {
   it.each([0, 3_600_000])(
-    "counts as stopped if the cluster's time is %i ms ahead",
+    "is reported as not running if the cluster's time is %i ms ahead of the API server's",
     async (aheadMs) => {
       const { kubernetes, raft } = homes;
       const plane = kubernetes.member(0).controlPlane;

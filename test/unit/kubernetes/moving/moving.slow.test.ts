@@ -31,7 +31,7 @@ async function kubernetesPlane(): Promise<BudgetedPlane> {
   return homes.kubernetes.plane(await homes.kubernetes.leader());
 }
 
-describe("a cluster in Raft masters", () => {
+describe("a cluster on Raft masters", () => {
   it("moves to the Kubernetes API with its whole state, and accepts writes there", async () => {
     const plane = await homes.raftPlane();
     for (let n = 0; n < 5; n += 1) await homes.change(plane, indexCreate(`before-${String(n)}`));
@@ -78,7 +78,7 @@ describe("a cluster in Raft masters", () => {
     await expect(homes.raft.settle(read)).rejects.toMatchObject({ code: "wrong_state" });
   });
 
-  it("has a free Lease after it has moved back and the Kubernetes masters stop", async () => {
+  it("leaves the Lease without a holder after a move to Kubernetes and back", async () => {
     const { kubernetes, raft, server } = homes;
     await homes.moveOut();
     await homes.startArriving(5, () => undefined);
@@ -94,7 +94,7 @@ describe("a cluster in Raft masters", () => {
     expect(lease.body.spec).toMatchObject({ holderIdentity: "" });
   });
 
-  it("is closed for less than 3 s in a move, even if a stopped master has the Lease", async () => {
+  it("rejects writes for under 3 s in a move, even if a stopped master has the Lease", async () => {
     const { kubernetes, raft } = homes;
     const killed = await kubernetes.leader();
     await kubernetes.stop(killed);
@@ -124,7 +124,7 @@ describe("a cluster in Raft masters", () => {
   });
 
   // 520 writes go once around the ring.
-  it.each([1, 520])("does not overwrite %i writes made after its read", async (count) => {
+  it.each([1, 520])("fails to move over %i concurrent writes on Kubernetes", async (count) => {
     const [log, there] = [homes.openLog(0), await kubernetesPlane()];
     await homes.pass(500);
     const before = await homes.raft.settle(log.read());
@@ -137,15 +137,15 @@ describe("a cluster in Raft masters", () => {
 
 /** The moment at which the leader's process ends: before the nth write to the API that fits. */
 const crashes: readonly (readonly [string, number, "open" | "closed"])[] = [
-  ["before the log there is taken over", 1, "open"],
-  ["before a part of the snapshot is written", 2, "open"],
-  ["before the snapshot is named", 3, "open"],
-  ["while entries are copied", 6, "open"],
-  ["when the masters are closed and the API does not have all", 1, "closed"],
+  ["before it starts the Kubernetes log", 1, "open"],
+  ["before it writes a snapshot chunk", 2, "open"],
+  ["before it publishes the snapshot", 3, "open"],
+  ["while it copies log entries", 6, "open"],
+  ["after writes have stopped, but before the last entries are copied", 1, "closed"],
 ];
 
-describe("a move whose Raft leader crashes", () => {
-  it.each(crashes)("%s is completed by the next leader", async (_, nth, side) => {
+describe("a move to Kubernetes", () => {
+  it.each(crashes)("completes if the Raft leader crashes %s", async (_, nth, side) => {
     const writers = homes.write(1);
     let count = 0;
     homes.diesBefore = (at) => {
@@ -175,7 +175,7 @@ describe("the cancellation of a move", () => {
     return homes.raft.settle(move.cancel({ deadlineMs: undefined }));
   };
 
-  it("reopens the masters, and no master starts on the API afterwards", async () => {
+  it("makes the Raft masters writable again, and no Kubernetes-mode master leads", async () => {
     const writers = homes.write(1);
     // The caller that requested the move keeps polling and gets the result.
     const moving = homes.moveOut().then(
@@ -206,7 +206,7 @@ describe("the cancellation of a move", () => {
     expect(await homes.raft.settle(moving)).toBe("wrong_state");
   });
 
-  it("is refused once a master on the API leads", async () => {
+  it("is rejected once a Kubernetes-mode master is the leader", async () => {
     await homes.moveOut();
     await expect(takeBack()).rejects.toMatchObject({ code: "wrong_state" });
     await homes.change(await kubernetesPlane(), indexCreate("after"));

@@ -59,7 +59,7 @@ async function failedStart(at: number): Promise<string> {
 
 describe("a second master with --from-kubernetes", () => {
   // The log is read in batches of growing size, which must also end between the two entries.
-  it.each([0, 1, 2, 3, 4])("exits after %i more entries, and can then join", async (count) => {
+  it.each([0, 1, 2, 3, 4])("exits and suggests --join (%i extra log entries)", async (count) => {
     for (let n = 0; n < count; n += 1)
       await homes.change(homes.kubernetes.plane(0), indexCreate(`i-${String(n)}`));
     await moveTo(first);
@@ -68,7 +68,7 @@ describe("a second master with --from-kubernetes", () => {
     expect(homes.raft.knows(second)?.joining).toBe(true);
   });
 
-  it("exits and sets its copy aside if another waiting master wins the takeover", async () => {
+  it("exits and moves its data aside if another master wins the takeover", async () => {
     await startWaiting(first);
     await startWaiting(second);
     await requestMove();
@@ -110,7 +110,7 @@ describe("a master that restarts with --from-kubernetes after its takeover", () 
     );
   });
 
-  it("changes nothing if its formation file is lost", async () => {
+  it("exits and keeps its log if the file that records its cluster is lost", async () => {
     await moveTo(first);
     await homes.raft.stop(first);
     const { formation, wal } = homes.raft.paths(first);
@@ -120,7 +120,7 @@ describe("a master that restarts with --from-kubernetes after its takeover", () 
     expect(readdirSync(wal)).toEqual(segments);
   });
 
-  it("sets its log aside if it has a 0.5 takeover mark and no formation file", async () => {
+  it("moves its log aside if its disk shows an unfinished takeover by release 0.5", async () => {
     await moveTo(first);
     await homes.raft.stop(first);
     const { directory, formation, setAside } = homes.raft.paths(first);
@@ -132,7 +132,7 @@ describe("a master that restarts with --from-kubernetes after its takeover", () 
     ]);
   });
 
-  it("does not serve again from a copy of its disk from before the takeover", async () => {
+  it("exits if its disk was restored to a state from before the takeover", async () => {
     await startWaiting(first);
     const { directory } = homes.raft.paths(first);
     cpSync(directory, `${directory}-copy`, { recursive: true });
@@ -146,8 +146,8 @@ describe("a master that restarts with --from-kubernetes after its takeover", () 
   });
 });
 
-describe("a move to Raft without a master that takes over", () => {
-  it("is cancelled through a master that has just started", async () => {
+describe("a move to Raft while no Raft master runs", () => {
+  it("can be cancelled through a master that has just started", async () => {
     const { kubernetes } = homes;
     await homes.change(kubernetes.plane(0), { kind: "cluster.move", to: "raft" });
     kubernetes.kill(1);
@@ -157,7 +157,7 @@ describe("a move to Raft without a master that takes over", () => {
     await homes.change(kubernetes.plane(1), indexCreate("after"));
   });
 
-  it("reports a deleted log instead of a cancellation that cannot work", async () => {
+  it("cannot be cancelled if the log was deleted, and suggests cluster rewrite", async () => {
     await requestMove();
     deleteObjects(homes.server, "quidditchlogs");
     await homes.pass(12_000);

@@ -43,7 +43,7 @@ async function startPods(): Promise<void> {
   for (const at of homes.kubernetes.places) await homes.kubernetes.restart(at);
 }
 
-describe("a cancellation after Raft is closed", () => {
+describe("cancelling a move after Raft has stopped accepting writes", () => {
   it("succeeds for two concurrent calls, and leaves only Raft writable", async () => {
     homes = await TwoBackends.start();
     await closeWithoutLeader(homes);
@@ -58,7 +58,7 @@ describe("a cancellation after Raft is closed", () => {
   });
 
   it.each([0, 1, 2, 3])(
-    "leaves exactly one writable side if the followers stall for 7 s at write %i",
+    "leaves exactly one backend writable if the followers stall for 7 s at API write %i",
     async (nth) => {
       homes = await TwoBackends.start();
       await closeWithoutLeader(homes);
@@ -96,8 +96,8 @@ describe("a cancellation after Raft is closed", () => {
   });
 });
 
-describe("a cancellation before Raft is closed", () => {
-  it("makes a late closing entry and a late poll fail", async () => {
+describe("cancelling a move while Raft still accepts writes", () => {
+  it("rejects a delayed step of that move, and keeps only Raft writable", async () => {
     homes = await TwoBackends.start();
     await stopPods();
     const move = await leaderMove(homes);
@@ -118,7 +118,7 @@ describe("a cancellation before Raft is closed", () => {
   });
 });
 
-describe("a requested move", () => {
+describe("a move to Kubernetes", () => {
   it("continues after a new leader and a restart of all masters", async () => {
     homes = await TwoBackends.start();
     await stopPods();
@@ -134,7 +134,7 @@ describe("a requested move", () => {
     expect(await writingSides(homes)).toEqual(["kubernetes"]);
   });
 
-  it("loses no write if one leader's snapshot and the next leader's claim are late", async () => {
+  it("loses no write if API requests of two former leaders arrive late", async () => {
     homes = await TwoBackends.start();
     const [pointer, claim] = [gate(), gate()];
     const leader = homes.raft.plane(homes.leading());
@@ -175,7 +175,7 @@ describe("a requested move", () => {
   });
 
   it.each([1, 2])(
-    "is refused, instead of waiting forever, if object %i of its copy is deleted",
+    "fails instead of waiting forever if copied log entry %i is deleted",
     async (nth) => {
       homes = await TwoBackends.start();
       await stopPods();
@@ -194,7 +194,7 @@ describe("a requested move", () => {
     },
   );
 
-  it("starts beyond the position in a Lease whose log was deleted", async () => {
+  it("succeeds if the Lease still records a high position of a deleted log", async () => {
     homes = await TwoBackends.start();
     const plane = homes.kubernetes.plane(await homes.kubernetes.leader());
     // The copy of a move into an empty log would start at 513.
@@ -234,9 +234,9 @@ describe("a requested move", () => {
   });
 });
 
-describe("a refused move", () => {
+describe("a move that another cluster's data blocks", () => {
   it.each([true, false])(
-    "reports its reason once, and works after a repair (by ID: %s)",
+    "reports the cause, and succeeds once that data is deleted (polled by move ID: %s)",
     async (hasId) => {
       homes = await TwoBackends.start();
       await homes.change(
@@ -258,7 +258,7 @@ describe("a refused move", () => {
   );
 });
 
-describe("closed Raft masters whose log on the API was deleted", () => {
+describe("old Raft masters after a move, if the Kubernetes log is deleted", () => {
   it("do not copy their old state after the move has finished", async () => {
     homes = await TwoBackends.start();
     await homes.moveOut();
@@ -269,7 +269,7 @@ describe("closed Raft masters whose log on the API was deleted", () => {
     expect((await homes.raft.settle(homes.openLog(0).read())).survey.slots.size).toBe(0);
   });
 
-  it("serve their old state again only if the log is lost and an operator accepts that", async () => {
+  it("serve their old state again only after --cancel --accept-data-loss", async () => {
     homes = await TwoBackends.start();
     await homes.moveOut();
     const move = await leaderMove(homes);
@@ -284,7 +284,7 @@ describe("closed Raft masters whose log on the API was deleted", () => {
     expect(await writingSides(homes)).toEqual(["raft"]);
   });
 
-  it("stay closed until --accept-data-loss if the outcome of the move is unknown", async () => {
+  it("reject writes until --accept-data-loss if the outcome of the move is unknown", async () => {
     homes = await TwoBackends.start();
     await closeWithoutLeader(homes);
     deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
@@ -321,7 +321,7 @@ describe("a cluster with feature version 10", () => {
     expect(await writingSides(homes)).toEqual(["kubernetes"]);
   });
 
-  it("cancels a move of release 0.5, even if the leader changes before Raft reopens", async () => {
+  it("cancels a move that release 0.5 began, even if the leader changes meanwhile", async () => {
     await beginOldMove();
     await homes.pass(1500);
     const leader = homes.leading();

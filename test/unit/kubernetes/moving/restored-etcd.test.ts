@@ -63,7 +63,7 @@ function indicesInKubernetes(): readonly string[] {
 }
 
 describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (downMs) => {
-  it("does not let a master take over a move that was cancelled after the backup", async () => {
+  it("does not revive a move to Raft that was cancelled after the backup", async () => {
     const { server, raft } = homes;
     await foundOnKubernetes();
     await restoreCancelledMove();
@@ -94,8 +94,8 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
   });
 });
 
-describe("a waiting master that was paused during a restore of etcd", () => {
-  it("does not trust a response from before the pause", async () => {
+describe("a new Raft master that was paused during an etcd restore", () => {
+  it("does not take over the cluster based on a response from before the pause", async () => {
     const { server, kubernetes, raft } = homes;
     await foundOnKubernetes();
     let isPaused = false;
@@ -128,8 +128,8 @@ describe("a waiting master that was paused during a restore of etcd", () => {
   });
 });
 
-describe("a cancellation", () => {
-  it("is not confirmed if a restore of etcd removes its fence before its snapshot", async () => {
+describe("cancelling a move to Kubernetes", () => {
+  it("fails if an etcd restore undoes its first write and Kubernetes mode resumes", async () => {
     const { server, raft } = homes;
     await closeWithoutLeader(homes);
     await homes.pass(4000);
@@ -148,9 +148,9 @@ describe("a cancellation", () => {
   });
 
   it.each([
-    ["its first chunk", "POST"],
-    ["the write that publishes it", "PUT"],
-  ])("loses no write if its snapshot pauses at %s while etcd is restored", async (_, method) => {
+    ["write the first snapshot chunk", "POST"],
+    ["publish the snapshot", "PUT"],
+  ])("loses no write if etcd is restored during the request to %s", async (_, method) => {
     const { server, kubernetes, raft } = homes;
     let resume: (() => void) | undefined;
     let isArmed = false;

@@ -54,7 +54,7 @@ class WatchClient {
   }
 }
 
-describe("a watch", () => {
+describe("a watch of the cluster state", () => {
   it("gets the first change after a move when it resumes on Kubernetes", async () => {
     const { raft, kubernetes } = homes;
     const client = new WatchClient(raft.plane(0));

@@ -49,7 +49,7 @@ async function resultOf<Result>(work: Promise<Result>): Promise<Result> {
   return work;
 }
 
-it("Ready is Unknown while no leader reports, but not if one master is cut off", async () => {
+it("the cluster's Ready condition is Unknown only while no leader updates it", async () => {
   masterWith("m2", []);
   kubectl.writes.length = 0;
   await kubectl.pass(60_000);
@@ -64,13 +64,13 @@ it("Ready is Unknown while no leader reports, but not if one master is cut off",
 });
 
 it.each([
-  ["the leader without a successor", ["me", ""], 0, "Unknown"],
-  ["a leader that could not resign", ["me"], 0, "Unknown"],
-  ["a successor that has not reported yet", ["m1", "me", ""], 1, "Unknown"],
-  ["the leader with a successor", ["me", "", "m2"], 0, "True"],
-  ["an earlier leader that is cut off", ["me", ""], -1, "True"],
-  ["another master", ["m1", ""], 0, "True"],
-])("Ready is correct after the stop of %s", async (_who, leaderIds, laterEpochsCount, expected) => {
+  ["Unknown", "the leader stops without a successor", ["me", ""], 0],
+  ["Unknown", "the leader stops and cannot resign", ["me"], 0],
+  ["Unknown", "a new leader stops before its first status update", ["m1", "me", ""], 1],
+  ["True", "the leader stops and has a successor", ["me", "", "m2"], 0],
+  ["True", "a partitioned former leader stops", ["me", ""], -1],
+  ["True", "a follower stops", ["m1", ""], 0],
+])("the Ready condition is %s after %s", async (expected, _when, leaderIds, laterEpochsCount) => {
   await kubectl.changeLeader();
   await kubectl.pass(3_000);
   const { epoch } = kubectl.leader.plane.leader();
@@ -79,7 +79,7 @@ it.each([
   expect(status()).toMatchObject(ready(expected));
 });
 
-it("Ready is Unknown after a stop even if the first write gets a conflict", async () => {
+it("a stopping leader sets Ready to Unknown even if its first write gets 409", async () => {
   const { client } = kubectl;
   const call = client.call.bind(client);
   kubectl.leader.plane.lead(false);
@@ -100,7 +100,7 @@ it("the QuidditchCluster gets Events for a new leader and a lost node", async ()
   ).toHaveLength(1);
 });
 
-it("a kind of finding causes one Event when it appears, and another if it reappears", () => {
+it("a cluster warning causes one Event when it appears, and another if it reappears", () => {
   const events = new ClusterEvents("m1", 1);
   const finding = { kind: "backup_overdue", severity: "warning", text: "late" } as Finding;
   for (const found of [[finding, finding], [finding], [], [finding]]) events.noteFindings(found);
@@ -111,7 +111,7 @@ it("a kind of finding causes one Event when it appears, and another if it reappe
 it.each([
   ["raft", "controlPlane.mode=k8s"],
   ["kubernetes", "controlPlane.mode=raft"],
-] as const)("an earlier cluster blocks founding in %s mode, and suggests %s", async (mode, way) => {
+] as const)("a master in %s mode forms no second cluster, and suggests %s", async (mode, way) => {
   const founder: Founder = {
     mode,
     namespace: "search",
@@ -132,7 +132,7 @@ it.each([
   expect(await why({ clusterUuid: "earlier" })).toBeUndefined();
 });
 
-it.each([403, 429, 500])("founding stays blocked after an HTTP status %i", async (failure) => {
+it.each([403, 429, 500])("no second cluster forms if a recheck gets HTTP %i", async (failure) => {
   const items = [{ metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } }];
   const responses = [{ status: 503 }, { status: 200, body: { items } }, { status: failure }];
   const call = (): Promise<KubeResponse> =>
@@ -152,9 +152,9 @@ it.each([403, 429, 500])("founding stays blocked after an HTTP status %i", async
 });
 
 it.each([
-  ["quidditch-0001", false],
-  ["quidditch-test-0001", true],
-])("stops a master in Kubernetes mode that finds only the log %s: %s", async (name, isStopped) => {
+  ["starts", "its own cluster", "quidditch-0001", false],
+  ["refuses to start", "another cluster", "quidditch-test-0001", true],
+])("a master %s if it finds only the log of %s", async (_verb, _owner, name, isStopped) => {
   const cluster = { metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } };
   const call = (_: string, path: string): Promise<KubeResponse> => {
     const items = [path.endsWith("logs") ? { metadata: { name } } : cluster];

@@ -46,7 +46,7 @@ function response(status: number, message: string): Promise<KubeResponse> {
   return Promise.resolve({ status, body: { message }, retryAfterMs: 0, dateMs: undefined });
 }
 
-it("in a terminating namespace, masters remove only their finalizer, permanently", async () => {
+it("masters remove their own finalizer, and no other, in a terminating namespace", async () => {
   kubectl.patch("books-0", { metadata: { finalizers: ["example.com/other", indexFinalizer] } });
   kubectl.server.terminatingNamespaces.add("search");
   await stop(masterWith("m2"), masterWith("m2"));
@@ -91,7 +91,7 @@ it.each([
   [403, "create not allowed while custom resource definition is terminating"],
   [404, "404 page not found"],
   [503, "the server is terminating"],
-])("finalizers stay if the namespace check gets %i %s", async (status, message) => {
+])("finalizers stay if the namespace termination check gets %i %j", async (status, message) => {
   kubectl.leader.plane.lead(false);
   const master = masterWith("", (method, path, options) =>
     method === "POST" ? response(status, message) : kubectl.client.call(method, path, options),
@@ -101,7 +101,7 @@ it.each([
   expect(protectedNames()).toEqual(names);
 });
 
-it.each([403, 409])("a master stops although each patch gets %i", async (status) => {
+it.each([403, 409])("a master can stop even if each finalizer removal gets %i", async (status) => {
   kubectl.server.terminatingNamespaces.add("search");
   const master = masterWith("m2", (method, path, options) =>
     method === "PATCH" ? response(status, "") : kubectl.client.call(method, path, options),

@@ -32,7 +32,7 @@ describe("a QuidditchIndex", () => {
     [{ settings: { "index.shard_count": "3" } }, "unknown setting [index.shard_count]"],
     [{ settings: { shard_count: "3" } }, "unknown setting [index.shard_count]"],
     [{ settings: { priority: "1", "index.priority": "2" } }, "[index.priority] is given twice"],
-  ])("is rejected like the body of a REST request: %j", async (body, reason) => {
+  ])("is rejected, as in the REST API, if its spec has %j", async (body, reason) => {
     const { state } = kubectl.leader.plane.cluster;
     expect(() => runToEnd(indexBodyOf(body, state))).toThrow();
     kubectl.create("products", { shards: 1, ...body });
@@ -61,7 +61,7 @@ describe("a QuidditchIndex", () => {
     expect(kubectl.leader.plane.cluster.index("products").settings.custom).toEqual({});
   });
 
-  it("can update an index with invalid settings and types from an older release", async () => {
+  it("can update an index in which an older release stored invalid settings", async () => {
     const name = "products";
     kubectl.create(name, { shards: 1, replicas: 0 });
     await kubectl.pass(1_000);

@@ -62,8 +62,8 @@ function expectTruth(kubectl: KubectlHarness): void {
   }
 }
 
-describe("after random actions and faults", () => {
-  it.each(Array.from({ length: 15 }, (_, seed) => seed))("objects match, seed %i", async (seed) => {
+describe("QuidditchIndex objects", () => {
+  it.each(Array.from({ length: 15 }, (_, seed) => seed))("match the indices after random actions and faults (seed %i)", async (seed) => {
     const random = createRandom(seed);
     const kubectl = await KubectlHarness.leading(3);
     const doomed = new Set<string>();

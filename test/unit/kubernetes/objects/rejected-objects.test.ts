@@ -78,7 +78,7 @@ describe("a rejected QuidditchIndex", () => {
   });
 
   it.each(["Retain", "Delete"])(
-    "is applied after the other object of its index is deleted with the policy %s",
+    "is applied once a competing object for the same index is deleted (deletionPolicy %s)",
     async (deletionPolicy) => {
       kubectl.create("team-a", { index: "shared", shards: 1, replicas: 1, deletionPolicy });
       await kubectl.pass(3_000);

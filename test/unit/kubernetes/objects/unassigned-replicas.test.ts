@@ -22,14 +22,14 @@ async function set(key: string, value: string): Promise<void> {
   await kubectl.pass(5_000);
 }
 
-it("the message says there are too few nodes, and Ready and Synced stay True", async () => {
+it("the index status reports too few nodes for the replicas, but stays Ready", async () => {
   expect(await messageWith(7)).toMatch(/^10 of 14 replicas unassigned; .* only 3 data nodes/);
   expect(kubectl.condition("books", "Ready")).toBe("True PrimariesActive");
   expect(kubectl.condition("books", "Synced")).toBe("True InForce");
   expect(await messageWith(2)).toBe("");
 });
 
-it("the message names the blocking setting, and is written only when it changes", async () => {
+it("the index status names the setting that blocks the allocation of replicas", async () => {
   await messageWith(7);
   kubectl.writes.length = 0;
   await set("cluster.routing.allocation.enable", "all");
@@ -39,13 +39,13 @@ it("the message names the blocking setting, and is written only when it changes"
   expect(kubectl.status("books").message).toMatch(/^10 of 14 .*allocation.enable=none/);
 });
 
-it("the message also appears for an index that was created through another API", async () => {
+it("the index status reports unassigned replicas of an index created without kubectl", async () => {
   await kubectl.leader.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 3 });
   await kubectl.pass(5_000);
   expect(kubectl.status("logs").message).toMatch(/^1 of 3 replicas unassigned; .* only 3 data/);
 });
 
-it("the message counts the replicas of a lost node as unassigned", async () => {
+it("the index status counts the replicas of a lost node as unassigned", async () => {
   kubectl.leader.node("n2").condition = "dead";
   await kubectl.pass(60_000);
   expect(kubectl.status("books").message).toMatch(/^2 of 4 replicas unassigned; .*shard explain/);

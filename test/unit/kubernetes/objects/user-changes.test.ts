@@ -23,8 +23,8 @@ function proposedAbout(name: string): string[] {
   );
 }
 
-describe("an index that a user creates", () => {
-  it("is created in the cluster, and its status follows", async () => {
+describe("a new QuidditchIndex", () => {
+  it("creates the index, and shows the index's health in its status", async () => {
     kubectl.create("products", { shards: 3, replicas: 1, refreshInterval: "5s" });
     await kubectl.pass(3_000);
     const { settings } = kubectl.leader.plane.cluster.index("products");
@@ -74,7 +74,7 @@ describe("an index that a user creates", () => {
     expect(kubectl.index("products").metadata.generation).toBe(1);
   });
 
-  it("has the requested mappings and settings", async () => {
+  it("creates the index with the requested mappings and settings", async () => {
     const title = { type: "text", analyzer: "english" };
     const size = { properties: { width: { type: "integer", store: true } } };
     kubectl.create("products", {
@@ -104,7 +104,7 @@ describe("an index that a user creates", () => {
     ],
     [{ mappings: { properties: { a: { type: 7 } } } }, /a.type must be a string/],
     [{ mappings: { properties: { a: {} } } }, /a.type is required/],
-  ])("is refused with the reason, and nothing is created: %j", async (spec, reason) => {
+  ])("is rejected with a reason if its spec has %j", async (spec, reason) => {
     kubectl.create("products", { shards: 1, ...spec });
     await kubectl.pass(1_000);
     expect(kubectl.status("products")).toMatchObject({ state: "ERROR" });
@@ -126,7 +126,7 @@ describe("an index that a user creates", () => {
     expect(kubectl.status("products").message).toMatch(/too many levels/);
   });
 
-  it("is retried after the obstacle to its creation is gone", async () => {
+  it("creates the index once a conflicting alias is gone", async () => {
     await kubectl.leader.propose(indexCreate("logs", {}, { aliases: { products: "" } }));
     kubectl.create("products", { shards: 1 });
     await kubectl.pass(1_000);
@@ -136,7 +136,7 @@ describe("an index that a user creates", () => {
     expect(kubectl.status("products")).toMatchObject({ state: "ACTIVE", message: "" });
   });
 
-  it("that already exists is adopted if it has the same number of shards", async () => {
+  it("adopts an existing index that has the same number of shards", async () => {
     await kubectl.leader.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 0 });
     await kubectl.pass(2_000);
     expect(kubectl.names()).toEqual(["logs"]);
@@ -153,7 +153,7 @@ describe("an index that a user creates", () => {
   });
 });
 
-describe("an index that a user changes", () => {
+describe("an index that a QuidditchIndex manages", () => {
   beforeEach(async () => {
     kubectl.create("products", {
       shards: 2,
@@ -163,7 +163,7 @@ describe("an index that a user changes", () => {
     await kubectl.pass(3_000);
   });
 
-  it("gets the new settings, and removed settings are reset", async () => {
+  it("gets the settings of a changed spec, and defaults for removed settings", async () => {
     kubectl.patch("products", { spec: { replicas: 1, settings: { "index.blocks.write": null } } });
     await kubectl.pass(3_000);
     const { settings } = kubectl.leader.plane.cluster.index("products");
@@ -179,7 +179,7 @@ describe("an index that a user changes", () => {
     );
   });
 
-  it("stays as it is when the change is refused", async () => {
+  it("stays unchanged if the new spec is rejected", async () => {
     const before = kubectl.leader.plane.cluster.index("products").settings;
     kubectl.patch("products", { spec: { replicas: 1, settings: { "index.blocks.write": "no" } } });
     await kubectl.pass(3_000);
@@ -192,7 +192,7 @@ describe("an index that a user changes", () => {
     expect(kubectl.status("products")).toMatchObject({ state: "ACTIVE", replicas: 1 });
   });
 
-  it("shows what was changed elsewhere, and keeps it until the spec changes", async () => {
+  it("keeps a change made through another API until the spec changes", async () => {
     const settle = { kind: "index.settings", name: "products" } as const;
     await kubectl.leader.propose({ ...settle, patch: { numberOfReplicas: 1 } });
     await kubectl.pass(120_000);
@@ -209,7 +209,7 @@ describe("an index that a user changes", () => {
     expect(kubectl.condition("products", "Synced")).toBe("True InForce");
   });
 
-  it("is not recreated automatically after it was deleted elsewhere", async () => {
+  it("is not recreated automatically after a deletion through another API", async () => {
     await kubectl.leader.propose({ kind: "index.delete", name: "products" });
     await kubectl.pass(120_000);
     expect(hasIndex("products")).toBe(false);
@@ -222,7 +222,7 @@ describe("an index that a user changes", () => {
   });
 });
 
-describe("an index whose object a user deletes", () => {
+describe("an index whose QuidditchIndex is deleted", () => {
   it("is deleted first, and then the object is removed", async () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
@@ -245,7 +245,7 @@ describe("an index whose object a user deletes", () => {
     expect(kubectl.events("products").at(-1)).toMatch(/^Normal Retained: /);
   });
 
-  it("stays with its object while it has a delete block, without further writes", async () => {
+  it("is kept until its setting index.blocks.delete is removed", async () => {
     await kubectl.leader.propose({ kind: "cluster.upgrade", featureVersion: 10 });
     kubectl.create("products", { shards: 1 });
     await kubectl.pass(3_000);
@@ -281,7 +281,7 @@ describe("an index whose object a user deletes", () => {
   it.each([
     "unable to create new content in namespace search because it is being terminated",
     "create not allowed while custom resource definition is terminating",
-  ])("is kept if the namespace or the CRD is terminating: %s", async (message) => {
+  ])("is kept if the API server reports %j", async (message) => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     const refusal: KubeResponse = {
@@ -298,7 +298,7 @@ describe("an index whose object a user deletes", () => {
     expect(kubectl.names()).toEqual([]);
   });
 
-  it("is kept until the check for a terminating namespace succeeds", async () => {
+  it("is kept until the leader can verify that the namespace is not terminating", async () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     const refusal = { status: 500, body: { message: "etcd" }, retryAfterMs: 0, dateMs: undefined };
@@ -314,7 +314,7 @@ describe("an index whose object a user deletes", () => {
   });
 });
 
-describe("the next leader completes an interrupted operation", () => {
+describe("a new leader", () => {
   /** Allows the leader this many writes, then blocks it. Another leader continues. */
   async function interruptAfter(writes: number, act: () => void): Promise<void> {
     let left = writes;
@@ -332,13 +332,13 @@ describe("the next leader completes an interrupted operation", () => {
     await kubectl.pass(3_000);
   }
 
-  it.each([0, 1, 2, 3, 4])("after %i writes of a creation", async (writes) => {
+  it.each([0, 1, 2, 3, 4])("resumes an index creation after %i API writes", async (writes) => {
     await interruptAfter(writes, () => kubectl.create("products", { shards: 2 }));
     expect(proposedAbout("products")).toEqual(["index.create"]);
     expect(kubectl.status("products")).toMatchObject({ state: "ACTIVE", health: "green" });
   });
 
-  it.each([0, 1, 2, 3])("after %i writes of a deletion", async (writes) => {
+  it.each([0, 1, 2, 3])("resumes an index deletion after %i API writes", async (writes) => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     await interruptAfter(writes, () => kubectl.delete("products"));
@@ -346,7 +346,7 @@ describe("the next leader completes an interrupted operation", () => {
     expect(kubectl.names()).toEqual([]);
   });
 
-  it("if the object is deleted during the creation, and leaves no index", async () => {
+  it("leaves no index if the QuidditchIndex was deleted in an interrupted creation", async () => {
     await interruptAfter(2, () => {
       kubectl.create("products", { shards: 2 });
       kubectl.leader.clock.after(400, () => kubectl.delete("products"));

@@ -24,7 +24,7 @@ function writesPerSec(): number {
   );
 }
 
-describe("a view of an index", () => {
+describe("an auto-generated QuidditchIndex", () => {
   it("is created, updated and deleted with the index", async () => {
     await kubectl.leader.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 0 });
     await kubectl.pass(3_000);
@@ -48,7 +48,7 @@ describe("a view of an index", () => {
     expect(kubectl.names()).toEqual([]);
   });
 
-  it("has the name of the index, or one that Kubernetes allows", async () => {
+  it("has the name of the index, adapted if Kubernetes does not allow that name", async () => {
     for (const name of ["logs-2026.12.20", "my_logs", "a".repeat(255)]) {
       await kubectl.leader.createIndex(name, {});
     }
@@ -107,7 +107,7 @@ describe("a view of an index", () => {
     expect(kubectl.leader.plane.cluster.state.indices.has("logs")).toBe(true);
   });
 
-  it("becomes owned by the user who applies a file that changes nothing", async () => {
+  it("becomes a user-owned object after a kubectl apply that changes nothing", async () => {
     await kubectl.leader.createIndex("logs", { numberOfReplicas: 0 });
     await kubectl.pass(3_000);
     const annotations = { "kubectl.kubernetes.io/last-applied-configuration": "{}" };
@@ -145,7 +145,7 @@ describe("QuidditchNode and QuidditchCluster objects", () => {
     });
   });
 
-  it("show an operator's intent for a node, and the loss of the node", async () => {
+  it("show that a node is being drained or is offline", async () => {
     await kubectl.leader.propose({
       kind: "node.intent",
       nodeId: "n1",
@@ -165,7 +165,7 @@ describe("QuidditchNode and QuidditchCluster objects", () => {
   });
 
   it.each(["copies", "an announced restart"])(
-    "show a stopped node while it is awaited by %s",
+    "keep showing a stopped node as long as it has %s",
     async (waiter) => {
       const { leader } = kubectl;
       await leader.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -204,7 +204,7 @@ describe("QuidditchNode and QuidditchCluster objects", () => {
   });
 });
 
-describe("writes to the API server", () => {
+describe("the leader's writes of custom resources", () => {
   it("are limited to ten per second, and user-created objects have priority", async () => {
     kubectl.writes.length = 0;
     for (let n = 0; n < 60; n += 1) {
@@ -252,7 +252,7 @@ describe("writes to the API server", () => {
     expect(kubectl.get("quidditch", "quidditchclusters")?.status).toMatchObject({ indices: 1 });
   });
 
-  it.each([1, 2, 3])("are repeated if write number %i gets no answer", async (number) => {
+  it.each([1, 2, 3])("are retried if write number %i gets no response", async (number) => {
     await kubectl.pass(5_000);
     kubectl.writes.length = 0;
     kubectl.answerFor = (method) => {
@@ -287,8 +287,8 @@ describe("writes to the API server", () => {
   });
 });
 
-describe("more indices than shownIndicesCountMax", () => {
-  it("remove the views but not users' objects, and the cluster status says why", async () => {
+describe("a cluster with more indices than shownIndicesCountMax", () => {
+  it("removes auto-generated QuidditchIndex objects, but keeps those of users", async () => {
     const { shownIndicesCountMax: max, shownAgainIndicesCount: again } = limits;
     limits.shownIndicesCountMax = 4;
     limits.shownAgainIndicesCount = 2;
@@ -316,13 +316,13 @@ describe("more indices than shownIndicesCountMax", () => {
   });
 });
 
-describe("a write whose response arrives after a new list", () => {
+describe("the object cache", () => {
   it.each([
-    ["that version", "2", ["2"]],
+    ["the written version", "2", ["2"]],
     ["a later version", "2", ["3"]],
     ["a later deletion", "2", []],
-    ["that deletion", deleted, []],
-  ])("is not awaited if the list shows %s", async (_, written, listed) => {
+    ["the requested deletion", deleted, []],
+  ])("is up to date if a relist shows %s before the write returns", async (_, written, listed) => {
     let versions = ["1"];
     let sink: KubeWatchSink | undefined;
     const kube: KubeApi = {
