@@ -63,8 +63,8 @@ function replay(history: readonly Entry[]): ClusterState {
   return state;
 }
 
-describe("recorded commands", () => {
-  it.each(files)("produce the recorded results and state hashes: %s", (file) => {
+describe("replaying recorded commands", () => {
+  it.each(files)("gives the results and state hashes that %s records", (file) => {
     for (const history of historiesIn(file)) {
       const items = [...itemsOf(replay(history))];
       for (const [key] of items) itemKinds.add(key.split("/")[0] ?? "");
@@ -74,7 +74,7 @@ describe("recorded commands", () => {
     }
   });
 
-  it("cover every kind of command and every kind of state record", () => {
+  it("covers every kind of command and every kind of state record", () => {
     expect([...accepted].sort()).toEqual(Object.keys(commandArbitraries).sort());
     const maps = ["index", "intent", "move", "node", "shard", "template", "token", "tombstone"];
     expect([...itemKinds].sort()).toEqual(

@@ -80,8 +80,8 @@ async function pass(one: Watched, ms: number): Promise<void> {
   }
 }
 
-describe("a log that waits for its disk", () => {
-  it("causes no warning and no leadership transfer while syncs are fast", async () => {
+describe("the WAL watchdog", () => {
+  it("neither warns nor transfers leadership while syncs are fast", async () => {
     const one = watch();
     for (let round = 0; round < 50; round += 1) {
       one.queuedSinceMs = one.clock.monotonicMs();
@@ -91,7 +91,7 @@ describe("a log that waits for its disk", () => {
     expect(one.handOvers).toBe(0);
   });
 
-  it("causes one warning for each slow sync", async () => {
+  it("warns once for each slow sync", async () => {
     const one = watch(60_000);
     for (let time = 1; time <= 2; time += 1) {
       one.queuedSinceMs = one.clock.monotonicMs();
@@ -108,7 +108,7 @@ describe("a log that waits for its disk", () => {
   });
 
   it.each([300, 1000, 3000])(
-    "causes a leadership transfer if a sync exceeds the election timeout of %i ms",
+    "transfers leadership if a sync exceeds the election timeout of %i ms",
     async (electionTimeoutMs) => {
       const one = watch(electionTimeoutMs);
       one.queuedSinceMs = 0;
@@ -119,7 +119,7 @@ describe("a log that waits for its disk", () => {
     },
   );
 
-  it("causes no leadership transfer or early exit on a follower", async () => {
+  it("neither transfers leadership nor exits early on a follower", async () => {
     const one = watch();
     one.role = "follower";
     one.queuedSinceMs = 0;
@@ -128,7 +128,7 @@ describe("a log that waits for its disk", () => {
     expect(one.fatal).toEqual([]);
   });
 
-  it("ends the process when it stalls, with the status that requests a restart", async () => {
+  it("exits with the status that requests a restart if the disk stalls", async () => {
     const one = watch();
     one.queuedSinceMs = 0;
     await pass(one, syncStalledMs - 50);
@@ -154,7 +154,7 @@ describe("a log that waits for its disk", () => {
     expect(one.fatal).not.toEqual([]);
   });
 
-  it("is no longer checked after the stop", async () => {
+  it("makes no more checks after it is stopped", async () => {
     const one = watch();
     one.watchdog.close();
     one.queuedSinceMs = 0;

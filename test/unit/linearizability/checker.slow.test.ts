@@ -35,52 +35,52 @@ function cas(
 }
 
 const registerTable: readonly [string, Verdict, readonly RegisterOperation[]][] = [
-  ["nothing happens", "linearizable", []],
-  ["a register is empty at first", "linearizable", [read(0, 1)]],
-  ["a value from nowhere", "not-linearizable", [read(0, 1, 7)]],
+  ["an empty history", "linearizable", []],
+  ["an empty read before any write", "linearizable", [read(0, 1)]],
+  ["a read of a value that was never written", "not-linearizable", [read(0, 1, 7)]],
   ["a read after a write", "linearizable", [write(0, 1, 7), read(2, 3, 7)]],
   ["a lost write", "not-linearizable", [write(0, 1, 7), read(2, 3)]],
   ["a stale read", "not-linearizable", [write(0, 1, 7), write(2, 3, 8), read(4, 5, 7)]],
   [
-    "a read beside a write sees either",
+    "reads of the old, then the new value during a write",
     "linearizable",
     [write(0, 9, 7), read(1, 2), read(3, 4, 7)],
   ],
-  ["a write takes effect twice", "not-linearizable", [write(0, 9, 7), read(1, 2, 7), read(3, 4)]],
+  ["reads of the new, then the old value during a write", "not-linearizable", [write(0, 9, 7), read(1, 2, 7), read(3, 4)]],
   [
-    "two readers see two writes in two orders",
+    "reads that see two writes in both orders",
     "not-linearizable",
     [write(0, 9, 1), write(0, 9, 2), read(1, 2, 1), read(3, 4, 2), read(5, 6, 1)],
   ],
-  ["what touches, overlaps", "linearizable", [write(0, 5, 7), read(5, 6), read(7, 8, 7)]],
-  ["a moment apart is in order", "not-linearizable", [write(0, 5, 7), read(6, 7)]],
-  ["an operation may take no time", "linearizable", [write(3, 3, 7), read(3, 3, 7), read(3, 3)]],
+  ["a read of the old value at the instant a write returns", "linearizable", [write(0, 5, 7), read(5, 6), read(7, 8, 7)]],
+  ["a read of the old value just after a write returns", "not-linearizable", [write(0, 5, 7), read(6, 7)]],
+  ["operations of zero duration", "linearizable", [write(3, 3, 7), read(3, 3, 7), read(3, 3)]],
   [
-    "a lost answer takes effect late",
+    "an unanswered write that takes effect late",
     "linearizable",
     [write(0, neverReturned, 7), read(1, 2), read(100, 101, 7)],
   ],
-  ["a lost answer never takes effect", "linearizable", [write(0, neverReturned, 7), read(50, 51)]],
+  ["an unanswered write that never takes effect", "linearizable", [write(0, neverReturned, 7), read(50, 51)]],
   [
-    "a lost answer takes effect once",
+    "an unanswered write that takes effect twice",
     "not-linearizable",
     [write(0, neverReturned, 7), write(1, 2, 8), read(3, 4, 7), write(5, 6, 9), read(7, 8, 7)],
   ],
   [
-    "a lost call has no effect before it starts",
+    "an unanswered write that takes effect before it starts",
     "not-linearizable",
     [read(0, 1, 7), write(2, neverReturned, 7)],
   ],
-  ["a cas that fits", "linearizable", [write(0, 1, 1), cas(2, 3, [1, 2, true]), read(4, 5, 2)]],
-  ["a cas that cannot fit", "not-linearizable", [write(0, 1, 1), cas(2, 3, [3, 2, true])]],
-  ["a cas refused without reason", "not-linearizable", [write(0, 1, 1), cas(2, 3, [1, 2, false])]],
+  ["a successful CAS on the current value", "linearizable", [write(0, 1, 1), cas(2, 3, [1, 2, true]), read(4, 5, 2)]],
+  ["a successful CAS on a wrong value", "not-linearizable", [write(0, 1, 1), cas(2, 3, [3, 2, true])]],
+  ["a failed CAS on the current value", "not-linearizable", [write(0, 1, 1), cas(2, 3, [1, 2, false])]],
   [
-    "two of two cas from one value",
+    "two successful CAS operations on the same value",
     "not-linearizable",
     [write(0, 1, 1), cas(2, 9, [1, 2, true]), cas(2, 9, [1, 3, true])],
   ],
   [
-    "a chain of lost calls explains a read",
+    "a read that results from a chain of unanswered calls",
     "linearizable",
     [
       write(0, neverReturned, 1),
@@ -141,8 +141,8 @@ function withOneLie(history: readonly RegisterOperation[], seed: number): Regist
   );
 }
 
-describe("the checker judges", () => {
-  it.each(registerTable)("%s: %s", (_, verdict, operations) => {
+describe("the linearizability checker", () => {
+  it.each(registerTable)("judges %s as %s", (_, verdict, operations) => {
     const result = checkLinearizable(registerModel, operations);
     expect(result.verdict).toBe(verdict);
     expect(isLinearizableByForce(registerModel, operations)).toBe(verdict === "linearizable");
@@ -151,7 +151,7 @@ describe("the checker judges", () => {
     expect(checkLinearizable(registerModel, [...operations].reverse()).verdict).toBe(verdict);
   });
 
-  it("every history produced by one object as linearizable", () => {
+  it("accepts every history that a correct register produces", () => {
     const sizes = fc.record({
       clientsCount: fc.integer({ min: 1, max: 12 }),
       operationsCount: fc.integer({ min: 1, max: 150 }),
@@ -167,7 +167,7 @@ describe("the checker judges", () => {
     );
   });
 
-  it("small histories with a wrong answer like a brute-force search does", () => {
+  it("agrees with a brute-force search on small histories with one altered read", () => {
     const verdicts = { linearizable: 0, "not-linearizable": 0, unknown: 0 };
     const sizes = fc.record({
       clientsCount: fc.integer({ min: 1, max: 5 }),
@@ -188,7 +188,7 @@ describe("the checker judges", () => {
     expect(verdicts["not-linearizable"]).toBeGreaterThan(200);
   });
 
-  it("long histories that read a value that was never written as not linearizable", () => {
+  it("rejects long histories that read a value that was never written", () => {
     for (let seed = 0; seed < 20; seed += 1) {
       const sizes = { clientsCount: 8, operationsCount: 300, unknownPercent: 2 };
       const history = simulatedHistory(registerShape(sizes), seed);
@@ -203,7 +203,7 @@ describe("the checker judges", () => {
   });
 });
 
-describe("partitions", () => {
+describe("the partitions of a history (one per key)", () => {
   const put = (key: string, value: string, at: number): Operation<KeyValueInput, object> => ({
     client: 0,
     input: { kind: "put", key, value },
@@ -255,14 +255,14 @@ describe("a step budget", () => {
   const writers = Array.from({ length: 9 }, (_, n) => write(0, 1000, n));
   const hard = [...writers, read(10, 1000, 3), read(1001, 1002, 3), read(1003, 1004, 4)];
 
-  it("that runs out makes the verdict unknown, with the progress of the search", () => {
+  it("gives the verdict unknown, with the search progress, if it runs out", () => {
     const result = checkLinearizable(registerModel, hard, { stepsMax: 200 });
     expect(result.verdict).toBe("unknown");
     expect(result.stepsCount).toBeLessThanOrEqual(200);
     expect(result.counterexample).toBeDefined();
   });
 
-  it("that is large enough finds the same history not linearizable", () => {
+  it("lets the checker reject a hard history if the budget is large enough", () => {
     expect(checkLinearizable(registerModel, hard).verdict).toBe("not-linearizable");
   });
 });

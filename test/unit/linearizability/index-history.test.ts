@@ -77,12 +77,12 @@ type Row = readonly [string, readonly IndexOperation[], (readonly CatalogueRead[
 
 const good: readonly Row[] = [
   [
-    "a part of the catalogue, the rest of which was not asked for",
+    "a listing that contains only the requested indices",
     [created([0, 1], 5), created([2, 3], 6, "b")],
     [some(["b"], all([4, 5], 6, { b: view(6) }))],
   ],
   [
-    "a life",
+    "a create, update and delete with matching reads",
     [
       created([0, 1], 5),
       got([2, 3], 5, view(5)),
@@ -93,11 +93,11 @@ const good: readonly Row[] = [
     ],
   ],
   [
-    "a second life under the name",
+    "an index that is recreated under the same name",
     [created([0, 1], 5), deleted([2, 3], 6), created([4, 5], 7), got([6, 7], 7, view(7))],
   ],
   [
-    "refusals with a reason",
+    "errors that match the state of the index",
     [
       refused([0, 1], { kind: "delete", name: "a" }, "missing"),
       created([2, 3], 5),
@@ -119,16 +119,16 @@ const good: readonly Row[] = [
     ],
   ],
   [
-    "a lost create that shows later",
+    "an unanswered create that takes effect later",
     [
       lostCreate(0),
       got([1, 2], undefined),
       got([9, 10], 7, { uuid: "z", version: 7, mark: "lost" }),
     ],
   ],
-  ["a lost create that is refused", [created([0, 1], 5), lostCreate(2), got([3, 4], 5, view(5))]],
+  ["an unanswered create that has no effect", [created([0, 1], 5), lostCreate(2), got([3, 4], 5, view(5))]],
   [
-    "names are independent",
+    "operations on two independent indices",
     [
       created([0, 1], 5),
       created([2, 3], 6, "b"),
@@ -137,7 +137,7 @@ const good: readonly Row[] = [
     ],
   ],
   [
-    "the whole catalogue at a version",
+    "full listings that match their versions",
     [created([0, 1], 5), created([2, 9], 6, "b")],
     [all([3, 4], 5, { a: view(5) }), all([5, 6], 6, { a: view(5), b: view(6) })],
   ],
@@ -145,35 +145,35 @@ const good: readonly Row[] = [
 
 const bad: readonly Row[] = [
   [
-    "a requested name is not shown",
+    "a listing that omits a requested index",
     [created([0, 1], 5), created([2, 3], 6, "b")],
     [some(["a", "b"], all([4, 5], 6, { b: view(6) }))],
   ],
-  ["an acknowledged index is gone", [created([0, 1], 5), got([2, 3], undefined)]],
-  ["a deleted index is back", [created([0, 1], 5), deleted([2, 3], 6), got([4, 5], 6, view(5))]],
-  ["two creates of one name both succeed", [created([0, 9], 5), created([1, 8], 6)]],
+  ["a read that misses an acknowledged index", [created([0, 1], 5), got([2, 3], undefined)]],
+  ["a read of a deleted index", [created([0, 1], 5), deleted([2, 3], 6), got([4, 5], 6, view(5))]],
+  ["two successful creates of the same name", [created([0, 9], 5), created([1, 8], 6)]],
   [
-    "a read older than an answered update",
+    "a read that misses an acknowledged update",
     [created([0, 1], 5), updated([2, 3], 6), got([4, 5], 5, view(5))],
   ],
   [
     "old content at a new version",
     [created([0, 1], 5), updated([2, 3], 6), got([4, 5], 6, view(5))],
   ],
-  ["a create refused without reason", [refused([0, 1], create("x"), "exists")]],
+  ["an 'exists' error for a missing index", [refused([0, 1], create("x"), "exists")]],
   [
-    "a delete refused without reason",
+    "a 'missing' error for an existing index",
     [created([0, 1], 5), refused([2, 3], { kind: "delete", name: "a" }, "missing")],
   ],
   [
-    "a conflict without reason",
+    "a conflict although the expected version matches",
     [
       created([0, 1], 5),
       refused([2, 3], { kind: "update", name: "a", mark: "x", expectedVersion: 5 }, "conflict"),
     ],
   ],
   [
-    "an update of an unexpected version",
+    "a successful update although the expected version differs",
     [
       created([0, 1], 5),
       operation(
@@ -184,15 +184,15 @@ const bad: readonly Row[] = [
     ],
   ],
   [
-    "the uuid changes in a life",
+    "an index whose UUID changes",
     [created([0, 1], 5), got([2, 3], 5, { ...view(5), uuid: "other" })],
   ],
   [
-    "a mark that nobody wrote",
+    "a read of content that was never written",
     [created([0, 1], 5), got([2, 3], 5, { ...view(5), mark: "nobody" })],
   ],
   [
-    "a lost create shows and goes again",
+    "an unanswered create whose index appears and disappears",
     [
       lostCreate(0),
       got([1, 2], 7, { uuid: "z", version: 7, mark: "lost" }),
@@ -200,7 +200,7 @@ const bad: readonly Row[] = [
     ],
   ],
   [
-    "a lost create at a version from before its start",
+    "an unanswered create that takes effect at a version before its call",
     [
       created([0, 1], 5),
       deleted([2, 3], 6),
@@ -209,17 +209,17 @@ const bad: readonly Row[] = [
     ],
   ],
   [
-    "a write that was said to have failed happens",
+    "a failed write that takes effect",
     [got([0, 1], 9, { uuid: "z", version: 9, mark: "refused" })],
   ],
   ["two writes at one version", [created([0, 9], 5), created([1, 8], 5, "b")]],
-  ["versions go back between names", [created([0, 1], 6), created([2, 3], 5, "b")]],
+  ["a version that decreases between writes to two indices", [created([0, 1], 6), created([2, 3], 5, "b")]],
   [
-    "a read older than a write of another name",
+    "a read at a version before an acknowledged write to another index",
     [created([0, 1], 5), created([2, 3], 6, "b"), got([4, 5], 5, view(5))],
   ],
   [
-    "a uuid in two lives",
+    "two indices with the same UUID",
     [
       created([0, 1], 5),
       operation(
@@ -230,36 +230,36 @@ const bad: readonly Row[] = [
     ],
   ],
   [
-    "half of the catalogue",
+    "a full listing that omits an index",
     [created([0, 1], 5), created([2, 3], 6, "b")],
     [all([4, 5], 6, { b: view(6) })],
   ],
   [
-    "a torn catalogue",
+    "a listing that mixes two versions",
     [created([0, 1], 5), created([2, 9], 6, "b"), updated([2, 9], 7)],
     [all([3, 4], 7, { a: view(5, 7) })],
   ],
 ];
 
-function named([name, operations, catalogueReads = []]: Row): IndexHistory & { name: string } {
-  return { name, operations, catalogueReads };
+function named([name, operations, catalogueReads = []]: Row): [string, IndexHistory] {
+  return [name, { operations, catalogueReads }];
 }
 
-describe("histories of indices", () => {
-  it.each(good.map(named))("are linearizable: $name", ({ operations, catalogueReads }) => {
+describe("the linearizability check of index operations", () => {
+  it.each(good.map(named))("accepts %s", (_, { operations, catalogueReads }) => {
     const judgement = judgeIndexHistory({ operations, catalogueReads });
     expect(judgement.lines.join("\n")).toMatch(/^linearizable: /);
     expect(judgement.ok).toBe(true);
   });
 
-  it.each(bad.map(named))("are not linearizable: $name", ({ operations, catalogueReads }) => {
+  it.each(bad.map(named))("rejects %s", (_, { operations, catalogueReads }) => {
     const judgement = judgeIndexHistory({ operations, catalogueReads });
     expect(judgement.ok).toBe(false);
     expect(judgement.verdict).toMatch(/^not linearizable/);
     expect(judgement.lines.length).toBeGreaterThan(2);
   });
 
-  it("get the verdict unknown if the step budget runs out", () => {
+  it("gives the verdict unknown if the step budget runs out", () => {
     const history = {
       operations: [created([0, 1], 5), got([2, 3], 5, view(5))],
       catalogueReads: [],
@@ -268,7 +268,7 @@ describe("histories of indices", () => {
     expect(judgement).toMatchObject({ ok: false, verdict: "unknown" });
   });
 
-  it("are unchanged after formatting and parsing, and a malformed line is reported", () => {
+  it("round-trips a history through text, and reports a malformed line", () => {
     for (const [, operations, catalogueReads = []] of [...good, ...bad]) {
       const history = { operations, catalogueReads };
       expect(parseIndexHistory(formatIndexHistory(history))).toEqual(history);

@@ -85,7 +85,7 @@ describe("a key-value log", () => {
   });
 });
 
-describe("the published verdict", () => {
+describe("publishedVerdict", () => {
   it.each([
     ["etcd_002.log", true],
     ["etcd_003.log", false],
@@ -94,7 +94,7 @@ describe("the published verdict", () => {
     ["c10-ok.txt", true],
     ["c10-bad.txt", false],
     ["README.md", undefined],
-  ])("for the file %s is %s", (name, verdict) => {
+  ])("maps the file %s to linearizable = %s", (name, verdict) => {
     expect(publishedVerdict(name)).toBe(verdict);
   });
 });

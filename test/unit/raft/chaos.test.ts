@@ -39,7 +39,7 @@ describe("a cluster under random faults", () => {
   const total: ChaosCounts = {};
 
   const groups = Array.from({ length: groupCount }, (_, at) => at);
-  it.each(groups)("keeps the Raft invariants and recovers, seed group %i", (group) => {
+  it.each(groups)("keeps the Raft invariants and recovers (seed group %i)", (group) => {
     for (let seed = group + 1; seed <= seedCount; seed += groupCount) {
       const chaos = new Chaos(seed);
       try {

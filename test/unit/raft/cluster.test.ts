@@ -64,16 +64,16 @@ function tick(cluster: RaftCoreCluster, count: number): void {
   for (let at = 0; at < count; at += 1) cluster.tickAll();
 }
 
-describe.each(preVoting)("an election with %j (5.2, 9.6)", (config) => {
+describe.each(preVoting)("an election with the options %j (5.2, 9.6)", (config) => {
   const campaigner = config.preVote === true ? "preCandidate" : "candidate";
   it.each([
-    { size: 3, down: [], elected: true },
-    { size: 3, down: [2], elected: true },
-    { size: 3, down: [2, 3], elected: false },
-    { size: 4, down: [2, 3], elected: false },
-    { size: 5, down: [2, 3], elected: true },
-    { size: 5, down: [3, 4, 5], elected: false },
-  ])("among $size members with $down down is won: $elected", ({ size, down, elected }) => {
+    { size: 3, down: [], elected: true, is: "succeeds" },
+    { size: 3, down: [2], elected: true, is: "succeeds" },
+    { size: 3, down: [2, 3], elected: false, is: "fails" },
+    { size: 4, down: [2, 3], elected: false, is: "fails" },
+    { size: 5, down: [2, 3], elected: true, is: "succeeds" },
+    { size: 5, down: [3, 4, 5], elected: false, is: "fails" },
+  ])("$is if $down.length of $size members are down", ({ size, down, elected }) => {
     const cluster = clusterOf(size, config);
     for (const id of down) cluster.member(id).crash(0);
     campaign(cluster, 1);
@@ -130,12 +130,12 @@ describe("replication in a cluster (5.3)", () => {
   });
 
   it.each([
-    { size: 3, down: [], committed: true },
-    { size: 3, down: [2], committed: true },
-    { size: 3, down: [2, 3], committed: false },
-    { size: 4, down: [3, 4], committed: false },
-    { size: 5, down: [4, 5], committed: true },
-  ])("among $size members with $down down commits: $committed", ({ size, down, committed }) => {
+    { size: 3, down: [], committed: true, does: "commits" },
+    { size: 3, down: [2], committed: true, does: "commits" },
+    { size: 3, down: [2, 3], committed: false, does: "commits nothing" },
+    { size: 4, down: [3, 4], committed: false, does: "commits nothing" },
+    { size: 5, down: [4, 5], committed: true, does: "commits" },
+  ])("$does if $down.length of $size members are down", ({ size, down, committed }) => {
     const cluster = clusterOf(size, { checkQuorum: false });
     campaign(cluster, 1);
     for (const id of down) cluster.member(id).crash(0);
@@ -210,7 +210,7 @@ describe("replication in a cluster (5.3)", () => {
   });
 });
 
-describe("candidates that compete (5.2)", () => {
+describe("competing candidates (5.2)", () => {
   it("never elect the candidate with the outdated log", () => {
     const cluster = clusterOf(3, { preVote: false, checkQuorum: false });
     cut(cluster, 1, 3);
@@ -253,7 +253,7 @@ describe("candidates that compete (5.2)", () => {
     expect(textsOf(cluster, 1)).toEqual(["x"]);
   });
 
-  it.each([true, false])("resolve a split vote, with pre-vote %s", (preVote) => {
+  it.each([true, false])("resolve a split vote (pre-vote: %s)", (preVote) => {
     const cluster = clusterOf(3, { preVote });
     campaign(cluster, 1);
     cluster.member(1).crash(0);
@@ -270,7 +270,7 @@ describe("candidates that compete (5.2)", () => {
 describe("a partitioned member (4.2.3, 6.2, 9.6)", () => {
   const safe = { preVote: true, checkQuorum: true };
 
-  it("with pre-votes returns in its old term and follows", () => {
+  it("rejoins as a follower without raising the term if pre-vote is on", () => {
     const cluster = clusterOf(3, safe);
     campaign(cluster, 1);
     isolate(cluster, 3);
@@ -282,7 +282,7 @@ describe("a partitioned member (4.2.3, 6.2, 9.6)", () => {
     expect(viewOf(cluster, 3)).toMatchObject({ role: "follower", leader: 1 });
   });
 
-  it("without pre-votes returns with a higher term, which forces a new election", () => {
+  it("returns with a higher term and forces an election if pre-vote is off", () => {
     const cluster = clusterOf(3, { preVote: false, checkQuorum: true });
     campaign(cluster, 1);
     isolate(cluster, 3);
@@ -364,7 +364,7 @@ describe("a partial partition", () => {
         [5, 1],
       ],
     },
-  ] as const)("of $size that cuts $cuts reaches a stable leader", ({ size, cuts }) => {
+  ] as const)("ends with a stable leader ($size members, cut links: $cuts.length)", ({ size, cuts }) => {
     const cluster = clusterOf(size, { preVote: true, checkQuorum: true });
     campaign(cluster, 1);
     for (const [a, b] of cuts) cut(cluster, a, b);
@@ -380,7 +380,7 @@ describe("a partial partition", () => {
 });
 
 describe("a cluster of one", () => {
-  it.each([true, false])("leads and commits alone, pre-vote %s", (preVote) => {
+  it.each([true, false])("elects itself and commits alone (pre-vote: %s)", (preVote) => {
     const cluster = clusterOf(1, { preVote });
     tick(cluster, 25);
     expect(propose(cluster, 1, "x")).toBe(true);

@@ -48,7 +48,7 @@ describe("a membership change", () => {
     expect(solo.view.membership.voters).toEqual([1, 2, 3, 4]);
   });
 
-  it("is refused while another is not applied, and possible afterwards", () => {
+  it("is refused until the previous change is applied", () => {
     const solo = settledLeader();
     solo.node.proposeMembership(changeOf("v4"));
     const refused = { ok: false, reason: "changePending" };
@@ -59,7 +59,7 @@ describe("a membership change", () => {
     expect(solo.node.proposeMembership(changeOf("v5")).ok).toBe(true);
   });
 
-  it("is rejected by a new leader until it has applied the entries that it was elected with", () => {
+  it("is refused by a new leader until all entries from before its election are applied", () => {
     const solo = ScriptedMember.leader({ terms: [1, 1], term: 1 });
     const refused = { ok: false, reason: "unapplied" };
     expect(solo.node.proposeMembership(changeOf("v4"))).toEqual(refused);
@@ -83,7 +83,11 @@ describe("a membership change", () => {
     expect(solo.node.proposeMembership(changeOf("v5")).ok).toBe(true);
   });
 
-  it.each(["r1 r2 r3", "", "l1 l2 l3"])("that is invalid, %j, is refused", (words) => {
+  it.each([
+    ["removes all voters", "r1 r2 r3"],
+    ["is empty", ""],
+    ["demotes all voters", "l1 l2 l3"],
+  ])("is refused if it %s", (_, words) => {
     const solo = settledLeader();
     const refused = { ok: false, reason: "invalidChange" };
     expect(solo.node.proposeMembership(changeOf(words))).toEqual(refused);
@@ -91,13 +95,13 @@ describe("a membership change", () => {
   });
 
   it.each([
-    ["v4", { voters: [1, 2, 3, 4], learners: [] }],
-    ["l4", { voters: [1, 2, 3], learners: [4] }],
-    ["r3", { voters: [1, 2], learners: [] }],
-    ["l3", { voters: [1, 2], learners: [3] }],
-    ["u3", { voters: [1, 2, 3], learners: [] }],
-    ["r9", { voters: [1, 2, 3], learners: [] }],
-  ])("%s gives %j, and the leader tracks exactly these members", (words, expected) => {
+    ["adding a voter", "v4", { voters: [1, 2, 3, 4], learners: [] }],
+    ["adding a learner", "l4", { voters: [1, 2, 3], learners: [4] }],
+    ["removing a voter", "r3", { voters: [1, 2], learners: [] }],
+    ["demoting a voter", "l3", { voters: [1, 2], learners: [3] }],
+    ["updating a voter", "u3", { voters: [1, 2, 3], learners: [] }],
+    ["removing an unknown ID", "r9", { voters: [1, 2, 3], learners: [] }],
+  ])("leaves the leader tracking exactly the resulting members after %s", (_, words, expected) => {
     const solo = settledLeader();
     carryOut(solo, words);
     expect(solo.view.membership).toMatchObject(expected);
@@ -106,11 +110,11 @@ describe("a membership change", () => {
   });
 
   it.each([
-    ["v2 of a voter", "v2", { voters: [1, 2, 3], learners: [4] }],
-    ["l4 of a learner", "l4", { voters: [1, 2, 3], learners: [4] }],
-    ["v4 of a learner", "v4", { voters: [1, 2, 3, 4], learners: [] }],
-    ["r4 of a learner", "r4", { voters: [1, 2, 3], learners: [] }],
-  ])("%s keeps the known progress of the member's log", (_, words, expected) => {
+    ["adding an existing voter", "v2", { voters: [1, 2, 3], learners: [4] }],
+    ["adding an existing learner", "l4", { voters: [1, 2, 3], learners: [4] }],
+    ["promoting a learner", "v4", { voters: [1, 2, 3, 4], learners: [] }],
+    ["removing a learner", "r4", { voters: [1, 2, 3], learners: [] }],
+  ])("keeps the members' replication progress when %s", (_, words, expected) => {
     const solo = settledLeader({ learners: [4] });
     const known = solo.view.progress.map(({ member, match }) => [member, match]);
     carryOut(solo, words);
@@ -156,8 +160,11 @@ describe("a membership change", () => {
   });
 });
 
-describe("a leader that a change removes", () => {
-  it.each(["r1", "l1"])("with %s steps down when the change is applied", (words) => {
+describe("a leader", () => {
+  it.each([
+    ["removal", "r1"],
+    ["demotion to learner", "l1"],
+  ])("steps down when its own %s is applied", (_, words) => {
     const solo = settledLeader();
     carryOut(solo, words);
     expect(solo.view).toMatchObject({ role: "follower", term: 1, leader: 0 });
@@ -166,7 +173,7 @@ describe("a leader that a change removes", () => {
 });
 
 describe("a joint configuration", () => {
-  it("is left automatically once, after the change that entered it", () => {
+  it("is left automatically, exactly once, after the entering change is applied", () => {
     const solo = settledLeader();
     solo.node.proposeMembership(changeOf("v4 r3"));
     solo.propose(1, 1, 1);
@@ -185,9 +192,9 @@ describe("a joint configuration", () => {
   });
 
   it.each([
-    ["jointImplicit", true],
-    ["jointExplicit", false],
-  ] as const)("entered with %s is left automatically: %s", (transition, byItself) => {
+    ["automatically", "jointImplicit", true],
+    ["only on request", "jointExplicit", false],
+  ] as const)("is left %s if it was entered with %s", (_, transition, byItself) => {
     const solo = settledLeader();
     carryOut(solo, "v4", transition);
     solo.acknowledgeAll();
@@ -280,7 +287,7 @@ describe("a learner", () => {
     expect(made.leader?.id).toBe(2);
   });
 
-  it("that a change demoted from voter loses its right to campaign", () => {
+  it("cannot campaign after it was demoted from voter", () => {
     const made = new RaftCoreCluster({ voters: [1, 2, 3], seed: 3 });
     made.member(1).node.stepLocal({ kind: "hup" });
     made.settle();
@@ -296,7 +303,7 @@ describe("a learner", () => {
 describe("a removed member", () => {
   const ids: readonly MemberId[] = [1, 2, 3];
 
-  it("does not disturb the rest, with pre-votes", () => {
+  it("does not disrupt the remaining members if pre-vote is on", () => {
     const made = new RaftCoreCluster({ voters: ids, seed: 4 });
     made.member(1).node.stepLocal({ kind: "hup" });
     made.settle();

@@ -93,7 +93,7 @@ describe("an election timeout (5.2)", () => {
   });
 
   it.each([1, 5, 14])(
-    "restarts with each message from the leader, here after %i ticks",
+    "never expires if the leader sends a heartbeat every %i ticks",
     (ticks) => {
       const solo = inRole("follower", { drawnTicks: 5 });
       for (let round = 0; round < 5; round += 1) {
@@ -104,7 +104,7 @@ describe("an election timeout (5.2)", () => {
     },
   );
 
-  it("is drawn evenly from once to twice the configured time", () => {
+  it("is uniformly distributed between 1 and 2 times the configured value", () => {
     const solo = new ScriptedMember({ random: seeded(3) });
     const seen = new Map<number, number>();
     for (let round = 0; round < 1000; round += 1) {
@@ -182,7 +182,7 @@ describe("a campaign (5.2)", () => {
     [5, { 2: false, 3: false, 4: false }, "follower"],
     [5, { 2: true, 3: false, 4: false, 5: false }, "follower"],
   ];
-  it.each(rows)("among %i with the answers %j ends as %s", (size, votes, role) => {
+  it.each(rows)("among %i voters, given the peers' votes %j, leaves the member as %s", (size, votes, role) => {
     const voters = Array.from({ length: size }, (_, at) => at + 1);
     const solo = new ScriptedMember({ voters });
     solo.hup();
@@ -192,7 +192,7 @@ describe("a campaign (5.2)", () => {
     expect(solo.view).toMatchObject({ role, term: 1 });
   });
 
-  it("counts each member once, and the first answer only", () => {
+  it("counts only the first response of each member", () => {
     const solo = new ScriptedMember({ voters: [1, 2, 3, 4, 5] });
     solo.hup();
     for (let round = 0; round < 4; round += 1) solo.hear(2, "voteResponse", { reject: false });
@@ -231,7 +231,7 @@ describe("a campaign (5.2)", () => {
     { terms: [1], last: [1, 1] },
     { terms: [1, 2], last: [2, 2] },
     { terms: [1, 1, 4], last: [3, 4] },
-  ])("sends its last log index and term $last (5.4.1)", ({ terms, last }) => {
+  ])("requests votes with last log index $last.0 and term $last.1 (5.4.1)", ({ terms, last }) => {
     const solo = new ScriptedMember({ terms });
     const named = ofKind(solo.hup(), "vote").map((vote) => [vote.lastLogIndex, vote.lastLogTerm]);
     expect(named).toEqual([last, last]);
@@ -267,14 +267,14 @@ describe("a campaign (5.2)", () => {
 
 describe("a vote (5.2, 5.4.1)", () => {
   it.each([
-    { vote: 0, from: 2, reject: false },
-    { vote: 0, from: 3, reject: false },
-    { vote: 2, from: 2, reject: false },
-    { vote: 3, from: 3, reject: false },
-    { vote: 2, from: 3, reject: true },
-    { vote: 3, from: 2, reject: true },
-    { vote: 1, from: 2, reject: true },
-  ])("for $from after a vote for $vote in the same term is refused: $reject", (row) => {
+    { vote: 0, from: 2, reject: false, is: "granted", past: "not voted" },
+    { vote: 0, from: 3, reject: false, is: "granted", past: "not voted" },
+    { vote: 2, from: 2, reject: false, is: "granted", past: "voted for 2" },
+    { vote: 3, from: 3, reject: false, is: "granted", past: "voted for 3" },
+    { vote: 2, from: 3, reject: true, is: "refused", past: "voted for 2" },
+    { vote: 3, from: 2, reject: true, is: "refused", past: "voted for 3" },
+    { vote: 1, from: 2, reject: true, is: "refused", past: "voted for 1" },
+  ])("is $is to candidate $from if the member has $past in this term", (row) => {
     const solo = new ScriptedMember({ term: 1, vote: row.vote });
     const request = { lastLogIndex: 0, lastLogTerm: 0, transfer: false };
     const sent = solo.hear(row.from, "vote", request);
@@ -290,21 +290,22 @@ describe("a vote (5.2, 5.4.1)", () => {
     expect(ofKind(solo.hear(3, "vote", request), "voteResponse")).toMatchObject([{ reject: true }]);
   });
 
-  describe.each(voting)("(%s) goes only to a log that is not behind", (kind) => {
+  describe.each(voting)("the up-to-date check of a %s request", (kind) => {
     it.each([
-      { terms: [], last: [0, 0], reject: false },
-      { terms: [1], last: [1, 1], reject: false },
-      { terms: [1], last: [2, 1], reject: false },
-      { terms: [1, 1], last: [1, 1], reject: true },
-      { terms: [1], last: [1, 2], reject: false },
-      { terms: [1], last: [2, 2], reject: false },
-      { terms: [1, 1], last: [1, 2], reject: false },
-      { terms: [2], last: [1, 1], reject: true },
-      { terms: [2], last: [2, 1], reject: true },
-      { terms: [2, 2], last: [1, 1], reject: true },
-      { terms: [2, 2], last: [1, 3], reject: false },
-      { terms: [2], last: [0, 0], reject: true },
-    ])("own log $terms, requested with $last: refused $reject", ({ terms, last, reject }) => {
+      { terms: [], last: [0, 0], reject: false, does: "accepts" },
+      { terms: [1], last: [1, 1], reject: false, does: "accepts" },
+      { terms: [1], last: [2, 1], reject: false, does: "accepts" },
+      { terms: [1, 1], last: [1, 1], reject: true, does: "rejects" },
+      { terms: [1], last: [1, 2], reject: false, does: "accepts" },
+      { terms: [1], last: [2, 2], reject: false, does: "accepts" },
+      { terms: [1, 1], last: [1, 2], reject: false, does: "accepts" },
+      { terms: [2], last: [1, 1], reject: true, does: "rejects" },
+      { terms: [2], last: [2, 1], reject: true, does: "rejects" },
+      { terms: [2, 2], last: [1, 1], reject: true, does: "rejects" },
+      { terms: [2, 2], last: [1, 3], reject: false, does: "accepts" },
+      { terms: [2], last: [0, 0], reject: true, does: "rejects" },
+    ])("$does last index $last.0, term $last.1 if the voter's log has terms $terms", (row) => {
+      const { terms, last, reject } = row;
       const solo = new ScriptedMember({ terms, term: 3 });
       const [lastLogIndex = 0, lastLogTerm = 0] = last;
       const request = { term: 4, lastLogIndex, lastLogTerm, transfer: false };
@@ -333,7 +334,7 @@ describe("a vote (5.2, 5.4.1)", () => {
     expect(ready).toMatchObject({ hardState: { term: 4, vote: 2 }, mustSync: true, sendNow: [] });
   });
 
-  it("restarts the voter's own election timeout, a pre-vote does not", () => {
+  it("resets the voter's election timeout, unlike a pre-vote", () => {
     const request = { lastLogIndex: 9, lastLogTerm: 9, transfer: false };
     const voter = new ScriptedMember();
     voter.tick(9);
@@ -349,7 +350,7 @@ describe("a vote (5.2, 5.4.1)", () => {
 });
 
 describe("a member's own vote", () => {
-  it.each([false, true])("is ignored once the election is lost, pre-vote %s", (preVote) => {
+  it.each([false, true])("is ignored once the election is lost (pre-vote: %s)", (preVote) => {
     const solo = new ScriptedMember({ config: { preVote } });
     solo.node.stepLocal({ kind: "hup" });
     const { mark } = solo.take();
@@ -359,7 +360,7 @@ describe("a member's own vote", () => {
     expect(solo.view).toMatchObject({ role: "follower", leader: 2 });
   });
 
-  it("for a pre-vote does not count in the campaign that follows", () => {
+  it("does not carry over from the pre-vote to the real election", () => {
     const solo = new ScriptedMember({ config: { preVote: true } });
     solo.node.stepLocal({ kind: "hup" });
     const preVote = solo.take();
@@ -375,7 +376,7 @@ describe("a member's own vote", () => {
     expect(solo.role).toBe("leader");
   });
 
-  it("makes a single member the leader, in one step with a vote and in two with a pre-vote", () => {
+  it("elects a single member in one round, or in two rounds with pre-vote", () => {
     for (const preVote of [false, true]) {
       const solo = new ScriptedMember({ voters: [1], config: { preVote } });
       solo.node.stepLocal({ kind: "hup" });
@@ -466,7 +467,7 @@ describe("a pre-vote (9.6)", () => {
 describe("a member in contact with a leader (4.2.3)", () => {
   const request = { term: 6, lastLogIndex: 9, lastLogTerm: 5, transfer: false };
 
-  it.each(voting)("ignores a %s until the shortest election timeout has passed", (kind) => {
+  it.each(voting)("ignores a %s request until the minimum election timeout has passed", (kind) => {
     const solo = new ScriptedMember({ term: 3, drawnTicks: 9, config: { checkQuorum: true } });
     solo.heartbeat(2);
     solo.tick(9);
@@ -477,7 +478,7 @@ describe("a member in contact with a leader (4.2.3)", () => {
     expect(ofKind(sent, `${kind}Response`)).toMatchObject([{ reject: false }]);
   });
 
-  it.each(voting)("as the leader itself ignores a %s too", (kind) => {
+  it.each(voting)("ignores a %s request if it is the leader itself", (kind) => {
     const solo = inRole("leader", { config: { checkQuorum: true } });
     expect(solo.hear(3, kind, request)).toEqual([]);
     expect(solo.role).toBe("leader");
@@ -518,13 +519,13 @@ describe("a member in contact with a leader (4.2.3)", () => {
   });
 });
 
-describe("an old leader's message", () => {
+describe("a message from the leader of an old term", () => {
   const answered: readonly (readonly [string, ScriptedMemberOptions["config"], boolean])[] = [
-    ["neither option", { preVote: false, checkQuorum: false }, false],
-    ["pre-votes", { preVote: true, checkQuorum: false }, true],
-    ["the check of the quorum", { preVote: false, checkQuorum: true }, true],
+    ["no reply if preVote and checkQuorum are off", { preVote: false, checkQuorum: false }, false],
+    ["a reply with the new term if preVote is on", { preVote: true, checkQuorum: false }, true],
+    ["a reply with the new term if checkQuorum is on", { preVote: false, checkQuorum: true }, true],
   ];
-  it.each(answered)("with %s (%j) gets a reply with the new term: %s", (_, config, isAnswered) => {
+  it.each(answered)("gets %s", (_, config, isAnswered) => {
     for (const kind of ["append", "heartbeat"] as const) {
       const solo = new ScriptedMember({ term: 5, config: config ?? {} });
       const sent =
@@ -550,11 +551,11 @@ describe("an old leader's message", () => {
 
 describe("a leader that checks its quorum (6.2)", () => {
   it.each([
-    { answers: [], role: "follower" },
-    { answers: [4], role: "follower" },
-    { answers: [2], role: "leader" },
-    { answers: [2, 3], role: "leader" },
-  ])("with replies from $answers in one election timeout ends as $role", ({ answers, role }) => {
+    { who: "no member", answers: [], role: "follower" },
+    { who: "only a learner", answers: [4], role: "follower" },
+    { who: "one of two followers", answers: [2], role: "leader" },
+    { who: "each follower", answers: [2, 3], role: "leader" },
+  ])("ends as $role if $who replies within an election timeout", ({ answers, role }) => {
     const solo = ScriptedMember.leader({ learners: [4], config: { checkQuorum: true } });
     solo.acknowledgeAll();
     solo.tick(10);

@@ -39,23 +39,23 @@ function termsOf(log: RaftLog): (number | undefined)[] {
   return terms;
 }
 
-describe("a follower's append", () => {
+describe("appending to a follower's log", () => {
   it.each([
-    { name: "behind the end", prev: 3, prevTerm: 2, terms: [3], last: 4, after: [1, 2, 2, 3] },
-    { name: "with a gap", prev: 5, prevTerm: 2, terms: [3], last: undefined, after: [1, 2, 2] },
+    { name: "adds entries at the end", prev: 3, prevTerm: 2, terms: [3], last: 4, after: [1, 2, 2, 3] },
+    { name: "rejects entries that leave a gap", prev: 5, prevTerm: 2, terms: [3], last: undefined, after: [1, 2, 2] },
     {
-      name: "of another term",
+      name: "rejects a wrong previous term",
       prev: 3,
       prevTerm: 3,
       terms: [3],
       last: undefined,
       after: [1, 2, 2],
     },
-    { name: "that is there", prev: 1, prevTerm: 1, terms: [2], last: 2, after: [1, 2, 2] },
-    { name: "that differs", prev: 1, prevTerm: 1, terms: [2, 3, 3], last: 4, after: [1, 2, 3, 3] },
-    { name: "without entries", prev: 2, prevTerm: 2, terms: [], last: 2, after: [1, 2, 2] },
-    { name: "before the log", prev: 0, prevTerm: 0, terms: [1], last: 1, after: [1, 2, 2] },
-  ])("gives the expected log for a batch $name", ({ prev, prevTerm, terms, last, after }) => {
+    { name: "ignores entries that already exist", prev: 1, prevTerm: 1, terms: [2], last: 2, after: [1, 2, 2] },
+    { name: "overwrites conflicting entries", prev: 1, prevTerm: 1, terms: [2, 3, 3], last: 4, after: [1, 2, 3, 3] },
+    { name: "changes nothing for an empty batch", prev: 2, prevTerm: 2, terms: [], last: 2, after: [1, 2, 2] },
+    { name: "keeps entries after a repeated prefix", prev: 0, prevTerm: 0, terms: [1], last: 1, after: [1, 2, 2] },
+  ])("$name", ({ prev, prevTerm, terms, last, after }) => {
     const log = logOf([1, 2, 2]);
     expect(log.maybeAppend(prev, prevTerm, entriesOf(prev + 1, terms))).toBe(last);
     expect(termsOf(log)).toEqual(after);
@@ -77,7 +77,7 @@ describe("findConflictByTerm", () => {
     { terms: [2, 2, 5], from: 3, term: 5, expected: 3 },
     { terms: [2, 2, 5], from: 3, term: 1, expected: 0 },
     { terms: [2, 2, 5], from: 9, term: 1, expected: 9 },
-  ])("of $terms from $from with term $term is $expected", ({ terms, from, term, expected }) => {
+  ])("returns $expected for term $term, searching log terms $terms back from $from", ({ terms, from, term, expected }) => {
     expect(logOf(terms).findConflictByTerm(from, term).logIndex).toBe(expected);
   });
 
@@ -96,14 +96,14 @@ describe("findConflictByTerm", () => {
   });
 });
 
-describe("a slice", () => {
+describe("slice() of four 10-byte entries", () => {
   it.each([
     { from: 1, count: 2, bytes: 100, expected: [1, 2] },
     { from: 2, count: 9, bytes: 100, expected: [2, 3, 4] },
     { from: 1, count: 9, bytes: 25, expected: [1, 2] },
     { from: 1, count: 9, bytes: 3, expected: [1] },
     { from: 5, count: 9, bytes: 3, expected: [] },
-  ])("from $from has at most $count entries or $bytes B", ({ from, count, bytes, expected }) => {
+  ])("returns $expected from position $from, with limits of $count entries and $bytes bytes", ({ from, count, bytes, expected }) => {
     const log = logOf([]);
     log.append(entriesOf(1, [1, 1, 1, 1], 10));
     const slice = log.slice(from, count, bytes);
@@ -124,19 +124,19 @@ describe("compaction", () => {
 
   it.each([
     {
-      name: "beyond what is applied",
+      name: "the snapshot has unapplied entries",
       snapshot: snapshotAt(4, 2),
       to: 1,
       message: "only applied entries",
     },
-    { name: "beyond its snapshot", snapshot: snapshotAt(2, 1), to: 3, message: "in the snapshot" },
+    { name: "it goes beyond the snapshot", snapshot: snapshotAt(2, 1), to: 3, message: "in the snapshot" },
     {
-      name: "of another history",
+      name: "the snapshot's term does not match",
       snapshot: snapshotAt(2, 2),
       to: 2,
       message: "the snapshot matches the log",
     },
-  ])("$name is refused", ({ snapshot, to, message }) => {
+  ])("is refused if $name", ({ snapshot, to, message }) => {
     const log = logOf([1, 1, 2, 2], { commit: 4, applied: 3 });
     expect(() => {
       log.compact(snapshot, to);
@@ -171,8 +171,8 @@ describe("compaction", () => {
   });
 });
 
-describe("entries handed out to be applied", () => {
-  it("are committed and durable, in order, and handed out only once", () => {
+describe("entries that are returned for applying", () => {
+  it("are committed, durable, in order, and returned only once", () => {
     const log = logOf([1]);
     log.append(entriesOf(2, [1, 1]));
     log.commitTo(3);
@@ -189,7 +189,7 @@ describe("entries handed out to be applied", () => {
   });
 });
 
-describe("durability", () => {
+describe("the durable position", () => {
   it("does not advance for a persisted batch whose entries were overwritten since", () => {
     const log = logOf([1]);
     log.append([entry(2, 1), entry(3, 1)]);
@@ -247,7 +247,7 @@ describe("a snapshot", () => {
     expect(log.takeCommitted(9).map(({ logIndex }) => logIndex)).toEqual([11]);
   });
 
-  it("may be followed by another before it is durable", () => {
+  it("may be followed by a second snapshot before the first is durable", () => {
     const log = logOf([1]);
     log.install(snapshotAt(5, 2));
     log.takeToPersist(1, []);

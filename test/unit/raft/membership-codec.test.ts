@@ -23,8 +23,8 @@ const change: fc.Arbitrary<MembershipChange> = fc.record({
   context: fc.uint8Array({ maxLength: 40 }),
 });
 
-describe("a membership change", () => {
-  it("survives a round trip", () => {
+describe("the membership change codec", () => {
+  it("decodes an encoded change unchanged", () => {
     fc.assert(
       fc.property(change, (value) => {
         expect(decodeMembershipChange(encodeMembershipChange(value))).toEqual(value);
@@ -33,7 +33,7 @@ describe("a membership change", () => {
     );
   });
 
-  it("is not decoded if it is truncated or has trailing bytes", () => {
+  it("rejects input that is truncated or has trailing bytes", () => {
     fc.assert(
       fc.property(change, fc.nat(), (value, at) => {
         const bytes = encodeMembershipChange(value);
@@ -44,7 +44,7 @@ describe("a membership change", () => {
     );
   });
 
-  it("has only one encoding: altered bytes are refused or encode back to the same bytes", () => {
+  it("is canonical: altered bytes are rejected or encode back to the same bytes", () => {
     fc.assert(
       fc.property(change, fc.nat(), fc.integer({ min: 1, max: 255 }), (value, at, flip) => {
         const bytes = encodeMembershipChange(value);
@@ -57,7 +57,7 @@ describe("a membership change", () => {
     );
   });
 
-  it("decoder never throws on random bytes", () => {
+  it("never throws when it decodes random bytes", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         const decoded = decodeMembershipChange(bytes);
@@ -77,7 +77,7 @@ describe("a membership change", () => {
     expect([...encodeMembershipChange(leaveJointChange)]).toEqual([1, 0, 0, 0, 0, 0, 0, 0]);
   });
 
-  it("cannot be encoded with too many steps or with member ID 0", () => {
+  it("refuses to encode too many steps or member ID 0", () => {
     const step = { kind: "update", member: 1 } as const;
     const steps = Array.from({ length: membershipStepCountMax + 1 }, () => step);
     expect(isEncodable({ ...leaveJointChange, steps })).toBe(false);
@@ -87,7 +87,7 @@ describe("a membership change", () => {
     expect(() => encodeMembershipChange({ ...leaveJointChange, steps })).toThrow("bounds");
   });
 
-  it("that is committed but cannot be decoded fails an assertion", () => {
+  it("fails an assertion if a committed change cannot be decoded", () => {
     expect(() => committedMembershipChange(Uint8Array.of(7, 7))).toThrow("can be decoded");
     expect(() => committedMembershipChange(new Uint8Array(0))).toThrow("can be decoded");
   });

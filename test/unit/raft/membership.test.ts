@@ -36,43 +36,43 @@ function show(outcome: MembershipOutcome): string {
 const three: Membership = { ...emptyMembership, voters: [1, 2, 3] };
 const joint: Membership = { ...three, voters: [2, 3], votersOutgoing: [1, 2], learnersNext: [1] };
 
-describe("a simple change", () => {
+describe("a simple (non-joint) membership change", () => {
   it.each([
-    [emptyMembership, "v1", "(1)"],
-    [emptyMembership, "l1", "allVotersRemoved"],
-    [three, "v4", "(1 2 3 4)"],
-    [three, "r2", "(1 3)"],
-    [three, "l3", "(1 2) learners=(3)"],
-    [three, "l4 l5", "(1 2 3) learners=(4 5)"],
-    [three, "r1 v4", "severalVotersChanged"],
-    [three, "v4 v5", "severalVotersChanged"],
-    [three, "r1 r2 r3", "allVotersRemoved"],
-    [three, "u1 u9", "(1 2 3)"],
-    [three, "r9 v0 r0", "(1 2 3)"],
-    [joint, "v4", "simpleInJoint"],
-  ])("of %j by %s gives %s", (from, steps, expected) => {
+    ["adds the first voter", emptyMembership, "v1", "(1)"],
+    ["refuses a learner as the first member", emptyMembership, "l1", "allVotersRemoved"],
+    ["adds a voter", three, "v4", "(1 2 3 4)"],
+    ["removes a voter", three, "r2", "(1 3)"],
+    ["demotes a voter", three, "l3", "(1 2) learners=(3)"],
+    ["adds two learners", three, "l4 l5", "(1 2 3) learners=(4 5)"],
+    ["refuses to swap a voter", three, "r1 v4", "severalVotersChanged"],
+    ["refuses to add two voters", three, "v4 v5", "severalVotersChanged"],
+    ["refuses to remove all voters", three, "r1 r2 r3", "allVotersRemoved"],
+    ["keeps the voters on an update", three, "u1 u9", "(1 2 3)"],
+    ["ignores ID 0 and the removal of an unknown ID", three, "r9 v0 r0", "(1 2 3)"],
+    ["is refused in a joint configuration", joint, "v4", "simpleInJoint"],
+  ])("%s", (_, from, steps, expected) => {
     expect(show(changer.simple(from, stepsOf(steps)))).toBe(expected);
   });
 });
 
-describe("a joint change", () => {
+describe("a joint membership change", () => {
   it.each([
-    [three, "", "(1 2 3)&&(1 2 3)"],
-    [three, "r1 v4 v5", "(2 3 4 5)&&(1 2 3)"],
-    [three, "l1 v4", "(2 3 4)&&(1 2 3) next=(1)"],
-    [three, "l4", "(1 2 3)&&(1 2 3) learners=(4)"],
-    [three, "r1 r2 r3", "allVotersRemoved"],
-    [three, "l1 l1 v1", "(1 2 3)&&(1 2 3)"],
-    [emptyMembership, "v1", "noVoters"],
-    [joint, "v4", "alreadyJoint"],
-  ])("of %j by %s gives %s", (from, steps, expected) => {
+    ["may be empty", three, "", "(1 2 3)&&(1 2 3)"],
+    ["changes several voters at once", three, "r1 v4 v5", "(2 3 4 5)&&(1 2 3)"],
+    ["defers the demotion of a voter", three, "l1 v4", "(2 3 4)&&(1 2 3) next=(1)"],
+    ["adds a learner at once", three, "l4", "(1 2 3)&&(1 2 3) learners=(4)"],
+    ["refuses to remove all voters", three, "r1 r2 r3", "allVotersRemoved"],
+    ["keeps a voter that it demotes and promotes", three, "l1 l1 v1", "(1 2 3)&&(1 2 3)"],
+    ["is refused without voters", emptyMembership, "v1", "noVoters"],
+    ["is refused in a joint configuration", joint, "v4", "alreadyJoint"],
+  ])("%s", (_, from, steps, expected) => {
     expect(show(changer.enterJoint(from, "explicit", stepsOf(steps)))).toBe(expected);
   });
 
   it.each([
-    [joint, "(2 3) learners=(1)"],
-    [three, "notJoint"],
-  ])("that is left from %j gives %s", (from, expected) => {
+    ["completes a deferred demotion when it ends", joint, "(2 3) learners=(1)"],
+    ["cannot end if the configuration is not joint", three, "notJoint"],
+  ])("%s", (_, from, expected) => {
     expect(show(changer.leaveJoint(from))).toBe(expected);
   });
 });
@@ -80,12 +80,12 @@ describe("a joint change", () => {
 describe("changeMembership", () => {
   const context = new Uint8Array(0);
   it.each([
-    ["auto", "v4", "(1 2 3 4)"],
-    ["auto", "v4 v5", "(1 2 3 4 5)&&(1 2 3) auto"],
-    ["jointImplicit", "v4", "(1 2 3 4)&&(1 2 3) auto"],
-    ["jointExplicit", "v4", "(1 2 3 4)&&(1 2 3)"],
-    ["auto", "", "notJoint"],
-  ] as const)("%s with %s gives %s", (transition, steps, expected) => {
+    ["adds one voter directly", "auto", "v4", "(1 2 3 4)"],
+    ["adds two voters through joint consensus", "auto", "v4 v5", "(1 2 3 4 5)&&(1 2 3) auto"],
+    ["enters joint consensus with autoLeave", "jointImplicit", "v4", "(1 2 3 4)&&(1 2 3) auto"],
+    ["enters joint consensus without autoLeave", "jointExplicit", "v4", "(1 2 3 4)&&(1 2 3)"],
+    ["refuses an empty change outside joint consensus", "auto", "", "notJoint"],
+  ] as const)("%s (transition %s)", (_, transition, steps, expected) => {
     const change = { transition, steps: stepsOf(steps), context };
     expect(show(changeMembership(three, change))).toBe(expected);
   });
@@ -141,11 +141,11 @@ describe("changeMembership", () => {
 
 describe("assertMembership", () => {
   it.each([
-    [{ ...three, voters: [2, 1] }, "are sorted"],
-    [{ ...three, learners: [3] }, "a learner is not a voter"],
-    [{ ...three, learnersNext: [3] }, "outgoing voter"],
-    [{ ...three, autoLeave: true }, "autoLeave needs a joint configuration"],
-  ])("refuses %j", (membership, message) => {
+    ["unsorted voters", { ...three, voters: [2, 1] }, "are sorted"],
+    ["a voter that is also a learner", { ...three, learners: [3] }, "a learner is not a voter"],
+    ["a future learner that is not outgoing", { ...three, learnersNext: [3] }, "outgoing voter"],
+    ["autoLeave outside joint consensus", { ...three, autoLeave: true }, "autoLeave needs a joint configuration"],
+  ])("refuses %s", (_, membership, message) => {
     expect(() => {
       assertMembership(membership);
     }).toThrow(message);

@@ -144,9 +144,9 @@ describe("a vote", () => {
 
 describe("a proposal", () => {
   it.each([
-    { leader: 0, reason: "noLeader" },
-    { leader: 2, reason: "notLeader" },
-  ])("at a follower whose leader is $leader is refused as $reason", ({ leader, reason }) => {
+    { knows: "no leader", leader: 0, reason: "noLeader" },
+    { knows: "the leader", leader: 2, reason: "notLeader" },
+  ])("is refused as $reason by a follower that knows $knows", ({ leader, reason }) => {
     const node = nodeOf([1, 2, 3]);
     if (leader > 0) {
       node.step({ kind: "heartbeat", from: leader, to: 1, term: 1, commit: 0, readRound: 0 });
@@ -299,19 +299,19 @@ describe("a read", () => {
   });
 });
 
-describe("invalid messages", () => {
+describe("an invalid message", () => {
   const append = appendOf(0, 0, [1]);
   const rows: readonly (readonly [string, Message])[] = [
-    ["for another member", { ...append, to: 3 }],
-    ["from itself", { ...append, from: 1 }],
-    ["from nobody", { ...append, from: 0 }],
-    ["without a term", { ...append, term: 0 }],
-    ["of a broken term", { ...append, term: Number.NaN }],
-    ["with a gap in the entries", { ...append, prevLogIndex: 1 }],
-    ["with entries of a later term", appendOfTerm(1, 2)],
-    ["with falling terms", { ...append, prevLogTerm: 4, term: 9 }],
+    ["is addressed to another member", { ...append, to: 3 }],
+    ["comes from the receiver itself", { ...append, from: 1 }],
+    ["has sender ID 0", { ...append, from: 0 }],
+    ["has term 0", { ...append, term: 0 }],
+    ["has the term NaN", { ...append, term: Number.NaN }],
+    ["has a gap in its entries", { ...append, prevLogIndex: 1 }],
+    ["has entries of a later term than its own", appendOfTerm(1, 2)],
+    ["has entries with decreasing terms", { ...append, prevLogTerm: 4, term: 9 }],
   ];
-  it.each(rows)("%s change nothing", (_, message) => {
+  it.each(rows)("is ignored if it %s", (_, message) => {
     const node = nodeOf([1, 2, 3]);
     const before = node.inspect();
     node.step(message);
@@ -321,21 +321,21 @@ describe("invalid messages", () => {
     expect(node.ready().events[0]?.event).toBe("message-ignored");
   });
 
-  it("with a commit position beyond the log get no response", () => {
+  it("gets no response if its commit position is beyond the log", () => {
     const node = nodeOf([1, 2, 3]);
     node.step({ kind: "heartbeat", from: 2, to: 1, term: 1, commit: 9, readRound: 0 });
     expect(node.inspect().commit).toBe(0);
     expect(node.ready().sendNow).toEqual([]);
   });
 
-  it("that acknowledge a position beyond the log commit nothing", () => {
+  it("commits nothing if it acknowledges a position beyond the log", () => {
     const node = leaderOfThree();
     acknowledge(node, 2, 9);
     expect(node.inspect().commit).toBe(0);
   });
 });
 
-describe("a configuration", () => {
+describe("assertConfig", () => {
   const config = defaultRaftConfig(1, createRandom(1));
   it.each([
     [{ memberId: 0 }, "positive"],
@@ -343,7 +343,7 @@ describe("a configuration", () => {
     [{ inflightBytesMax: 1 }, "fits into"],
     [{ appendEntriesCountMax: 0 }, "at least one entry"],
     [{ uncommittedBytesMax: -1 }, "not negative"],
-  ])("with %j is refused", (change, message) => {
+  ])("rejects %j", (change, message) => {
     expect(() => {
       assertConfig({ ...config, ...change });
     }).toThrow(message);

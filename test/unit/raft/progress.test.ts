@@ -21,7 +21,7 @@ function replicating(match: number, next: number): Progress {
   return progress;
 }
 
-describe("the window of appends", () => {
+describe("the window of in-flight appends", () => {
   it("is full at the count limit, and frees appends up to the acknowledged position", () => {
     const window = new Inflights(3, 100);
     window.add(5, 10);
@@ -59,7 +59,7 @@ describe("the window of appends", () => {
   });
 });
 
-describe("a probing member", () => {
+describe("a follower in the probe state", () => {
   it("gets one append with entries, then nothing until it answers", () => {
     const progress = progressOf(0, 10);
     progress.sentEntries(0, 0);
@@ -75,14 +75,14 @@ describe("a probing member", () => {
     { match: 0, next: 10, rejected: 9, hint: 20, expected: 9, changed: true },
     { match: 7, next: 10, rejected: 9, hint: 2, expected: 8, changed: true },
     { match: 0, next: 10, rejected: 8, hint: 5, expected: 10, changed: false },
-  ])("that rejects $rejected with hint $hint is probed at $expected", (row) => {
+  ])("is next probed at $expected after rejecting $rejected with hint $hint (match $match)", (row) => {
     const progress = progressOf(row.match, row.next);
     expect(progress.maybeDecrementTo(row.rejected, row.hint)).toBe(row.changed);
     expect(progress.next).toBe(row.expected);
   });
 });
 
-describe("a replicating member", () => {
+describe("a follower in the replicate state", () => {
   it("is sent appends without waiting for responses until the window is full", () => {
     const progress = replicating(4, 5);
     progress.sentEntries(2, 10);
@@ -94,9 +94,9 @@ describe("a replicating member", () => {
   });
 
   it.each([
-    { rejected: 4, changed: false, next: 9 },
-    { rejected: 8, changed: true, next: 5 },
-  ])("that rejects position $rejected continues at $next", (row) => {
+    { what: "a stale", rejected: 4, changed: false, next: 9 },
+    { what: "a current", rejected: 8, changed: true, next: 5 },
+  ])("has next position $next after $what rejection of position $rejected", (row) => {
     const progress = replicating(4, 9);
     expect(progress.maybeDecrementTo(row.rejected, 2)).toBe(row.changed);
     expect(progress.next).toBe(row.next);

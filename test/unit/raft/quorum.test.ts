@@ -23,7 +23,7 @@ describe("committedIndex", () => {
     { voters: [1, 2, 3], outgoing: [3, 4, 5], acked: { 1: 9, 2: 9, 3: 1, 4: 5 }, expected: 1 },
     { voters: [], outgoing: [1], acked: { 1: 4 }, expected: 4 },
   ];
-  it.each(rows)("$voters && $outgoing with $acked is $expected", (row) => {
+  it.each(rows)("is $expected for voters $voters, outgoing voters $outgoing, acks $acked", (row) => {
     expect(committedIndex(row.voters, row.outgoing, ackedOf(row.acked))).toBe(row.expected);
   });
 
@@ -70,7 +70,7 @@ describe("voteResult", () => {
     { voters: [1, 2, 3], outgoing: [4], votes: { 1: true, 2: true, 4: false }, expected: "lost" },
     { voters: [1, 2, 3], outgoing: [4], votes: { 1: true, 2: true, 4: true }, expected: "won" },
   ];
-  it.each(rows)("$voters && $outgoing with $votes is $expected", (row) => {
+  it.each(rows)("is $expected for voters $voters, outgoing voters $outgoing, votes $votes", (row) => {
     const voteOf = (member: number): boolean | undefined => row.votes[member];
     expect(voteResult(row.voters, row.outgoing, voteOf)).toBe(row.expected);
   });
@@ -100,7 +100,7 @@ describe("majorityCount", () => {
     [3, 2],
     [4, 3],
     [5, 3],
-  ])("of %i is %i", (count, expected) => {
+  ])("for %i voters is %i", (count, expected) => {
     expect(majorityCount(count)).toBe(expected);
   });
 

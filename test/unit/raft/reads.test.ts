@@ -32,13 +32,13 @@ describe("a read at a leader", () => {
   });
 
   it.each([
-    { size: 2, from: [], answered: false },
-    { size: 2, from: [2], answered: true },
-    { size: 3, from: [2], answered: true },
-    { size: 4, from: [2], answered: false },
-    { size: 5, from: [2], answered: false },
-    { size: 5, from: [2, 5], answered: true },
-  ])("with $size voters, confirmed by $from, is answered: $answered", (row) => {
+    { size: 2, from: [], answered: false, does: "keeps waiting" },
+    { size: 2, from: [2], answered: true, does: "completes" },
+    { size: 3, from: [2], answered: true, does: "completes" },
+    { size: 4, from: [2], answered: false, does: "keeps waiting" },
+    { size: 5, from: [2], answered: false, does: "keeps waiting" },
+    { size: 5, from: [2, 5], answered: true, does: "completes" },
+  ])("$does if the leader and $from.length more of $size voters confirm", (row) => {
     const solo = settledLeader({ voters: Array.from({ length: row.size }, (_, at) => at + 1) });
     solo.node.readIndex(1);
     solo.settle();
@@ -131,7 +131,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates).toEqual([{ requestId: 2, logIndex: 3 }]);
   });
 
-  it("is confirmed again by the remaining members when a change shrinks the quorum", () => {
+  it("is confirmed by the remaining members when a membership change shrinks the quorum", () => {
     const solo = settledLeader({ voters: [1, 2] });
     solo.node.proposeMembership(changeOf("r2"));
     solo.settle();
@@ -154,7 +154,7 @@ describe("a read at a leader", () => {
   });
 });
 
-describe("a read at another member", () => {
+describe("a read at a non-leader", () => {
   it("is forwarded to the leader and returns a position", () => {
     const solo = new ScriptedMember({ term: 1 });
     solo.heartbeat(2);
@@ -178,20 +178,21 @@ describe("a read at another member", () => {
   const joint = { voters: [1, 2, 3], votersOutgoing: [1, 4, 5], learners: [], learnersNext: [] };
 
   it.each([
-    { what: "one of two", options: { voters: [1, 2] }, from: 2, atOnce: true },
-    { what: "one of three", options: {}, from: 3, atOnce: true },
-    { what: "one of four", options: { voters: [1, 2, 3, 4] }, from: 2, atOnce: false },
-    { what: "one of five", options: { voters: [1, 2, 3, 4, 5] }, from: 2, atOnce: false },
-    { what: "a learner", options: { learners: [4] }, from: 4, atOnce: false },
-    { what: "a learner of one", options: { voters: [1], learners: [2] }, from: 2, atOnce: true },
-    { what: "one that was removed", options: {}, from: 9, atOnce: false },
+    { what: "one of 2 voters", options: { voters: [1, 2] }, from: 2, atOnce: true, needs: "no" },
+    { what: "one of 3 voters", options: {}, from: 3, atOnce: true, needs: "no" },
+    { what: "one of 4 voters", options: { voters: [1, 2, 3, 4] }, from: 2, atOnce: false, needs: "a" },
+    { what: "one of 5 voters", options: { voters: [1, 2, 3, 4, 5] }, from: 2, atOnce: false, needs: "a" },
+    { what: "a learner", options: { learners: [4] }, from: 4, atOnce: false, needs: "a" },
+    { what: "the learner of a sole voter", options: { voters: [1], learners: [2] }, from: 2, atOnce: true, needs: "no" },
+    { what: "a removed member", options: {}, from: 9, atOnce: false, needs: "a" },
     {
-      what: "a voter of one half",
+      what: "a voter in a joint configuration",
       options: { membership: { ...joint, autoLeave: false } },
       from: 2,
       atOnce: false,
+      needs: "a",
     },
-  ])("from $what needs no heartbeat round: $atOnce", ({ options, from, atOnce }) => {
+  ])("needs $needs heartbeat round if it comes from $what", ({ options, from, atOnce }) => {
     const solo = settledLeader(options);
     const sent = solo.hear(from, "readIndex", { requestId: 11, term: 0 });
     const answers = ofKind(sent, "readIndexResponse");

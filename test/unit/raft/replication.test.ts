@@ -54,17 +54,17 @@ describe("a leader's proposal (5.3)", () => {
   });
 
   it.each([
-    { size: 1, from: [], committed: true },
-    { size: 3, from: [], committed: false },
-    { size: 3, from: [2], committed: true },
-    { size: 3, from: [2, 3], committed: true },
-    { size: 4, from: [2], committed: false },
-    { size: 4, from: [2, 3], committed: true },
-    { size: 5, from: [], committed: false },
-    { size: 5, from: [2], committed: false },
-    { size: 5, from: [2, 3], committed: true },
-    { size: 5, from: [2, 3, 4, 5], committed: true },
-  ])("with $size voters, acknowledged by $from, is committed: $committed", (row) => {
+    { size: 1, from: [], committed: true, is: "is" },
+    { size: 3, from: [], committed: false, is: "is not" },
+    { size: 3, from: [2], committed: true, is: "is" },
+    { size: 3, from: [2, 3], committed: true, is: "is" },
+    { size: 4, from: [2], committed: false, is: "is not" },
+    { size: 4, from: [2, 3], committed: true, is: "is" },
+    { size: 5, from: [], committed: false, is: "is not" },
+    { size: 5, from: [2], committed: false, is: "is not" },
+    { size: 5, from: [2, 3], committed: true, is: "is" },
+    { size: 5, from: [2, 3, 4, 5], committed: true, is: "is" },
+  ])("$is committed if the leader and $from.length more of $size voters have it", (row) => {
     const voters = Array.from({ length: row.size }, (_, at) => at + 1);
     const solo = settledLeader({ voters });
     solo.propose(1);
@@ -91,7 +91,7 @@ describe("a leader's proposal (5.3)", () => {
     expect([appendTexts(sent, 2), appendTexts(sent, 3)]).toEqual([["2/1 [] 2"], ["2/1 [] 2"]]);
   });
 
-  it("is rejected by all other members, and by a leader that a change removed", () => {
+  it("is rejected by non-leaders, and by a leader that was removed from the cluster", () => {
     for (const solo of [
       new ScriptedMember(),
       new ScriptedMember({ voters: [2, 3], learners: [1] }),
@@ -117,7 +117,7 @@ describe("a new leader (5.4.2)", () => {
     { terms: [1, 2] },
     { terms: [1] },
     { terms: [1, 1, 2, 2, 2] },
-  ])("commits the old entries $terms together with its first entry", ({ terms }) => {
+  ])("commits inherited entries (terms $terms) together with its first entry", ({ terms }) => {
     const solo = ScriptedMember.leader({ terms, term: 2 });
     expect(solo.terms).toEqual([...terms, 3]);
     expect(solo.view.commit).toBe(0);
@@ -130,7 +130,7 @@ describe("a new leader (5.4.2)", () => {
     { logIndex: 2, commit: 0 },
     { logIndex: 3, commit: 3 },
     { logIndex: 4, commit: 4 },
-  ])("commits no earlier term alone: acknowledging $logIndex commits $commit", (row) => {
+  ])("commits up to $commit if a quorum has position $logIndex and its term starts at 3", (row) => {
     const solo = ScriptedMember.leader({ terms: [1, 2], term: 2 });
     solo.propose(1);
     solo.settle();
@@ -183,7 +183,7 @@ describe("a new leader (5.4.2)", () => {
     expect(solo.take().committed.map(({ logIndex }) => logIndex)).toEqual([3]);
   });
 
-  it("counts a batch from its earlier term, synced late, if the entries still exist", () => {
+  it("counts a late sync from its earlier term as durable if the entries still exist", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
     solo.take();
@@ -210,14 +210,14 @@ describe("a new leader (5.4.2)", () => {
   });
 });
 
-describe("a follower's append (5.3)", () => {
+describe("a follower that receives an append (5.3)", () => {
   it.each([
-    { prev: [0, 0], answer: { logIndex: 1, reject: false } },
-    { prev: [1, 1], answer: { logIndex: 1, reject: false } },
-    { prev: [2, 2], answer: { logIndex: 2, reject: false } },
-    { prev: [2, 1], answer: { logIndex: 2, reject: true, hintLogIndex: 1, hintTerm: 1 } },
-    { prev: [3, 3], answer: { logIndex: 3, reject: true, hintLogIndex: 2, hintTerm: 2 } },
-  ] as const)("after the entry $prev is answered with $answer", ({ prev, answer }) => {
+    { does: "accepts a matching", prev: [0, 0], answer: { logIndex: 1, reject: false } },
+    { does: "accepts a matching", prev: [1, 1], answer: { logIndex: 1, reject: false } },
+    { does: "accepts a matching", prev: [2, 2], answer: { logIndex: 2, reject: false } },
+    { does: "rejects a conflicting", prev: [2, 1], answer: { logIndex: 2, reject: true, hintLogIndex: 1, hintTerm: 1 } },
+    { does: "rejects a missing", prev: [3, 3], answer: { logIndex: 3, reject: true, hintLogIndex: 2, hintTerm: 2 } },
+  ] as const)("$does previous entry (index $prev.0, term $prev.1)", ({ prev, answer }) => {
     const solo = new ScriptedMember({ terms: [1, 2], term: 2, commit: 1 });
     const sent = solo.hearAppend(2, { term: 3, prev });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ to: 2, term: 3, ...answer }]);
@@ -231,7 +231,7 @@ describe("a follower's append (5.3)", () => {
     { prev: [0, 0], terms: [3], after: [3], written: [3] },
     { prev: [1, 1], terms: [2], after: [1, 2], written: [] },
     { prev: [0, 0], terms: [1, 2, 2], after: [1, 2, 2], written: [2] },
-  ] as const)("of $terms after $prev gives the log $after", ({ prev, terms, after, written }) => {
+  ] as const)("turns log terms [ 1, 2 ] into $after given terms $terms after index $prev.0", ({ prev, terms, after, written }) => {
     const solo = new ScriptedMember({ terms: [1, 2], term: 2 });
     const from = solo.readys.length;
     solo.hearAppend(2, { term: 4, prev, terms });
@@ -246,7 +246,7 @@ describe("a follower's append (5.3)", () => {
     { prev: [0, 0], terms: [1, 1], commit: 1, expected: 1 },
     { prev: [0, 0], terms: [1, 1], commit: 9, expected: 2 },
     { prev: [0, 0], terms: [], commit: 3, expected: 0 },
-  ] as const)("of $terms with commit $commit commits up to $expected", (row) => {
+  ] as const)("commits up to $expected given leader commit $commit and entry terms $terms", (row) => {
     const solo = new ScriptedMember({ term: 1 });
     solo.hearAppend(2, row);
     expect(solo.view.commit).toBe(row.expected);
@@ -259,7 +259,7 @@ describe("a follower's append (5.3)", () => {
     expect(solo.view.commit).toBe(1);
   });
 
-  it("that arrives twice, or after a longer append, removes no entries", () => {
+  it("removes no entries if the append is a duplicate or follows a longer append", () => {
     const solo = new ScriptedMember({ term: 1 });
     solo.hearAppend(2, { terms: [1, 1, 1], commit: 1 });
     const sent = solo.hearAppend(2, { terms: [1] });
@@ -268,7 +268,7 @@ describe("a follower's append (5.3)", () => {
     expect(solo.terms).toEqual([1, 1, 1]);
   });
 
-  it("is acknowledged only after its entries are durable", () => {
+  it("acknowledges the entries only after they are durable", () => {
     const solo = new ScriptedMember({ term: 1 });
     const rest = { prevLogIndex: 0, prevLogTerm: 0, commit: 1 };
     solo.say(2, "append", { ...rest, entries: [{ logIndex: 1, term: 1, ...normal }] });
@@ -277,7 +277,7 @@ describe("a follower's append (5.3)", () => {
     expect(ready.sendAfterPersist).toMatchObject([{ kind: "appendResponse", logIndex: 1 }]);
   });
 
-  it("is rejected if the member has an empty log and no configuration", () => {
+  it("rejects it if the follower has an empty log and no configuration", () => {
     const solo = new ScriptedMember({ voters: [], term: 1 });
     const sent = solo.hearAppend(2, { terms: [1, 1], commit: 2 });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ logIndex: 0, reject: true }]);
@@ -287,12 +287,12 @@ describe("a follower's append (5.3)", () => {
 
 const normal = { kind: "normal", data: new Uint8Array(1) } as const;
 
-describe("a follower's heartbeat", () => {
+describe("a follower with commit position 2", () => {
   it.each([
     { commit: 3, expected: 3 },
     { commit: 1, expected: 2 },
     { commit: 0, expected: 2 },
-  ])("with $commit leaves the commit position at $expected", ({ commit, expected }) => {
+  ])("ends at $expected after a heartbeat with commit $commit", ({ commit, expected }) => {
     const solo = new ScriptedMember({ terms: [1, 2, 3], term: 3, commit: 2 });
     const sent = solo.heartbeat(2, commit, 7);
     expect(ofKind(sent, "heartbeatResponse")).toMatchObject([{ to: 2, term: 3, readRound: 7 }]);
@@ -300,7 +300,7 @@ describe("a follower's heartbeat", () => {
   });
 });
 
-describe("repairing a log (5.3)", () => {
+describe("repairing a follower's log (5.3)", () => {
   /**
    * A leader in term 8 and a follower talk until both rest; the third member is silent. Returns
    * the follower and how many appends it refused.
@@ -336,15 +336,15 @@ describe("repairing a log (5.3)", () => {
 
   const figure7 = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
   it.each([
-    { name: "one entry short", terms: [1, 1, 1, 4, 4, 5, 5, 6, 6] },
-    { name: "many entries short", terms: [1, 1, 1, 4] },
-    { name: "empty", terms: [] },
-    { name: "one entry more", terms: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6] },
-    { name: "a later term more", terms: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7] },
-    { name: "another end", terms: [1, 1, 1, 4, 4, 4, 4] },
-    { name: "another middle", terms: [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3] },
-    { name: "nothing in common", terms: [2, 2, 2, 2] },
-  ])("that is $name ends with the leader's log (figure 7)", ({ terms }) => {
+    { name: "lacks one entry", terms: [1, 1, 1, 4, 4, 5, 5, 6, 6] },
+    { name: "lacks many entries", terms: [1, 1, 1, 4] },
+    { name: "is empty", terms: [] },
+    { name: "has one extra entry", terms: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6] },
+    { name: "has extra entries of a later term", terms: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7] },
+    { name: "has a conflicting end", terms: [1, 1, 1, 4, 4, 4, 4] },
+    { name: "conflicts from the middle on", terms: [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3] },
+    { name: "has no matching entry", terms: [2, 2, 2, 2] },
+  ])("yields the leader's log if the follower's log $name (figure 7)", ({ terms }) => {
     const { leader, follower } = repair(figure7, terms);
     expect(follower.terms).toEqual([...figure7, 8, 8]);
     expect(follower.terms).toEqual(leader.terms);
@@ -359,7 +359,7 @@ describe("repairing a log (5.3)", () => {
     { leader: many(6, 40), follower: [...many(2, 10), ...many(3, 10), ...many(4, 10)], max: 2 },
     { leader: [1, 2, 2, 4, 4, 4, 4], follower: [1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3], max: 2 },
     { leader: [1, 2, 2, 5, 5, 5], follower: [1, 2, 2, 3, 4, 4, 4, 4], max: 2 },
-  ])("takes at most $max rejected appends, however many entries differ", (row) => {
+  ])("needs at most $max rejections for a log of $follower.length entries", (row) => {
     const { leader, follower, refusals } = repair(row.leader, row.follower);
     expect(follower.terms).toEqual(leader.terms);
     expect(refusals).toBeGreaterThan(0);
@@ -380,8 +380,8 @@ describe("repairing a log (5.3)", () => {
   });
 });
 
-describe("an answer to an append", () => {
-  it("that is old or repeated changes nothing", () => {
+describe("a response to an append", () => {
+  it("changes nothing if it is stale or a duplicate", () => {
     const solo = settledLeader();
     solo.propose(1, 1, 1);
     solo.settle();
@@ -394,7 +394,7 @@ describe("an answer to an append", () => {
     expect(solo.view.progress).toEqual(before);
   });
 
-  it("that is an outdated rejection does not change the probe position", () => {
+  it("does not change the probe position if it is a stale rejection", () => {
     const solo = ScriptedMember.leader({ terms: [1, 1, 1, 1], term: 1 });
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", next: 5 });
     expect(solo.refuse(2, 9, [1, 1])).toEqual([]);
@@ -441,8 +441,8 @@ describe("an answer to an append", () => {
   });
 });
 
-describe("the flow of appends", () => {
-  it("to a probed member pauses after one append, until the member responds", () => {
+describe("flow control of appends", () => {
+  it("sends a probed member one append, then waits for the response", () => {
     const solo = ScriptedMember.leader();
     for (let round = 0; round < 3; round += 1) {
       solo.propose(1);
@@ -472,7 +472,7 @@ describe("the flow of appends", () => {
     expect(solo.progressOf(2)).toMatchObject({ match: 6, inflightCount: 0, inflightBytes: 0 });
   });
 
-  it("gets all earlier slots back from a later acknowledgement, and none from an old one", () => {
+  it("frees all earlier window slots on an acknowledgement, and none on a stale one", () => {
     const solo = settledLeader({ config: { inflightCountMax: 4 } });
     for (let round = 0; round < 4; round += 1) {
       solo.propose(1);
@@ -505,7 +505,7 @@ describe("the flow of appends", () => {
     }
   });
 
-  it("with a full window and all messages lost resumes after a heartbeat", () => {
+  it("resumes after a heartbeat if the window is full and all messages were lost", () => {
     const solo = settledLeader({ config: { inflightCountMax: 2 } });
     for (let round = 0; round < 4; round += 1) {
       solo.propose(1);
@@ -520,7 +520,7 @@ describe("the flow of appends", () => {
     expect(appendTexts(sent, 2)).toEqual(["1/1 [1 1 1 1] 1"]);
   });
 
-  it("is cut into appends by count and by bytes, but one entry always fits", () => {
+  it("limits each append by count and by bytes, but always allows one entry", () => {
     const config = { appendEntriesCountMax: 2, appendBytesMax: 100, inflightBytesMax: 10_000 };
     const solo = settledLeader({ config });
     solo.propose(1, 1, 1);
@@ -531,7 +531,7 @@ describe("the flow of appends", () => {
 });
 
 describe("uncommitted entries", () => {
-  it("are limited, except for empty payloads and a first large one, and freed by commit", () => {
+  it("are limited in total size, except for empty entries and a single large entry", () => {
     const solo = settledLeader({ config: { uncommittedBytesMax: 1000 } });
     for (let round = 0; round < 30; round += 1) {
       for (let at = 0; at < 10; at += 1) expect(solo.propose(100).ok).toBe(true);

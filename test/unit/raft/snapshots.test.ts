@@ -74,7 +74,7 @@ describe("a leader whose log is compacted", () => {
 });
 
 describe("an offered snapshot", () => {
-  it("that failed returns the member to paused probing after its matched position", () => {
+  it("pauses the follower in the probe state if the transfer fails", () => {
     const solo = offeringLeader();
     solo.node.stepLocal({ kind: "snapshotStatus", member: 2, failed: true });
     expect(solo.progressOf(2)).toMatchObject({
@@ -120,7 +120,7 @@ describe("an offered snapshot", () => {
     expect(solo.progressOf(2)).toMatchObject({ state: "replicate", match: 14 });
   });
 
-  it("that got lost is offered again after some election timeouts, not before", () => {
+  it("is offered again only after several election timeouts if it gets lost", () => {
     const solo = offeringLeader();
     solo.tick(29);
     expect(solo.hear(2, "heartbeatResponse", { readRound: 0 })).toEqual([]);
@@ -132,7 +132,7 @@ describe("an offered snapshot", () => {
   });
 
   it.each(["unreachable", "snapshotStatus"] as const)(
-    "is not affected by a report of %s about another member",
+    "is not affected by the event '%s' for another member",
     (kind) => {
       const solo = offeringLeader();
       const before = solo.progressOf(2);
@@ -237,9 +237,9 @@ describe("a received snapshot", () => {
   });
 
   it.each([
-    ["each reported by itself", [1, 2]],
-    ["reported together", [2]],
-  ])("followed by another before it is durable: both are installed, %s", (_, marks) => {
+    ["separately", [1, 2]],
+    ["together", [2]],
+  ])("is installed along with a second snapshot if both become durable %s", (_, marks) => {
     const solo = new ScriptedMember({ term: 4, terms: [1, 1] });
     const later = { ...emptyMembership, voters: [1, 2, 3, 4] };
     solo.say(2, "snapshot", { snapshot: snapshotAt(9, 3) });

@@ -39,7 +39,7 @@ function isolate(of: RaftCoreCluster, id: MemberId): void {
   }
 }
 
-describe("a transfer", () => {
+describe("a leadership transfer", () => {
   it("to an up-to-date member sends timeoutNow at once", () => {
     const solo = settledLeader();
     expect(solo.node.transferLeadership(2)).toEqual({ ok: true });
@@ -73,10 +73,10 @@ describe("a transfer", () => {
   });
 
   it.each([
-    [0, "unknownMember"],
-    [9, "unknownMember"],
-    [4, "unknownMember"],
-  ])("to %i is refused as %s", (to, reason) => {
+    ["ID 0", 0, "unknownMember"],
+    ["a non-member", 9, "unknownMember"],
+    ["a learner", 4, "unknownMember"],
+  ])("to %s is refused as unknownMember", (_, to, reason) => {
     const solo = settledLeader({ learners: [4] });
     expect(solo.node.transferLeadership(to)).toEqual({ ok: false, reason });
     expect(solo.propose(1).ok).toBe(true);
@@ -152,9 +152,9 @@ describe("a transfer", () => {
   });
 
   it.each([
-    ["r2", "is removed"],
-    ["l2", "becomes a learner"],
-  ])("ends when the change %s, proposed before, takes effect: the target %s", (words) => {
+    ["removes", "r2"],
+    ["demotes", "l2"],
+  ])("is cancelled when an earlier membership change %s the target", (_, words) => {
     const solo = settledLeader();
     solo.node.proposeMembership(changeOf(words));
     solo.settle();
@@ -178,7 +178,7 @@ describe("a transfer", () => {
   });
 });
 
-describe("a member that is ordered to campaign", () => {
+describe("a member that receives timeoutNow", () => {
   it("campaigns without a pre-vote despite an active leader, and sets the transfer flag", () => {
     const solo = new ScriptedMember({ term: 3, config: { preVote: true, checkQuorum: true } });
     solo.heartbeat(2);
@@ -189,7 +189,7 @@ describe("a member that is ordered to campaign", () => {
 
   it.each([
     ["is a learner", { voters: [2, 3], learners: [1] }],
-    ["is no member", { voters: [2, 3] }],
+    ["is not in the configuration", { voters: [2, 3] }],
   ])("does not campaign if it %s", (_, options) => {
     const solo = new ScriptedMember({ term: 3, ...options });
     solo.heartbeat(2);
@@ -220,7 +220,7 @@ describe("a member that is ordered to campaign", () => {
   });
 });
 
-describe("a cluster's transfer", () => {
+describe("a leadership transfer in a simulated cluster", () => {
   it("moves the leadership to each up-to-date member in turn", () => {
     const three = cluster();
     for (const to of [3, 1, 2]) {
@@ -268,7 +268,7 @@ describe("a cluster's transfer", () => {
     expect(three.leader?.id).toBe(3);
   });
 
-  it("also works to a member that was down so long that it needs a snapshot", () => {
+  it("succeeds if the target was down so long that it needs a snapshot", () => {
     const three = cluster();
     isolate(three, 3);
     three.leader?.node.propose([new Uint8Array(1)]);

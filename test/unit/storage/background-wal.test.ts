@@ -75,7 +75,7 @@ async function settle(): Promise<void> {
   for (let turn = 0; turn < 50; turn += 1) await nextTurn();
 }
 
-describe("the log in the background", () => {
+describe("the background WAL writer", () => {
   it("combines everything that arrives during a write into one batch", async () => {
     const { wal, held, durable, release } = openSlow();
     held.add(".wal");
@@ -137,7 +137,7 @@ describe("the log in the background", () => {
     expect(memory.mutations).toBe(mutations);
   });
 
-  it("keeps writing while the next segment is prepared, until the current is full", async () => {
+  it("keeps filling the current segment while the next segment is being prepared", async () => {
     const { memory, wal, held, durable, release } = openSlow();
     const bytes = walPrepareStepBytes / 2;
     held.add(preparedName);

@@ -129,7 +129,7 @@ describe("a storage workload", () => {
   });
 });
 
-describe("a failing disk", () => {
+describe("storage on a failing disk", () => {
   it.each(["EIO", "ENOSPC"] as const)(
     "exits with status 75 at any call that fails with %s, and acknowledges nothing more",
     { timeout: 300_000 },
@@ -168,7 +168,7 @@ describe("a failing disk", () => {
     },
   );
 
-  it("with an unreadable sector gives intact data or a refusal, never another error", async () => {
+  it("returns intact data or refuses to open if any sector is unreadable", async () => {
     const whole = bootedDisk();
     const workload = new StorageWorkload(whole, await peers);
     await workload.run();

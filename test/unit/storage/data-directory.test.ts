@@ -71,7 +71,7 @@ describe("the data directory", () => {
     }).toThrow(/recorded once/);
   });
 
-  it("refuses each changed byte of its files, naming file and byte", () => {
+  it("refuses a file with any changed byte, and names the file and offset", () => {
     const disk = formatted();
     writeBootstrapRecord(disk, directory, formation);
     for (const path of [paths.identity, paths.formation]) {
@@ -129,7 +129,7 @@ describe("the data directory", () => {
     expect(readBootstrapRecord(disk, directory)).toBeUndefined();
   });
 
-  it.each(["raft", "raft/raft"])("is not formatted beside a Go master's log: %s", (folder) => {
+  it.each(["raft", "raft/raft"])("is not formatted if %s/ has a log of the Go master", (folder) => {
     const log = join(directory, folder, "raft-log.db");
     const beside = new MemoryDisk();
     prepareDataDirectory(beside, directory);
@@ -194,7 +194,7 @@ describe("the data directory", () => {
     expect(error.exit).toBe(exitCode.temporary);
   });
 
-  it("that cannot be used is a configuration error", () => {
+  it("causes a configuration error if its path cannot be used", () => {
     const file = "/proc/version";
     const error = refusal(() => {
       prepareDataDirectory(createDisk(), join(file, "data"));
@@ -232,7 +232,7 @@ describe("the process lock", () => {
   });
 
   it.each(["No locks available", "Operation not supported", "Function not implemented"])(
-    "reports a file system without file locks: %s",
+    "reports missing file lock support on the error '%s'",
     async (words) => {
       const cause = new Error(`IO error: lock /mnt/q/lock/LOCK: ${words}`);
       const open = new Error("Database failed to open", {

@@ -19,11 +19,11 @@ function codeOf(work: () => unknown): string {
 
 const disks: { name: string; create: () => { disk: Disk; root: string } }[] = [
   {
-    name: "the machine's",
+    name: "real",
     create: () => ({ disk: createDisk(), root: scratchDirectory() }),
   },
   {
-    name: "the one in memory",
+    name: "in-memory",
     create: () => {
       const disk = new MemoryDisk();
       disk.makeDirectory("/root");
@@ -45,7 +45,7 @@ describe("a failed write", () => {
   });
 });
 
-describe("the machine's disk", () => {
+describe("the real disk", () => {
   it("fails with ENOENT to create a directory under /proc", () => {
     const disk = createDisk();
     expect(
@@ -72,7 +72,7 @@ describe("the machine's disk", () => {
   });
 });
 
-describe.each(disks)("a disk: $name", ({ create }) => {
+describe.each(disks)("the $name Disk implementation", ({ create }) => {
   it("writes, reads, syncs, renames and removes files", async () => {
     const { disk, root } = create();
     const path = join(root, "a");
@@ -97,7 +97,7 @@ describe.each(disks)("a disk: $name", ({ create }) => {
     expect(disk.list(root)).toEqual([]);
   });
 
-  it("fails with the system's codes", () => {
+  it("fails with the error codes of the operating system", () => {
     const { disk, root } = create();
     const path = join(root, "a");
     expect(codeOf(() => disk.open(path, "read"))).toBe("ENOENT");
@@ -107,7 +107,7 @@ describe.each(disks)("a disk: $name", ({ create }) => {
     expect(disk.stat(join(root, "none"))).toBeUndefined();
   });
 
-  it("creates and removes trees", async () => {
+  it("creates and removes directory trees", async () => {
     const { disk, root } = create();
     const deep = join(root, "x", "y");
     disk.makeDirectory(deep);
@@ -121,7 +121,7 @@ describe.each(disks)("a disk: $name", ({ create }) => {
   });
 });
 
-describe("the machine's disk", () => {
+describe("the real disk", () => {
   it("creates directories with mode 700 and files with mode 600", () => {
     const disk = createDisk();
     const path = join(scratchDirectory(), "private");

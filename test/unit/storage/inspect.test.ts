@@ -75,7 +75,7 @@ describe("inspecting a log", () => {
     expect(verifyWal(disk, directory)).toBeUndefined();
   });
 
-  it("gives the same verdict as opening for any changed byte, and names the file", () => {
+  it("gives the same verdict as opening the log for any changed byte, and names the file", () => {
     const disk = writtenDisk();
     const random = createRandom(4);
     const rows = new Set<string>();
@@ -109,7 +109,7 @@ describe("inspecting a log", () => {
     ["term", 80],
     ["commit position", 96],
     ["floor", 120],
-  ])("reports an impossible %s with a valid checksum as damage, like opening", (_, at) => {
+  ])("reports damage if a header has a valid checksum but an impossible %s field", (_, at) => {
     const disk = writtenDisk();
     const path = segmentPath(disk, 0);
     disk.damage(path, (bytes) => {
@@ -267,7 +267,7 @@ describe("inspecting a snapshot", () => {
     expect(findings).toMatchObject([{ fact: "snapshotDamaged", offset: 16 }]);
   });
 
-  it("reports a file named after another position, but accepts a backup's name", async () => {
+  it("reports a file name with the wrong log position, but accepts a backup's name", async () => {
     const { disk, file } = await taken();
     const other = `${place}/${snapshotId({ term: 4, logIndex: 71 })}.snap`;
     disk.rename(file, other);

@@ -56,7 +56,7 @@ describe("LevelDB", () => {
   });
 });
 
-describe.each(engines)("a store of keys and values: %s", (_name, engine) => {
+describe.each(engines)("the key-value store (%s)", (_name, engine) => {
   it("holds the latest values without deleted keys, in key order", async () => {
     const { open, directory } = engine();
     const store = await open(directory, "create");
@@ -105,7 +105,7 @@ describe.each(engines)("a store of keys and values: %s", (_name, engine) => {
   });
 });
 
-describe("the store of keys and values in memory", () => {
+describe("the in-memory key-value store", () => {
   const directory = "/data/pairs";
 
   /** Six synced batches and six that are not, each of one key and several sectors. */
@@ -121,7 +121,7 @@ describe("the store of keys and values in memory", () => {
     return disk;
   }
 
-  it("loses any of the unsynced batches in a power cut, and none of the others", async () => {
+  it("may lose any unsynced batch in a power cut, but never a synced batch", async () => {
     const outcomes = new Set<string>();
     const before = await written();
     for (let seed = 0; seed < 200; seed += 1) {
@@ -149,7 +149,7 @@ describe("the store of keys and values in memory", () => {
     expect(await contentOf(again)).toEqual([...before, ["z", "last"]]);
   });
 
-  it("shows altered values, lost batches and intact reads after bit flips", async () => {
+  it("simulates all outcomes of a bit flip: altered values, lost batches, no effect", async () => {
     const whole = (await written()).restart();
     const random = createRandom(5);
     const outcomes = new Set<string>();

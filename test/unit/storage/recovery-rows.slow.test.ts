@@ -92,24 +92,24 @@ function strikeTail(disk: MemoryDisk, ordinal: number, fill: number): Opening {
 }
 
 const situations: readonly Situation[] = [
-  { name: "all valid, then zeros to the end", row: "clean", arrange: () => asItIs },
+  { name: "valid batches followed by zeros", row: "clean", arrange: () => asItIs },
   {
-    name: "the first sector of the last batch missing",
+    name: "a last batch without its first sector",
     row: "torn",
     arrange: (disk) => strikeTail(disk, 0, 0),
   },
   {
-    name: "a later sector of the last batch missing",
+    name: "a last batch without a later sector",
     row: "torn",
     arrange: (disk) => strikeTail(disk, 2, 0),
   },
   {
-    name: "other bytes in the last batch",
+    name: "garbage in the last batch",
     row: "foreignTail",
     arrange: (disk) => strikeTail(disk, 1, 0xa5),
   },
   {
-    name: "other bytes behind the last batch",
+    name: "garbage after the last batch",
     row: "foreignTail",
     arrange: (disk) => {
       appendWideBatch(disk);
@@ -117,7 +117,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a sector of the last batch that the disk cannot read",
+    name: "an unreadable sector in the last batch",
     row: "foreignTail",
     arrange: (disk) => {
       const start = appendWideBatch(disk);
@@ -126,7 +126,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a valid batch behind a missing one",
+    name: "a valid batch after a missing batch",
     row: "laterWritten",
     arrange: (disk) => {
       const start = appendWideBatch(disk);
@@ -135,7 +135,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a valid batch behind one that the disk cannot read",
+    name: "a valid batch after an unreadable batch",
     row: "laterWritten",
     arrange: (disk) => {
       const start = appendWideBatch(disk);
@@ -149,7 +149,7 @@ const situations: readonly Situation[] = [
     arrange: (disk) => flip(disk, middle(disk), sector + 100),
   },
   {
-    name: "a completed segment that the disk cannot read everywhere",
+    name: "an unreadable sector in a completed segment",
     row: "sealedDamaged",
     arrange: (disk) => {
       disk.unreadable.set(middle(disk), new Set([sector]));
@@ -165,7 +165,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a segment missing in the middle",
+    name: "a missing middle segment",
     row: "sequenceBroken",
     arrange: (disk) => {
       disk.vanish(middle(disk));
@@ -173,7 +173,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a segment missing in front of the floor",
+    name: "a missing first segment with entries that are still needed",
     row: "sequenceBroken",
     arrange: (disk) => {
       const { writer, recovered } = openSmall(disk);
@@ -194,7 +194,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "no segment left",
+    name: "a log without segments",
     row: "sequenceBroken",
     arrange: (disk) => {
       for (const path of segmentPaths(disk)) disk.vanish(path);
@@ -212,12 +212,12 @@ const situations: readonly Situation[] = [
     arrange: () => ({ identity: { ...identity, clusterUuid: "another" } }),
   },
   {
-    name: "a header that its checksum does not fit",
+    name: "a header with a wrong checksum",
     row: "headerDamaged",
     arrange: (disk) => flip(disk, middle(disk), 90),
   },
   {
-    name: "a header that the disk cannot read",
+    name: "an unreadable header",
     row: "headerDamaged",
     arrange: (disk) => {
       disk.unreadable.set(lastSegment(disk), new Set([0]));
@@ -233,12 +233,12 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a position that the state store has applied",
+    name: "an applied position beyond the end of the log",
     row: "claimBeyondLast",
     arrange: () => ({ witnesses: [{ source: "the state store", logIndex: 1_000_000 }] }),
   },
   {
-    name: "a position that the state store has applied, in a torn batch",
+    name: "an applied position in a torn batch",
     row: "claimBeyondLast",
     arrange: (disk) => {
       const lastLogIndex = openSmall(disk).recovered.lastLogIndex + 3;
@@ -247,7 +247,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a position that the state store has applied, in a damaged batch",
+    name: "an applied position in a damaged batch",
     row: "claimBeyondLast",
     arrange: (disk) => {
       const lastLogIndex = openSmall(disk).recovered.lastLogIndex + 3;
@@ -292,8 +292,9 @@ const situations: readonly Situation[] = [
   },
 ];
 
-describe("each kind of damage selects the expected row of the recovery table", () => {
-  it.each(situations)("$name: $row", ({ row, arrange }) => {
+describe("the WAL recovery table", () => {
+  const cases = situations.map(({ name, row, arrange }) => [name, row, arrange] as const);
+  it.each(cases)("classifies %s as '%s'", (_, row, arrange) => {
     for (let seed = 0; seed < 12; seed += 1) {
       const disk = new MemoryDisk();
       writeRandomLog(disk, createRandom(seed));
@@ -302,7 +303,7 @@ describe("each kind of damage selects the expected row of the recovery table", (
     }
   });
 
-  it("the situations cover every row of the table", () => {
+  it("has a test case for every row", () => {
     const meant = new Set(situations.map(({ row }) => row));
     expect([...meant].sort()).toEqual(recoveryTable.map(({ name }) => name).sort());
   });

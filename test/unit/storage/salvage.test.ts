@@ -66,12 +66,12 @@ interface Damaged {
 const covered = { terms: [1, 1, 1, 1], lost: 1, last: [4, 1] };
 
 describe("salvage of a log with a damaged batch", () => {
-  it.each<Damaged>([
-    { ...covered, when: "the state covers it", base: [3, 1] },
-    { ...covered, when: "the state ends there", base: [2, 1] },
-    { ...covered, when: "the state ends before it", base: [0, 0], last: [1, 1], leftOut: [4, 1] },
+  const cases: readonly Damaged[] = [
+    { ...covered, when: "keeps later entries if the state is beyond the damaged batch", base: [3, 1] },
+    { ...covered, when: "keeps later entries if the state ends at the damaged batch", base: [2, 1] },
+    { ...covered, when: "drops later entries if the state ends before the damaged batch", base: [0, 0], last: [1, 1], leftOut: [4, 1] },
     {
-      when: "a term begins behind it",
+      when: "drops later entries if a new term begins after the damage",
       terms: [1, 1, 2, 2],
       lost: 1,
       base: [2, 1],
@@ -79,15 +79,17 @@ describe("salvage of a log with a damaged batch", () => {
       leftOut: [4, 2],
     },
     {
-      when: "the log has another entry there",
+      when: "drops later entries if their term is newer than that of the state",
       terms: [1, 1, 3, 3],
       lost: 0,
       base: [2, 2],
       last: [2, 2],
       leftOut: [4, 3],
     },
-    { ...covered, when: "the log is an older one", base: [3, 2], last: [3, 2], leftOut: [4, 1] },
-  ])("keeps the expected entries when $when", ({ terms, lost, base, last, leftOut }) => {
+    { ...covered, when: "drops later entries if their term is older than that of the state", base: [3, 2], last: [3, 2], leftOut: [4, 1] },
+  ];
+  const rows = cases.map((one) => [one.when, one] as const);
+  it.each(rows)("%s", (_, { terms, lost, base, last, leftOut }) => {
     const disk = writtenDisk(logOf(...terms));
     destroy(disk, lost);
     const found = salvaged(disk, markerOf(base));
@@ -152,7 +154,7 @@ describe("salvage of a log with a damaged batch", () => {
     expect(salvaged(disk, { logIndex: 2, term: 1 }).last).toEqual({ logIndex: 3, term: 2 });
   });
 
-  it("uses entries above the floor even if the record of the floor is not read", () => {
+  it("uses entries after the compaction point even if its record is unreadable", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     for (let n = 1; n <= 30; n += 1) {
@@ -193,8 +195,8 @@ function firstIn(path: string): number {
   return Number.parseInt(path.slice(-20, -4), 16);
 }
 
-describe("a segment that is missing", () => {
-  it("ends the usable entries, unless the state covers it", () => {
+describe("salvage of a log with a missing segment", () => {
+  it("stops at the gap, unless the state already contains the missing entries", () => {
     const disk = segmented();
     const [, second = "", third = ""] = segmentPaths(disk);
     disk.vanish(second);
@@ -205,7 +207,7 @@ describe("a segment that is missing", () => {
     expect(salvaged(disk, base).last).toEqual({ logIndex: 30, term: 1 });
   });
 
-  it("leaves only the position of the state if no segment exists", () => {
+  it("returns only the position of the state if no segment exists", () => {
     expect(salvaged(new MemoryDisk(), { logIndex: 7, term: 2 })).toEqual({
       entries: [],
       last: { logIndex: 7, term: 2 },
@@ -215,11 +217,11 @@ describe("a segment that is missing", () => {
   });
 });
 
-describe("a segment of another member", () => {
+describe("salvage of a log with a foreign segment", () => {
   it.each([
-    { ...identity, memberId: 5 },
-    { ...identity, clusterUuid: "c" },
-  ])("is not read: %o", (owner) => {
+    ["member", { ...identity, memberId: 5 }],
+    ["cluster", { ...identity, clusterUuid: "c" }],
+  ])("does not read a segment of another %s", (_, owner) => {
     const disk = segmented();
     const [, second = "", third = ""] = segmentPaths(disk);
     const other = segmented(owner, 2);
@@ -232,12 +234,12 @@ describe("a segment of another member", () => {
   });
 });
 
-describe("stale bytes of an older log after the end of the log", () => {
+describe("salvage of a log that is followed by stale entries", () => {
   it.each([
     { older: [1, 1, 1, 1, 1], present: [1, 1], last: [5, 1] },
     { older: [1, 1, 1, 1, 1], present: [1, 2], last: [2, 2], leftOut: [5, 1] },
     { older: [1, 1, 1, 3, 3], present: [1, 2], last: [2, 2], leftOut: [5, 3] },
-  ])("are used only if terms match: $older after $present", ({ older, present, last, leftOut }) => {
+  ])("ends at position $last.0 for log terms $present and stale terms $older", ({ older, present, last, leftOut }) => {
     const disk = writtenDisk(logOf(...present));
     const [path = ""] = segmentPaths(disk);
     const stale = writtenDisk(logOf(...older)).bytesOf(path);
@@ -252,8 +254,8 @@ describe("stale bytes of an older log after the end of the log", () => {
   });
 });
 
-describe("a log that a newer program wrote to", () => {
-  it.each(["batch", "record", "segment"] as const)("is refused: a newer %s", (what) => {
+describe("salvage of a log from a newer release", () => {
+  it.each(["batch", "record", "segment"] as const)("refuses a %s in a newer format", (what) => {
     const disk = segmented();
     if (what === "segment") raiseHeaderVersion(disk, segmentPaths(disk)[1] ?? "");
     else appendNewer(disk, what);
@@ -280,8 +282,8 @@ function followedLeaders(random: Random): WalBatch[] {
   });
 }
 
-describe("after random damage", () => {
-  it("salvage returns only a prefix of a log that existed at some time", () => {
+describe("salvage after random damage", () => {
+  it("returns only a prefix of a log that existed at some time", () => {
     let joinedCount = 0;
     for (let seed = 1; seed <= 400; seed += 1) {
       const random = createRandom(seed);

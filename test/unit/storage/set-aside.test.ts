@@ -168,7 +168,7 @@ describe("replacing a member's identity", () => {
     }
   });
 
-  it("numbers folders from the same second, and is refused after setAsideCountMax times", () => {
+  it("numbers set-aside folders of the same second, up to setAsideCountMax folders", () => {
     const disk = grown();
     replaceIdentity(disk, directory, plan);
     for (let next = 2; next <= setAsideCountMax; next += 1) {
@@ -242,7 +242,7 @@ describe("replacing a member's identity", () => {
   });
 });
 
-describe("the suspicion file of a member", () => {
+describe("the suspect marker file", () => {
   it("keeps the first reason, and reads as mark-damaged if any byte is changed", () => {
     const disk = new MemoryDisk();
     prepareDataDirectory(disk, directory);

@@ -180,7 +180,7 @@ describe("snapshots", () => {
     expect(disk.openCount).toBe(0);
   });
 
-  it("of another cluster name that cluster in the error, even with a damaged body", async () => {
+  it("from another cluster cause an error that names it, even if the body is damaged", async () => {
     const disk = new MemoryDisk();
     const writer = await storeOn(disk).create({ logIndex: 20, term: 3, meta: new Uint8Array(1) });
     await writer.write(bodyOf(20, 2000));
@@ -203,7 +203,7 @@ describe("snapshots", () => {
     expect(store.list().map((file) => file.logIndex)).toEqual([40, 30]);
   });
 
-  it("that are received but unused are limited to two, and displace no usable ones", async () => {
+  it("are limited to two unused downloads, which never displace a usable snapshot", async () => {
     const source = storeOn(new MemoryDisk());
     const disk = new MemoryDisk();
     await take(storeOn(disk), 9);
@@ -222,7 +222,7 @@ describe("snapshots", () => {
     expect(target.list().map((file) => file.logIndex)).toEqual([100, 90]);
   });
 
-  it("that are listed after a process crash also survive a later power cut", async () => {
+  it("survive a power cut if they were listed after an earlier process crash", async () => {
     for (let crashAt = 1; ; crashAt += 1) {
       const disk = new MemoryDisk();
       disk.crashAt = crashAt;

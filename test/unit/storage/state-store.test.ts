@@ -375,7 +375,7 @@ function flipByte(directory: string, ending: string, place: number): void {
   disk.close(file);
 }
 
-describe("a change that is written in parts", () => {
+describe("a state store change that is written in parts", () => {
   it("lets other work run between the pieces of a long value", async () => {
     const directory = join(scratchDirectory(), "state");
     const store = await filled(directory, manyItems(4));
@@ -397,7 +397,7 @@ describe("a change that is written in parts", () => {
     await reopened.close();
   });
 
-  it.each([0, 1, 2, 3, 4])("is used completely or not at all after %i parts", async (count) => {
+  it.each([0, 1, 2, 3, 4])("is never read half-applied if writing stops after %i parts", async (count) => {
     const directory = join(scratchDirectory(), "state");
     const before = manyItems(4);
     await (await filled(directory, before)).close();

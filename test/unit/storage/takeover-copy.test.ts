@@ -8,8 +8,8 @@ import { MemoryDisk } from "../../support/storage/memory-disk.js";
 const paths = dataPaths("/data");
 const parts = [paths.wal, paths.snapshots, paths.state];
 
-describe("an unfinished copy that was set aside", () => {
-  it.each([0, 1, 2, 3, 4, 5, 6, 7])("leaves no data, for empty folders in bit mask %i", (mask) => {
+describe("setting aside the unfinished data copy of a takeover", () => {
+  it.each([0, 1, 2, 3, 4, 5, 6, 7])("leaves no cluster data (empty-folder combination %i)", (mask) => {
     const disk = new MemoryDisk();
     for (const [at, part] of parts.entries()) {
       disk.makeDirectory(part);

@@ -53,7 +53,7 @@ function refusalOf(disk: MemoryDisk, witnesses: readonly LogWitness[] = []): Fat
   return thrown;
 }
 
-describe("the recovery table", () => {
+describe("the WAL recovery table", () => {
   it("matches each combination of facts with exactly one row", () => {
     const combinations = 2 ** recoveryFacts.length;
     for (let bits = 0; bits < combinations; bits += 1) {
@@ -166,14 +166,14 @@ describe("recovery of a log that was closed", () => {
   });
 });
 
-describe("an append in several records, cut off after each of them", () => {
+describe("recovery after a crash within a multi-record append", () => {
   it.each([
-    { name: "behind what the log holds", first: 3, commit: 9, expected: [4, 6, 8, 9, 9] },
-    { name: "over entries of an old leader", first: 2, commit: 6, expected: [3, 5, 6, 6, 6, 6] },
-    { name: "with nothing new committed", first: 3, commit: 2, expected: [2, 2, 2, 2, 2] },
-    { name: "behind a snapshot", first: 41, snapshot: 40, commit: 44, expected: [42, 44, 44] },
+    { name: "extends the log", first: 3, commit: 9, expected: [4, 6, 8, 9, 9] },
+    { name: "overwrites an old leader's entries", first: 2, commit: 6, expected: [3, 5, 6, 6, 6, 6] },
+    { name: "commits nothing new", first: 3, commit: 2, expected: [2, 2, 2, 2, 2] },
+    { name: "follows a snapshot", first: 41, snapshot: 40, commit: 44, expected: [42, 44, 44] },
   ])(
-    "recovers the commit position up to the last entry that was written: $name",
+    "caps the commit position at the last written entry if the append $name",
     ({ first, snapshot, commit, expected }) => {
       const count = 2 * expected.length;
       const batch: WalBatch = {
@@ -198,7 +198,7 @@ describe("an append in several records, cut off after each of them", () => {
 });
 
 describe("truncating a prefix of the log", () => {
-  it("deletes whole segments, oldest first, and keeps entries above the floor", () => {
+  it("deletes whole segments, oldest first, and keeps entries after the truncation point", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     for (let n = 0; n < 40; n += 1) {
@@ -234,7 +234,7 @@ describe("truncating a prefix of the log", () => {
     expect(recovered).toMatchObject({ floorLogIndex: 45, lastLogIndex: 45, entries: [] });
   });
 
-  it("makes opening fail if a missing first segment had entries above the floor", () => {
+  it("makes opening fail if a missing first segment had entries that were not truncated", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     appendAll(writer, sampleBatches().slice(0, 8));
@@ -244,7 +244,7 @@ describe("truncating a prefix of the log", () => {
   });
 });
 
-describe("a snapshot that was saved but is not yet recorded in the log", () => {
+describe("opening a log that has not recorded the latest snapshot", () => {
   function diskUpTo(lastLogIndex: number): MemoryDisk {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
@@ -257,7 +257,7 @@ describe("a snapshot that was saved but is not yet recorded in the log", () => {
 
   it.each([
     { name: "beyond the log", snapshot: { logIndex: 50, term: 2 } },
-    { name: "where the log differs", snapshot: { logIndex: 4, term: 2 } },
+    { name: "in conflict with a log entry", snapshot: { logIndex: 4, term: 2 } },
   ])("resets the log if the snapshot is $name", ({ snapshot }) => {
     const disk = diskUpTo(6);
     const { recovered, writer } = openSmall(disk, [], snapshot);
@@ -271,7 +271,7 @@ describe("a snapshot that was saved but is not yet recorded in the log", () => {
     expect(again).toMatchObject({ floorLogIndex: logIndex, lastLogIndex: logIndex + 2 });
   });
 
-  it("leaves the log unchanged if the log has that entry, or was truncated above it", () => {
+  it("keeps the log if it has the snapshot's last entry, or was truncated beyond it", () => {
     const disk = diskUpTo(6);
     const held = openSmall(disk, [], { logIndex: 4, term: 1 });
     expect(held.recovered).toMatchObject({ floorLogIndex: 0, lastLogIndex: 6 });
@@ -281,7 +281,7 @@ describe("a snapshot that was saved but is not yet recorded in the log", () => {
     expect(cut.recovered).toMatchObject({ floorLogIndex: 5, lastLogIndex: 6 });
   });
 
-  it("does not prevent a refusal if the log is missing or is behind the state store", () => {
+  it("fails despite the snapshot if the log is missing or is behind the state store", () => {
     const disk = diskUpTo(6);
     const witness = { source: "the state store", logIndex: 50 };
     expect(() => openSmall(disk, [witness], { logIndex: 50, term: 2 })).toThrow(/according to/);
@@ -289,8 +289,8 @@ describe("a snapshot that was saved but is not yet recorded in the log", () => {
   });
 });
 
-describe("a log that must be refused", () => {
-  it("refuses every single changed byte, and changes nothing", { timeout: 60_000 }, () => {
+describe("opening a damaged log", () => {
+  it("refuses a log with any changed byte, and modifies no file", { timeout: 60_000 }, () => {
     const disk = writtenDisk();
     const random = createRandom(11);
     for (const path of segmentPaths(disk)) {
@@ -344,7 +344,7 @@ describe("a log that must be refused", () => {
     expect(refusalOf(swapped).details["row"]).toBe("headerDamaged");
   });
 
-  it("refuses a segment of the same sequence from another history", () => {
+  it("refuses a segment from a different log with the same sequence number", () => {
     const disk = writtenDisk();
     const other = new MemoryDisk();
     const { writer } = openSmall(other);
@@ -366,7 +366,7 @@ describe("a log that must be refused", () => {
     expect(refusalOf(disk).details["row"]).toBe("chainBroken");
   });
 
-  it("refuses a segment that was cut short, or is damaged before its successor", () => {
+  it("refuses a truncated segment, and a damaged segment that is not the last", () => {
     const cut = writtenDisk();
     cut.damage(lastSegment(cut), (bytes) => bytes.slice(0, bytes.byteLength - 100));
     expect(refusalOf(cut).details["row"]).toBe("headerDamaged");
@@ -376,7 +376,7 @@ describe("a log that must be refused", () => {
     expect(refusalOf(damaged).details["row"]).toBe("sealedDamaged");
   });
 
-  it("refuses a sealed segment that lost its last batch without a trace", () => {
+  it("refuses a completed segment whose last batch was zeroed", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 1) }]);
@@ -402,7 +402,7 @@ describe("a log that must be refused", () => {
     expect(() => openLog(cluster)).toThrow(/not this member's log.*cluster another/);
   });
 
-  it("refuses if a witness or the commit position is beyond the end of the log", () => {
+  it("refuses a log that ends before the applied position or the commit position", () => {
     const witness = { source: "the state store", logIndex: 46 };
     const { message, details } = refusalOf(writtenDisk(), [witness]);
     expect(details["row"]).toBe("claimBeyondLast");
@@ -471,7 +471,7 @@ describe("a start without disk space for the log", () => {
   });
 });
 
-describe("a torn tail", () => {
+describe("a torn write at the end of the log", () => {
   /** A log whose last batch takes several sectors. */
   function diskWithWideTail(): { disk: MemoryDisk; start: number; end: number } {
     const disk = new MemoryDisk();
@@ -523,7 +523,7 @@ describe("a torn tail", () => {
     expect(error.message).toContain("log positions up to 2 (term 1) are intact");
   });
 
-  it("with damage is refused as suspect if the state store is ahead of the log", () => {
+  it("is refused as suspect if it is damaged and the state store is ahead of the log", () => {
     const { disk, start } = diskWithWideTail();
     disk.damage(lastSegment(disk), (bytes) =>
       bytes.fill(0x55, start + sector, start + sector + 10),
@@ -575,7 +575,7 @@ describe("a torn tail", () => {
   });
 });
 
-describe("power cuts", () => {
+describe("the log under power cuts", () => {
   /** Appends until the disk crashes, and returns what was acknowledged by then. */
   function runUntilCrash(disk: MemoryDisk): number {
     let acknowledged = 0;
@@ -612,7 +612,7 @@ describe("power cuts", () => {
     return error instanceof FatalError && error.cause instanceof DiskCrash;
   }
 
-  it("at any call lose no acknowledged entry, and the log reopens", { timeout: 60_000 }, () => {
+  it("keeps all acknowledged entries after a cut at any disk call", { timeout: 60_000 }, () => {
     const whole = new MemoryDisk();
     const pictures = modelPictures(sampleBatches());
     expect(runUntilCrash(whole)).toBe(10);
@@ -633,7 +633,7 @@ describe("power cuts", () => {
     expect([...outcomes].sort()).toEqual(["clean", "created", "torn"]);
   });
 
-  it("during recovery lose no acknowledged entry", () => {
+  it("loses no acknowledged entry after a cut during recovery", () => {
     const pictures = modelPictures(sampleBatches());
     const { start, acknowledged } = tornDisk();
     const probe = start.restart();
@@ -647,7 +647,7 @@ describe("power cuts", () => {
     }
   });
 
-  it("after a failed sync, which stops the writer, lose nothing that a restart has read", () => {
+  it("keeps the entries that a restart has read after a failed sync", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmall(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 1) }]);

@@ -160,7 +160,7 @@ describe("a backup file", () => {
     expect(bytesAt(disk, path)).toEqual(before);
   });
 
-  it("replaces the oldest backups of its cluster, but not foreign or damaged files", async () => {
+  it("prunes the oldest backups of its cluster, but no foreign or damaged files", async () => {
     const disk = emptyFolder();
     const [own, other] = [stateOf("c1"), stateOf("c2")];
     const at = (version: number, cluster = own): ReadBackupResponse__Output[] =>
@@ -192,7 +192,7 @@ describe("a backup file", () => {
     expect((await removeOldBackups(disk, folder, kept)).removed).toEqual([]);
   });
 
-  it("with a lower version after a restore is kept, and so are higher versions", async () => {
+  it("is not pruned for having a lower version than backups from before a restore", async () => {
     const disk = emptyFolder();
     const state = stateOf("c1", 0);
     const keptAfter = async (version: number): Promise<number[]> => {
@@ -273,18 +273,18 @@ describe("backup restore", () => {
   }
 
   it.each([
-    [{}, true, ""],
-    [{ directory: "/copy" }, true, " /copy"],
-    [{ directory: "/copy", isCopy: true }, true, " /copy --new-uuid"],
-    [{}, false, " --endpoint m1:9301 --endpoint m2:9301"],
-  ])("suggests runuser to a wrong user: %j, local: %s", async (options, isLocal, rest) => {
+    ["no options", {}, true, ""],
+    ["a directory", { directory: "/copy" }, true, " /copy"],
+    ["--new-uuid", { directory: "/copy", isCopy: true }, true, " /copy --new-uuid"],
+    ["--endpoint", {}, false, " --endpoint m1:9301 --endpoint m2:9301"],
+  ])("shows the wrong OS user a runuser command with %s", async (_, options, isLocal, rest) => {
     const done = restore(emptyFolder(), options, { owner: "q", connection: { isLocal } });
     await expect(done).rejects.toThrow(
       new RegExp(`runuser -u q -- quidditch-admin backup restore ${path}${rest}$`),
     );
   });
 
-  it.each([false, true])("can be repeated after any failed write (copy: %s)", async (isCopy) => {
+  it.each([false, true])("can be repeated after any failed write (--new-uuid: %s)", async (isCopy) => {
     const { disk: saved } = await create(emptyFolder(), path, backupOf(stateOf("c1", 1), 1_000));
     const whole = saved.restart();
     const before = whole.mutations;

@@ -131,7 +131,7 @@ function names(members: SimCluster, at: number): string[] {
 
 describe("a restore that was killed", { timeout }, () => {
   it.each(["", "/*", "/*/snapshots", "/*/snapshots/*"])(
-    "blocks the master's start until it is repeated, if set-aside%s is still missing",
+    "must be repeated before the master can start, if it had not yet created set-aside%s",
     async (pattern) => {
       const members = await formed(1);
       await backUp(members, 0);
@@ -253,7 +253,7 @@ describe("a restored cluster", { timeout }, () => {
     await members.leader([5]);
   }
 
-  it.each([1, 3])("stops %i old masters that return, and reports them", async (size) => {
+  it.each([1, 3])("stops and reports returning masters of the old cluster of %i", async (size) => {
     const members = await formed(size);
     await backUp(members, 0);
     for (const at of members.members) await members.stop(at);
@@ -272,7 +272,7 @@ describe("a restored cluster", { timeout }, () => {
     await write(members, 5, "third");
   });
 
-  it("reports a master of release 0.5 that exits before a probe has reached it", async () => {
+  it("reports an old master of release 0.5 that exits before it is probed", async () => {
     const members = await formed(3);
     const old = { memberId: members.idOf(1), nodeId: "m2", address: members.addressOf(1) };
     await backUp(members, 0);
@@ -305,7 +305,7 @@ describe("a restored cluster", { timeout }, () => {
     await write(members, 0, "fourth");
   });
 
-  it("adds a master on which the backup was restored too", async () => {
+  it("can add a second master on which the same backup was restored", async () => {
     const members = await formed();
     await backUp(members, 0);
     for (const at of members.members) await members.stop(at);
@@ -343,8 +343,8 @@ describe("a restored cluster", { timeout }, () => {
   });
 });
 
-describe("a backup of a cluster on the Kubernetes API", { timeout }, () => {
-  it("gets no placeholders for the Raft members from before the move", async () => {
+describe("a backup of a cluster in Kubernetes mode", { timeout }, () => {
+  it("is restored without the Raft members from before the move to Kubernetes", async () => {
     const source = await formed();
     const state = assertDefined(source.member(0).running, "it runs").machine.state;
     const there = { ...state.cluster, home: "kubernetes" as const };
@@ -359,7 +359,7 @@ describe("a backup of a cluster on the Kubernetes API", { timeout }, () => {
     expect(source.knows(5)?.members).toMatchObject([{ nodeId: "m6" }]);
   });
 
-  it("is restored on masters with disks", async () => {
+  it("can be restored on Raft masters with local disks", async () => {
     const there = await KubernetesCluster.start(new ModelWorld(), { size: 2 });
     try {
       const at = await there.leader();
@@ -383,8 +383,8 @@ describe("a backup of a cluster on the Kubernetes API", { timeout }, () => {
   });
 });
 
-describe("a backup is not restored", { timeout }, () => {
-  it("into a used directory, while a master may run, as a wrong user, or if missing", async () => {
+describe("backup restore", { timeout }, () => {
+  it("refuses a used directory, a live master, the wrong OS user and a missing file", async () => {
     const members = await formed();
     const path = await backUp(members, 0);
     const { clusterUuid } = members.member(0);
@@ -431,7 +431,7 @@ describe("a backup is not restored", { timeout }, () => {
 });
 
 describe("the content of a backup", { timeout }, () => {
-  it("contains one version while the cluster keeps changing", async () => {
+  it("is one consistent state version, even during concurrent writes", async () => {
     const members = await formed();
     await members.agreement();
     const { state } = members.plane(0).local();

@@ -36,7 +36,7 @@ describe("a cluster that is restored twice from the same data", { timeout: 30_00
 });
 
 describe("a restore that finds the data nodes of another cluster", { timeout: 30_000 }, () => {
-  it("names those nodes while waiting, and distinguishes them from a stopped node", async () => {
+  it("reports the foreign nodes while it waits, separately from a stopped node", async () => {
     const cluster = await DevNodeCluster.withNodes(1, 3);
     await cluster.createIndex("logs", 3, 1);
     expect(await cluster.untilComplete("logs")).toBe(true);

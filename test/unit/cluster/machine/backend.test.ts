@@ -25,25 +25,26 @@ function lived(
   return { cluster, leader: { ...noEpochLeader, epoch, ...backendField(leads) } };
 }
 
-describe("write permission", () => {
+describe("mayWrite", () => {
   it.each([
-    // Columns: home, location of the last leader, caller: first entry, command
-    ["raft", "raft", "raft", true, true],
-    ["raft", "raft", "kubernetes", false, false],
-    ["kubernetes", "raft", "raft", true, true],
-    ["kubernetes", "raft", "kubernetes", true, false],
-    ["kubernetes", "kubernetes", "kubernetes", true, true],
-    ["kubernetes", "kubernetes", "raft", false, false],
-    ["raft", "kubernetes", "kubernetes", true, true],
-    ["raft", "kubernetes", "raft", true, false],
-  ] as const)("state in %s, last leader in %s, writer in %s", (...[home, leads, asks, ...may]) => {
+    // Columns: label; backend of the state, last leader, writer; may write first entry, command
+    ["allows all entries", "raft", "raft", "raft", true, true],
+    ["allows no entry", "raft", "raft", "kubernetes", false, false],
+    ["allows all entries", "kubernetes", "raft", "raft", true, true],
+    ["allows only a leader's first entry", "kubernetes", "raft", "kubernetes", true, false],
+    ["allows all entries", "kubernetes", "kubernetes", "kubernetes", true, true],
+    ["allows no entry", "kubernetes", "kubernetes", "raft", false, false],
+    ["allows all entries", "raft", "kubernetes", "kubernetes", true, true],
+    ["allows only a leader's first entry", "raft", "kubernetes", "raft", true, false],
+  ] as const)("%s if the state is on %s, the last leader on %s, the writer on %s", (...row) => {
+    const [, home, leads, asks, ...may] = row;
     const state = lived(home, leads);
     const kinds = ["epoch", "command"] as const;
     expect(kinds.map((kind) => mayWrite(state, asks, kind))).toEqual(may);
     expect(movedTo(state, asks)).toBe(home === asks ? undefined : home);
   });
 
-  it("in an empty log is granted only for a leader's first entry, on either backend", () => {
+  it("allows only a leader's first entry in an empty log, on either backend", () => {
     for (const home of homes) {
       const none = { cluster: initialState(), leader: noEpochLeader };
       expect(mayWrite(none, home, "epoch")).toBe(true);
@@ -53,7 +54,7 @@ describe("write permission", () => {
   });
 });
 
-describe("a log that was taken over", () => {
+describe("a takeover of the Kubernetes log by Raft masters", () => {
   const entry = (more: Partial<Envelope>): Uint8Array =>
     encodeEnvelope({
       kind: "epoch",

@@ -57,7 +57,7 @@ describe("the time budget of a call", () => {
     expect(stopped).toBe(1);
   });
 
-  it("accepts a result that is announced during registration", async () => {
+  it("accepts a result that arrives synchronously while its listener is being added", async () => {
     let stopped = 0;
     const budget = new Budget({ deadlineMs: 100 }, new VirtualClock());
     const wait = budget.wait<number>((resolve) => {

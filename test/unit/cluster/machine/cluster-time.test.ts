@@ -33,7 +33,7 @@ describe("the time of the cluster", () => {
   });
 });
 
-describe("an intent that expires", () => {
+describe("a node's restart intent with an expiry time", () => {
   let cluster: SimCluster;
   afterEach(() => cluster.close());
 

@@ -90,7 +90,7 @@ function machineWith(...commands: readonly Command[]): Machine {
 }
 
 describe("the state machine", () => {
-  it("a command advances version and position, and the hash equals a full state hash", () => {
+  it("advances the version, the log position and the state hash for a command", () => {
     const machine = machineWith(nodeRegister("n1"), indexCreate("a"), indexCreate("b"));
     expect(machine.state).toMatchObject({ logIndex: 3, term: 4 });
     expect(machine.state.cluster.version).toBe(3);
@@ -98,7 +98,7 @@ describe("the state machine", () => {
     expect(machine.state.hash).not.toBe(machineWith(indexCreate("a")).state.hash);
   });
 
-  it("a rejected command advances only the log position", () => {
+  it("advances only the log position for a rejected command", () => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;
     const applied = machine.applyEntry(entry(2, command(indexCreate("a"))));
@@ -109,10 +109,10 @@ describe("the state machine", () => {
   });
 
   it.each<[string, Command]>([
-    ["accepted", indexCreate("b")],
-    ["rejected", indexCreate("a")],
-    ["about a node", nodeRegister("n1")],
-  ])("preparing a command that is %s does not change its outcome", (_, prepared) => {
+    ["an accepted command", indexCreate("b")],
+    ["a rejected command", indexCreate("a")],
+    ["a node registration", nodeRegister("n1")],
+  ])("gives the same outcome for %s with and without prepare()", (_, prepared) => {
     const [machine, other] = [machineWith(indexCreate("a")), machineWith(indexCreate("a"))];
     const next = entry(2, command(prepared));
     const before = machine.state;
@@ -136,7 +136,7 @@ describe("the state machine", () => {
     { kind: "index.aliases", actions: [{ ...alias, otherIndices: ["b", "c"] }] },
     { kind: "index.mappings", name: "a", mapping: '{"properties":{"x":{"type":"long"}}}' },
     indexCreate("d"),
-  ])("$kind can pause, and has the same outcome after any number of steps", (long) => {
+  ])("gives the same outcome for $kind wherever its computation pauses", (long) => {
     const next = entry(existing.length + 1, command(long));
     const other = machineWith(...existing);
     const expected = other.applyEntry(next);
@@ -153,7 +153,7 @@ describe("the state machine", () => {
     expect(stepsCount).toBeGreaterThan(5);
   });
 
-  it("an unfinished computation is dropped when the state is replaced", () => {
+  it("drops a partly computed command when the state is replaced", () => {
     const machine = machineWith(indexCreate("a"));
     const next = entry(2, command(indexCreate("b")));
     for (let at = 0; at < 3; at += 1) machine.compute(next, () => true);
@@ -161,7 +161,7 @@ describe("the state machine", () => {
     expect(machine.applyEntry(next).result?.ok).toBe(false);
   });
 
-  it("a prepared entry that another leader replaced leaves no trace", () => {
+  it("discards a prepared entry that another leader has overwritten", () => {
     const machine = machineWith(indexCreate("a"));
     machine.prepare(entry(2, command(indexCreate("lost"))));
     machine.applyEntry(entry(2, command(indexCreate("b")), 5));
@@ -169,21 +169,21 @@ describe("the state machine", () => {
     expect(machine.state.cluster).toEqual(cluster);
   });
 
-  it("a leader's first entry records the leader, but does not change the version", () => {
+  it("records the leader from a leader's first entry, without changing the version", () => {
     const machine = machineWith(indexCreate("a"));
     const data = envelope(encodeLeader(leader), { kind: "epoch", timeMs: 200 });
     expect(machine.applyEntry(entry(2, data))).toMatchObject({ isEpochStart: true, tag });
     expect(machine.state).toMatchObject({ leader, timeMs: 200, cluster: { version: 1 } });
   });
 
-  it("an empty Raft entry changes only the log position", () => {
+  it("changes only the log position for an empty Raft entry", () => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;
     machine.applyEntry(entry(2, new Uint8Array()));
     expect(machine.state).toEqual({ ...before, logIndex: 2 });
   });
 
-  it("a membership entry changes the member list and the hash that members compare", () => {
+  it("updates the member list and the compared hash for a membership entry", () => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;
     const add = { memberId: 4, nodeId: "m4", address: "h4:1", promotes: true, replaces: 0 };
@@ -201,14 +201,14 @@ describe("the state machine", () => {
   });
 
   it.each<[string, Entry]>([
-    ["no change", { ...entry(1, new Uint8Array([1])), kind: "membership" }],
-    ["a newcomer without a name", membershipEntry(1, "addLearner", 4, { origin: "o" })],
-    ["a note of a newer version", membershipEntry(1, "update", 1, { version: 3, origin: "o" })],
-    ["a note without an origin", membershipEntry(1, "update", 1, { origin: 7 })],
-    ["a wish that is none", membershipEntry(1, "update", 1, { set: { memberId: 1 }, origin: "o" })],
-    ["no JSON", membershipEntry(1, "update", 1, "{")],
-    ["the last voters gone", membershipEntry(1, "remove", 1, { origin: "" })],
-  ])("a membership entry with %s stops the member before anything is applied", (_, change) => {
+    ["undecodable data", { ...entry(1, new Uint8Array([1])), kind: "membership" }],
+    ["a new member that has no node ID", membershipEntry(1, "addLearner", 4, { origin: "o" })],
+    ["metadata in a newer format", membershipEntry(1, "update", 1, { version: 3, origin: "o" })],
+    ["metadata that has an invalid origin", membershipEntry(1, "update", 1, { origin: 7 })],
+    ["an incomplete member update", membershipEntry(1, "update", 1, { set: { memberId: 1 }, origin: "o" })],
+    ["metadata that is not JSON", membershipEntry(1, "update", 1, "{")],
+    ["the removal of the last voter", membershipEntry(1, "remove", 1, { origin: "" })],
+  ])("exits with status 79, state unchanged, on a membership entry with %s", (_, change) => {
     const machine = new Machine(emptyMachineState(founders.slice(0, 1)), hashText);
     const before = machine.state;
     let thrown: unknown;
@@ -221,7 +221,7 @@ describe("the state machine", () => {
     expect(machine.state).toBe(before);
   });
 
-  it("a removed id cannot be reused", () => {
+  it("does not allow the ID of a removed member to be reused", () => {
     const machine = machineWith();
     machine.applyEntry(membershipEntry(1, "remove", 3, { origin: "o" }));
     const add = { memberId: 3, nodeId: "m3", address: "h3:1", promotes: true, replaces: 0 };
@@ -229,25 +229,25 @@ describe("the state machine", () => {
     expect(() => machine.applyEntry(again)).toThrow("member 3 was removed before");
   });
 
-  it("time never decreases", () => {
+  it("never lets the cluster time decrease", () => {
     const machine = machineWith(indexCreate("a"));
     machine.applyEntry(entry(2, command(indexCreate("b"), 40)));
     expect(machine.state.timeMs).toBe(100);
   });
 
   it.each<[string, Uint8Array]>([
-    ["no envelope", new Uint8Array([1, 2, 3])],
-    ["a newer format", Uint8Array.from(command(indexCreate("b")), (b, at) => (at === 0 ? 9 : b))],
+    ["an entry without an envelope", new Uint8Array([1, 2, 3])],
+    ["an entry in a newer format", Uint8Array.from(command(indexCreate("b")), (b, at) => (at === 0 ? 9 : b))],
     [
       "an unknown kind of entry",
       Uint8Array.from(command(indexCreate("b")), (b, at) => (at === 1 ? 9 : b)),
     ],
     ["an unknown command", envelope('{"kind":"index.fly"}')],
-    ["a command cut off", envelope('{"kind":"index.cre')],
-    ["a leader without an epoch", envelope("{}", { kind: "epoch" })],
-    ["a leader that is no object", envelope("7", { kind: "epoch" })],
-    ["a leader cut off", envelope("{", { kind: "epoch" })],
-  ])("stops with status 79, without changing the state, on %s", (_, data) => {
+    ["a truncated command", envelope('{"kind":"index.cre')],
+    ["a leader record without an epoch", envelope("{}", { kind: "epoch" })],
+    ["a leader record that is not an object", envelope("7", { kind: "epoch" })],
+    ["a truncated leader record", envelope("{", { kind: "epoch" })],
+  ])("exits with status 79, without changing the state, on %s", (_, data) => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;
     let thrown: unknown;
@@ -271,14 +271,14 @@ describe("the state machine", () => {
   });
 });
 
-describe("the metadata stored with the items", () => {
+describe("the stored form of the state (metadata and items)", () => {
   const meta = metaOf({ ...emptyMachineState(founders), leader }, "c");
 
-  it("is decoded unchanged", () => {
+  it("decodes the metadata unchanged", () => {
     expect(decodeMeta(encodeMeta(meta), founders)).toEqual(meta);
   });
 
-  it("is refused with any of its fields missing or of another type", () => {
+  it("rejects metadata with a missing or wrongly typed field", () => {
     const whole = JSON.parse(encodeMeta(meta)) as Record<string, unknown>;
     for (const field of Object.keys(whole)) {
       for (const wrong of [undefined, null, "", {}, -0.5, "7"]) {
@@ -293,7 +293,7 @@ describe("the metadata stored with the items", () => {
     }
   });
 
-  it("from 0.1.0, which has no member list, is decoded with the founding members", () => {
+  it("uses the founding members for metadata of 0.1.0, which has no member list", () => {
     const { directory, ...old } = JSON.parse(encodeMeta(meta)) as Record<string, unknown>;
     expect(directory).toBeDefined();
     expect(decodeMeta(JSON.stringify(old), founders)).toEqual(meta);
@@ -318,7 +318,7 @@ describe("the metadata stored with the items", () => {
     expect(fewer).toContain("the items hash to");
   });
 
-  it("an item survives encoding as a line, and malformed lines are rejected", () => {
+  it("round-trips an item as a line of text, and rejects malformed lines", () => {
     expect(decodeItemLine(encodeItemLine(["k\n", "v\u2028"]).trimEnd())).toEqual([
       "k\n",
       "v\u2028",
@@ -382,7 +382,7 @@ describe("a snapshot", () => {
     expect(disk.openCount).toBe(0);
   });
 
-  it("received in pieces is verified as a whole, and discarded if it differs from the offer", async () => {
+  it("is verified after a download, and discarded if it differs from the offer", async () => {
     const { disk, machine } = await written();
     const bytes = disk.bytesOf(`/s/${snapshotId(machine.state)}.snap`);
     const other = new SnapshotStore({ disk: new MemoryDisk(), directory: "/s", clusterUuid: "c" });

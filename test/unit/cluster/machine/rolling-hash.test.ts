@@ -105,7 +105,7 @@ describe("the rolling hash", () => {
     scene.checkStored();
   });
 
-  it.each([1, 2, 3, 4])("in slices stores the items of exactly one position: seed %i", (seed) => {
+  it.each([1, 2, 3, 4])("stores a consistent state when computed in steps (seed %i)", (seed) => {
     const random = createRandom(seed);
     const slices: (() => void)[] = [];
     const scene = new StoredMachine({ soon: (slice) => slices.push(slice), sliceLength: 500 });
@@ -130,7 +130,7 @@ describe("the rolling hash", () => {
     expect(scene.machine.state.hash).toBe(wholeHash(scene.machine.state));
   });
 
-  it("hashes a change of many indices in slices of a bounded length", () => {
+  it("hashes a change of many indices in steps of bounded size", () => {
     const slices: (() => void)[] = [];
     let length = 0;
     const scene = new StoredMachine(
@@ -166,7 +166,7 @@ describe("the rolling hash", () => {
     expect(scene.foldsCount).toBeGreaterThan(0);
   });
 
-  it("of a state that a snapshot replaced stays correct, but its items are not stored", () => {
+  it("stays correct for a state that a snapshot replaced, but does not store that state", () => {
     const scene = new StoredMachine();
     const replaced = scene.apply(indexCreate("old"));
     const other = new StoredMachine();

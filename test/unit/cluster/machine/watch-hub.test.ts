@@ -34,16 +34,16 @@ function hubAt(count: number): { readonly hub: WatchHub; readonly publish: () =>
   return { hub, publish };
 }
 
-describe("subscribing", () => {
+describe("a new watch", () => {
   it.each<[string, number | undefined, string[]]>([
-    ["from now", undefined, ["5>6"]],
-    ["from the current version", 5, ["5>6"]],
-    ["resuming", 3, ["3>4", "4>5", "5>6"]],
-    ["from the first version", 1, ["1>2", "2>3", "3>4", "4>5", "5>6"]],
-    ["from 0", 0, ["=5", "5>6"]],
-    ["ahead of this member by one", 6, []],
-    ["far ahead", 100, []],
-  ])("delivers the right versions: %s", (_, from, expected) => {
+    ["only new changes if it names no version", undefined, ["5>6"]],
+    ["only new changes if it starts at the current version", 5, ["5>6"]],
+    ["the missed changes if it starts at an earlier version", 3, ["3>4", "4>5", "5>6"]],
+    ["all changes if it starts at version 1", 1, ["1>2", "2>3", "3>4", "4>5", "5>6"]],
+    ["a snapshot, then changes, if it starts at version 0", 0, ["=5", "5>6"]],
+    ["nothing yet if it starts one version ahead of this member", 6, []],
+    ["nothing yet if it starts far ahead of this member", 100, []],
+  ])("receives %s", (_, from, expected) => {
     const { hub, publish } = hubAt(5);
     const sink = new RecordingSink();
     hub.subscribe(from, sink);
@@ -51,7 +51,7 @@ describe("subscribing", () => {
     expect(sink.got).toEqual(expected);
   });
 
-  it("from a version ahead of this member delivers only the versions after that", () => {
+  it("receives only later versions if it starts at a version ahead of this member", () => {
     const { hub, publish } = hubAt(2);
     const sink = new RecordingSink();
     hub.subscribe(4, sink);
@@ -59,7 +59,7 @@ describe("subscribing", () => {
     expect(sink.got).toEqual(["4>5", "5>6"]);
   });
 
-  it("from version 0 on an empty member delivers an empty snapshot, then each change", () => {
+  it("receives an empty snapshot, then each change, from version 0 on an empty member", () => {
     const { hub, publish } = hubAt(0);
     const sink = new RecordingSink();
     hub.subscribe(0, sink);
@@ -68,7 +68,7 @@ describe("subscribing", () => {
   });
 });
 
-describe("history", () => {
+describe("the watch history", () => {
   it("is replaced by a snapshot for a subscriber whose version is too old", () => {
     const { hub } = hubAt(historyVersionsMax + 10);
     const [old, oldest] = [new RecordingSink(), new RecordingSink()];
@@ -121,13 +121,13 @@ describe("the size limit of the history", () => {
   });
 
   const long = (n: number): string => String(n).padEnd(500_000, "x");
-  it.each<(n: number) => Command>([
-    (n) => ({ kind: "cluster.settings", changes: { "cluster.metadata.a": long(n) } }),
-    (n) => ({ kind: "index.settings", name: "a", patch: { custom: { "index.a": long(n) } } }),
-    (n) => indexAliases(aliasAdd("a", "x", { indexRouting: String(n) })),
+  it.each<[string, (n: number) => Command]>([
+    ["cluster settings", (n) => ({ kind: "cluster.settings", changes: { "cluster.metadata.a": long(n) } })],
+    ["index settings", (n) => ({ kind: "index.settings", name: "a", patch: { custom: { "index.a": long(n) } } })],
+    ["aliases", (n) => indexAliases(aliasAdd("a", "x", { indexRouting: String(n) }))],
   ])(
-    "counts the size of the values that change %# replaces",
-    (commandOf) => {
+    "counts the size of the old values when %s change",
+    (_, commandOf) => {
       const context = { nowMs: 1, epoch: 0, uuid: "u".repeat(22) };
       const aliases = Object.fromEntries(
         Array.from({ length: 4000 }, (_, n) => [`a${String(n)}`, ""]),
@@ -170,7 +170,7 @@ describe("the size limit of the history", () => {
 });
 
 describe("past versions", () => {
-  it("are delivered without their states, which are not retained", async () => {
+  it("are delivered as changes only, because their full states are not retained", async () => {
     const { hub, publish } = hubAt(1);
     const passed = new WeakRef(assertDefined(stateOf(hub), "a state"));
     for (let n = 0; n < 3; n += 1) publish();
@@ -215,8 +215,8 @@ function stateOf(hub: WatchHub): ClusterState | undefined {
   return found;
 }
 
-describe("closing", () => {
-  it("a watch from another watch's callback also cancels the current delivery", () => {
+describe("the watch hub", () => {
+  it("cancels the current delivery to a watch that another watch's callback closes", () => {
     const { hub, publish } = hubAt(1);
     const victim = new RecordingSink();
     const killer = new RecordingSink();
@@ -230,7 +230,7 @@ describe("closing", () => {
     expect(hub.watcherCount).toBe(1);
   });
 
-  it("a watch from its own callback stops further deliveries", () => {
+  it("stops delivering to a watch that closes itself in its callback", () => {
     const { hub, publish } = hubAt(1);
     const sink = new RecordingSink();
     const subscription = hub.subscribe(undefined, sink);
@@ -243,7 +243,7 @@ describe("closing", () => {
     expect(sink.got).toEqual(["once"]);
   });
 
-  it("a watch from another watch's snapshot callback cancels its snapshot", () => {
+  it("sends no snapshot to a watch that another watch's snapshot callback closes", () => {
     const { hub } = hubAt(1);
     const victim = new RecordingSink();
     const killer = new RecordingSink();
@@ -256,7 +256,7 @@ describe("closing", () => {
     expect(victim.got).toEqual([]);
   });
 
-  it("a watch opened inside a callback misses nothing and repeats nothing", () => {
+  it("delivers each version exactly once to a watch that is opened inside a callback", () => {
     const { hub, publish } = hubAt(1);
     const inner = new RecordingSink();
     const outer = new RecordingSink();
@@ -269,7 +269,7 @@ describe("closing", () => {
     expect(inner.got).toEqual(["2>3"]);
   });
 
-  it("the hub ends every watch once", () => {
+  it("ends every watch exactly once when the hub closes", () => {
     const { hub } = hubAt(1);
     const sink = new RecordingSink();
     hub.subscribe(undefined, sink);

@@ -55,9 +55,13 @@ describe("the member at an address", () => {
     expect(one.lookUpsCount).toBe(0);
   });
 
-  it.each(["fails", "silent", []] as const)(
-    "is probed at the last resolved address if the name lookup gives: %j",
-    async (reply) => {
+  it.each([
+    ["fails", "fails"],
+    ["times out", "silent"],
+    ["returns no address", []],
+  ] as const)(
+    "is probed at the last resolved address if the name lookup %s",
+    async (_, reply) => {
       const one = scene(["10.0.0.2"]);
       await one.ask("master-2:9300");
       one.reply = reply;

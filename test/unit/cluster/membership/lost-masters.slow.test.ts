@@ -76,7 +76,7 @@ async function become(expected: string, at: number): Promise<void> {
 }
 
 describe("a lost member", () => {
-  it("gives its vote to a spare, and returns as a spare with its data", async () => {
+  it("is replaced as voter by a spare, and becomes a spare if it returns with data", async () => {
     const members = await formed();
     await addSpare(3);
     await become("123|4", 0);
@@ -98,7 +98,7 @@ describe("a lost member", () => {
     await propose(indexCreate("after"));
   });
 
-  it("that returns in time keeps its vote", async () => {
+  it("stays a voter if it returns before the timeout", async () => {
     const members = await formed();
     await addSpare(3);
     const leader = await members.leader();
@@ -110,7 +110,7 @@ describe("a lost member", () => {
     expect(roles(leader)).toBe("123|4");
   });
 
-  it("is not replaced early because of time during which all machines were paused", async () => {
+  it("is not replaced earlier if all machines were paused for a while", async () => {
     const members = await formed();
     await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "30s" } });
     await addSpare(3);
@@ -172,7 +172,7 @@ describe("a master with an erased disk", () => {
     await members.agreement();
   });
 
-  it.each(["is stopped", "has taken its place"])("is listed until it %s", async (end) => {
+  it.each(["is stopped", "has rejoined"])("is listed as a waiting master until it %s", async (end) => {
     const members = await formed();
     await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "20s" } });
     const leader = await members.leader();
@@ -276,7 +276,7 @@ describe("a master with an erased disk", () => {
     await become("123|", starting);
   });
 
-  it("is rejected if lost masters are not replaced", async () => {
+  it("is rejected if automatic replacement of lost masters is off", async () => {
     const members = await formed();
     await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "0" } });
     const [lost = 0] = members.others(await members.leader());
@@ -324,7 +324,7 @@ describe("a spare", () => {
     expect(spare).toMatchObject({ spare: true, promotes: false, zone: "z" });
   });
 
-  it("replaces the spare that is lost longest if there are nine members", async () => {
+  it("replaces the longest-absent spare if the cluster already has nine members", async () => {
     const members = await formed();
     for (const at of [3, 4, 5, 6, 7, 8]) await addSpare(at);
     await expect(addSpare(9)).rejects.toThrow("the cluster already has 9 members, the maximum");

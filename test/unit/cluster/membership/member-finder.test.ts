@@ -6,7 +6,7 @@ import { MemberFinder } from "../../../../src/cluster/raft-backend/membership/me
 import type { PeerProbeResponse } from "../../../../src/net/peers/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
-it("keeps probing a peer address at which a removed member responds", async () => {
+it("MemberFinder keeps probing a peer address at which a removed member responds", async () => {
   const clock = new VirtualClock();
   const probed: string[] = [];
   const finder = new MemberFinder({
@@ -51,7 +51,7 @@ it("keeps probing a peer address at which a removed member responds", async () =
   expect(probed).toEqual([own, connected, removed, removed, removed]);
 });
 
-it("keeps probing former addresses, and flags those that no peer or member still uses", () => {
+it("MemberFinder probes former addresses, and flags those that no peer or member uses", () => {
   const clock = new VirtualClock();
   const probed: unknown[] = [];
   const finder = new MemberFinder({

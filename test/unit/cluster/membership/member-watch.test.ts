@@ -32,35 +32,35 @@ function steadyAt(
   return -1;
 }
 
-describe("the check at which a learner may be promoted", () => {
+describe("promotion of a learner", () => {
   it.each<[string, (check: number) => State, number]>([
-    ["that keeps up", () => ({}), steadyChecksMin],
-    ["that is just close enough", () => ({ lagEntriesCount: promoteLagEntriesMax }), 6],
-    ["that is too far behind", () => behind, -1],
-    ["that does not respond", () => silent, -1],
-    ["that falls behind once", (check) => (check === 3 ? behind : {}), 9],
-    ["that is silent once", (check) => (check === 4 ? silent : {}), 10],
-  ])("for a learner %s", (_, stateAt, expected) => {
+    ["is allowed after the minimum number of checks if it keeps up", () => ({}), steadyChecksMin],
+    ["is allowed if its lag is exactly at the limit", () => ({ lagEntriesCount: promoteLagEntriesMax }), 6],
+    ["is not allowed if it is too far behind", () => behind, -1],
+    ["is not allowed if it does not respond", () => silent, -1],
+    ["is delayed if it falls behind once", (check) => (check === 3 ? behind : {}), 9],
+    ["is delayed if it fails to respond once", (check) => (check === 4 ? silent : {}), 10],
+  ])("%s", (_, stateAt, expected) => {
     expect(steadyAt(stateAt)).toBe(expected);
   });
 
   it.each<[string, (check: number) => number, number]>([
-    ["has no entries", () => 0, -1],
-    ["had no entries for a while", (check) => (check < 3 ? 0 : 40 + check), 8],
-    ["accepts no more entries", (check) => Math.min(43, 40 + check), -1],
-    ["has all entries", (check) => 40 + check, steadyChecksMin],
-  ])("with a short log, for a learner that %s", (_, matchAt, expected) => {
+    ["is not allowed if it has no entries", () => 0, -1],
+    ["is delayed if it had no entries at first", (check) => (check < 3 ? 0 : 40 + check), 8],
+    ["is not allowed if it stops accepting entries", (check) => Math.min(43, 40 + check), -1],
+    ["is allowed if it has all entries", (check) => 40 + check, steadyChecksMin],
+  ])("%s, while the leader's log is short", (_, matchAt, expected) => {
     const lastAt = (check: number): number => 40 + check;
     const stateAt = (check: number): State => ({ lagEntriesCount: lastAt(check) - matchAt(check) });
     expect(steadyAt(stateAt, lastAt)).toBe(expected);
   });
 });
 
-describe("the leader's counts", () => {
+describe("the leader's health counters for each member", () => {
   const leader = { term: 1, lastLogIndex: 10, voters, lostAfterChecks };
   const seen = (watch: MemberWatch): unknown => watch.members.get(4);
 
-  it("of absences rise while a member is away, and fall while it keeps up", () => {
+  it("count absences up while a member is away, and down while it keeps up", () => {
     const watch = new MemberWatch();
     const absences = [{}, silent, silent, silent, {}, behind, {}, {}, {}].map((state) => {
       watch.check([observe(4, state)], leader);
@@ -73,7 +73,7 @@ describe("the leader's counts", () => {
   it.each([
     ["an absent member", silent],
     ["a member that keeps up", {}],
-  ])("of %s restart in a new term, also without a check in between", (_, state) => {
+  ])("are reset for %s when the leader is reelected between two checks", (_, state) => {
     const [reelected, fresh] = [new MemberWatch(), new MemberWatch()];
     for (let check = 0; check < 20; check += 1) reelected.check([observe(4, state)], leader);
     for (const watch of [reelected, fresh])
@@ -83,10 +83,10 @@ describe("the leader's counts", () => {
   });
 
   it.each([
-    ["a day", 86_400, [9, 8, 7]],
-    ["just long enough to be lost", 10, [9, 8, 7]],
-    ["shorter", 9, [8, 7, 6]],
-  ])("of absences are capped when the member returns after: %s", (_, absentChecks, expected) => {
+    ["cap the absence count on return after a day", 86_400, [9, 8, 7]],
+    ["cap the absence count on return exactly at the lost-member timeout", 10, [9, 8, 7]],
+    ["keep the absence count on return before the lost-member timeout", 9, [8, 7, 6]],
+  ])("%s", (_, absentChecks, expected) => {
     const watch = new MemberWatch();
     watch.check([observe(4)], leader);
     for (let check = 0; check < absentChecks; check += 1) watch.check([observe(4, silent)], leader);
@@ -98,7 +98,7 @@ describe("the leader's counts", () => {
     expect(absences).toEqual(expected);
   });
 
-  it("of absences start again when the voters change", () => {
+  it("restart the absence count when the voters change", () => {
     const watch = new MemberWatch();
     for (const at of [1, 2, 3]) {
       watch.check([observe(4, silent)], leader);

@@ -86,7 +86,7 @@ function refusal(plan: Plan): string {
   return plan.kind === "refuse" ? `${plan.code}: ${plan.message}` : plan.kind;
 }
 
-describe("a newcomer", () => {
+describe("a joining master", () => {
   it("becomes a learner that records its intended role", () => {
     expect(withFourth.directory.membership).toMatchObject({ voters: [1, 2, 3], learners: [4] });
     expect(withFourth.directory.members.at(-1)).toEqual({
@@ -105,58 +105,58 @@ describe("a newcomer", () => {
   const removedFourth = { ...three, directory: { ...three.directory, removed: [4] } };
   const elsewhere = { clusterUuid: "d", members: [] };
   it.each<[string, PlanView, PeerProbeResponse, string, string]>([
-    ["a member", three, newcomer(2), "h2:1", "invalid_argument: m2 at h2:1 is already a member"],
+    ["it is already a member", three, newcomer(2), "h2:1", "invalid_argument: m2 at h2:1 is already a member"],
     [
-      "a removed id",
+      "its ID was removed",
       removedFourth,
       newcomer(4),
       "h4:1",
       "wrong_state: member 4 at h4:1 was removed",
     ],
     [
-      "one of another cluster",
+      "it belongs to another cluster",
       three,
       newcomer(4, { bootstrapRecord: elsewhere }),
       "h4:1",
       "invalid_argument: m4 at h4:1 already belongs to cluster d",
     ],
     [
-      "one that forms a cluster",
+      "it is forming a cluster instead of waiting to join",
       three,
       newcomer(4, { joining: false }),
       "h4:1",
       "wrong_state: m4 at h4:1 is not waiting to join",
     ],
     [
-      "a namesake",
+      "a member has the same node ID",
       three,
       newcomer(4, { nodeId: "m2" }),
       "h4:1",
       "invalid_argument: the member at h2:1 already has node ID m2",
     ],
     [
-      "one too many",
+      "the cluster already has nine members",
       { ...three, directory: founders(9) },
       newcomer(10),
       "h10:1",
       "already has 9 members",
     ],
-    ["at an address in use", three, newcomer(4), "h3:1", "m3 already has the address h3:1"],
+    ["a member has the same address", three, newcomer(4), "h3:1", "m3 already has the address h3:1"],
     [
-      "one that does not support the version of an upgrade in progress",
+      "it does not support the feature version of an upgrade in progress",
       { ...three, featureVersion: 8, requiredVersion: 9 },
       newcomer(4, { featureVersion: 8 }),
       "h4:1",
       "supports feature versions up to 8, but this cluster has 9",
     ],
     [
-      "when a member is known at an address that is the newcomer's own",
+      "an existing member is recorded at a loopback address",
       after(three, planUpdate(three, newcomer(2), { ...moveSecond, peerAddress: "[::1]:9300" })),
       newcomer(4),
       "h4:1",
       "wrong_state: m2 is recorded at [::1]:9300, which m4 cannot reach",
     ],
-  ])("is refused: %s", (...row) => {
+  ])("is refused if %s", (...row) => {
     const [, view, answer, peerAddress, text] = row;
     expect(refusal(planAdd(view, answer, { ...addFourth, peerAddress }))).toContain(text);
   });
@@ -170,13 +170,13 @@ describe("a newcomer", () => {
     expect(labelOf(nine.directory, 3)).toBe("m3");
   });
 
-  it("with one member's name and another's address is refused with a remove command", () => {
+  it("is refused, with a hint, if it has one member's name and another member's address", () => {
     const request = { kind: "replace", memberId: 3, peerAddress: "h2:1" } as const;
     const plan = planReplace(three, newcomer(4, { nodeId: "m3" }), request);
     expect(refusal(plan)).toContain("`quidditch-admin member remove m2`");
   });
 
-  it("needs no --join only with the name and the address of the member that it replaces", () => {
+  it("needs --join unless it has the name and address of the member that it replaces", () => {
     const returned = newcomer(4, { nodeId: "m3", joining: false });
     const request = { ...replaceThird, peerAddress: "h3:1" };
     expect(planReplace(three, returned, request).kind).toBe("change");
@@ -262,46 +262,46 @@ describe("a member that returns under a new id", () => {
   });
 
   it.each<[string, PlanView, PeerProbeResponse, Partial<typeof request>, string]>([
-    ["from elsewhere", three, back, { peerAddress: "h9:1" }, "m3 is at h3:1, not at h9:1"],
-    ["of nobody", three, back, { memberId: 9 }, "node_not_found"],
-    ["that is not there", three, newcomer(6), {}, "the member at h3:1 has ID 6, not 7"],
+    ["it has a different address", three, back, { peerAddress: "h9:1" }, "m3 is at h3:1, not at h9:1"],
+    ["its old ID is unknown", three, back, { memberId: 9 }, "node_not_found"],
+    ["another ID answers at its address", three, newcomer(6), {}, "the member at h3:1 has ID 6, not 7"],
     [
-      "with an id of old",
+      "its new ID was removed earlier",
       { ...three, directory: { ...three.directory, removed: [7] } },
       back,
       {},
       "was removed",
     ],
-    ["of one that is replaced", replacing, back, {}, "m4 at h4:1 already replaces m3"],
-  ])("is refused: %s", (...row) => {
+    ["another master is already replacing it", replacing, back, {}, "m4 at h4:1 already replaces m3"],
+  ])("is refused if %s", (...row) => {
     const [, view, answer, more, text] = row;
     expect(refusal(planRejoin(view, answer, { ...request, ...more }, false))).toContain(text);
   });
 });
 
-describe("promoting and removing", () => {
+describe("planning a promotion or removal", () => {
   const near = { isReachable: true, lagEntriesCount: 1000 };
   const learnerOnly = after(
     three,
     planAdd(three, newcomer(4), { ...addFourth, suffrage: "learner" }),
   );
 
-  it("a nearly caught-up learner is marked for promotion; one already marked stays so", () => {
+  it("marks a nearly caught-up learner for promotion, and accepts a repeated request", () => {
     const plan = planPromote(learnerOnly, 4, near, 1000);
     expect(after(learnerOnly, plan).directory.members.at(-1)?.promotes).toBe(true);
     expect(planPromote(withFourth, 4, near, 1000)).toEqual({ kind: "done", memberId: 4 });
   });
 
   it.each([
-    [2, near, "wrong_state: m2 is already a voter"],
-    [9, near, "node_not_found: there is no member 9"],
-    [4, { ...near, isReachable: false }, "it is not reachable"],
-    [4, { ...near, lagEntriesCount: 1001 }, "it is 1001 entries behind, at most 1000 are allowed"],
-  ])("refuses to promote member %d", (memberId, progress, text) => {
+    ["a voter", 2, near, "wrong_state: m2 is already a voter"],
+    ["an unknown member", 9, near, "node_not_found: there is no member 9"],
+    ["an unreachable learner", 4, { ...near, isReachable: false }, "it is not reachable"],
+    ["a learner that is too far behind", 4, { ...near, lagEntriesCount: 1001 }, "it is 1001 entries behind, at most 1000 are allowed"],
+  ])("refuses to promote %s", (_, memberId, progress, text) => {
     expect(refusal(planPromote(learnerOnly, memberId, progress, 1000))).toContain(text);
   });
 
-  it("a learner is added to the voters, or takes the place of the member it replaces", () => {
+  it("adds a learner to the voters, or swaps it with the member that it replaces", () => {
     const fourth = withFourth.directory.members.at(-1);
     const added = after(withFourth, planPromotion(withFourth, fourth ?? fail()));
     expect(added.directory.membership).toMatchObject({ voters: [1, 2, 3, 4], learners: [] });
@@ -315,7 +315,7 @@ describe("promoting and removing", () => {
     expect(late.directory.membership.voters).toEqual([1, 2, 4]);
   });
 
-  it("a leader does not replace or remove itself; the only voter stays", () => {
+  it("does not let the leader replace or remove itself, and keeps the only voter", () => {
     const third = { ...replacing, selfId: 3 };
     const successor = third.directory.members.at(-1) ?? fail();
     expect(planPromotion(third, successor)).toEqual({ kind: "handOver" });
@@ -333,40 +333,40 @@ function fail(): never {
   throw new Error("there is such a member");
 }
 
-describe("the check that a membership change leaves a reachable quorum", () => {
+describe("the quorum check of a membership change", () => {
   const successor = replacing.directory.members.at(-1) ?? fail();
   it.each<[string, PlanView, Plan, number[], string | undefined]>([
-    ["all are there", three, planRemove(three, 3), [1, 2, 3], undefined],
+    ["allows a removal if all voters are reachable", three, planRemove(three, 3), [1, 2, 3], undefined],
     [
-      "one of two",
+      "refuses a removal that leaves 1 of 2 voters reachable",
       three,
       planRemove(three, 3),
       [1, 3],
       "removing m3 leaves the voters m1, m2: 2 of 2 are required, only m1 is reachable",
     ],
     [
-      "two of four",
+      "refuses a promotion that leaves 2 of 4 voters reachable",
       withFourth,
       planPromotion(withFourth, withFourth.directory.members.at(-1) ?? fail()),
       [1, 4],
       "promoting m4 leaves the voters m1, m2, m3, m4: 3 of 4 are required, only m1, m4 are reachable",
     ],
     [
-      "a replacement of the dead",
+      "allows replacing the only unreachable voter",
       replacing,
       planPromotion(replacing, successor),
       [1, 2, 4],
       undefined,
     ],
     [
-      "a replacement while another one is dead",
+      "refuses a replacement if 2 of 3 current voters are unreachable",
       replacing,
       planPromotion(replacing, successor),
       [1, 4],
       "replacing m3 by m4 requires the current voters m1, m2, m3: 2 of 3 are required, only m1 is reachable",
     ],
-    ["a learner never costs it", three, planAdd(three, newcomer(4), addFourth), [1], undefined],
-    ["nor does removing one", withFourth, planRemove(withFourth, 4), [1], undefined],
+    ["allows adding a learner without a reachable quorum", three, planAdd(three, newcomer(4), addFourth), [1], undefined],
+    ["allows removing a learner without a reachable quorum", withFourth, planRemove(withFourth, 4), [1], undefined],
   ])("%s", (...row) => {
     const [, { directory }, plan, reachable, problem] = row;
     if (plan.kind !== "change") throw new Error("it is a change");
@@ -374,7 +374,7 @@ describe("the check that a membership change leaves a reachable quorum", () => {
   });
 });
 
-describe("an operation whose answer was lost", () => {
+describe("checking the member list after a lost response", () => {
   function described(...members: Partial<MemberDescription>[]): MembersDescription {
     const nobody: MemberDescription = {
       memberId: 1,
@@ -407,31 +407,31 @@ describe("an operation whose answer was lost", () => {
     { memberId: 7, peerAddress: "h7:1" },
   );
   it.each([
-    ["add", { ...addFourth }, there, true, 4],
-    ["add", { ...addFourth }, described(), false, 0],
-    ["add, of one there before", { ...addFourth, peerAddress: "h1:1" }, first, false, 0],
-    ["replace", { ...replaceThird, memberId: 2 }, there, true, 4],
-    ["replace", { ...replaceThird }, there, true, 4],
-    ["replace", { ...replaceThird, memberId: 5 }, there, false, 4],
-    ["replace, by one there before", { ...replaceThird, peerAddress: "h1:1" }, first, false, 0],
+    ["add is done if the new member is listed", { ...addFourth }, there, true, 4],
+    ["add is not done if the new member is missing", { ...addFourth }, described(), false, 0],
+    ["add is not done if the member at the address was listed before", { ...addFourth, peerAddress: "h1:1" }, first, false, 0],
+    ["replace is done if a successor is recorded", { ...replaceThird, memberId: 2 }, there, true, 4],
+    ["replace is done if the old member is already removed", { ...replaceThird }, there, true, 4],
+    ["replace is not done if the new member replaces a different member", { ...replaceThird, memberId: 5 }, there, false, 4],
+    ["replace is not done if the member at the address was listed before", { ...replaceThird, peerAddress: "h1:1" }, first, false, 0],
     [
-      "replace, on the same host",
+      "replace is done if a successor is recorded at the same address",
       { ...replaceThird, memberId: 7, peerAddress: "h7:1" },
       sameHost,
       true,
       4,
     ],
-    ["remove", { kind: "remove", memberId: 3 } as const, there, true, 3],
-    ["remove", { kind: "remove", memberId: 4 } as const, there, false, 4],
-    ["promote", { kind: "promote", memberId: 4 } as const, there, true, 4],
-    ["promote", { kind: "promote", memberId: 4 } as const, wished, true, 4],
-    ["promote", { kind: "promote", memberId: 4 } as const, learner, false, 4],
-    ["promote, of a spare", { kind: "promote", memberId: 4 } as const, formerVoter, false, 4],
-    ["transfer", { kind: "transfer", memberId: 4 } as const, there, true, 4],
-    ["transfer", { kind: "transfer", memberId: 2 } as const, there, false, 4],
-    ["transfer to anybody", { kind: "transfer", memberId: 0 } as const, there, true, 4],
-    ["transfer to anybody", { kind: "transfer", memberId: 0 } as const, learner, false, 0],
-  ])("%s: the member list shows whether it took effect", (...row) => {
+    ["remove is done if the ID is listed as removed", { kind: "remove", memberId: 3 } as const, there, true, 3],
+    ["remove is not done if the member is still listed", { kind: "remove", memberId: 4 } as const, there, false, 4],
+    ["promote is done if the member is a voter", { kind: "promote", memberId: 4 } as const, there, true, 4],
+    ["promote is done if the learner is marked for promotion", { kind: "promote", memberId: 4 } as const, wished, true, 4],
+    ["promote is not done if the learner is not marked", { kind: "promote", memberId: 4 } as const, learner, false, 4],
+    ["promote is not done if the member is still a spare", { kind: "promote", memberId: 4 } as const, formerVoter, false, 4],
+    ["transfer is done if the target is the leader", { kind: "transfer", memberId: 4 } as const, there, true, 4],
+    ["transfer is not done if a different member is the leader", { kind: "transfer", memberId: 2 } as const, there, false, 4],
+    ["transfer without a target is done if the leader has changed", { kind: "transfer", memberId: 0 } as const, there, true, 4],
+    ["transfer without a target is not done if there is no leader", { kind: "transfer", memberId: 0 } as const, learner, false, 0],
+  ])("finds that %s", (...row) => {
     const [, request, view, reached, subject] = row;
     const asked = { firstLeader: 1, before: new Set([1, 2, 3, 7]) };
     expect(isGoalReached(request, view, asked)).toBe(reached);
@@ -456,18 +456,18 @@ describe("a removed member", () => {
   const fourth = { ...withFourth, selfId: 1 };
 
   it.each([
-    ["goes of two, once the other one refuses it", founders(2), [2]],
-    ["goes of three, once one refuses it: the others are no quorum", founders(3), [2]],
-    ["goes of four when only one is left that could count on it", founders(4), [2, 3]],
-    ["goes when one refuses it that came later", founders(5), [77]],
+    ["stops once the only other voter rejects its connection", founders(2), [2]],
+    ["stops once 1 of 2 remaining voters rejects its connection", founders(3), [2]],
+    ["stops once 2 of 3 remaining voters reject its connection", founders(4), [2, 3]],
+    ["stops once a member that joined after the removal rejects its connection", founders(5), [77]],
   ])("%s", (_, directory, refusers) => {
     expect(canStop({ directory, selfId: 1 }, new Set(refusers))).toBe(true);
   });
 
   it.each([
-    ["stays of four while two could still count on it", founders(4), [2]],
-    ["stays of five for three", founders(5), [2]],
-    ["stays when no member rejected it", founders(3), []],
+    ["keeps running if only 1 of 3 remaining voters rejects its connection", founders(4), [2]],
+    ["keeps running if only 1 of 4 remaining voters rejects its connection", founders(5), [2]],
+    ["keeps running if no member rejects its connection", founders(3), []],
   ])("%s", (_, directory, refusers) => {
     expect(canStop({ directory, selfId: 1 }, new Set(refusers))).toBe(false);
   });

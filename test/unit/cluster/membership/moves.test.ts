@@ -44,13 +44,13 @@ async function write(members: SimCluster, name: string, at = 0): Promise<void> {
   expect(result.ok).toBe(true);
 }
 
-describe("members that all moved", () => {
+describe("a cluster whose members change addresses", () => {
   it.each([
-    ["to new addresses", elsewhere],
-    ["to each other's", ["10.0.0.2:9300", "10.0.0.3:9300", "10.0.0.1:9300"]],
-    ["two to each other's", ["10.0.0.2:9300", "10.0.0.1:9300", "10.0.0.3:9300"]],
-    ["one to another's, which went elsewhere", ["10.0.0.2:9300", elsewhere[1], elsewhere[2]]],
-  ])("%s elect a leader, keep their data, and record the new addresses", async (_, to) => {
+    ["all get new addresses", elsewhere],
+    ["all three rotate their addresses", ["10.0.0.2:9300", "10.0.0.3:9300", "10.0.0.1:9300"]],
+    ["two swap addresses", ["10.0.0.2:9300", "10.0.0.1:9300", "10.0.0.3:9300"]],
+    ["all move, one to another's old address", ["10.0.0.2:9300", elsewhere[1], elsewhere[2]]],
+  ])("recovers with its data and records the addresses if %s", async (_, to) => {
     const members = await formed();
     await write(members, "before");
     const ids = members.members.map((at) => members.idOf(at));
@@ -73,8 +73,8 @@ describe("members that all moved", () => {
   });
 });
 
-describe("a member that moved", () => {
-  it("and is the only member keeps its data and records the new address", async () => {
+describe("a member with a new address", () => {
+  it("keeps its data and records the address if it is the only member", async () => {
     const members = await formed(1);
     await write(members, "before");
     await members.stop(0);
@@ -83,7 +83,7 @@ describe("a member that moved", () => {
     expect(members.plane(0).local().state.indices.has("before")).toBe(true);
   });
 
-  it("and is the only running follower forms a quorum with the leader again", async () => {
+  it("forms a quorum with the leader again if it is the only running follower", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [moved = 0, dead = 0] = members.others(leader);
@@ -112,7 +112,7 @@ describe("a member that moved", () => {
     await write(members, "after");
   });
 
-  it("is never mistaken for a stranger at its old address", async () => {
+  it("is never confused with an unrelated master that now has its old address", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [moved = 0] = members.others(leader);

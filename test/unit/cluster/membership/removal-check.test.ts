@@ -69,7 +69,7 @@ function removedMember(
 }
 
 describe("a removed member", () => {
-  it("stops without a second check if a voter that it knows rejects it", async () => {
+  it("stops without a second check if a known voter rejects its connection", async () => {
     const [check, observed] = removedMember(() => undefined);
     await check.onRejected(2, "h2:1");
     expect(observed).toEqual({ isStopped: true, probesCount: 0, found: [] });
@@ -90,7 +90,7 @@ describe("a removed member", () => {
     expect(observed).toEqual({ isStopped: false, probesCount: 2, found: [] });
   });
 
-  it("connects to voters that it does not know, and stops when one rejects it", async () => {
+  it("connects to newly added voters, and stops when one rejects the connection", async () => {
     const [check, observed] = removedMember((id) => answerOf(id, [2, 7, 8]));
     await check.onRejected(4, "h4:1");
     expect(observed).toMatchObject({ isStopped: false, found: [peer(7), peer(8)] });

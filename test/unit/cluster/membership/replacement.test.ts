@@ -74,7 +74,7 @@ function warnings(model: ReplacementModel): string[] {
   );
 }
 
-describe("scenarios", () => {
+describe("automatic replacement of lost members, scenario", () => {
   const threeLosses = [
     [stop(1), "234 | 1x 5"],
     [start(), "234 | 1x 5"],
@@ -90,7 +90,7 @@ describe("scenarios", () => {
     ]);
   });
 
-  it("2: three of five masters are lost one after the other", () => {
+  it("2: the cluster survives the loss of three of five masters, one after the other", () => {
     const model = prepared([1, 2, 3], [4, 5]);
     expectSteps(model, threeLosses.slice(0, -1));
     expect(warnings(model)).toEqual([]);
@@ -98,7 +98,7 @@ describe("scenarios", () => {
     expect(warnings(model)).toEqual([expect.stringContaining("stops if one more master is lost")]);
   });
 
-  it("3: the lost founders return with empty disks, and found no second cluster", () => {
+  it("3: lost founding members that return with empty disks create no second cluster", () => {
     const model = prepared([1, 2, 3], [4, 5]);
     expectSteps(model, threeLosses);
     model.reinstall(1, 2, 3);
@@ -138,7 +138,7 @@ describe("scenarios", () => {
     ]);
   });
 
-  it("6: a returned member takes the vote of another lost one first", () => {
+  it("6: a demoted member that has returned replaces the next voter that is lost", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     expectSteps(model, [
       [stop(4, 5), "123 | d4x d5x"],
@@ -209,38 +209,38 @@ describe("scenarios", () => {
   });
 });
 
-describe("an automatic replacement waits", () => {
+describe("an automatic replacement", () => {
   const waits: readonly (readonly [string, (model: ReplacementModel) => void, string])[] = [
     [
-      "until all members support spares",
+      "waits until all members support spares",
       (model) => {
         model.featureVersion = 8;
       },
       "`quidditch-admin upgrade finish`",
     ],
     [
-      "for another change",
+      "waits for a running membership change",
       (model) => {
         model.isBusy = true;
       },
       "another change of the members is running",
     ],
     [
-      "for the end of a rolling upgrade",
+      "waits for the end of a rolling upgrade",
       (model) => {
         model.release.set(2, "2");
       },
       "different releases",
     ],
     [
-      "until a majority writes its log",
+      "waits until most voters keep up with the log",
       (model) => {
         model.stuck.add(2);
       },
       "until most voters keep up",
     ],
     [
-      "for a spare with free disk space",
+      "waits for a spare with free disk space",
       (model) => {
         model.diskLow.add(4);
       },
@@ -259,7 +259,7 @@ describe("an automatic replacement waits", () => {
     });
   });
 
-  it("for a joining member, but only for a limited time if that member stays behind", () => {
+  it("waits only a limited time for a joining member that stays behind", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], lostAfterChecks: 10 });
     model.pass(settling);
     model.slow.add(5);
@@ -271,7 +271,7 @@ describe("an automatic replacement waits", () => {
     expect(model.text).toBe("124 | 3x 5");
   });
 
-  it("for a joining member that keeps up, even if it started late", () => {
+  it("waits for a joining member that keeps up, even if that member started late", () => {
     const model = prepared([1, 2, 3], [4]);
     model.stuck.add(5);
     add(model, 5, { promotes: true });
@@ -283,7 +283,7 @@ describe("an automatic replacement waits", () => {
     expect(model.changes).toEqual([]);
   });
 
-  it("and reports the remaining time", () => {
+  it("reports the remaining time while it waits", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], lostAfterChecks: 10 });
     model.pass(settling);
     model.stop(3);
@@ -296,8 +296,8 @@ describe("an automatic replacement waits", () => {
   });
 });
 
-describe("automatic changes", () => {
-  it("that are disabled still restore suspended votes, but suspend no more", () => {
+describe("automatic membership changes", () => {
+  it("only promote previously demoted voters again once they are disabled", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     stop(4, 5)(model);
     model.lostAfterChecks = 0;
@@ -316,7 +316,7 @@ describe("automatic changes", () => {
     expect((second?.atSecond ?? 0) - (first?.atSecond ?? 0)).toBeGreaterThanOrEqual(lost);
   });
 
-  it("give the suspended vote of a lost member to a new spare", () => {
+  it("promote a new spare in place of a lost voter that was already demoted", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     stop(4, 5)(model);
     for (const memberId of [6, 7]) add(model, memberId, { promotes: false, spare: true });
@@ -327,7 +327,7 @@ describe("automatic changes", () => {
   it.each([
     ["the data of one member", revivedDirectory],
     ["a backup", restoredDirectory],
-  ])("give spares the votes of lost members after a restart from %s", (_, restart) => {
+  ])("promote spares in place of lost voters after a recovery from %s", (_, restart) => {
     const model = prepared([1, 2, 3], [4, 5]);
     const own = { formerId: 1, memberId: 6, nodeId: "m1", address: "h1:1" };
     model.directory = restart(model.directory, own);

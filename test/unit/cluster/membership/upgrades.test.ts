@@ -116,7 +116,7 @@ describe("the feature version", () => {
     expect(members.fatal).toEqual([]);
   });
 
-  it("keeps out a newcomer that does not support it", async () => {
+  it("must be supported by a joining master, or that master is refused", async () => {
     const members = await named();
     await sees(members, 0, []);
     await finish(members, 0);
@@ -132,7 +132,7 @@ describe("the feature version", () => {
     );
   });
 
-  it("required of newcomers is the highest appended, even if a lower one follows", async () => {
+  it("that a joining master needs is the highest in the log, not the latest", async () => {
     const members = await named();
     const leader = await members.leader();
     await sees(members, leader, []);
@@ -202,9 +202,9 @@ describe("a new cluster", () => {
   });
 
   it.each([
-    ["the newest that its founders know", [], featureVersionMax],
-    ["the first when one founder knows no other", [1], 1],
-  ] as const)("begins with %s", async (_, older, expected) => {
+    ["the newest feature version that all founders support", [], featureVersionMax],
+    ["feature version 1 if one founder supports only that version", [1], 1],
+  ] as const)("starts with %s", async (_, older, expected) => {
     const members = await formed(older);
     for (const at of members.members) {
       const member = members.member(at);

@@ -32,7 +32,7 @@ async function refusalOf(members: SimCluster, at: number): Promise<string> {
   return said;
 }
 
-describe("the error of a member that cannot list the members", () => {
+describe("the error of a failed member list request", () => {
   it("names the member add command if the member waits to be added", async () => {
     cluster = await SimCluster.formed({ size: 3 });
     await cluster.startJoining(3);

@@ -59,7 +59,7 @@ async function pickFollower(members: SimCluster): Promise<number> {
   return assertDefined(members.others(await members.leader())[0], "there is a follower");
 }
 
-describe("a member that is started again and again", () => {
+describe("a member that restarts frequently", () => {
   it("counts entries applied before the restart, so a snapshot is still taken", async () => {
     const members = await formed({ size: 1, snapshot: { ...often, entriesCount: 50 } });
     for (let start = 0; start < 4; start += 1) {
@@ -94,7 +94,7 @@ describe("a member that is behind the leader's compacted log", () => {
     expect(sink.versions).toEqual(Array.from({ length: last - first + 1 }, (_, n) => first + n));
   });
 
-  it("has the same hash as the others after a restart, and continues", async () => {
+  it("has the same state hash as its peers after a restart, and keeps working", async () => {
     const members = await formed();
     const cut = await pickFollower(members);
     const leader = await leaveBehind(members, cut);
@@ -246,7 +246,7 @@ describe("a restarted member", () => {
     expect(members.events.some(({ event }) => event === "state-rebuild")).toBe(true);
   });
 
-  it("fails without the snapshot that precedes its log", async () => {
+  it("fails to start if the snapshot that precedes its log is missing", async () => {
     const { members, at } = await stopped();
     rmSync(members.paths(at).snapshots, { recursive: true });
     await members.restart(at);
@@ -326,7 +326,7 @@ async function copySnapshot(
   await writer.finish();
 }
 
-it("the status of a member computes the hash only if it is read", async () => {
+it("a member's status computes the state hash only when the hash field is read", async () => {
   const members = await formed();
   const leader = await members.leader();
   await write(members, leader, ["one"]);

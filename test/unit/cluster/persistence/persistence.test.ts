@@ -114,7 +114,7 @@ describe("snapshots", () => {
   it.each([
     { bytes: 100, compactedTo: 5 },
     { bytes: 2 ** 20, compactedTo: 13 },
-  ])("cap the trailing entries by size: $bytes bytes each", async ({ bytes, compactedTo }) => {
+  ])("compact the log to $compactedTo if entries have $bytes bytes", async ({ bytes, compactedTo }) => {
     const scene = new PersistingMember(15);
     await scene.applyTen(bytes);
     await scene.applyTen(bytes);
@@ -137,7 +137,7 @@ describe("snapshots", () => {
     expect(scene).toMatchObject({ compacted: [20], errors: [] });
   });
 
-  it("that are damaged are rewritten, not sent to a peer, even without new entries", async () => {
+  it("are rewritten instead of sent to a peer if damaged, even without new entries", async () => {
     const scene = new PersistingMember();
     await scene.applyTen();
     await scene.applyTen();

@@ -63,51 +63,51 @@ function restore(saved: SavedStates, recovered: RecoveredLog): RestoredMachine {
 
 describe("restoring a member's state at startup", () => {
   it.each([
-    ["nothing", states(), logOf(0, 0), { applied: 0, base: 0, entries: 0, commit: 0 }],
-    ["log only", states(), logOf(0, 9), { applied: 0, base: 0, entries: 9, commit: 9 }],
+    ["starts empty if nothing is stored", states(), logOf(0, 0), { applied: 0, base: 0, entries: 0, commit: 0 }],
+    ["starts at position 0 if only the log exists", states(), logOf(0, 9), { applied: 0, base: 0, entries: 9, commit: 9 }],
     [
-      "store and log",
+      "resumes from the state store if there is no snapshot",
       states(savedAt(7, 2)),
       logOf(0, 9),
       { applied: 7, base: 0, entries: 9, commit: 9 },
     ],
     [
-      "snapshot and log",
+      "resumes from the snapshot if there is no state store",
       states(undefined, savedAt(5, 2)),
       logOf(3, 9),
       { applied: 5, base: 5, entries: 4, commit: 9 },
     ],
     [
-      "store ahead of the snapshot",
+      "uses the state store if it is ahead of the snapshot",
       states(savedAt(7, 2), savedAt(5, 2)),
       logOf(3, 9),
       { applied: 7, base: 5, entries: 4, commit: 9 },
     ],
     [
-      "store behind the snapshot",
+      "uses the snapshot if it is ahead of the state store",
       states(savedAt(4, 2), savedAt(5, 2)),
       logOf(3, 9),
       { applied: 5, base: 5, entries: 4, commit: 9 },
     ],
     [
-      "snapshot at the log's end",
+      "has no entries to replay if the snapshot is at the end of the log",
       states(undefined, savedAt(9, 2)),
       logOf(9, 9),
       { applied: 9, base: 9, entries: 0, commit: 9 },
     ],
     [
-      "a commit position that lags behind what was applied",
+      "raises a commit position that is below the applied position",
       states(savedAt(7, 2)),
       logOf(0, 9, { commit: 2 }),
       { applied: 7, base: 0, entries: 9, commit: 7 },
     ],
     [
-      "a commit position beyond the log",
+      "lowers a commit position that is beyond the end of the log",
       states(savedAt(7, 2)),
       logOf(0, 9, { commit: 50 }),
       { applied: 7, base: 0, entries: 9, commit: 9 },
     ],
-  ])("from %s", (_, saved, recovered, expected) => {
+  ])("%s", (_, saved, recovered, expected) => {
     const { machine, raft } = restore(saved, recovered);
     expect({
       applied: machine.logIndex,
@@ -121,7 +121,7 @@ describe("restoring a member's state at startup", () => {
     );
   });
 
-  it("takes the membership from the newest state, and keeps that of the snapshot too", () => {
+  it("uses the membership of the newest state, and keeps the snapshot's own membership", () => {
     const { raft } = restore(
       states(savedAt(7, 2, [1, 2]), savedAt(5, 2, [1, 2, 3, 4])),
       logOf(3, 9),
@@ -140,9 +140,9 @@ describe("restoring a member's state at startup", () => {
 
   it.each([
     ["no snapshot", states()],
-    ["one that does not reach it", states(undefined, savedAt(4, 2))],
-    ["only a store", states(savedAt(7, 2))],
-  ])("exits with status 79 given a log that starts after position 5, and %s", (_, saved) => {
+    ["a snapshot at position 4", states(undefined, savedAt(4, 2))],
+    ["a state store but no snapshot", states(savedAt(7, 2))],
+  ])("exits with status 79 if the log is compacted up to 5 and there is %s", (_, saved) => {
     let thrown: unknown;
     try {
       restore(saved, logOf(5, 9));

@@ -120,7 +120,7 @@ describe("the store writer", () => {
     expect(writes).toMatchObject([{ puts: {}, deletes: [] }]);
   });
 
-  it("a flush with sync writes even when nothing is left to write", async () => {
+  it("writes on a flush with sync even if no changes are pending", async () => {
     const { writer, writes } = harness();
     const flushed = writer.flush({ sync: true });
     await turn();
@@ -227,7 +227,7 @@ describe("the store writer", () => {
     expect(writes).toHaveLength(1);
   });
 
-  it("writes nothing if closed while waiting for a replacement that never arrives", async () => {
+  it("writes nothing if it is closed between suspend() and replaceAll()", async () => {
     const { writer, writes, apply } = harness();
     apply({ a: "1" });
     writer.suspend();
@@ -235,7 +235,7 @@ describe("the store writer", () => {
     expect(writes).toEqual([]);
   });
 
-  it("a failed write is reported", async () => {
+  it("reports a failed write", async () => {
     const { clock, writes, errors, apply } = harness();
     apply({ a: "1" });
     clock.advanceSync(storeFlushDelayMs);

@@ -63,7 +63,7 @@ describe("a large state store", () => {
     await store.close();
   });
 
-  it("that is damaged is marked suspect by the hash computed while reading", async () => {
+  it("is marked suspect if the hash computed while reading does not match", async () => {
     const directory = join(scratchDirectory(), "state");
     const items = manyItems();
     const applied = { logIndex: 5, term: 2, hash: hashItems(items, hashText), meta: "" };
@@ -88,7 +88,7 @@ describe("a large state store", () => {
     await store.close();
   });
 
-  it("that is missing, or has no valid record of the applied position, is suspect", async () => {
+  it("is marked suspect if it is missing or has no valid applied position", async () => {
     const path = join(scratchDirectory(), "content");
     const missing = new ThreadedReading(path);
     await expect(missing.pages().next()).rejects.toThrow("does not exist");

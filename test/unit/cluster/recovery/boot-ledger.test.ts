@@ -28,8 +28,8 @@ function open(disk: MemoryDisk, nonce = 1): BootLedger {
   return BootLedger.open(directory, nonce, { disk, clock, onError });
 }
 
-describe("a member's own starts", () => {
-  it("are numbered from one, persisted before they are published, and list earlier ones", () => {
+describe("a member's start counter", () => {
+  it("counts from one, is persisted before use, and lists the earlier starts", () => {
     let disk = empty();
     const nonces: number[] = [];
     for (let count = 1; count <= bootNoncesMax + 3; count += 1) {
@@ -42,7 +42,7 @@ describe("a member's own starts", () => {
     }
   });
 
-  it("never reuse a published number after a power cut at any disk call", () => {
+  it("never reuses a published number after a power cut at any disk call", () => {
     const whole = empty();
     open(whole);
     const before = whole.mutations;
@@ -59,7 +59,7 @@ describe("a member's own starts", () => {
     }
   });
 
-  it("fail if the file with the start count is damaged at any byte", () => {
+  it("fails to load if any byte of its file is damaged", () => {
     const disk = empty();
     open(disk);
     const { byteLength } = disk.bytesOf(boots);
@@ -76,23 +76,23 @@ describe("a member's own starts", () => {
   });
 });
 
-describe("a peer's start", () => {
+describe("the check of a peer's start count", () => {
   it.each([
-    ["the first that is seen", [[5, 1]], true],
-    ["the same once more: a connection that broke", [[5, 1], [5, 1]], true], // prettier-ignore
-    ["the next one", [[5, 1], [6, 2, 1]], true], // prettier-ignore
-    ["one after some that were not seen", [[5, 1], [8, 4, 3, 2, 1]], true], // prettier-ignore
-    ["one so late that it does not name the one that was seen", [[5, 1], [9, 4, 3]], true], // prettier-ignore
-    ["a lower one", [[5, 1], [4, 2]], false], // prettier-ignore
-    ["a lower one of the same number in between", [[5, 1], [6, 2, 1], [5, 1]], false], // prettier-ignore
-    ["an equal one of another process", [[5, 1], [5, 2]], false], // prettier-ignore
-    ["a higher one of an older copy that was refused before", [[5, 1], [5, 2], [6, 3, 2]], false], // prettier-ignore
-    ["a much higher one of an older copy that no peer has seen", [[5, 1], [8, 6, 5, 4, 3]], false], // prettier-ignore
-    ["the highest known one, after a hello its last process had under way", [[5, 1], [6, 2, 1], [5, 1], [6, 2, 1]], true], // prettier-ignore
-    ["the next one, after a hello its last process had under way", [[5, 1], [6, 2, 1], [5, 1], [7, 3, 2, 1]], true], // prettier-ignore
-    ["one that does not count", [[5, 1], [0, 2]], true], // prettier-ignore
-    ["one that counts after some that did not", [[0, 1], [1, 2]], true], // prettier-ignore
-  ] as const)("is admitted unless it comes from an older copy: %s", async (_, starts, admitted) => {
+    ["admits a peer that connects for the first time", [[5, 1]], true],
+    ["admits the same process when it reconnects", [[5, 1], [5, 1]], true], // prettier-ignore
+    ["admits the next count", [[5, 1], [6, 2, 1]], true], // prettier-ignore
+    ["admits a count that skips unseen starts", [[5, 1], [8, 4, 3, 2, 1]], true], // prettier-ignore
+    ["admits a count too high for its history to include the last seen start", [[5, 1], [9, 4, 3]], true], // prettier-ignore
+    ["rejects a lower count", [[5, 1], [4, 2]], false], // prettier-ignore
+    ["rejects an earlier process after a later one has connected", [[5, 1], [6, 2, 1], [5, 1]], false], // prettier-ignore
+    ["rejects the same count from a different process", [[5, 1], [5, 2]], false], // prettier-ignore
+    ["rejects a higher count from an old disk copy that was rejected before", [[5, 1], [5, 2], [6, 3, 2]], false], // prettier-ignore
+    ["rejects a higher count whose history lacks the last seen start", [[5, 1], [8, 6, 5, 4, 3]], false], // prettier-ignore
+    ["admits the current process after a delayed handshake of the previous one", [[5, 1], [6, 2, 1], [5, 1], [6, 2, 1]], true], // prettier-ignore
+    ["admits the next count after a delayed handshake of an earlier process", [[5, 1], [6, 2, 1], [5, 1], [7, 3, 2, 1]], true], // prettier-ignore
+    ["admits a peer that sends no count (0)", [[5, 1], [0, 2]], true], // prettier-ignore
+    ["admits a first count from a peer that sent none before", [[0, 1], [1, 2]], true], // prettier-ignore
+  ] as const)("%s", async (_, starts, admitted) => {
     const disk = empty();
     const ledger = open(disk);
     const judged = starts.map(([count, ...nonces]) => ledger.admits(8, { count, nonces }));
@@ -112,14 +112,14 @@ describe("a peer's start", () => {
     expect(errors).toEqual([]);
   });
 
-  it("is compared only with earlier starts of the same peer", () => {
+  it("compares only with earlier starts of the same peer", () => {
     const ledger = open(empty());
     expect(ledger.admits(8, { count: 5, nonces: [1] })).toBe(true);
     expect(ledger.admits(9, { count: 1, nonces: [2] })).toBe(true);
     expect(ledger.admits(9, { count: 0, nonces: [2] })).toBe(true);
   });
 
-  it("is remembered for a bounded number of members, the latest ones", async () => {
+  it("remembers a limited number of peers, and keeps the most recent", async () => {
     const disk = empty();
     const ledger = open(disk);
     for (let member = 1; member <= bootPeersMax + 1; member += 1) {
@@ -131,7 +131,7 @@ describe("a peer's start", () => {
     expect(next.admits(bootPeersMax + 1, { count: 1, nonces: [2] })).toBe(false);
   });
 
-  it("that cannot be recorded on disk ends the process with status 75", async () => {
+  it("exits with status 75 if the count cannot be recorded on disk", async () => {
     const disk = empty();
     const ledger = open(disk);
     disk.failure = { mutation: disk.mutations + 2, code: "EIO" };

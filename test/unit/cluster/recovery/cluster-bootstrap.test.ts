@@ -70,17 +70,17 @@ const otherServices: readonly ProbedAddress[] = [
   { address: "b:1", response: undefined },
 ];
 
-describe("one probe round of a member that is configured to join", () => {
+describe("bootstrap of a member that is configured to join", () => {
   const joiner = { ...self, joining: true };
   const bootstrapRecord = formationOf(7, 8, 9);
   const theirs = { bootstrapRecord, members: [current("voter", 7)] };
   const other = { ...current("voter", 7), nodeId: "m7", address: "b:1" };
 
   it.each([
-    ["newer masters of the peers' cluster", "theirs", 9, "adopt"],
-    ["older masters of the peers' cluster", "theirs", 2, "wait"],
-    ["masters of another cluster", "another", 9, "wait"],
-  ])("joins or waits after %s have added the member", (_, clusterUuid, logTerm, kind) => {
+    ["joins if masters of its peers' cluster with a newer term", "theirs", 9, "adopt"],
+    ["waits if masters of its peers' cluster with an older term", "theirs", 2, "wait"],
+    ["waits if masters of another cluster", "another", 9, "wait"],
+  ])("%s have added it", (_, clusterUuid, logTerm, kind) => {
     const lineage = { incarnationId: 0, firstTerm: 0, logTerm: 5 };
     const peer = answer(7, { bootstrapRecord, members: [other], lineage });
     const adding = answer(20, {
@@ -93,14 +93,14 @@ describe("one probe round of a member that is configured to join", () => {
   });
 
   it.each([
-    ["nobody answers", probes(undefined, undefined), "no member of a cluster responds at a:1, b:1"],
+    ["no peer responds", probes(undefined, undefined), "no member of a cluster responds at a:1, b:1"],
     [
       "all peers are former members",
       probes(undefined),
       "list a current member of the cluster in peers",
     ],
-    ["a peer is an API port", otherServices, "wrong ports in peers: a:1 is a gRPC port"],
-    ["others wait, too", probes(answer(2), answer(3)), "no member of a cluster responds"],
+    ["a peer address is a gRPC port", otherServices, "wrong ports in peers: a:1 is a gRPC port"],
+    ["the peers are also waiting for a cluster", probes(answer(2), answer(3)), "no member of a cluster responds"],
     [
       "it was not added",
       probes(answer(7, { bootstrapRecord, members: [other] }), undefined),
@@ -145,21 +145,21 @@ describe("one probe round of a member that is configured to join", () => {
 
   it.each([
     [
-      "a removed id",
+      "its ID was removed from the cluster",
       { bootstrapRecord, removed: [1] },
       joiner,
       79,
       "was removed from cluster theirs",
     ],
     [
-      "another cluster",
+      "it belongs to another cluster",
       theirs,
       { ...joiner, clusterUuid: "ours" },
       79,
       "but this member belongs to ours",
     ],
-    ["not told to join", theirs, self, 79, "start it with --join"],
-  ])("refuses to join: %s", (...row) => {
+    ["--join is missing", theirs, self, 79, "start it with --join"],
+  ])("exits with status 79 if %s", (...row) => {
     const [, more, seeker, exit, text] = row;
     const step = decideBootstrap(probes(answer(7, more)), seeker);
     expect(step).toMatchObject({ kind: "refuse", exit });
@@ -173,10 +173,10 @@ describe("one probe round of a member that is configured to join", () => {
   });
 });
 
-describe("one round of probes", () => {
+describe("bootstrap after probing the peers", () => {
   const former = { memberId: 9, reason: "revival" };
   const all = probes(answer(1), answer(2), answer(3));
-  it("the lowest ID creates the cluster if all peers agree and none has a cluster", () => {
+  it("creates the cluster on the lowest ID if all peers agree and none has a cluster", () => {
     const [newest, newer] = [answer(1, { featureVersion: 9 }), answer(3, { featureVersion: 8 })];
     const step = decideBootstrap(probes(newest, newer, answer(2, { featureVersion: 7 })), self);
     expect(step).toEqual({
@@ -190,31 +190,31 @@ describe("one round of probes", () => {
     });
   });
 
-  it("a member that does not have the lowest ID waits for the founder", () => {
+  it("waits for the founder if this member does not have the lowest ID", () => {
     const step = decideBootstrap(all, { ...self, nonce: 102, memberId: 2 });
     expect(step).toEqual({ kind: "wait", why: "m1 will create the cluster" });
   });
 
   it.each([
-    ["one address is silent", probes(answer(1), undefined, answer(3)), "no response from b:1"],
+    ["one peer does not respond", probes(answer(1), undefined, answer(3)), "no response from b:1"],
     [
-      "a peer is an API port",
+      "a peer address is a gRPC port",
       otherServices,
       "wrong ports in peers: a:1 is a gRPC port; list Raft ports instead (raft_port); " +
         "no response from b:1",
     ],
-    ["all are silent", probes(undefined, undefined, undefined), "no response from a:1, b:1, c:1"],
+    ["no peer responds", probes(undefined, undefined, undefined), "no response from a:1, b:1, c:1"],
     [
-      "another list of peers",
+      "a peer has a different list of peers",
       probes(answer(1), answer(2, { peers: ["a:1", "b:1"] }), answer(3)),
       "b:1 has different peers: a:1,b:1; here: a:1,b:1,c:1",
     ],
     [
-      "one that was in a cluster, and must restart or rejoin it",
+      "a peer belongs to an existing cluster",
       probes(answer(1), answer(2, { joining: true, replaces: former }), answer(3)),
       "b:1 belongs to an existing cluster: start this member with --join",
     ],
-  ])("waits: %s", (_, probed, why) => {
+  ])("waits and gives the reason if %s", (_, probed, why) => {
     expect(decideBootstrap(probed, self)).toEqual({ kind: "wait", why });
   });
 
@@ -246,7 +246,7 @@ describe("one round of probes", () => {
     expect(decideBootstrap(probes(answer(1), different, answer(3)), self).kind).toBe("found");
   });
 
-  it("a joining member does not create the cluster, but is listed among the founders", () => {
+  it("lists a joining member among the founders, but does not let it create the cluster", () => {
     const seeker = { ...self, nonce: 102, memberId: 2 };
     const step = decideBootstrap(
       probes(answer(1, { joining: true }), answer(2), answer(3)),
@@ -317,19 +317,19 @@ describe("one round of probes", () => {
     members: [current("voter", 2)],
   });
 
-  it("adopts a cluster that knows this member, though others are silent", () => {
+  it("joins a cluster that lists this member, even if other peers do not respond", () => {
     const bootstrapRecord = formationOf(1, 2, 3);
     const probed = probes(undefined, answer(2, { bootstrapRecord }), undefined);
     expect(decideBootstrap(probed, self)).toEqual({ kind: "adopt", bootstrapRecord });
   });
 
   it.each([
-    ["one other", probes(answer(1), running, answer(3))],
+    ["all peers respond", probes(answer(1), running, answer(3))],
     [
-      "one other, the rest silent",
+      "only one peer responds",
       probes(undefined, undefined, { ...running, bootstrapRecord: formationOf(2), removed: [9] }),
     ],
-  ])("refuses a cluster that does not know this member: %s", (_, probed) => {
+  ])("refuses a cluster that does not list this member, if %s", (_, probed) => {
     const step = decideBootstrap(probed, self);
     expect(step).toMatchObject({ kind: "refuse" });
     expect(step.kind === "refuse" && step.text).toContain("member replace");
@@ -337,9 +337,9 @@ describe("one round of probes", () => {
   });
 
   it.each([
-    ["names the founders alone", [current("voter", 7)]],
-    ["names nobody yet", []],
-  ])("is not rejected based on a member that has just joined and %s", (_, members) => {
+    ["lists only the founders", [current("voter", 7)]],
+    ["lists no members yet", []],
+  ])("waits instead of failing if a peer has just joined and %s", (_, members) => {
     for (const bootstrapRecord of [formationOf(7), formationOf(7, 8, 9)]) {
       const probed = probes(undefined, answer(2, { bootstrapRecord, members }), undefined);
       expect(decideBootstrap(probed, self)).toEqual({
@@ -380,7 +380,7 @@ describe("one round of probes", () => {
     }
   });
 
-  it("names the peers of different clusters", () => {
+  it("lists the peers in the error if they belong to different clusters", () => {
     const mine = answer(2, { bootstrapRecord: formationOf(1, 2, 3) });
     const other = answer(7, { bootstrapRecord: { ...formationOf(7), clusterUuid: "another" } });
     const step = decideBootstrap(probes(undefined, mine, other), self);
@@ -389,7 +389,7 @@ describe("one round of probes", () => {
     });
   });
 
-  it("names processes that run on copies of one directory", () => {
+  it("reports peers that run on copies of the same data directory", () => {
     const copy = { ...answer(1), nonce: 5 };
     const step = decideBootstrap(probes(answer(1), copy, answer(3)), self);
     const text = "a:1 and b:1 run on copies of one data directory";
@@ -417,17 +417,17 @@ describe("one round of probes", () => {
 
   it.each([
     [
-      "the same member under two addresses",
+      "peers lists one member under two addresses",
       probes(answer(1), answer(1), answer(3)),
       "list each once",
     ],
     [
-      "two members of one name",
+      "two peers have the same node ID",
       probes(answer(1), answer(2, { nodeId: "m3" }), answer(3)),
       "both have node id m3",
     ],
-    ["none of them is this member", probes(answer(4), answer(2), answer(3)), "add its own address"],
-  ])("refuses: %s", (_, probed, words) => {
+    ["peers does not include this member", probes(answer(4), answer(2), answer(3)), "add its own address"],
+  ])("fails if %s", (_, probed, words) => {
     const step = decideBootstrap(probed, self);
     expect(step.kind === "refuse" && step.text).toContain(words);
   });

@@ -23,14 +23,14 @@ function start(memberId: number, votersOutgoing: readonly number[]): void {
   compareWithDirectory({ ...directory, membership }, self);
 }
 
-describe("a member with the node ID of another one", () => {
-  it("does not start", () => {
+describe("two members with the same node ID", () => {
+  it("cause an error at startup", () => {
     expect(() => {
       start(4, []);
     }).toThrow("the member at h3:1 already has node ID m3");
   });
 
-  it.each([3, 4])("starts as member %i while one replaces the other", (memberId) => {
+  it.each([3, 4])("are allowed during a replacement (starting member %i)", (memberId) => {
     expect(() => {
       start(memberId, [1, 2, 3]);
     }).not.toThrow();

@@ -38,9 +38,9 @@ function expectCopy(thrown: unknown): void {
 }
 
 it.each([
-  { name: "made while the member was stopped", isOld: false },
-  { name: "that is older than the last start of the member", isOld: true },
-])("a master exits if its directory is a running member's copy $name", async ({ isOld }) => {
+  { name: "an up-to-date copy", isOld: false },
+  { name: "an outdated copy", isOld: true },
+])("a master exits if it starts on $name of a running member's data", async ({ isOld }) => {
   cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
   await write(members, 0, "first");

@@ -137,7 +137,7 @@ describe("opening a data directory", () => {
     expect(take(disk.restart()).boot.count).toBe(2);
   });
 
-  it("that is marked suspect returns the reason and writes nothing", () => {
+  it("returns the reason and writes nothing if the directory is marked suspect", () => {
     const disk = formed();
     writeSuspicion(disk, dataDir, marked);
     const before = disk.mutations;
@@ -145,7 +145,7 @@ describe("opening a data directory", () => {
     expect(disk.mutations).toBe(before);
   });
 
-  it("that is marked suspect fails if there is no peer to heal from", () => {
+  it("fails if the directory is marked suspect and there is no peer to recover from", () => {
     const disk = formed(members.slice(0, 1));
     writeSuspicion(disk, dataDir, marked);
     const before = disk.mutations;
@@ -155,7 +155,7 @@ describe("opening a data directory", () => {
     expect(disk.mutations).toBe(before);
   });
 
-  it("with a damaged start count resets the count if the member has no peers", () => {
+  it("resets a damaged start count if the member has no peers", () => {
     const disk = formed(members.slice(0, 1));
     const alone = { ...options, peers: [] };
     take(disk, alone);
@@ -165,7 +165,7 @@ describe("opening a data directory", () => {
     expect(take(disk, alone).boot.count).toBe(2);
   });
 
-  it("with a start count in a newer format fails, but does not mark it suspect", () => {
+  it("fails on a start count in a newer format, without marking the directory suspect", () => {
     const disk = formed();
     take(disk);
     const boots = disk.bytesOf(paths.boots);
@@ -179,7 +179,7 @@ describe("opening a data directory", () => {
     expect(take(disk).boot.count).toBe(2);
   });
 
-  it("with a damaged start count marks it suspect, even after a crash at any point", () => {
+  it("marks the directory suspect if the start count is damaged, despite any crash", () => {
     const harmed = (): MemoryDisk => {
       const disk = formed();
       take(disk);
@@ -202,7 +202,7 @@ describe("opening a data directory", () => {
     }
   });
 
-  it("with a damaged start count succeeds if a revival or restore is pending", () => {
+  it("resets a damaged start count if a revival or restore is pending", () => {
     const disk = new MemoryDisk();
     disk.makeDirectory(dataDir);
     writeIdentity(disk, dataDir, { memberId: 9, nodeId: "m1", createdMs: 0, revives: "old" });
@@ -211,7 +211,7 @@ describe("opening a data directory", () => {
     expect(take(disk)).toMatchObject({ suspicion: undefined, boot: { count: 1 } });
   });
 
-  it("does not mark it suspect for failures other than a suspect log tail", () => {
+  it("does not mark the directory suspect for failures other than a suspect log tail", () => {
     const disk = formed();
     const taken = take(disk);
     const other = new FatalError(exitCode.dataRefused, "a flipped byte", { decision: "refuse" });
@@ -221,7 +221,7 @@ describe("opening a data directory", () => {
   });
 });
 
-describe("healing a data directory", () => {
+describe("resetting a suspect data directory", () => {
   it("leaves either the untrusted old identity or the new one after any crash", async () => {
     const harmed = (): MemoryDisk => {
       const disk = formed();
@@ -266,7 +266,7 @@ describe("healing a data directory", () => {
     expect(Math.min(found.old, found.reborn)).toBeGreaterThan(0);
   });
 
-  it("twice before rejoining still replaces the original member ID", async () => {
+  it("replaces the original member ID even if it is reset twice before rejoining", async () => {
     const disk = formed();
     writeSuspicion(disk, dataDir, marked);
     await heal(disk, take(disk));

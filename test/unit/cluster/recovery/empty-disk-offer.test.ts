@@ -4,11 +4,11 @@ import { expect, it, onTestFinished } from "vitest";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
 it.each([
-  [11, true],
-  [8, false],
+  ["accepts", 11, true],
+  ["rejects", 8, false],
 ])(
-  "a new cluster accepts masters with empty disks only if its founders support that: version %i",
-  async (featureVersion, isOffered) => {
+  "a new cluster %s masters with empty disks if its founders have feature version %i",
+  async (_, featureVersion, isOffered) => {
     const members = SimCluster.prepared({ size: 3 });
     onTestFinished(() => members.close());
     for (const at of members.members) await members.restart(at, { featureVersion });

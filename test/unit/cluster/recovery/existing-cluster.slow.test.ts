@@ -107,7 +107,7 @@ function passed({ clock }: SimCluster, ms: number): Promise<void> {
   });
 }
 
-describe("founders with empty disks that do not list the remaining member", () => {
+describe("two wiped masters whose peers omit the third member", () => {
   it.each(Object.entries(slowStarts))("form no cluster while that member %s", async (_, start) => {
     cluster = await SimCluster.formed({ size: 3 });
     const members = cluster;

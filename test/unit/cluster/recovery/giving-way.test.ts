@@ -49,8 +49,8 @@ async function areOne(members: SimCluster, gaveWay: readonly number[]): Promise<
   expect(events.map(({ at }) => Number(at)).sort()).toEqual(gaveWay);
 }
 
-describe("an empty cluster of one", () => {
-  it("yields to founders that list its member, which joins them under a new id", async () => {
+describe("an empty single-member cluster", () => {
+  it("is discarded if founders list its member, which then joins them under a new ID", async () => {
     const members = prepared();
     const former = await foundsAlone(members, 0);
     for (const at of [1, 2]) await members.restart(at);
@@ -61,7 +61,7 @@ describe("an empty cluster of one", () => {
     ]);
   });
 
-  it("yields as soon as its member is started with peers", async () => {
+  it("is discarded as soon as its member is started with peers", async () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.stop(0);
@@ -77,7 +77,7 @@ describe("an empty cluster of one", () => {
     await areOne(members, [0, 1, 2]);
   });
 
-  it("does not yield while one of the founders that list its member is absent", async () => {
+  it("is kept while one of the founders that list its member is down", async () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.restart(1);
@@ -86,7 +86,7 @@ describe("an empty cluster of one", () => {
     expect(members.member(1).waitsBecause).toContain("no response from 10.0.0.3:9300");
   });
 
-  it("is not created again after yielding if peers is removed from the configuration", async () => {
+  it("is not recreated after it was discarded, even if the peers setting is removed", async () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.stop(0);
@@ -100,7 +100,7 @@ describe("an empty cluster of one", () => {
     await areOne(members, [0]);
   });
 
-  it("yields to a cluster that its member is configured to join", async () => {
+  it("is discarded if its member is configured to join another cluster", async () => {
     const members = prepared();
     const peers = [members.addressOf(0), members.addressOf(1)];
     for (const at of [0, 1]) await members.restart(at, { peers });
@@ -115,8 +115,8 @@ describe("an empty cluster of one", () => {
   });
 });
 
-describe("a cluster of one with data", () => {
-  it.each(["is called", "is started with peers"])("is kept if its member %s", async (how) => {
+describe("a single-member cluster with data", () => {
+  it.each(["is probed by founders", "is started with peers"])("is kept if its member %s", async (how) => {
     const members = prepared();
     const id = await foundsAlone(members, 0);
     await write(members, "kept");

@@ -46,8 +46,8 @@ function silent(address: string): ProbedAddress {
   return { address, response: undefined };
 }
 
-describe("a member that is not trusted", () => {
-  it("heals from a leader of its cluster that knows it and has a majority", () => {
+describe("a member with suspect data", () => {
+  it("recovers from a leader of its cluster that lists it and has a majority", () => {
     const probed = [at("m3:1"), at("m2:1", { leaderEpoch: 4 })];
     const addresses = ["m1:1", "m2:1", "m3:1"];
     const processes = [102, 103];
@@ -64,21 +64,21 @@ describe("a member that is not trusted", () => {
     ["does not respond", [leader, silent("m3:1")]],
     ["is starting, or damaged too", [leader, at("m3:1", { members: [] })]],
     [
-      "has another cluster",
+      "belongs to another cluster",
       [leader, at("m3:1", { bootstrapRecord: { clusterUuid: "d", members } })],
     ],
-    ["is a new process in its place", [leader, at("m3:1", { memberId: 9 })]],
-    ["is this member", [leader, at("m1:1")]],
-    ["is the leader, at another address", [leader, { ...leader, address: "master-2:1" }]],
+    ["answers with an unknown member ID", [leader, at("m3:1", { memberId: 9 })]],
+    ["turns out to be this member itself", [leader, at("m1:1")]],
+    ["turns out to be the leader at another address", [leader, { ...leader, address: "master-2:1" }]],
     ["is a learner", [at("m2:1", { leaderEpoch: 4, members: withLearner }), at("m3:1")]],
-  ])("does not rely on a leader if the other member %s", (_, probed) => {
+  ])("waits despite a leader if the third member %s", (_, probed) => {
     const step = decideHealing(probed, old);
     expect(step.kind === "wait" && step.why).toMatch(
       /is the leader, but 1 more voter with intact data must respond/,
     );
   });
 
-  it("needs the same majority in two rounds, also at addresses that it did not know", async () => {
+  it("requires the same majority in two probe rounds, including new addresses", async () => {
     const clock = new VirtualClock();
     let roundsCount = 0;
     const probe = (address: string): Promise<PeerProbeResponse> => {
@@ -126,27 +126,27 @@ describe("a member that is not trusted", () => {
 
   it.each([
     [
-      "nobody answers",
+      "no peer responds",
       [silent("m2:1"), silent("m3:1")],
       /no member .* no response from m2:1, m3:1/,
     ],
     [
-      "nobody leads",
+      "there is no leader",
       [at("m2:1"), silent("m3:1")],
       /m2:1 responded, but none is the leader; .*m3:1/,
     ],
     [
-      "another cluster's leader answers",
+      "only the leader of another cluster responds",
       [at("m2:1", { leaderEpoch: 4, bootstrapRecord: { clusterUuid: "d", members } })],
       /no member of its cluster/,
     ],
     [
-      "a member without a cluster answers",
+      "only a member without a cluster responds",
       [at("m2:1", { leaderEpoch: 4, bootstrapRecord: undefined })],
       /no member of its cluster/,
     ],
     [
-      "the leader has not applied yet that it is a member",
+      "the leader does not list this member yet",
       [at("m2:1", { leaderEpoch: 4, members: [] })],
       /the leader at m2:1 does not list this member.*--join/,
     ],

@@ -33,13 +33,13 @@ function watchOfFirst(): IncarnationWatch {
   });
 }
 
-it("a member ignores its own probe from before it received the revived log", () => {
+it("a member does not report itself as an old master because of its own stale probe", () => {
   const watch = watchOfFirst();
   expect(watch.meet(master(1, before))).toBeUndefined();
   expect(watch.oldMasters()).toEqual([]);
 });
 
-it("a member is reported as an old master only until it has the revived log", () => {
+it("a master from before a revival is reported only until it has the new cluster's log", () => {
   const watch = watchOfFirst();
   watch.meet(master(2, before));
   expect(watch.oldMasters()).toMatchObject([{ nodeId: "m2" }]);

@@ -46,7 +46,7 @@ function acknowledges(at: number): Promise<boolean> {
   );
 }
 
-describe("two revivals from different disks", { timeout: 60_000 }, () => {
+describe("running cluster revive on two different masters", { timeout: 60_000 }, () => {
   async function reviveTwice(wallOffsetMs: number): Promise<void> {
     await formAndStop();
     await revive(0);
@@ -61,7 +61,7 @@ describe("two revivals from different disks", { timeout: 60_000 }, () => {
     for (const at of [0, 2]) await members.restart(at);
   }
 
-  it("converge on the second revival, which the members of the first then join", async () => {
+  it("ends with all members in the cluster that was revived later", async () => {
     await reviveTwice(0);
     await untilAllVote(members);
     for (const at of members.members) {
@@ -70,7 +70,7 @@ describe("two revivals from different disks", { timeout: 60_000 }, () => {
     expect(readdirSync(members.paths(2).setAside)).toHaveLength(2);
   });
 
-  it("converge on the first revival if a wrong clock has reversed their order", async () => {
+  it("ends in the cluster that was revived first if a wrong clock reverses the order", async () => {
     await reviveTwice(-3_600_000);
     await untilAllVote(members);
     for (const at of members.members) {
@@ -80,7 +80,7 @@ describe("two revivals from different disks", { timeout: 60_000 }, () => {
   });
 });
 
-describe("an old majority that runs during a revival", { timeout: 60_000 }, () => {
+describe("an old majority that still runs during cluster revive", { timeout: 60_000 }, () => {
   async function split(size: number): Promise<void> {
     await formAndStop(size);
     await revive(0);
@@ -89,7 +89,7 @@ describe("an old majority that runs during a revival", { timeout: 60_000 }, () =
     await write(members, await members.leader(members.others(0)), "old-side");
   }
 
-  it("stops at the first contact, is reported, and rejoins without a restart", async () => {
+  it("stops serving at the first contact with the new cluster, and then joins it", async () => {
     await split(3);
     members.network.heal();
     const oldMasters = (): readonly unknown[] => members.status(0).selfCheck.oldMasters ?? [];
@@ -141,7 +141,7 @@ describe("an old majority that runs during a revival", { timeout: 60_000 }, () =
   });
 });
 
-describe("a revival during the replacement of its member", { timeout: 60_000 }, () => {
+describe("cluster revive on a member that is being replaced", { timeout: 60_000 }, () => {
   it("drops the learner that has the same name", async () => {
     members = await SimCluster.formed({ size: 1 });
     await write(members, 0, "first");
@@ -156,8 +156,8 @@ describe("a revival during the replacement of its member", { timeout: 60_000 }, 
   });
 });
 
-describe("a survivor of a revival", { timeout: 60_000 }, () => {
-  it("is superseded even if it was added and has received no entry", async () => {
+describe("a master from before cluster revive", { timeout: 60_000 }, () => {
+  it("rejoins under a new ID even if it had never received a log entry", async () => {
     members = await SimCluster.formed({ size: 1 });
     await write(members, 0, "first");
     members.network.drops = () => true;
@@ -174,7 +174,7 @@ describe("a survivor of a revival", { timeout: 60_000 }, () => {
     expect(members.idOf(1)).not.toBe(memberId);
   });
 
-  it("rejoins from another address", async () => {
+  it("rejoins even if its address has changed", async () => {
     await formAndStop();
     await revive(0);
     const peerAddress = members.addressOf(7);

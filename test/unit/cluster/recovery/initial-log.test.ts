@@ -8,7 +8,7 @@ import { openLog } from "../../../../src/storage/wal/recovery.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";
 
 describe("the log of a revival, a restore or a takeover", () => {
-  it("starts at its snapshot before the first start, so that a lost snapshot is noticed", async () => {
+  it("begins at the snapshot's position, so that a lost snapshot is noticed", async () => {
     const disk = new MemoryDisk();
     const paths = dataPaths("/data");
     const identity = { memberId: 1, clusterUuid: "c" };

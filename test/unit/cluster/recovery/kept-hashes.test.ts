@@ -9,7 +9,7 @@ import {
 it.each([
   { entryBytes: 500, reportedLogIndex: 1 },
   { entryBytes: 500_000, reportedLogIndex: 100 },
-])("keeps hashes back to position $reportedLogIndex with $entryBytes-byte entries", (one) => {
+])("after 100 entries of $entryBytes bytes, the oldest kept hash is at $reportedLogIndex", (one) => {
   const hashes = new StateHashes(1);
   for (let logIndex = 1; logIndex <= 100; logIndex += 1) {
     const changesCount = weightOfChanges(one.entryBytes, [{ kind: "settings" }]);

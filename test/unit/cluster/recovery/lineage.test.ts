@@ -17,7 +17,7 @@ function recorded(id: number, firstTerm: number, logTerm = firstTerm): Lineage {
 }
 
 describe("the first term of a revived cluster", () => {
-  it.each([0, nowMs - 1e10, nowMs, nowMs + 1e10, 9e15])("is the highest at time %i", (wallMs) => {
+  it.each([0, nowMs - 1e10, nowMs, nowMs + 1e10, 9e15])("exceeds all known terms if the clock reads %i ms", (wallMs) => {
     for (const highestKnown of [0, 5, 1e9 + 7, nowMs * 1000]) {
       const first = firstNumberOf({ highestKnown, wallMs, random: draw() });
       expect(Number.isSafeInteger(first + 1e15)).toBe(true);
@@ -46,26 +46,26 @@ describe("the first term of a revived cluster", () => {
   });
 });
 
-describe("the order of lineages", () => {
+describe("isOlderLineage", () => {
   const first = nowMs * 1000;
 
   it.each([
-    ["the original cluster and a revival", lineageOf(undefined, 7), recorded(5, first)],
-    ["two revivals", recorded(9, first, first + 50), recorded(5, first + 1)],
-    ["two revivals with the same term", recorded(5, first), recorded(9, first)],
-    ["a revival by an older release", lineageOf(undefined, 7), lineageOf(undefined, 1e9 + 5)],
+    ["the original cluster before a revived cluster", lineageOf(undefined, 7), recorded(5, first)],
+    ["two revivals by their first term", recorded(9, first, first + 50), recorded(5, first + 1)],
+    ["two revivals with the same term by their ID", recorded(5, first), recorded(9, first)],
+    ["the original cluster before a revival by an older release", lineageOf(undefined, 7), lineageOf(undefined, 1e9 + 5)],
     [
-      "a revival and a later one without a record",
+      "a recorded revival before a later, unrecorded revival",
       recorded(5, first),
       lineageOf(undefined, first + 1e7),
     ],
-  ])("is the same on both sides for %s", (_, older, newer) => {
+  ])("orders %s", (_, older, newer) => {
     expect([isOlderLineage(older, newer), isOlderLineage(newer, older)]).toEqual([true, false]);
   });
 
   it.each([
     ["members in different terms", lineageOf(undefined, 1), lineageOf(undefined, 5000)],
-    ["members of one incarnation", recorded(5, first, 0), recorded(5, first, first + 1e9)],
+    ["members of the same revived cluster", recorded(5, first, 0), recorded(5, first, first + 1e9)],
     [
       "a member that joined with an older release",
       recorded(5, first),

@@ -17,9 +17,9 @@ afterEach(async () => {
 
 describe("a member without its log", () => {
   it.each([
-    ["emptied, with all that would tell", ["wal", "state", "snapshots"] as const],
-    ["gone alone", ["wal"] as const],
-  ])("exits with status 79 and creates no new log if the log is %s", async (_, parts) => {
+    ["the log, state store and snapshots are gone", ["wal", "state", "snapshots"] as const],
+    ["only the log is gone", ["wal"] as const],
+  ])("exits with status 79 and creates no new log if %s", async (_, parts) => {
     const members = await SimCluster.formed({ size: 3 });
     cluster = members;
     const leader = await members.leader();

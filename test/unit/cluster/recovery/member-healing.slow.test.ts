@@ -115,7 +115,7 @@ describe("a member with a suspect log tail", () => {
   });
 
   it.each([false, true])(
-    "heals when its last acknowledged batch is damaged, its machine restarted or not",
+    "recovers if its last acknowledged batch is damaged (after a reboot: %s)",
     async (isRestarted) => {
       const members = await formed();
       await members.agreement();
@@ -129,7 +129,7 @@ describe("a member with a suspect log tail", () => {
     },
   );
 
-  it("heals although its peers know it by a host name that it does not know", async () => {
+  it("recovers even if its peers use a host name for it that it has not configured", async () => {
     const members = await formed({ named: true });
     const oldId = members.idOf(1);
     await members.stop(1);
@@ -164,10 +164,10 @@ describe("a member with a suspect log tail", () => {
   });
 
   it.each([
-    { named: false, harm: damageTail },
-    { named: true, harm: damageTail },
-    { named: false, harm: damageLastBatch },
-  ])("exits with status 79 and keeps its files if it is alone", async ({ named, harm }) => {
+    { what: "tail", named: false, harm: damageTail },
+    { what: "tail (with host names)", named: true, harm: damageTail },
+    { what: "last batch", named: false, harm: damageLastBatch },
+  ])("exits with status 79, files intact, as sole member with a damaged $what", async ({ named, harm }) => {
     const members = await formed({ size: 1, named });
     await members.stop(0);
     harm(members.paths(0));
@@ -181,7 +181,7 @@ describe("a member with a suspect log tail", () => {
     expect(readSuspicion(createDisk(), members.paths(0).directory)).toBeUndefined();
   });
 
-  it("that was the only founder heals from members that were added later", async () => {
+  it("recovers from members that were added later if it was the only founder", async () => {
     const members = await formed({ size: 1 });
     const oldId = members.idOf(0);
     for (const at of [1, 2]) {
@@ -203,7 +203,7 @@ describe("a member with a suspect log tail", () => {
     await members.agreement([0, 1, 2]);
   });
 
-  it("resumes healing at the next start if it is stopped at any stage", async () => {
+  it("resumes its recovery at the next start if it is stopped at any step", async () => {
     const members = await formed();
     const oldId = members.idOf(2);
     await members.stop(2);
@@ -223,7 +223,7 @@ describe("a member with a suspect log tail", () => {
 });
 
 describe("members that are damaged one after another", () => {
-  it("heal during writes, including the leader, and lose no acknowledged write", async () => {
+  it("all recover during writes, even the leader, and lose no acknowledged write", async () => {
     const members = await formed({ seed: 7 });
     const written = new Set<string>();
     const keepWriting = async (at: number, name: string): Promise<void> => {
@@ -257,7 +257,7 @@ describe("members that are damaged one after another", () => {
   });
 });
 
-describe("a data directory that is an older copy of itself", () => {
+describe("a member that starts on an old copy of its data directory", () => {
   it("is detected by a peer, stops answering, and rejoins with a new identity", async () => {
     const members = await formed();
     await members.stop(1);
@@ -310,7 +310,7 @@ describe("a data directory that is an older copy of itself", () => {
     await comesBack(members, 1, oldId);
   });
 
-  it("is also assumed if the start count is damaged, and the member heals", async () => {
+  it("rejoins with a new identity if its start count is damaged", async () => {
     const members = await formed();
     const oldId = members.idOf(1);
     await members.stop(1);
@@ -320,7 +320,7 @@ describe("a data directory that is an older copy of itself", () => {
     expect(setAside(members, 1)[0]).toMatch(/boots-damaged$/);
   });
 
-  it("causes exit status 79 if the suspect marker cannot be written", async () => {
+  it("exits with status 79 if the suspect marker cannot be written", async () => {
     const members = await formed();
     const { suspect } = members.paths(2);
     mkdirSync(`${suspect}.tmp`);
@@ -331,7 +331,7 @@ describe("a data directory that is an older copy of itself", () => {
   });
 });
 
-describe("a state that does not match the log", () => {
+describe("a diverged state hash", () => {
   async function alter(members: SimCluster, at: number): Promise<void> {
     await members.stop(at);
     await alterStoredState(members.paths(at), indexCreate("from-nowhere"));
@@ -339,7 +339,7 @@ describe("a state that does not match the log", () => {
     await members.settle(members.joined(at));
   }
 
-  it("is noticed on a follower, which stops serving at once and heals", async () => {
+  it("is detected on a follower, which stops serving at once and recovers", async () => {
     const members = await formed();
     const leader = await members.leader();
     const at = members.others(leader)[0] ?? 0;
@@ -399,7 +399,7 @@ describe("a state that does not match the log", () => {
     await comesBack(members, at, oldId);
   });
 
-  it("without a majority on either side is reported, and no member acts on it", async () => {
+  it("is only reported if no hash has a majority", async () => {
     const members = await formed();
     const at = members.others(await members.leader())[0] ?? 0;
     const third = members.others(at).find((one) => !members.plane(one).leader().isSelf) ?? 0;

@@ -17,7 +17,7 @@ function at(term: number, logIndex: number, more: Partial<DurablePosition> = {})
   return { term, vote: 0, logIndex, logTerm: term, commitLogIndex: 0, ...more };
 }
 
-describe("the recorded position of a peer", () => {
+describe("the record of a peer's durable log position", () => {
   const route = { from: 2, to: 1, term: 4 };
   const hints = { hintLogIndex: 0, hintTerm: 0 };
   const acknowledged: Message = {
@@ -41,25 +41,25 @@ describe("the recorded position of a peer", () => {
   }
 
   it.each<[string, Message | DurablePosition, DurablePosition | undefined, boolean]>([
-    ["has all that it reported", at(4, 9), at(4, 9), true],
-    ["lacks a reported entry", at(4, 9), at(4, 8), false],
-    ["lacks an acknowledged entry", acknowledged, at(4, 8), false],
-    ["is in an earlier term", acknowledged, at(3, 20), false],
-    ["has forgotten its vote", voted, at(4, 9), false],
-    ["has kept its vote", voted, at(4, 0, { vote: 1 }), true],
-    ["has a longer log of an earlier leader", at(4, 9), at(4, 12, { logTerm: 3 }), false],
-    ["was truncated by a later leader", at(4, 9), at(5, 6, { logTerm: 2 }), true],
+    ["admits a restarted peer that has all that it reported", at(4, 9), at(4, 9), true],
+    ["rejects a restarted peer that lacks a reported entry", at(4, 9), at(4, 8), false],
+    ["rejects a restarted peer that lacks an acknowledged entry", acknowledged, at(4, 8), false],
+    ["rejects a restarted peer that is in an earlier term", acknowledged, at(3, 20), false],
+    ["rejects a restarted peer that has forgotten its vote", voted, at(4, 9), false],
+    ["admits a restarted peer that has kept its vote", voted, at(4, 0, { vote: 1 }), true],
+    ["rejects a restarted peer that has a longer log of an earlier leader", at(4, 9), at(4, 12, { logTerm: 3 }), false],
+    ["admits a restarted peer that was truncated by a later leader", at(4, 9), at(5, 6, { logTerm: 2 }), true],
     [
-      "was truncated by the current leader",
+      "admits a restarted peer that was truncated by the current leader",
       at(4, 9, { logTerm: 3 }),
       at(4, 6, { logTerm: 2 }),
       true,
     ],
-    ["lacks a committed entry in a later term", at(4, 9, { commitLogIndex: 7 }), at(5, 6), false],
-    ["has only rejected entries", { ...acknowledged, reject: true }, at(4, 2), true],
-    ["has only granted a pre-vote", { ...voted, kind: "preVoteResponse" }, at(3, 2), true],
-    ["runs an older release", at(4, 9), undefined, true],
-  ])("admits or rejects a restarted peer that %s", async (_, proof, start, isAdmitted) => {
+    ["rejects a restarted peer that lacks a committed entry in a later term", at(4, 9, { commitLogIndex: 7 }), at(5, 6), false],
+    ["admits a restarted peer that has only rejected entries", { ...acknowledged, reject: true }, at(4, 2), true],
+    ["admits a restarted peer that has only granted a pre-vote", { ...voted, kind: "preVoteResponse" }, at(3, 2), true],
+    ["admits a restarted peer that runs an older release", at(4, 9), undefined, true],
+  ])("%s", async (_, proof, start, isAdmitted) => {
     const disk = new MemoryDisk();
     const clock = new VirtualClock();
     const ledger = openLedger(disk, clock);
@@ -72,7 +72,7 @@ describe("the recorded position of a peer", () => {
   });
 
   it.each(["ENOSPC", "EMFILE"] as const)(
-    "is written later, and %s does not end the process",
+    "is saved in the background, where %s does not end the process",
     async (code) => {
       const disk = new MemoryDisk();
       const clock = new VirtualClock();
@@ -103,7 +103,7 @@ describe("a follower", { timeout: 60_000 }, () => {
     return { members, a, b, c };
   }
 
-  it("restored from a volume snapshot cannot elect a leader that lacks a write", async () => {
+  it("cannot help elect a leader that lacks a write after a volume snapshot restore", async () => {
     const { members, a, b, c } = await formed();
     await members.pass(3000);
     const reset = copyDirectory(members.paths(b).directory);
@@ -124,7 +124,7 @@ describe("a follower", { timeout: 60_000 }, () => {
     expect(indexNamesAt(members, b)).toEqual(["first", "precious", "second"]);
   });
 
-  it("stops if a leader lacks an entry that is committed here", async () => {
+  it("stops if the leader lacks an entry that this follower has committed", async () => {
     const { members, b, c } = await formed();
     const { term, commitLogIndex: commit } = members.status(b);
     const route = { from: members.idOf(c), to: members.idOf(b), term: term + 1 };
@@ -135,7 +135,7 @@ describe("a follower", { timeout: 60_000 }, () => {
     expect(members.takeFatal()).toMatchObject([{ details: { reason: "log-diverged" } }]);
   });
 
-  it("stops if the leader knows of acknowledged entries that its log lacks", async () => {
+  it("stops if its log lacks entries that it had acknowledged to the leader", async () => {
     const { members, a, b } = await formed();
     const { term, lastLogIndex } = members.status(b);
     const route = { from: members.idOf(a), to: members.idOf(b), term };

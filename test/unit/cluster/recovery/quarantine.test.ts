@@ -71,8 +71,8 @@ function held(successor?: number): Held {
   return one;
 }
 
-describe("a member in quarantine", () => {
-  it("stops serving, marks its directory, stops, and requests a restart", () => {
+describe("a member that finds its own data suspect", () => {
+  it("stops serving, marks its directory as suspect, and requests a restart", () => {
     const one = held(3);
     one.begin(diverged);
     expect(one.done.map((step) => step.split(":")[0])).toEqual([...["begin", "stop", "fatal"]]);
@@ -82,7 +82,7 @@ describe("a member in quarantine", () => {
     expect(one.fatal[0]?.message).toMatch(/\/data .*state-diverged: at 5.*new identity/);
   });
 
-  it("as a leader transfers leadership, and stops once it is a follower", () => {
+  it("transfers leadership first if it is the leader, then stops", () => {
     const one = held(3);
     one.role = "leader";
     one.begin(diverged);
@@ -94,7 +94,7 @@ describe("a member in quarantine", () => {
     expect(one.done.slice(2)).toEqual(["stop", "fatal"]);
   });
 
-  it("as a leader stops at the timeout if the leadership transfer does not finish", () => {
+  it("stops at the timeout if its leadership transfer does not finish", () => {
     const one = held(3);
     one.role = "leader";
     one.begin(diverged);
@@ -102,7 +102,7 @@ describe("a member in quarantine", () => {
     expect(one.done.slice(2)).toEqual(["stop", "fatal"]);
   });
 
-  it("as a leader without a possible successor stops at once", () => {
+  it("stops at once if it is the leader and has no possible successor", () => {
     const one = held();
     one.role = "leader";
     one.begin(diverged);
@@ -116,14 +116,14 @@ describe("a member in quarantine", () => {
     expect(one.done.slice(1)).toEqual(["stop", "fatal"]);
   });
 
-  it("that has not joined yet marks its directory and exits", () => {
+  it("marks its directory and exits if it has not joined yet", () => {
     const one = held();
     one.begin(regressed, false);
     expect(one.done.slice(1)).toEqual(["fatal"]);
     expect(readSuspicion(one.disk, dataDir)).toEqual(regressed);
   });
 
-  it("stops once, for the first suspicion", () => {
+  it("stops only once, with the first reason, if several problems are found", () => {
     const one = held();
     one.begin(diverged);
     one.begin(regressed);

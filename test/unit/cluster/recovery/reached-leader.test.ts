@@ -27,7 +27,7 @@ it("a joining master clears reachedLeaderId once added, even if no state arrives
   expect(members.member(1).reachedLeaderId).toBeUndefined();
 });
 
-it("a master superseded by a revival does not report the leader that once added it", async () => {
+it("a master from before a revival has no reachedLeaderId left from its first join", async () => {
   members = await SimCluster.formed({ size: 1 });
   await write(members, 0, "first");
   await add(1);

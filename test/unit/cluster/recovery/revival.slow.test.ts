@@ -116,7 +116,7 @@ async function allVoteAgain(members: SimCluster, those = members.members): Promi
 
 const timeout = 60_000;
 
-describe("a revival of a path without data", () => {
+describe("cluster revive on a path without data", () => {
   it("says that the directory does not exist, and does not create it", async () => {
     cluster = SimCluster.prepared({ size: 1 });
     const { directory } = cluster.paths(0);
@@ -136,7 +136,7 @@ describe("a revival of a path without data", () => {
   });
 });
 
-describe("a cluster of which most logs have a suspect tail", { timeout }, () => {
+describe("a cluster in which most members have a suspect log tail", { timeout }, () => {
   it("is revived from the intact member, and the others rejoin automatically", async () => {
     const members = await formed();
     await members.agreement();
@@ -189,7 +189,7 @@ describe("a cluster of which most logs have a suspect tail", { timeout }, () => 
     }
   });
 
-  it("is revived from a suspect member, and an intact one with less data rejoins", async () => {
+  it("can be revived from a suspect member; an intact member with less data rejoins", async () => {
     const members = await formed({ snapshot: { entriesCount: 5, logBytes: 2 ** 30 } });
     const trusted = members.idOf(0);
     await members.stop(0);
@@ -205,7 +205,7 @@ describe("a cluster of which most logs have a suspect tail", { timeout }, () => 
     for (const at of members.members) expect(namesAt(members, at)).toHaveLength(13);
   });
 
-  it("sets aside the log of a member that has more entries than the revived one", async () => {
+  it("sets aside a member's log if it is longer than that of the revived member", async () => {
     const members = await formed();
     await members.agreement();
     await members.stop(2);
@@ -230,8 +230,8 @@ describe("a cluster of which most logs have a suspect tail", { timeout }, () => 
   });
 });
 
-describe("a cluster whose data nodes may know later primaries", { timeout }, () => {
-  it("is revived with the state and epoch from the comparison with the data nodes", async () => {
+describe("a cluster whose data nodes may know of newer primaries", { timeout }, () => {
+  it("is revived with the state and epoch that were reconciled with the data nodes", async () => {
     const members = await formed();
     await members.agreement();
     for (const at of members.members) await members.stop(at);
@@ -394,7 +394,10 @@ describe("a member that is prepared for a revival", { timeout }, () => {
     for (const at of members.members) expect(namesAt(members, at)).toEqual(["first", "meanwhile"]);
   });
 
-  it.each(["that", "no"])("keeps empty peers from forming %s cluster", async (named) => {
+  it.each([
+    ["set", "that"],
+    ["not set", "no"],
+  ])("keeps wiped peers from forming a cluster if cluster_uuid is %s", async (_, named) => {
     const members = await formed();
     await nameWithoutSpares(members);
     const clusterUuid = named === "that" ? members.member(0).clusterUuid : undefined;
@@ -428,7 +431,7 @@ describe("a member that is prepared for a revival", { timeout }, () => {
   });
 });
 
-describe("the choice between reviving, waiting and rejoining", () => {
+describe("decideRevival", () => {
   const founders = [1, 2, 3].map((memberId) => ({
     memberId,
     nodeId: `m${String(memberId)}`,
@@ -459,23 +462,23 @@ describe("the choice between reviving, waiting and rejoining", () => {
   const replaces = { memberId: 3, reason: "revival" };
 
   it.each([
-    ["nobody answers", [silent], "begin"],
-    ["fewer than a quorum answer", [at(2), silent], "begin"],
-    ["a quorum could lead", [at(2), at(3)], "wait"],
-    ["there is a leader with a majority", [leader, at(3, { members: voters })], "rejoin"],
-    ["a leader may have lost its followers", [leader, silent], "wait"],
+    ["revives if no peer responds", [silent], "begin"],
+    ["revives if less than a quorum responds", [at(2), silent], "begin"],
+    ["waits if the responding peers could elect a leader", [at(2), at(3)], "wait"],
+    ["rejoins if there is a leader with a majority", [leader, at(3, { members: voters })], "rejoin"],
+    ["waits if a leader responds but its followers do not", [leader, silent], "wait"],
     [
-      "another cluster's members answer",
+      "revives if only members of another cluster respond",
       [2, 3].map((id) => at(id, { bootstrapRecord: { clusterUuid: "d", members: founders } })),
       "begin",
     ],
     [
-      "another one is to begin, too",
+      "waits if another member is also prepared for a revival",
       [at(3, { bootstrapRecord: undefined, joining: true, replaces })],
       "wait",
     ],
     [
-      "another one is to begin, but there is a leader with a majority",
+      "rejoins a leader with a majority even if another member is prepared for a revival",
       [
         at(4, { bootstrapRecord: undefined, joining: true, replaces }),
         leader,
@@ -484,11 +487,11 @@ describe("the choice between reviving, waiting and rejoining", () => {
       "rejoin",
     ],
     [
-      "only this member answers, under the name that the others have for it",
+      "revives if the only response comes from this member itself",
       [at(9, { bootstrapRecord: undefined, joining: true, replaces }), silent],
       "begin",
     ],
-  ] as const)("when %s", (_, probed, kind) => {
+  ] as const)("%s", (_, probed, kind) => {
     expect(decideRevival(probed, former, 9).kind).toBe(kind);
   });
 });

@@ -142,7 +142,7 @@ describe("a member's state report", () => {
     expect(one.sent).toHaveLength(4);
   });
 
-  it("of a follower contains the hash at the position that its leader last reported", () => {
+  it("contains, on a follower, the hash at the position that the leader last reported", () => {
     const one = watched();
     one.apply(9);
     one.told(3, 4);
@@ -170,7 +170,7 @@ describe("a member's state report", () => {
     expect(one.sent.at(-1)).toMatchObject({ hashLogIndex: 12 });
   });
 
-  it("of a leader contains its newest position, whatever others reported", () => {
+  it("contains, on the leader, the newest position, whatever the followers reported", () => {
     const one = watched();
     one.apply(9);
     one.told(2, 7);
@@ -182,8 +182,8 @@ describe("a member's state report", () => {
   });
 });
 
-describe("a different state hash", () => {
-  it("from two peers that agree makes this member suspect its own state, once", () => {
+describe("the state hash check", () => {
+  it("marks the local state suspect, once, if two peers agree on a different hash", () => {
     const one = watched();
     one.apply(5);
     one.told(2, 5, wrong);
@@ -199,7 +199,7 @@ describe("a different state hash", () => {
     expect(detail).toContain(comparableHash(stateAt(5)));
   });
 
-  it("from two peers at different log positions raises no suspicion", () => {
+  it("does not mark the state suspect if two peers differ at different log positions", () => {
     const one = watched();
     one.apply(6);
     one.told(2, 5, wrong);
@@ -207,7 +207,7 @@ describe("a different state hash", () => {
     expect(one.suspicions).toEqual([]);
   });
 
-  it("raises a suspicion even if only the member list differs", () => {
+  it("marks the state suspect even if only the member list differs", () => {
     const one = watched();
     one.apply(5);
     const other = { ...stateAt(5), directory: emptyMachineState(founders.slice(1)).directory };
@@ -216,7 +216,7 @@ describe("a different state hash", () => {
     expect(one.suspicions).toHaveLength(1);
   });
 
-  it("from one peer against the majority is logged once, and raises no suspicion here", () => {
+  it("only logs, once, that one peer differs from the majority", () => {
     const one = watched();
     one.apply(6);
     one.told(2, 5);
@@ -237,7 +237,7 @@ describe("a different state hash", () => {
     expect(one.eventsNamed("peer-state-differs")).toHaveLength(2);
   });
 
-  it("without a majority is logged once, and only if it persists", () => {
+  it("logs a mismatch without a majority once, and only if it persists", () => {
     const one = watched();
     one.apply(5);
     one.told(2, 5, wrong);
@@ -255,7 +255,7 @@ describe("a different state hash", () => {
     expect(stays.watch.stats().differingMembersCount).toBe(1);
   });
 
-  it("from a former member is discarded", () => {
+  it("discards the hash of a former member", () => {
     const one = watched();
     one.apply(5);
     one.told(9, 5, wrong);

@@ -17,46 +17,46 @@ function hashes(text: string): ReadonlyMap<number, string> {
   return new Map(text.split(" ").map((one) => [Number(one.slice(0, -1)), one.slice(-1)]));
 }
 
-describe("comparing the states of members", () => {
+describe("comparing state hashes", () => {
   it.each([
-    ["alone", three, "1a", { kind: "equal" }],
-    ["all equal", three, "1a 2a 3a", { kind: "equal" }],
-    ["one other is known, and equal", three, "1a 2a", { kind: "equal" }],
-    ["both others differ alike", three, "1a 2b 3b", { kind: "selfDiffers", majority: [2, 3] }],
-    ["one of two others differs", three, "1a 2a 3b", { kind: "peersDiffer", members: [3] }],
-    ["the only one that is known differs", three, "1a 2b", { kind: "undecided", members: [2] }],
-    ["three of three differ", three, "1a 2b 3c", { kind: "undecided", members: [2, 3] }],
-    ["one of two", two, "1a 2b", { kind: "undecided", members: [2] }],
-    ["two of five against it", five, "1a 2b 3b", { kind: "undecided", members: [2, 3] }],
-    ["three of five against it", five, "1a 2b 3b 4b", { kind: "selfDiffers", majority: [2, 3, 4] }],
-    ["three of five with it", five, "1a 2a 3a 4b 5c", { kind: "peersDiffer", members: [4, 5] }],
-    ["two and two of five", five, "1a 2a 3b 4b 5c", { kind: "undecided", members: [3, 4, 5] }],
-    ["a majority of one half only", joint, "1a 2b 3b", { kind: "undecided", members: [2, 3] }],
+    ["finds no mismatch if only the local hash is known", three, "1a", { kind: "equal" }],
+    ["finds no mismatch if all hashes are equal", three, "1a 2a 3a", { kind: "equal" }],
+    ["finds no mismatch if the only known peer hash is equal", three, "1a 2a", { kind: "equal" }],
+    ["blames this member if both peers agree on another hash", three, "1a 2b 3b", { kind: "selfDiffers", majority: [2, 3] }],
+    ["blames the peer if 1 of 2 peers differs", three, "1a 2a 3b", { kind: "peersDiffer", members: [3] }],
+    ["is undecided if the only known peer hash differs", three, "1a 2b", { kind: "undecided", members: [2] }],
+    ["is undecided if all three hashes differ", three, "1a 2b 3c", { kind: "undecided", members: [2, 3] }],
+    ["is undecided if the two voters of a cluster differ", two, "1a 2b", { kind: "undecided", members: [2] }],
+    ["is undecided if only 2 of 5 voters agree on another hash", five, "1a 2b 3b", { kind: "undecided", members: [2, 3] }],
+    ["blames this member if 3 of 5 voters agree on another hash", five, "1a 2b 3b 4b", { kind: "selfDiffers", majority: [2, 3, 4] }],
+    ["blames the other two if 3 of 5 voters have the local hash", five, "1a 2a 3a 4b 5c", { kind: "peersDiffer", members: [4, 5] }],
+    ["is undecided if five voters split 2:2:1", five, "1a 2a 3b 4b 5c", { kind: "undecided", members: [3, 4, 5] }],
+    ["is undecided if only one half of a joint configuration has a majority", joint, "1a 2b 3b", { kind: "undecided", members: [2, 3] }],
     [
-      "majorities of both halves",
+      "blames this member if both halves of a joint configuration agree on another hash",
       joint,
       "1a 2b 3b 4b",
       { kind: "selfDiffers", majority: [2, 3, 4] },
     ],
     [
-      "a learner against all voters",
+      "blames this learner if all voters agree on another hash",
       { voters: [2, 3], votersOutgoing: [] },
       "1a 2b 3b",
       { kind: "selfDiffers", majority: [2, 3] },
     ],
     [
-      "a learner does not count against a voter",
+      "does not count a learner toward a majority",
       three,
       "1a 2b 9b",
       { kind: "undecided", members: [2, 9] },
     ],
     [
-      "no voters are known yet",
+      "is undecided if no voters are known yet",
       { voters: [], votersOutgoing: [] },
       "1a 2b",
       { kind: "undecided", members: [2] },
     ],
-  ] as const)("gives the expected verdict: %s", (_, membership, known, verdict) => {
+  ] as const)("%s", (_, membership, known, verdict) => {
     expect(compareStates({ self: 1, membership, hashes: hashes(known) })).toEqual(verdict);
   });
 

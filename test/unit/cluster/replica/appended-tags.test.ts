@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import { AppendedTags } from "../../../../src/cluster/raft-backend/replica/proposals.js";
 
-describe("the tags of appended proposals", () => {
+describe("the deduplication tags of appended proposals", () => {
   it("are distinguished by member, process start and number", () => {
     const tags = new AppendedTags(10);
     tags.add({ member: 1, boot: 2, sequence: 3 });

@@ -50,7 +50,7 @@ function peer(member: number, match: number, rest: Partial<ProgressView> = {}): 
   };
 }
 
-describe("the level of a disk", () => {
+describe("the disk level, with a low watermark of 100 bytes", () => {
   it.each([
     ["room", 1000, "room"],
     ["room", 100, "room"],
@@ -63,95 +63,95 @@ describe("the level of a disk", () => {
     ["critical", 60, "low"],
     ["critical", 149, "low"],
     ["critical", 150, "room"],
-  ] as const)("that was %s, with %i bytes free and a mark at 100: %s", (before, free, after) => {
+  ] as const)("goes from '%s', at %i free bytes, to '%s'", (before, free, after) => {
     expect(diskLevel(before, free, 100)).toBe(after);
   });
 });
 
-describe("the decision to drop entries for lack of disk space", () => {
+describe("a follower's action based on free disk space", () => {
   it.each([
-    ["has room itself", view("room", [2, 3]), false],
-    ["is the only one that is low", view("low", []), true],
-    ["is low, and another one too", view("low", [2]), false],
-    ["is low as all are", view("low", [2, 3]), false],
-    ["is critical, and another one is low", view("critical", [2]), true],
+    ["accepts entries if its own disk has space", view("room", [2, 3]), false],
+    ["drops entries if only its own disk is low", view("low", []), true],
+    ["accepts entries if its own disk and one peer's disk are low", view("low", [2]), false],
+    ["accepts entries if all disks are low", view("low", [2, 3]), false],
+    ["drops entries if its own disk is critical and a peer's is low", view("critical", [2]), true],
     [
-      "is low, and another one is gone",
+      "accepts entries if its own disk is low and a peer is down",
       { ...view("low", []), peersWithSpace: new Set([2]) },
       false,
     ],
-    ["is a learner that is low", view("low", [], { voters: [2, 3, 4], votersOutgoing: [] }), true],
-  ])("for a follower that %s", (_, disks, drops) => {
+    ["drops entries if it is a learner with a low disk", view("low", [], { voters: [2, 3, 4], votersOutgoing: [] }), true],
+  ])("%s", (_, disks, drops) => {
     expect(dropsEntries(disks)).toBe(drops);
   });
 });
 
 describe("a leader's action based on free disk space", () => {
   it.each([
-    ["has room, as all have", view("room", []), [peer(2, 9), peer(3, 9)], { kind: "go" }],
-    ["has room, one other has not", view("room", [3]), [peer(2, 9), peer(3, 1)], { kind: "go" }],
+    ["accepts writes if all disks have space", view("room", []), [peer(2, 9), peer(3, 9)], { kind: "go" }],
+    ["accepts writes if one follower's disk is low", view("room", [3]), [peer(2, 9), peer(3, 1)], { kind: "go" }],
     [
-      "has room, both others have not",
+      "rejects writes if both followers' disks are low",
       view("room", [2, 3]),
       [peer(2, 9), peer(3, 9)],
       { kind: "refuse" },
     ],
     [
-      "has room, and needs one that takes nothing",
+      "rejects writes if the quorum needs a follower with a critical disk",
       { ...view("room", [3]), criticalPeers: new Set([3]) },
       [peer(2, 9, { recentActive: false }), peer(3, 9)],
       { kind: "refuse" },
     ],
     [
-      "has room, and does without one that takes nothing",
+      "accepts writes if the quorum does not need the follower with a critical disk",
       { ...view("room", [3]), criticalPeers: new Set([3]) },
       [peer(2, 9), peer(3, 9)],
       { kind: "go" },
     ],
-    ["is low", view("low", []), [peer(2, 8), peer(3, 9)], { kind: "handOver", to: 3 }],
+    ["transfers leadership if its own disk is low", view("low", []), [peer(2, 8), peer(3, 9)], { kind: "handOver", to: 3 }],
     [
-      "is low, and the best of the others too",
+      "rejects writes if its own disk and that of the most up-to-date follower are low",
       view("low", [3]),
       [peer(2, 8), peer(3, 9)],
       { kind: "refuse" },
     ],
     [
-      "is low, and the best has not answered",
+      "transfers leadership to the second-best follower if the best does not respond",
       view("low", []),
       [peer(2, 8), peer(3, 9, { recentActive: false })],
       { kind: "handOver", to: 2 },
     ],
     [
-      "is low, and no peer answered",
+      "rejects writes if its own disk is low and no follower responds",
       view("low", []),
       [peer(2, 9, { recentActive: false }), peer(3, 9, { recentActive: false })],
       { kind: "refuse" },
     ],
     [
-      "is low, and only a learner has room",
+      "rejects writes if only a learner has space",
       view("low", []),
       [peer(2, 9, { isLearner: true })],
       { kind: "refuse" },
     ],
     [
-      "is alone and low",
+      "rejects writes if it is the only member and its disk is low",
       view("low", [], { voters: [1], votersOutgoing: [] }),
       [],
       { kind: "refuse" },
     ],
     [
-      "is alone with room",
+      "accepts writes if it is the only member and has space",
       view("room", [], { voters: [1], votersOutgoing: [] }),
       [],
       { kind: "go" },
     ],
     [
-      "is critical with an heir",
+      "transfers leadership if its own disk is critical and a follower has space",
       view("critical", []),
       [peer(2, 9), peer(3, 9)],
       { kind: "handOver", to: 2 },
     ],
-  ] as const)("if the leader %s", (_, disks, progress, decided) => {
+  ] as const)("%s", (_, disks, progress, decided) => {
     // prettier-ignore
     expect(selectLeaderAction(disks, progress, 9)).toEqual(decided);
   });
@@ -172,7 +172,7 @@ describe("a leader's action based on free disk space", () => {
   });
 });
 
-describe("the watch on the disk", () => {
+describe("the disk space monitor", () => {
   const lines: LogFields[] = [];
   const note = (fields: LogFields): void => {
     lines.push(fields);
@@ -297,7 +297,7 @@ describe("the watch on the disk", () => {
     expect(one.watch.drops(append)).toBe(false);
   });
 
-  it("transfers leadership, and rejects with path and bytes if no member has free space", () => {
+  it("transfers leadership, or rejects writes with details if no member has space", () => {
     const one = watched();
     one.role = "leader";
     one.watch.check();

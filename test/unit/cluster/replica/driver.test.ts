@@ -116,7 +116,7 @@ function loopOf(node: RaftNode): Loop {
 }
 
 describe("many entries that are committed at once", () => {
-  it.each([false, true])("are all applied, over several iterations", (changesMembers) => {
+  it.each([false, true])("are applied over several iterations (with a membership change: %s)", (changesMembers) => {
     const { membership } = foundingDirectory(founders);
     const entries = Array.from({ length: 450 }, (_, n) =>
       entryOf(n + 1, nodeRegister(`n${String(n + 1)}`)),
@@ -214,7 +214,7 @@ function follower(): Loop & { readonly hear: (message: Partial<Message>) => read
   };
 }
 
-describe("answers to a leader", () => {
+describe("a follower's responses to the leader", () => {
   const entry: Entry = { logIndex: 1, term: 1, kind: "normal", data: new Uint8Array(0) };
   const first = { kind: "append", prevLogIndex: 0, prevLogTerm: 0, commit: 0 } as const;
   const next = { ...first, prevLogIndex: 1, prevLogTerm: 1, entries: [] };
@@ -228,7 +228,7 @@ describe("answers to a leader", () => {
     expect(fatal).toEqual([]);
   });
 
-  it("are sent again when a leader repeats its request, because one may have been lost", () => {
+  it("are sent again if the leader repeats its request", () => {
     const { hear } = follower();
     hear({ ...first, entries: [entry] });
     expect(hear({ ...next, commit: 1 })).toEqual([]);
@@ -238,7 +238,7 @@ describe("answers to a leader", () => {
     expect(hear({ ...first, entries: [entry], commit: 1 })).toMatchObject([answer]);
   });
 
-  it("are repeated after a refusal, and to the leader of another term", () => {
+  it("are not suppressed as duplicates after a rejection or in a new term", () => {
     const { hear } = follower();
     hear({ ...first, entries: [entry] });
     const beyond = { ...next, prevLogIndex: 5, prevLogTerm: 1 };
@@ -285,7 +285,7 @@ describe("messages from a member", () => {
     readRound: 0,
   } as const;
 
-  it("are answered at once, or in the next iteration if one is already scheduled", () => {
+  it("are answered at once, unless a Raft loop iteration is already scheduled", () => {
     const { driver, later, sent } = follower();
     driver.onMessages([heartbeat]);
     expect(sent).toMatchObject([{ kind: "heartbeatResponse" }]);
@@ -304,7 +304,7 @@ describe("proposals to a leader", () => {
     for (let turn = later.shift(); turn !== undefined; turn = later.shift()) turn();
   };
 
-  it("are batched while many others wait for their commit, and sent within 1 ms", () => {
+  it("are batched for at most 1 ms while many earlier proposals are uncommitted", () => {
     const { membership } = foundingDirectory(founders);
     const node = new RaftNode(defaultRaftConfig(1, createRandom(1)), {
       hardState: { term: 0, vote: 0, commit: 0 },
@@ -371,7 +371,7 @@ describe("the commit of a membership change", () => {
     expect(fatal).toEqual([]);
   });
 
-  it.each([0, 3])("of an earlier leader is sent at once, behind %i large entries", (count) => {
+  it.each([0, 3])("is sent at once by a new leader if %i large entries precede it", (count) => {
     const { driver, hear, sent, fatal } = follower();
     const { committedBytesMax } = defaultRaftConfig(1, createRandom(1));
     const changes = { "cluster.large": "x".repeat(committedBytesMax) };

@@ -38,7 +38,7 @@ function harness(seed: number): {
 const longMs = 10_000;
 
 describe("fast failover", () => {
-  it("the first member campaigns within the jitter, the next only after the first's slot", () => {
+  it("staggers campaigns, so that the second member starts after the first member's slot", () => {
     for (let seed = 1; seed <= 50; seed += 1) {
       const [first, second] = [harness(seed), harness(seed * 31)];
       first.failover.onLeaderLost(0);
@@ -64,7 +64,7 @@ describe("fast failover", () => {
     }
   });
 
-  it("a member that granted a vote delays its own campaign", () => {
+  it("delays the campaign of a member that has just granted a vote", () => {
     const { clock, failover, campaigns, state } = harness(4);
     state.lastGrantMs = clock.monotonicMs();
     failover.onLeaderLost(1);
@@ -74,10 +74,10 @@ describe("fast failover", () => {
     expect(campaigns.length).toBeGreaterThan(0);
   });
 
-  it.each(["before the first try", "between two"])("stops once a leader is found %s", (when) => {
+  it.each(["before the first campaign", "between two campaigns"])("stops once a leader is found %s", (when) => {
     const { clock, failover, campaigns, state } = harness(5);
     failover.onLeaderLost(0);
-    if (when === "between two") clock.advanceSync(failoverJitterMs);
+    if (when === "between two campaigns") clock.advanceSync(failoverJitterMs);
     const before = campaigns.length;
     state.leaderless = false;
     clock.advanceSync(longMs);

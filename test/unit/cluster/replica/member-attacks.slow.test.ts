@@ -55,7 +55,7 @@ describe("forwarded proposals", () => {
     }
   });
 
-  it("a command that the leader does not know is refused before it is in the log", async () => {
+  it("are refused before they reach the log if the leader does not know the command", async () => {
     const members = await formed();
     const leader = await members.leader();
     const follower = await pickFollower(members);
@@ -77,7 +77,7 @@ describe("forwarded proposals", () => {
     expect(members.status(leader).lastLogIndex).toBe(before);
   });
 
-  it("a forward that hangs does not outlast the caller's budget", async () => {
+  it("end at the caller's deadline if the forwarded request hangs", async () => {
     const members = await formed();
     const follower = await pickFollower(members);
     members.network.forwardFault = () => "loseRequest";
@@ -128,8 +128,8 @@ describe("a leader that was paused", () => {
   });
 });
 
-describe("overload", () => {
-  it("proposals beyond the limit are rejected at once, and the others keep waiting", async () => {
+describe("an overloaded member", () => {
+  it("rejects proposals beyond the limit at once, and keeps the earlier proposals", async () => {
     const members = await formed();
     const follower = await pickFollower(members);
     members.isolate(follower);
@@ -146,7 +146,7 @@ describe("overload", () => {
     await members.settle(plane.propose(indexCreate("after"), caller));
   });
 
-  it("abandoned reads do not count against the limit for new ones", async () => {
+  it("does not count abandoned reads against the read limit", async () => {
     const members = await formed();
     const follower = await pickFollower(members);
     members.isolate(follower);
@@ -166,7 +166,7 @@ describe("overload", () => {
     await members.settle(plane.read("linearizable", caller));
   });
 
-  it("a flood of messages is dropped and counted, and the member keeps running", async () => {
+  it("drops and counts a flood of messages, and keeps running", async () => {
     const members = await formed();
     const leader = await members.leader();
     const to = members.status(leader).memberId;
@@ -226,7 +226,7 @@ function strangeMessage(random: Random, to: number): Message {
 }
 
 describe("stopping members", () => {
-  it("at a random moment ends every pending call, without unhandled errors", async () => {
+  it("ends every pending call without unhandled errors, at any random moment", async () => {
     for (let seed = 1; seed <= 12; seed += 1) {
       const members = await SimCluster.start({ size: 3, seed, snapshot: often });
       cluster = members;
@@ -253,7 +253,7 @@ describe("stopping members", () => {
     }
   });
 
-  it("before the cluster has formed fails pending calls with the code stopping", async () => {
+  it("fails pending calls with the code 'stopping' if the cluster has not formed yet", async () => {
     const members = await SimCluster.start({ size: 3 });
     cluster = members;
     await members.stop(0);

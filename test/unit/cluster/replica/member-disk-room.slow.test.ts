@@ -142,7 +142,7 @@ describe("a nearly full disk", () => {
     expect(members.plane(leader).local().state.indices.has("waits")).toBe(true);
   });
 
-  it("on a majority blocks writes, naming the members, but not reads or elections", async () => {
+  it("on a majority of the members blocks writes, but not reads or elections", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [a, b] = followersOf(members, leader);
@@ -171,7 +171,7 @@ describe("a nearly full disk", () => {
     expect(members.plane(next).local().state.indices.size).toBe(3);
   });
 
-  it("on all members, then on all but one: leadership and writes follow the free space", async () => {
+  it("on all members blocks writes until two members have space and one takes over", async () => {
     const members = await formed();
     const leader = await members.leader();
     for (const at of members.members) members.freeBytes.set(at, lowBytes - 1);
@@ -215,7 +215,7 @@ describe("a nearly full disk", () => {
 });
 
 describe("a follower with a nearly full disk", () => {
-  it.each(["leader", "other"])("accepts entries at once when the %s is gone", async (gone) => {
+  it.each(["leader", "other follower"])("accepts entries at once when the %s is gone", async (gone) => {
     const members = await formed();
     const leader = await members.leader();
     const [full, other] = followersOf(members, leader);
@@ -228,7 +228,7 @@ describe("a follower with a nearly full disk", () => {
     expect(members.clock.monotonicMs() - sinceMs).toBeLessThan(500);
   });
 
-  it("blocks writes, and is named, if its disk is critical and a quorum needs it", async () => {
+  it("blocks writes if its disk is critical and the quorum needs this follower", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [full, other] = followersOf(members, leader);
@@ -258,7 +258,7 @@ describe("a follower with a nearly full disk", () => {
     }
   });
 
-  it("when elected, rejects no write that others have space for", async () => {
+  it("does not reject writes after it is elected if other members have space", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [full, other] = followersOf(members, leader);

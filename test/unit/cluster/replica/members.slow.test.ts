@@ -74,7 +74,7 @@ function votersAt(members: SimCluster, at: number): readonly number[] {
 }
 
 describe("a member that joins", () => {
-  it("is added from a follower, catches up, and votes only after it kept up for a while", async () => {
+  it("can be added through a follower, and votes only after keeping up for a while", async () => {
     const members = await formed();
     const leader = await members.leader();
     await members.settle(members.plane(leader).propose(indexCreate("before"), caller));
@@ -118,7 +118,7 @@ describe("a member that joins", () => {
     expect(await messageOf(again)).toBe("m4 is already a voter");
   });
 
-  it("without space for the log does not vote until it has some", async () => {
+  it("does not become a voter until it has disk space for the log", async () => {
     const members = await formed();
     members.freeBytes.set(3, 1000);
     await members.startJoining(3);
@@ -135,7 +135,7 @@ describe("a member that joins", () => {
     await becomesVoter(members, 3);
   });
 
-  it("that is silent is not promoted, and the reason is given", async () => {
+  it("is not promoted while it does not respond, and the reason is reported", async () => {
     const members = await formed();
     await members.startJoining(3);
     const peerAddress = members.addressOf(3);
@@ -302,7 +302,7 @@ describe("a cluster", () => {
     await members.agreement(rest);
   });
 
-  it("of one grows to three and continues without its founder", async () => {
+  it("grows from one member to three, and continues without its founder", async () => {
     const members = await formed({ size: 1 });
     await write(members, 5);
     await grow(members, 1);
@@ -323,7 +323,7 @@ describe("a cluster", () => {
     await write(members, 2, 1);
   });
 
-  it("of one with a loopback address can grow only after that address is updated", async () => {
+  it("cannot grow while its only member is recorded at a loopback address", async () => {
     cluster = SimCluster.prepared({ size: 1 });
     const members = cluster;
     await members.restart(0, { peerAddress: "127.0.0.1:9300" });
@@ -344,7 +344,7 @@ describe("a cluster", () => {
     await write(members, 5, 1);
   });
 
-  it("finds a member again that moved to another address", async () => {
+  it("reconnects to a member that moved to another address", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [moved = 0, other = 0] = members.others(leader);
@@ -467,7 +467,7 @@ describe("a cluster", () => {
     });
   });
 
-  it("restarted as a whole remembers its current and removed members", async () => {
+  it("remembers its current and removed members after a full restart", async () => {
     const members = await formed();
     await grow(members, 3);
     const leader = await members.leader([0, 1, 2, 3]);
@@ -516,7 +516,7 @@ describe("a member that was removed", () => {
     expect(again.message).toBe(`member ${String(memberId)} was already removed`);
   });
 
-  it("while it was down exits after its restart, without causing an election", async () => {
+  it("exits at its restart, without an election, if it was down at the removal", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [gone = 0, other = 0] = members.others(leader);
@@ -543,8 +543,8 @@ describe("a member that was removed", () => {
   });
 });
 
-describe("a change of the members", () => {
-  it("whose outcome is unknown at the timeout is not reported as failed", async () => {
+describe("a membership change", () => {
+  it("is not reported as failed if its outcome is unknown at the timeout", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [gone = 0, asked = 0] = members.others(leader);
@@ -559,7 +559,7 @@ describe("a change of the members", () => {
     await endsRemoved(members, gone);
   });
 
-  it("that would leave no reachable quorum is refused with the voter counts", async () => {
+  it("is refused, with the voter counts, if it would leave no reachable quorum", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [dead = 0, other = 0] = members.others(leader);
@@ -677,7 +677,7 @@ describe("a member that was away", () => {
     expect(away?.lagEntriesCount).toBeLessThan(5);
   });
 
-  it("while the others were replaced is found by a leader that it does not know", async () => {
+  it("is found by the new leader if all other members were replaced meanwhile", async () => {
     const members = await formed();
     const away = members.others(await members.leader())[0] ?? 0;
     const others = members.others(away);

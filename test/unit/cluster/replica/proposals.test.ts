@@ -117,7 +117,7 @@ const other = (epoch: number): KnownLeader => ({ epoch, isSelf: false });
 const self = (epoch: number): KnownLeader => ({ epoch, isSelf: true });
 
 describe("a proposal", () => {
-  it("waits for a leader, is offered once, and answered when it is applied", async () => {
+  it("waits for a leader, is sent once, and completes when it is applied", async () => {
     const { host, outcome } = await start(undefined);
     expect(host.forwards).toEqual([]);
     await host.lead(other(3));
@@ -160,7 +160,7 @@ describe("a proposal", () => {
 });
 
 describe("a proposal whose leader is lost", () => {
-  it("after accepting it is resent only once the new leader's first entry is applied", async () => {
+  it("waits for the new leader's first entry before a resend, if it was accepted", async () => {
     const { host, outcome } = await start(other(3));
     host.last.answer(taken);
     await host.lead(undefined);
@@ -200,7 +200,7 @@ describe("a proposal whose leader is lost", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("without an answer is resent only once the new leader's first entry is applied", async () => {
+  it("waits for the new leader's first entry before a resend, if no answer arrived", async () => {
     const { host, outcome } = await start(other(3));
     host.last.lose();
     await host.lead(other(4));
@@ -246,10 +246,10 @@ describe("a proposal whose leader is lost", () => {
 
 describe("a proposal with a deadline", () => {
   it.each<[string, KnownLeader | undefined, ForwardResult | undefined, string]>([
-    ["no leader", undefined, undefined, "no_leader"],
-    ["refused each time", other(3), notLeader, "no_leader"],
-    ["taken, not applied", other(3), taken, "leader_lost"],
-  ])("fails at the deadline: %s", async (_, target, result, code) => {
+    ["no_leader if there is no leader", undefined, undefined, "no_leader"],
+    ["no_leader if every attempt is refused", other(3), notLeader, "no_leader"],
+    ["leader_lost if it was accepted but not applied", other(3), taken, "leader_lost"],
+  ])("fails at the deadline with %s", async (_, target, result, code) => {
     const { host, outcome } = await start(undefined, { deadlineMs: 300 });
     host.always = result;
     await host.lead(target);
@@ -292,11 +292,11 @@ describe("a proposal with a deadline", () => {
   });
 });
 
-describe("a proposal for one epoch", () => {
+describe("a proposal that is bound to one leader epoch", () => {
   it.each<[string, KnownLeader | undefined]>([
-    ["nobody leads", undefined],
-    ["another member leads", other(3)],
-    ["this member leads under a later one", self(4)],
+    ["there is no leader", undefined],
+    ["another member is the leader", other(3)],
+    ["this member is the leader in a later epoch", self(4)],
   ])("is refused at once when %s", async (_, target) => {
     const { host, outcome } = await start(target, { epoch: 3 });
     expect(await outcome).toBe("not_leader");
@@ -313,8 +313,8 @@ describe("a proposal for one epoch", () => {
   });
 });
 
-describe("all proposals", () => {
-  it("beyond the limit are rejected; a stop ends each with its known outcome", async () => {
+describe("pending proposals", () => {
+  it("are limited in number, and each ends with its known outcome at a stop", async () => {
     const host = new Host();
     const ask = (): Promise<string> =>
       host.proposals.propose(new Uint8Array(), { deadlineMs: undefined, origin: "t" }).then(

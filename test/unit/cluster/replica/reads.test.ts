@@ -41,7 +41,7 @@ function harness(): {
   };
 }
 
-describe("read rounds", () => {
+describe("ReadIndex rounds", () => {
   it("reads that wait when a round starts share that round, but later reads do not", () => {
     const { reads, asked, done, ask } = harness();
     ask("a");
@@ -80,7 +80,7 @@ describe("read rounds", () => {
     expect(asked).toHaveLength(1);
   });
 
-  it("a repeated or unknown answer does nothing", () => {
+  it("a duplicate or unknown response is ignored", () => {
     const { reads, done, ask } = harness();
     ask("a");
     reads.startRound();
@@ -180,9 +180,13 @@ describe("read rounds", () => {
     expect(reads.waitingCount).toBe(readRoundsMax + 3);
   });
 
-  it.each(["queued", "asked", "applying"])(
-    "a caller that cancels while %s is not counted or called back",
-    (at) => {
+  it.each([
+    ["the round to start", "queued"],
+    ["the leader's response", "asked"],
+    ["entries to be applied", "applying"],
+  ])(
+    "a read is dropped if it is cancelled while it waits for %s",
+    (_, at) => {
       const { reads, done, ask } = harness();
       const giveUp = ask("gone");
       ask("stays");
@@ -199,7 +203,7 @@ describe("read rounds", () => {
     },
   );
 
-  it("retains nothing for callers that cancelled before this member caught up", () => {
+  it("reads that are cancelled before this member catches up retain no memory", () => {
     const { reads, state, ask } = harness();
     for (let n = 0; n < 100; n += 1) {
       const giveUp = ask("gone");

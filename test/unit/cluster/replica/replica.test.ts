@@ -13,7 +13,7 @@ afterEach(async () => {
 });
 
 describe("the membership that is durable in the log", () => {
-  it("is kept without its source state, which may be large", async () => {
+  it("is held in memory without a reference to the full cluster state", async () => {
     const members = await SimCluster.formed({ size: 1 });
     cluster = members;
     const call = { origin: "test", budgetMs: 8000 };

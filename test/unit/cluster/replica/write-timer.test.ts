@@ -12,7 +12,7 @@ function timed(): { timer: WriteTimer; stages: string[]; wait: (ms: number) => v
   return { timer, stages, wait: (ms) => (nowMs += ms) };
 }
 
-it("times log, commit and apply of one write, and samples the next only after a pause", () => {
+it("the write timer measures log, commit and apply time of one write per interval", () => {
   const { timer, stages, wait } = timed();
   timer.onLogged(7, 100);
   wait(4);
@@ -34,7 +34,7 @@ it("times log, commit and apply of one write, and samples the next only after a 
   expect(stages).toHaveLength(4);
 });
 
-it("abandons a write that is covered by a snapshot", () => {
+it("the write timer drops its sample if a snapshot covers the sampled write", () => {
   const { timer, stages, wait } = timed();
   timer.onLogged(7, 100);
   timer.onApplied(500);
