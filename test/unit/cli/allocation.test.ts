@@ -78,8 +78,8 @@ function intents(): string[] {
   );
 }
 
-describe("node", () => {
-  it("list shows a row for each data node", async () => {
+describe("the node commands", () => {
+  it("node list shows a row for each data node", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1", "n2"]);
     harness.deps.leaderQueries.figures.set("n1", {
@@ -103,7 +103,7 @@ describe("node", () => {
     expect(text).not.toContain("LOAD");
   });
 
-  it("list shows a stopped node whose restart was announced", async () => {
+  it("node list shows a stopped node whose restart was announced", async () => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     scene.nodes("n1", "n2");
     await run("node restart n1");
@@ -111,7 +111,7 @@ describe("node", () => {
     expect(await run("node list")).toMatch(/^n1 +stopped .* restart.*\nn2 +healthy/m);
   });
 
-  it("list names the shards that cause a high load", async () => {
+  it("node list names the shards that cause a high load", async () => {
     scene.nodes("n1", "n2", "n3");
     const report = (nodeId: string, searches: readonly number[]): void => {
       const copies = searches.map((searchMsPerSec, shard) => ({
@@ -154,7 +154,7 @@ describe("node", () => {
     });
   });
 
-  it("drain and similar intents are set in the user's name, and can be cancelled", async () => {
+  it("drain, exclude, restart and replace record their owner and can be cancelled", async () => {
     scene.nodes("n1", "n2");
     expect(await run("node drain n1")).toBe("draining n1: all copies move to other nodes");
     expect(await run("node exclude n1 --owner bob")).toContain("receives no new copies");
@@ -177,7 +177,7 @@ describe("node", () => {
   });
 
   it.each(["drain n99", "restart n99", "replace n99 n2"])(
-    "%s is rejected for an unknown node, unless it will join later",
+    "'node %s' is rejected for an unknown node unless --future is given",
     async (call) => {
       scene.nodes("n1", "n2", "data-3");
       const { exit, message } = await failure(`node ${call}`);
@@ -204,7 +204,7 @@ describe("node", () => {
     }
   });
 
-  it("remove deletes an offline node, and rejects a healthy one", async () => {
+  it("node remove deletes an offline node, and rejects a healthy node", async () => {
     scene.nodes("n1", "n2");
     const refused = await failure("node remove n1");
     expect(refused.exit).toBe(1);
@@ -214,7 +214,7 @@ describe("node", () => {
     expect(await run("node list")).not.toMatch(/^n1 /m);
   });
 
-  it("intents shows progress, and advice for stuck copies", async () => {
+  it("node intents shows the progress of a drain, and advice for stuck copies", async () => {
     expect(await run("node intents")).toBe("no intents");
     scene.nodes("n1");
     scene.startedIndex("logs", ["n1"]);
@@ -232,7 +232,7 @@ describe("node", () => {
     expect(JSON.stringify(parsed)).not.toContain('"_');
   });
 
-  it("safe-to-restart lists the nodes that can stop, and fails if a named one cannot", async () => {
+  it("safe-to-restart lists the nodes that can stop, and fails for an unsafe node", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1", "n2"]);
     scene.startedIndex("alone", ["n2"]);
@@ -281,7 +281,7 @@ describe("node drain --wait", () => {
     expect(refused.message).toBe("the drain of n1 was cancelled");
   });
 
-  it("continues on another member when one stops", async () => {
+  it("keeps waiting via another master if the contacted master stops", async () => {
     const other = new GrpcHarness();
     await other.start();
     onTestFinished(() => other.stop());
@@ -317,8 +317,8 @@ describe("node drain --wait", () => {
   });
 });
 
-describe("shard", () => {
-  it("explain shows where copies are, why, and advice", async () => {
+describe("the shard commands", () => {
+  it("shard explain shows the node of each copy, the reason, and advice", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     await run("node exclude n2");
@@ -338,7 +338,7 @@ describe("shard", () => {
     );
   });
 
-  it("explain, moves and retry use all shards of an index, unless one is named", async () => {
+  it("explain, moves and retry cover all shards of an index if no shard is given", async () => {
     scene.nodes("n1", "n2");
     scene.commit(indexCreate("wide", { numberOfShards: 3, numberOfReplicas: 0 }));
     expect((await run("shard explain wide")).match(/^shard \[wide\]\[\d\]/gm)).toEqual([
@@ -367,7 +367,7 @@ describe("shard", () => {
     expect(await run("shard retry wide")).toBe("retrying the failed copies of 2 shards");
   });
 
-  it("moves shows the history", async () => {
+  it("shard moves shows the history of moves", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     await run("shard move logs 0 n1 n2 --reason because --owner bob");
@@ -391,7 +391,7 @@ describe("shard", () => {
     expect(await run(`shard moves --since ${version}`)).toBe(none);
   });
 
-  it("recoveries lists running recoveries and their progress", async () => {
+  it("shard recoveries lists the running recoveries and their progress", async () => {
     expect(await run("shard recoveries")).toBe("no recoveries");
     scene.nodes("n1", "n2", "n3");
     scene.startedIndex("logs", ["n1", "n2"]);
@@ -402,7 +402,7 @@ describe("shard", () => {
     expect(line).toMatch(/^\[logs\]\[0\]\/2 +replica +n2 +n3 +n1 +25% +2 KiB +\d{4}-/);
   });
 
-  it("move and cancel are executed, and --dry-run changes nothing", async () => {
+  it("shard move and shard cancel take effect, except with --dry-run", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     expect(await run("shard move logs 0 n1 n2 --dry-run")).toContain(
@@ -444,7 +444,7 @@ describe("shard", () => {
     expect(parsed).toMatchObject({ is_accepted: false, answers: [{ is_accepted: false }] });
   });
 
-  it("retry tries failed copies again", async () => {
+  it("shard retry retries the allocation of failed copies", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     scene.assign("logs", 1, "n2");
@@ -454,7 +454,7 @@ describe("shard", () => {
   });
 });
 
-describe("plan", () => {
+describe("the plan command", () => {
   it("shows the moves, and plan apply starts them only once", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
@@ -489,8 +489,8 @@ describe("plan", () => {
   });
 });
 
-describe("settings", () => {
-  it("are set, shown and reset", async () => {
+describe("the settings commands", () => {
+  it("set, show and reset a cluster setting", async () => {
     const key = "cluster.routing.allocation.enable";
     expect(await run(`settings set ${key}=primaries note=x=y`)).toMatch(/primaries +all +yes/);
     expect(harness.controlPlane.state.settings).toEqual({ [key]: "primaries", note: "x=y" });
@@ -520,7 +520,7 @@ describe("index create", () => {
     });
   });
 
-  it("accepts number_of_shards with --set but not twice, and defaults to one replica", async () => {
+  it("accepts the shard count from --set, but not from both --set and --shards", async () => {
     expect(await run("index create a --set number_of_shards=2 --json")).toContain('"index_uuid"');
     expect(harness.controlPlane.state.indices.get("a")?.settings).toMatchObject({
       numberOfShards: 2,
@@ -545,7 +545,7 @@ describe("index create", () => {
     expect(terminal.stderr.join("\n")).toMatch(/quidditch-admin index settings lonely .*=0/);
   });
 
-  it("warns about replicas that can never be allocated, although others can", async () => {
+  it("warns if only some of the replicas can ever be allocated", async () => {
     scene.nodes("n1", "n2", "n3", "n4");
     const made = run("index create wide --replicas 5");
     await appears("wide");
@@ -595,8 +595,8 @@ describe("index list and index show", () => {
   });
 });
 
-describe("index", () => {
-  it("settings shows and changes settings, and delete removes the index", async () => {
+describe("the index commands", () => {
+  it("index settings shows and changes settings, and index delete removes the index", async () => {
     scene.nodes("n1");
     scene.startedIndex("logs", ["n1"]);
     expect(await run("index settings logs")).toMatch(/^index.number_of_replicas +0$/m);
@@ -613,7 +613,7 @@ describe("index", () => {
     expect((await failure("index settings logs")).message).toContain("index not found: logs");
   });
 
-  it("settings accepts the command that shard explain suggests", async () => {
+  it("the index settings command that shard explain suggests is accepted", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     await run("index settings logs index.routing.allocation.total_shards_per_node=1");
@@ -623,7 +623,7 @@ describe("index", () => {
     expect(await run("shard explain logs")).toContain("the next plan places it on n2");
   });
 
-  it("close and open change an index's state, and close fails for an unknown index", async () => {
+  it("index close and index open change the state; close fails for an unknown index", async () => {
     scene.nodes("n1");
     scene.startedIndex("logs", ["n1"]);
     expect(await run("index close logs")).toBe("closed index logs");
@@ -633,8 +633,8 @@ describe("index", () => {
   });
 });
 
-describe("an unreachable member", () => {
-  it("is skipped, and the command fails only if no endpoint is reachable", async () => {
+describe("a command during master failures", () => {
+  it("skips an unreachable endpoint, and fails only if no endpoint is reachable", async () => {
     const [port] = await freePorts(1);
     scene.nodes("n1");
     const dead = `127.0.0.1:${String(port)}`;
@@ -649,7 +649,7 @@ describe("an unreachable member", () => {
     ]);
   });
 
-  it("causes a warning that the change may have been made if the leader is lost", async () => {
+  it("warns that the change may have been made if the leader is lost", async () => {
     harness.controlPlane.failures.push(new MasterError("leader_lost", "the leader went away"));
     const unknown = await failure("settings set note=x");
     expect(unknown.exit).toBe(exitCode.temporary);
@@ -659,7 +659,7 @@ describe("an unreachable member", () => {
   });
 });
 
-describe("a wrong command line", () => {
+describe("command-line validation", () => {
   it.each([
     ["node drain", "NODE is missing"],
     ["node restart n1 --wait", "'node restart' has no flag --wait"],
@@ -681,7 +681,7 @@ describe("a wrong command line", () => {
     ["settings set a=", "to reset it, run 'settings unset'"],
     ["settings set", "KEY=VALUE... is missing"],
     ["index close", "INDEX is missing"],
-  ])("'%s' is refused: %s", (line, text) => {
+  ])("rejects '%s' with an error that contains '%s'", (line, text) => {
     const parse = (): unknown => parseAdminArguments(line.split(" "));
     expect(parse).toThrow(FatalError);
     expect(parse).toThrow(text);

@@ -21,7 +21,7 @@ function refusal(line: string): FatalError {
   throw new Error(`'${line}' was accepted`);
 }
 
-describe("a command on members", () => {
+describe("parsing of member commands", () => {
   const rows: readonly (readonly [string, MemberChange])[] = [
     ["member add m4:9300", { name: "add", address: "m4:9300", learner: false, wait: true }],
     ["member add m4", { name: "add", address: "m4:9300", learner: false, wait: true }],
@@ -39,7 +39,7 @@ describe("a command on members", () => {
     ["member transfer", { name: "transfer", member: undefined }],
     ["member transfer m2", { name: "transfer", member: "m2" }],
   ];
-  it.each(rows)("'%s' means %j", (line, command) => {
+  it.each(rows)("parses '%s' as %j", (line, command) => {
     expect(parse(line)).toMatchObject({ kind: "command", options: command, json: false });
   });
 
@@ -65,7 +65,7 @@ describe("a command on members", () => {
   });
 });
 
-it("help and version are the same as --help and --version", () => {
+it("the commands help and version are aliases of --help and --version", () => {
   expect(parse("help")).toEqual(parse("--help"));
   expect(parse("help member add")).toEqual(parse("member add --help"));
   expect(parse("version")).toEqual(parse("--version"));
@@ -88,7 +88,7 @@ describe("TLS", () => {
     expect(refusal("status --cert y --key z").message).toContain("--cert needs --ca");
   });
 
-  it("commands init and issue parse their arguments and reject invalid ones", () => {
+  it("tls init and tls issue parse valid arguments and reject invalid arguments", () => {
     expect(parse("tls init")).toMatchObject({
       options: { directory: "quidditch-tls", cluster: "quidditch-cluster" },
     });
@@ -106,13 +106,13 @@ describe("TLS", () => {
   });
 });
 
-describe("a command on files", () => {
+describe("parsing of wal and snapshot commands", () => {
   it.each([
     ["wal inspect /data", { subject: "wal", verb: "inspect", path: "/data" }],
     ["wal verify .", { subject: "wal", verb: "verify", path: "." }],
     ["snapshot inspect a.snap", { subject: "snapshot", verb: "inspect", path: "a.snap" }],
     ["snapshot verify a.snap", { subject: "snapshot", verb: "verify", path: "a.snap" }],
-  ] as const)("'%s' means %j", (line, options) => {
+  ] as const)("parses '%s' as %j", (line, options) => {
     expect(parse(line)).toMatchObject({ isOnline: false, options, json: false });
     expect(parse(`${line} --json`)).toMatchObject({ isOnline: false, options, json: true });
   });
@@ -123,7 +123,7 @@ describe("a command on files", () => {
   });
 });
 
-describe("a wrong command line", () => {
+describe("command-line validation", () => {
   it.each([
     ["", "a command is missing"],
     ["--json", "a command is missing"],
@@ -162,7 +162,7 @@ describe("a wrong command line", () => {
     ["member add m4:99999", "ADDRESS: "],
     ["member add http://m4:9300", "ADDRESS: "],
     ["member replace m3 m4:x", "ADDRESS: "],
-  ])("'%s' is refused: %s", (line, text) => {
+  ])("rejects '%s' with an error that contains '%s'", (line, text) => {
     const { exit, message } = refusal(line);
     expect(exit).toBe(exitCode.usage);
     expect(message).toContain(text);
@@ -182,7 +182,7 @@ describe("a wrong command line", () => {
     ["member lst", "member --help"],
     ["--jsn", "--help"],
     ["lst", "--help"],
-  ])("'%s' gets an error that refers to %s", (line, help) => {
+  ])("rejects '%s' with an error that points to '%s'", (line, help) => {
     expect(refusal(line).message).toMatch(new RegExp(`; see 'quidditch-admin ${help}'$`));
   });
 
@@ -190,7 +190,7 @@ describe("a wrong command line", () => {
     expect(() => parseAdminArguments(["member", "remove", ""])).toThrow("an argument is empty");
   });
 
-  it("is rejected if it has too many endpoints", () => {
+  it("rejects too many --endpoint flags", () => {
     const flags = Array.from({ length: endpointsCountMax + 1 }, (_, n) => `--endpoint m${n}`);
     expect(refusal(`member list ${flags.join(" ")}`).message).toContain("endpoints");
     const fewer = parse(`member list ${flags.slice(1).join(" ")}`);
@@ -206,14 +206,14 @@ describe("typographic characters", () => {
     [["status", "--endpoint=m1\u00a0"], "a no-break space (U+00A0)", "use a space instead"],
     [["settings", "set", "a=‘b’"], "a left single quotation mark (U+2018)", "use"],
     [["node", "drain", "n1", "–-wait"], "an en dash (U+2013)", "use - instead"],
-  ])("are rejected with their name: %j", (args, name, remedy) => {
+  ])("the arguments %j are rejected because they contain %s", (args, name, remedy) => {
     const parse = (): unknown => parseAdminArguments(args);
     expect(parse).toThrow(FatalError);
     expect(parse).toThrow(name);
     expect(parse).toThrow(remedy);
   });
 
-  it("are accepted in texts, in paths, and in names after --", () => {
+  it("are accepted in free text, in paths, and in names that follow --", () => {
     const reason = "it’s broken – see the log";
     const drain = ["node", "drain", "n1", "--reason", reason];
     expect(parseAdminArguments(drain)).toMatchObject({ options: { reason } });
@@ -224,7 +224,7 @@ describe("typographic characters", () => {
   });
 });
 
-describe("a setting without an equals sign", () => {
+describe("a malformed KEY=VALUE argument", () => {
   it.each([
     ["settings set cluster.x all", "write cluster.x=all"],
     ["settings set cluster.x = all", "write cluster.x=all"],
@@ -234,12 +234,12 @@ describe("a setting without an equals sign", () => {
     ["index settings logs index.x 2", "write index.x=2"],
     ["index create logs --set index.x 2", "perhaps --set index.x=2"],
     ["index create logs index.x=2", "perhaps --set index.x=2"],
-  ])("gets an error that shows the correct form: %s", (line, text) => {
+  ])("'%s' is rejected with the hint '%s'", (line, text) => {
     expect(refusal(line).message).toContain(text);
   });
 });
 
-describe("units", () => {
+describe("parsing of units", () => {
   const dayMs = 86_400_000;
   it.each([
     ["30d", 30 * dayMs],
@@ -248,14 +248,14 @@ describe("units", () => {
     ["90 minutes", 5_400_000],
     ["1h30m", 5_400_000],
     ["45sec", 45_000],
-  ])("of a duration can be short or spelled out: %s", (text, ms) => {
+  ])("parses the duration '%s' as %i ms", (text, ms) => {
     const drain = ["node", "drain", "n1", "--expires", text];
     expect(parseAdminArguments(drain)).toMatchObject({ options: { expiresInMs: ms } });
     const token = ["token", "create", "ci", "--role", "reader", "--expires", text];
     expect(parseAdminArguments(token)).toMatchObject({ options: { expiresInMs: ms } });
   });
 
-  it("are accepted in --days and disk sizes, and an unknown unit is rejected", () => {
+  it("accepts units in --days and in disk sizes, and rejects an unknown unit", () => {
     expect(parse("tls issue client eve --days 30d")).toMatchObject({
       options: { request: { days: 30 } },
     });
@@ -303,7 +303,7 @@ describe("help", () => {
     expect(overviewText("wal")).not.toContain("member list");
   });
 
-  it("is not shown for --version, which needs no command", () => {
+  it("is not shown if the only argument is --version", () => {
     expect(parse("--version")).toEqual({ kind: "version" });
   });
 });

@@ -70,9 +70,9 @@ describe("backup create", () => {
   });
 
   it.each<readonly [string, RegExp, MasterError | undefined]>([
-    ["before the upgrade is finished", /needs feature version 7, .*upgrade finish/, undefined],
+    ["before upgrade finish", /needs feature version 7, .*upgrade finish/, undefined],
     ["without a leader", /no leader now$/, new MasterError("no_leader", "there is no leader now")],
-  ])("succeeds with a notice %s", async (_case, reason, failure) => {
+  ])("warns that the cluster did not record the backup %s", async (_case, reason, failure) => {
     const master = await startMaster();
     if (failure !== undefined) master.controlPlane.failures.push(failure);
     const { stdout, stderr } = await create(master);
@@ -82,7 +82,7 @@ describe("backup create", () => {
     expect(master.controlPlane.state.backups).toEqual([]);
   });
 
-  it("names a master whose release does not record backups", async () => {
+  it("reports that a master's release is too old to record the backup", async () => {
     const older = await startOlder();
     const client = new MasterClient([older], systemClock);
     onTestFinished(() => {
@@ -116,7 +116,7 @@ async function read(...endpoints: readonly string[]): Promise<string> {
   return Buffer.concat(parts).toString();
 }
 
-it("a backup uses the next master if the first one's release cannot create backups", async () => {
+it("a backup is read from the next master if the first is too old to create backups", async () => {
   const bytes = Buffer.from("the state");
   const facts = { clusterUuid: "c", clusterName: "library", version: 7, takenAtMs: 1 };
   const backup = { ...facts, itemsCount: 1, pieces: [{ bytes, itemsCount: 1 }] };

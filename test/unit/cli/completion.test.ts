@@ -21,7 +21,7 @@ function offered(...words: readonly string[]): string[] {
   return text.split("\n").filter((line) => line !== "");
 }
 
-describe("completion", () => {
+describe("shell completion", () => {
   it("offers groups, commands and flags", () => {
     expect(offered("mem")).toEqual(["member"]);
     expect(offered("member", "re")).toEqual(["remove", "replace"]);
@@ -32,7 +32,7 @@ describe("completion", () => {
     expect(offered("--endpoint", "m")).toEqual([]);
   });
 
-  it.each(["bash", "zsh", "fish"] as const)("names every command for %s", (shell) => {
+  it.each(["bash", "zsh", "fish"] as const)("the %s script contains every command", (shell) => {
     const script = completionScript(shell);
     const missing = commands.filter(({ name, group }) => {
       return !script.includes(name === "" ? group : name);
@@ -42,7 +42,7 @@ describe("completion", () => {
 });
 
 describe("manual page", () => {
-  it("lists every command and has no line that is accidentally a formatting request", () => {
+  it("lists every command, and has no text line that roff would read as a macro", () => {
     const page = manualPage("1.2.3");
     for (const { group, name } of commands) {
       expect(page).toContain(`\\fB${`${group} ${name}`.trim().replaceAll("-", "\\-")}\\fR`);

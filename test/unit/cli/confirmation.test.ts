@@ -81,7 +81,7 @@ const finalCommands: readonly (readonly [line: string, question: RegExp])[] = [
   ["tls revoke n1 --dir {directory}/tls", /^Revoke all certificates of n1 permanently/],
 ];
 
-describe("a command that cannot be undone", () => {
+describe("irreversible commands", () => {
   beforeEach(async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
@@ -89,7 +89,7 @@ describe("a command that cannot be undone", () => {
     await run("tls issue node n1 --dir {directory}/tls");
   });
 
-  it.each(finalCommands)("asks in a terminal: %s", async (line, question) => {
+  it.each(finalCommands)("'%s' prompts in a terminal before any change", async (line, question) => {
     if (line.startsWith("shard ")) scene.lose("n1");
     const { version } = harness.controlPlane.state;
     expect(await run(line, false)).toMatchObject(declined);
@@ -98,14 +98,14 @@ describe("a command that cannot be undone", () => {
     expect(harness.controlPlane.state.version).toBe(version);
   });
 
-  it.each(finalCommands)("asks nothing with --yes, or without a terminal: %s", async (line) => {
+  it.each(finalCommands)("'%s' does not prompt with --yes or without a terminal", async (line) => {
     const withoutTerminal = await run(line);
     expect(withoutTerminal).not.toMatchObject(declined);
     expect(await run(`${line} --yes`, false)).not.toMatchObject(declined);
     expect(questions).toEqual([]);
   });
 
-  it("has a row in finalCommands if it offers --yes", () => {
+  it("the table of this test file covers the commands that have a --yes flag", () => {
     const tested = finalCommands.map(([line]) => line.split(" ").slice(0, 2).join(" "));
     const asking = commands.filter(({ flags }) => flags.includes("yes"));
     // revival.slow.test.ts has the data directories that this command needs.
@@ -114,7 +114,7 @@ describe("a command that cannot be undone", () => {
   });
 });
 
-describe("the question before removing a master", () => {
+describe("the confirmation prompt of member remove", () => {
   it("says how many more masters can fail", async () => {
     for (const peerAddress of ["m4:9300", "m5:9300", "m6:9300"]) {
       await members.administer(
@@ -139,18 +139,18 @@ describe("the question before removing a master", () => {
   });
 });
 
-describe("a lost primary", () => {
+describe("the prompt before forcing a primary", () => {
   const ways: Readonly<Record<string, () => void>> = {
     "does not respond": () => {
       scene.lose("n1");
     },
-    "was stopped in the usual way": () => {
+    "was shut down cleanly": () => {
       const node = harness.controlPlane.state.nodes.get("n1");
       const incarnation = node?.incarnation ?? 0;
       scene.commit({ kind: "node.unregister", nodeId: "n1", incarnation });
     },
   };
-  it.each(Object.entries(ways))("is replaced after naming the node that %s", async (_, leave) => {
+  it.each(Object.entries(ways))("names a node with a full copy that %s", async (_, leave) => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     leave();

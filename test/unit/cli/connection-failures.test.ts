@@ -101,7 +101,7 @@ describe.each(["member list", "index create logs", "api get /_cluster/health"])(
           ["TLS HTTP", true, /use the gRPC port of the master \(9301/],
         ] as const)),
   ];
-  it.each(cases)("explains port %s, with certificates: %s", async (port, withTls, says) => {
+  it.each(cases)("explains a wrong %s endpoint (--cert given: %s)", async (port, withTls, says) => {
     const lines = await said(call, port, withTls);
     expect(lines).toEqual([expect.stringMatching(says)]);
     expect(lines.join()).not.toMatch(raw);
@@ -116,7 +116,7 @@ it("connectionReason shortens unrecognized errors of gRPC and OpenSSL", () => {
   expect(connectionReason("something else happened.")).toBe("something else happened");
 });
 
-it("connectionReason suggests tls issue if a master's certificate has expired", () => {
+it("connectionReason suggests running 'tls issue' if a master's certificate has expired", () => {
   const details = "No connection established. Last error: Error: certificate has expired.";
   expect(connectionReason(details)).toContain("'quidditch-admin tls issue master NAME'");
 });

@@ -50,14 +50,14 @@ function filesOf(holder: Holder): { ca: string; cert: string; key: string } {
 }
 
 it.each([
-  ["nothing", () => undefined, /log in with --ca, --cert and --key/],
-  ["one that has ended", () => filesOf("expired"), /log names rejected certificates/],
+  ["no certificate", () => undefined, /log in with --ca, --cert and --key/],
+  ["an expired certificate", () => filesOf("expired"), /log names rejected certificates/],
   [
-    "the wrong authority",
+    "the wrong CA",
     () => ({ ...filesOf("client"), ca: join(certificates.directory, "other", "ca.crt") }),
     /not from the CA in --ca/,
   ],
-])("a caller that presents %s is shown what the master requires", async (_what, files, text) => {
+])("a client with %s gets an error that explains the TLS failure", async (_what, files, text) => {
   const security = await openCredentials({ tls: files() }, systemClock);
   const client = new MasterClient([`127.0.0.1:${String(harness.port)}`], systemClock, security);
   // The second call finds a connection that is being tried again.
@@ -68,7 +68,7 @@ it.each([
 });
 
 it.each(["ca", "cert", "key"] as const)(
-  "a missing file of --%s is named with its flag",
+  "the error names the path and the flag if the file given with --%s is missing",
   async (flag) => {
     const tls = { ...filesOf("client"), [flag]: join(certificates.directory, "none") };
     const text = `/none (--${flag}): there is no such file; correct the path`;
@@ -87,7 +87,7 @@ const rejected: readonly (readonly [string, Partial<CertificateTraits>, reason: 
 ];
 
 it.each(rejected)(
-  "warns of a certificate %s before masters reject it",
+  "warns about a client certificate %s before connecting",
   async (_, traits, reason) => {
     const files = new MasterFiles();
     onTestFinished(() => {

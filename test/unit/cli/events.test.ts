@@ -34,8 +34,8 @@ async function events(flags: string, terminal = new RecordedTerminal()): Promise
   return terminal;
 }
 
-describe("events", () => {
-  it("prints a line for each change and ends at the newest", async () => {
+describe("the events command", () => {
+  it("prints a line for each change, and exits after the newest change", async () => {
     scene.nodes("n1");
     scene.startedIndex("logs", ["n1"]);
     const { stdout } = await events("");
@@ -54,7 +54,7 @@ describe("events", () => {
     expect(stdout.join("\n")).not.toContain("node n1 joined");
   });
 
-  it("shows the retained events of a partly discarded period, as after a restart", async () => {
+  it("shows the remaining events if older events of the period were discarded", async () => {
     const { controlPlane } = harness;
     scene.nodes(...Array.from({ length: 30 }, (_, at) => `n${String(at)}`));
     for (const forgottenCount of [1, 17, 29]) {

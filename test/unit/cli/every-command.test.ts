@@ -147,7 +147,7 @@ const withForms = commands
   .filter(({ flags }) => flags.includes("json"))
   .map((spec) => [`${spec.group} ${spec.name}`.trimEnd(), spec] as const);
 
-it.each(withForms)("%s supports or clearly rejects each output format", async (_, spec) => {
+it.each(withForms)("'%s' prints each -o format, or lists its valid formats", async (_, spec) => {
   const { forms } = spec;
   const timeout = spec.flags.includes("timeout") ? ["--timeout", "300ms"] : [];
   const { stdout, failure } = await run(spec, harness.port, ["-o", "json", ...timeout]);
@@ -196,7 +196,7 @@ describe("--timeout", () => {
     await Promise.all(timed.map((spec) => run(spec, port, ["--timeout", "100ms"])));
   }, 60_000);
 
-  it("is never exceeded by a single timer of a command", async () => {
+  it("no command waits on a timer that is longer than the timeout", async () => {
     const { port } = silent.address() as AddressInfo;
     const tooLong: string[] = [];
     const runs = timed.map(async (command) => {
@@ -219,7 +219,7 @@ describe("--timeout", () => {
     expect(tooLong).toEqual([]);
   });
 
-  it("limits every command while no master responds", async () => {
+  it("every command ends at the timeout if no master responds", async () => {
     const { port } = silent.address() as AddressInfo;
     const startMs = performance.now();
     const elapsed = await Promise.all(

@@ -47,14 +47,14 @@ function plan(
   return planIndex(index, { ours, nodes, dataNodes: { countDocuments } });
 }
 
-describe("an index of a Go master", () => {
-  it("is imported from the nodes that the Go master names, whatever other nodes have", async () => {
+describe("importing an index from the old Go master", () => {
+  it("uses the nodes that the Go master lists, even if other nodes have the shard", async () => {
     const nodes = nodesOf({ a: { "logs/0": 1 }, b: { "logs/0": 900, "logs/1": 0 }, c: undefined });
     const places = ["a", "b", "c"];
     expect(await plan(indexOf("logs", places), nodes)).toEqual({ action: "take", nodeIds: places });
   });
 
-  it("with replicas is imported from the node where a search finds documents", async () => {
+  it("uses the copy in which a search finds documents if the index has replicas", async () => {
     const nodes = nodesOf({ a: { "logs/0": 0 }, b: { "logs/0": 0 } });
     const index = indexOf("logs", ["a"], 1);
     const found = { a: 0, b: 7 };
@@ -62,19 +62,19 @@ describe("an index of a Go master", () => {
     expect(await plan(index, nodes, { a: 0, b: 0 })).toEqual({ action: "take", nodeIds: ["a"] });
   });
 
-  it("is skipped if it was already imported", async () => {
+  it("skips an index that was already imported", async () => {
     expect(await plan(indexOf("here", ["a"]), nodesOf({}))).toEqual({ action: "here" });
   });
 
   const a = { "logs/0": 1 };
   it.each([
     [
-      "another of its name is here",
+      "another index has the same name",
       indexOf("taken", ["a"]),
       { a },
       /another index taken already exists here/,
     ],
-    ["its name is refused here", indexOf("Logs", ["a"]), { a }, /rename the directory Logs/],
+    ["its name is invalid", indexOf("Logs", ["a"]), { a }, /rename the directory Logs/],
     ["it has no shards", indexOf("logs", []), { a }, /has no shards/],
     ["a shard never had a node", indexOf("logs", [""]), { a }, /was never assigned to a node/],
     ["a node left the Go master", indexOf("logs", ["b"]), { a }, /--node b=HOST:PORT/],
@@ -84,21 +84,21 @@ describe("an index of a Go master", () => {
       { a },
       /Restore the directory logs\/shard_1/,
     ],
-    ["a copy cannot be seen", indexOf("logs", ["a"], 1), { a, b: undefined }, /these nodes: b/],
+    ["a node does not respond", indexOf("logs", ["a"], 1), { a, b: undefined }, /these nodes: b/],
     ["two copies have documents", indexOf("logs", ["a"], 1), { a, b: a }, /several nodes \(a, b\)/],
     [
-      "no copy has any",
+      "a copy is missing and the rest are empty",
       indexOf("logs", ["a"], 1),
       { a: { "logs/0": 0 } },
       /some copies are missing/,
     ],
-  ] as const)("is refused when %s", async (_, index, nodes, text) => {
+  ] as const)("rejects the index if %s", async (_, index, nodes, text) => {
     const planned = await plan(index, nodesOf(nodes), { a: 0 });
     expect(planned).toEqual({ action: "refused", problem: expect.stringMatching(text) as unknown });
   });
 });
 
-describe("a data node", () => {
+describe("importing a data node from the old Go master", () => {
   const at = (host: string): HostPort => ({ host, port: 9303 });
   const go = (host: string | undefined): GoCluster => {
     return { version: 1, indices: [], nodes: [{ nodeId: "a", host, port: 9303 }] };
@@ -121,7 +121,7 @@ describe("a data node", () => {
     return { nodeId, shards: new Map(shards.map((shard) => [shard, 1])) };
   };
 
-  it("is registered once, at the address from the Go master or from --node", async () => {
+  it("registers the node once, at the address from the Go master or from --node", async () => {
     expect(await planned(go("x"), [])).toMatchObject({ action: "register", at: at("x") });
     expect(await planned(go("x"), [known("x", "NODE_STATUS_HEALTHY")])).toMatchObject({
       action: "here",
@@ -130,7 +130,7 @@ describe("a data node", () => {
     expect(await planned(go(undefined), [], {}, named)).toMatchObject({ at: at("y") });
   });
 
-  it("that is registered at another address counts as the same if its shards match", async () => {
+  it("treats a known node ID at another address as the same node if the shards match", async () => {
     const here = [known("10.0.0.1", "NODE_STATUS_HEALTHY")];
     const shown = { x: node("a", "logs/0"), "10.0.0.1": node("a", "logs/0") };
     expect(await planned(go("x"), here, shown)).toMatchObject({ action: "here" });
@@ -143,7 +143,7 @@ describe("a data node", () => {
     expect(await planned(go("x"), gone, shown)).toMatchObject({ action: "register" });
   });
 
-  it("is rejected with a hint at --node if its address is missing or wrong", async () => {
+  it("rejects a node whose address is missing or wrong, and suggests --node", async () => {
     const nowhere = await planned(go(undefined), []);
     expect(nowhere?.problem).toContain("--node a=HOST:9303");
     const wrong = await planned(go("x"), [], { x: node("b") });

@@ -146,7 +146,7 @@ it("the JSON report of an import keeps the shard names of a node unchanged", () 
   });
 });
 
-it("import lists the copies of a rejected index as left over, but no others", async () => {
+it("import lists only the copies of a rejected index as left over", async () => {
   const { harness, run, terminals } = await start([await stateOf(7, "Old", "logs")]);
   await run("--index", "logs");
   const { controlPlane } = harness;

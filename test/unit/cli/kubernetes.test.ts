@@ -34,8 +34,8 @@ async function refusalOf(line: string, logAdmin?: LogAdmin): Promise<string> {
   return thrown.message;
 }
 
-describe("commands on members", () => {
-  it("list masters without votes and terms", async () => {
+describe("member commands in Kubernetes mode", () => {
+  it("member list shows the masters without Raft votes and terms", async () => {
     await run("member list");
     expect(terminal.stdout).toEqual([
       "cluster cluster-uuid, epoch 7, 3 masters on the Kubernetes API, leader: m1",
@@ -61,7 +61,7 @@ describe("commands on members", () => {
     expect(admin.operations).toEqual([]);
   });
 
-  it("transfer the leadership", async () => {
+  it("member transfer changes the leader", async () => {
     await run("member transfer m2");
     expect(terminal.stdout[0]).toBe("m2 (id 102) is now the leader");
   });
@@ -76,7 +76,7 @@ describe("cluster rewrite", () => {
     expect(terminal.stdout).toEqual([`${text}; the other masters follow it`]);
   });
 
-  it("accepts data loss only with the flag", async () => {
+  it("allows data loss only with --accept-data-loss", async () => {
     const accepted: (boolean | undefined)[] = [];
     const rewriteLog: LogAdmin["rewriteLog"] = ({ acceptsDataLoss }) => {
       accepted.push(acceptsDataLoss);
@@ -87,14 +87,14 @@ describe("cluster rewrite", () => {
     expect(accepted).toEqual([false, true]);
   });
 
-  it("is refused with the master's own reason", async () => {
+  it("prints the master's reason if the master rejects the rewrite", async () => {
     const whole: LogAdmin = {
       rewriteLog: () => Promise.reject(new MasterError("wrong_state", "the log is whole")),
     };
     expect(await refusalOf("cluster rewrite", whole)).toBe("refused: the log is whole");
   });
 
-  it("is rejected in Raft mode, with a hint at cluster revive", async () => {
+  it("is rejected in Raft mode, and suggests cluster revive", async () => {
     expect(await refusalOf("cluster rewrite")).toContain("`quidditch-admin cluster revive`");
   });
 });
@@ -120,13 +120,13 @@ describe("cluster move", () => {
   it.each([
     ["--cancel", false],
     ["--cancel --accept-data-loss", true],
-  ])("repeats %s until it is confirmed", async (flags, acceptsDataLoss) => {
+  ])("with %s, polls until the cancellation is done", async (flags, acceptsDataLoss) => {
     const calls: unknown[] = [];
     await run(`cluster move ${flags}`, undefined, recording(calls));
     expect(calls).toEqual([acceptsDataLoss, acceptsDataLoss, acceptsDataLoss]);
   });
 
-  it("waits for the Raft master, and says at the timeout that nothing was started", async () => {
+  it("says that the move was not started if waiting for a Raft master times out", async () => {
     const calls = new Set<unknown>();
     const waiting: MoveAdmin = {
       ...recording([]),
@@ -145,7 +145,7 @@ describe("cluster move", () => {
     expect(terminal.stdout).toEqual(["waiting"]);
   });
 
-  it("names a misspelled target", async () => {
+  it("rejects a misspelled --to value, and lists the valid values", async () => {
     await expect(run("cluster move --to kubernets")).rejects.toThrow(
       '--to must be raft or kubernetes, not "kubernets"',
     );

@@ -127,7 +127,7 @@ describe("member list", () => {
     expect(ends).toEqual(["ZONE", "-", "zone-b", "-"]);
   });
 
-  it("has the word leader, between spaces, only in the leader's row, as released scripts expect", async () => {
+  it("prints ' leader ' only in the leader's row, as existing scripts expect", async () => {
     await run("member list");
     const rows = terminal.stdout.filter((line) => line.includes(" leader "));
     expect(rows.map((line) => line.split(" ")[0])).toEqual(["m1"]);
@@ -159,7 +159,7 @@ describe("member list", () => {
     expect(lines).toContain("Removed member IDs: 3, 4, 5, 6, 7, 8, 9, 10 and 3 earlier");
   });
 
-  it("without a leader shows each member's local view, and still fails", async () => {
+  it("shows each member's local view and fails if there is no leader", async () => {
     const outsider = new FakeMemberAdmin();
     outsider.isInCluster = false;
     const failing = (): void => {
@@ -198,7 +198,7 @@ describe("member list", () => {
 
 const noLimit = { deadlineMs: undefined };
 
-describe("the choice among several endpoints", () => {
+describe("endpoint selection", () => {
   it("skips unreachable and leaderless members, and uses the first that succeeds", async () => {
     const leaderless = new FakeMemberAdmin();
     leaderless.failures.push(new MasterError("no_leader", "no leader is known"));
@@ -216,7 +216,7 @@ describe("the choice among several endpoints", () => {
     expect(admin.listedCount).toBe(1);
   });
 
-  it("skips Raft and HTTP ports, and explains them if no other endpoint is left", async () => {
+  it("skips Raft and HTTP ports, and reports the wrong port if no endpoint is left", async () => {
     harness = await startHarness(admin);
     const others = [await strangeEndpoint(), await httpEndpoint()];
     await run("member list", [...others, endpointOf(harness)]);
@@ -274,7 +274,7 @@ describe("a membership change", () => {
       { kind: "add", peerAddress: "m4:9300", suffrage: "learner", spare: true },
     ],
     ["member replace m3 m4 --no-wait", { kind: "replace", memberId: 103, peerAddress: "m4:9300" }],
-  ] as const)("'%s' is requested once", async (line, operation) => {
+  ] as const)("'%s' sends exactly one change request", async (line, operation) => {
     await run(line);
     expect(admin.operations).toEqual([operation]);
     expect(admin.listedCount).toBe(1);
@@ -282,7 +282,7 @@ describe("a membership change", () => {
     expect(terminal.stdout[1]).toMatch(/^cluster cluster-uuid/);
   });
 
-  it("reports its result", async () => {
+  it("prints the result of member remove and member transfer", async () => {
     await run("member remove m3");
     expect(terminal.stdout[0]).toBe("removed m3 (id 103) permanently; it exits with status 79");
     await run("member transfer m2");
@@ -290,7 +290,7 @@ describe("a membership change", () => {
     expect(terminal.stdout.join("\n")).toContain("epoch 8, 2 voters, leader: m2");
   });
 
-  it("prints only its answer with --json", async () => {
+  it("prints only the API response to stdout with --json", async () => {
     await run("member add m4 --no-wait --json");
     expect(terminal.stdout).toHaveLength(1);
     expect(JSON.parse(terminal.stdout[0] ?? "")).toMatchObject({
@@ -315,7 +315,7 @@ describe("a membership change", () => {
       exitCode.temporary,
       "may have been made. Before you repeat it, run: quidditch-admin member list",
     ],
-  ] as const)("that fails with %s exits with %i and is not repeated", async (code, exit, text) => {
+  ] as const)("on the error %s, exits with %i without a retry", async (code, exit, text) => {
     admin.onList = () => admin.failures.push(new MasterError(code, "the figures"));
     const failed = await failure("member remove m3");
     expect(failed.exit).toBe(exit);
@@ -362,7 +362,7 @@ describe("a membership change", () => {
     );
   });
 
-  it("whose connection breaks has an unknown outcome", async () => {
+  it("reports an unknown outcome if the connection breaks", async () => {
     harness = await startHarness(admin);
     admin.administer = (operation) => {
       admin.operations.push(operation);
@@ -397,7 +397,7 @@ describe("a change with an unknown outcome", () => {
       "member replace m3 m4 --no-wait",
       "added m4 (id 201) as a learner; it replaces m3 after it has caught up",
     ],
-  ])("'%s' is confirmed by a read if it took effect", async (line, sentence) => {
+  ])("'%s' succeeds if the member list shows that it took effect", async (line, sentence) => {
     if (line.includes("promote")) admin.edit(103, { suffrage: "learner" });
     lose({ isDone: true });
     await run(line);
@@ -413,7 +413,7 @@ describe("a change with an unknown outcome", () => {
     "member add m3",
     "member add m4",
     "member replace m3 m4",
-  ])("'%s' stays unknown if the member list shows no effect", async (line) => {
+  ])("'%s' reports an unknown outcome if the member list shows no effect", async (line) => {
     admin.edit(103, { suffrage: "learner" });
     lose({ isDone: false });
     const { exit, message } = await failure(line);
@@ -423,7 +423,7 @@ describe("a change with an unknown outcome", () => {
     expect(terminal.stdout).toEqual([]);
   });
 
-  it("is confirmed by another member if the contacted member is the one removed", async () => {
+  it("is confirmed by another member if it removed the contacted member", async () => {
     harness = await startHarness(admin);
     const other = await startHarness(admin);
     admin.edit(102, { grpcAddress: endpointOf(other) });
@@ -437,8 +437,8 @@ describe("a change with an unknown outcome", () => {
   });
 });
 
-describe("the name of a member", () => {
-  it("that matches no member is rejected before any change is requested", async () => {
+describe("the MEMBER argument", () => {
+  it("is rejected before any change is requested if it matches no member", async () => {
     const { exit, message } = await failure("member remove m9");
     expect(exit).toBe(1);
     expect(message).toBe(
@@ -447,11 +447,11 @@ describe("the name of a member", () => {
     expect(admin.operations).toEqual([]);
   });
 
-  it("that is the id of a removed member is reported as such", async () => {
+  it("is reported as removed if it is the ID of a removed member", async () => {
     expect((await failure("member promote 99")).message).toContain("was removed permanently");
   });
 
-  it("that matches two members is rejected", async () => {
+  it("is rejected if it matches two members", async () => {
     admin.edit(102, { nodeId: "103" });
     const { exit, message } = await failure("member remove 103");
     expect(exit).toBe(1);
@@ -513,7 +513,7 @@ describe("waiting for a new member to become a voter", () => {
     expect(count).toBeLessThanOrEqual(5);
   });
 
-  it("ends for a replacement when the new member votes and the old one is removed", async () => {
+  it("in member replace, ends when the new member votes and the old one is removed", async () => {
     atLook({
       2: () => {
         admin.edit(201, { suffrage: "voter", promotes: false, replaces: 0 });

@@ -224,14 +224,14 @@ function belongTo(memberId: number, clusterUuid: string): void {
   writeBootstrapRecord(disk, "/data", { clusterUuid, members: [founder] });
 }
 
-describe("a log in a data directory", () => {
+describe("wal verify on a data directory", () => {
   const { memberId, clusterUuid } = identity;
 
   it.each([
     ["its own", { memberId, clusterUuid }, /verdict +intact$/m],
     ["another member's", { memberId: 5, clusterUuid }, /expected a log of member 5/],
     ["another cluster's", { memberId, clusterUuid: "c" }, /expected a log of cluster c/],
-  ])("passes only if it matches the identity file: the log is %s", async (whose, owner, text) => {
+  ])("passes only a log that matches the identity file (log is %s)", async (whose, owner, text) => {
     const code = whose === "its own" ? exitCode.clean : exitCode.dataRefused;
     belongTo(owner.memberId, owner.clusterUuid);
     writeLog();
@@ -247,7 +247,7 @@ describe("a log in a data directory", () => {
   it.each([
     [60, exitCode.clean],
     [61, exitCode.dataRefused],
-  ])("of 60 entries is checked against applied position %i", async (logIndex, code) => {
+  ])("with 60 log entries and applied index %i, exits with status %i", async (logIndex, code) => {
     belongTo(memberId, clusterUuid);
     writeLog();
     const place = { disk, directory: "/data/state", bootId: "" };
@@ -259,7 +259,7 @@ describe("a log in a data directory", () => {
     expect(await run("wal", "verify", "/data")).toBe(code);
   });
 
-  it("can be inspected, but fails verification, if the identity file is damaged", async () => {
+  it("fails if the identity file is damaged, while wal inspect succeeds", async () => {
     belongTo(memberId, clusterUuid);
     writeLog();
     damage("/data/identity", 30);
@@ -269,8 +269,8 @@ describe("a log in a data directory", () => {
   });
 });
 
-describe("a directory without a log", () => {
-  it("exits with status 1 if a log never existed, and with 79 if it was deleted", async () => {
+describe("wal commands on a path without a log", () => {
+  it("exit with status 1 if a log never existed, and with 79 if it was deleted", async () => {
     disk.makeDirectory("/data/wal");
     const none = await failure(run("wal", "verify", "/data"));
     expect(none).toMatchObject({
@@ -289,7 +289,7 @@ describe("a directory without a log", () => {
     expect((await failure(run("wal", "verify", "/data/wal"))).exit).toBe(exitCode.dataRefused);
   });
 
-  it("is reported by its path if it does not exist or is a file", async () => {
+  it("name the path in the error if it does not exist or is a file", async () => {
     expect((await failure(run("wal", "verify", "/nowhere"))).message).toContain("/nowhere");
     disk.makeDirectory("/data");
     disk.close(disk.open("/data/file", "create"));
@@ -381,8 +381,8 @@ describe("snapshots", () => {
   });
 });
 
-describe("a running daemon", () => {
-  it("is the process that has the lock's file open", async () => {
+describe("detection of a running master", () => {
+  it("finds the process that has the lock file open", async () => {
     const directory = scratchDirectory();
     createDisk().makeDirectory(join(directory, "lock"));
     expect(runningMaster(directory)).toBeUndefined();
@@ -394,7 +394,7 @@ describe("a running daemon", () => {
     expect(runningMaster(alias)).toBe(process.pid);
   });
 
-  it("is not found if the process list is missing or no process holds the lock", () => {
+  it("finds nothing if /proc is missing or no process has the lock file open", () => {
     const processes = scratchDirectory();
     mkdirSync(join(processes, "12"));
     expect(runningMaster("/data", processes)).toBeUndefined();
@@ -406,8 +406,8 @@ describe("a running daemon", () => {
   });
 });
 
-describe("the user that a data directory belongs to", () => {
-  it("is named unless it is the current user", () => {
+describe("otherOwner", () => {
+  it("returns the owner of the data directory, unless that is the current user", () => {
     const directory = scratchDirectory();
     const { uid, username } = userInfo();
     expect(otherOwner(directory)).toBeUndefined();
@@ -416,8 +416,8 @@ describe("the user that a data directory belongs to", () => {
   });
 });
 
-describe("files that this user may not read", () => {
-  it("cause an error that advises running the command as the master's user", async () => {
+describe("a permission error on the data directory", () => {
+  it("is reported with advice to run the command as the master's user", async () => {
     const denied = Object.assign(new Error("EACCES: permission denied"), { code: "EACCES" });
     const deps = {
       disk: {

@@ -21,7 +21,7 @@ function printed(document: unknown, form: OutputForm): string[] {
 }
 
 describe("output formats", () => {
-  it("name, wide and yaml print the names, a table of the fields, and YAML", () => {
+  it("-o name prints names, -o wide prints a table, and -o yaml prints YAML", () => {
     expect(printed(nodes, "name")).toEqual(["n1", "n2"]);
     expect(printed(nodes, "wide")).toEqual([
       "NODE_ID  ADDRESS        SHARDS",
@@ -31,7 +31,7 @@ describe("output formats", () => {
     expect(printed({ a: [1] }, "yaml")).toEqual(["---", "a:\n  - 1"]);
   });
 
-  it("keep every digit", () => {
+  it("yaml and wide print large numbers without rounding", () => {
     const terminal = new RecordedTerminal();
     const text = '{"name":"a","id":1524753829371840599,"list":[1.0,1e400]}';
     for (const form of ["yaml", "wide"] as const) withOutputFormat(terminal, form).out(text);
@@ -49,7 +49,7 @@ describe("output formats", () => {
     expect(printed({ index_name: "logs", warnings: [] }, "name")).toEqual(["logs"]);
   });
 
-  it("never print a sentence in place of a name, which a script would use as a name", () => {
+  it("-o name prints only names, never the text of a problem", () => {
     const remarks = [{ text: "nobody leads the cluster" }];
     const leaderless = { may_stop: false, node_id: "", members: [], obstacles: remarks };
     expect(printed(leaderless, "name")).toEqual([]);
@@ -72,7 +72,7 @@ describe("output formats", () => {
     expect(() => parseAdminArguments(["cluster", "revive", "d", "-o", "json"])).toThrow("no flag");
   });
 
-  it("pass the interrupt note on to the underlying terminal", () => {
+  it("pass the Ctrl-C message on to the underlying terminal", () => {
     const terminal = new RecordedTerminal();
     withOutputFormat(terminal, "yaml").interruptNote = "it goes on";
     expect(terminal.interruptNote).toBe("it goes on");

@@ -39,15 +39,15 @@ function expectFinished(scene: RolloutScene, rollout: SimulatedRollout, exit = 0
   expect(scene.state.intents.size).toBe(0);
 }
 
-describe("the sets of nodes that a rollout restarts together", () => {
-  it("are whole zones, also if recoveries end one after the other", async () => {
+describe("batching in node rollout", () => {
+  it("restarts a whole zone at a time, even if recoveries end at different times", async () => {
     const scene = await sceneOf({ nodesCount: 6, shardsCount: 12, recoveryMs: 4_000 });
     const rollout = await scene.run(command, scene.restartIn(3_000));
     expectFinished(scene, rollout);
     expect(setsOf(rollout)).toEqual(["n1, n4", "n2, n5", "n3, n6"]);
   });
 
-  it("wait until Go coordination nodes reach the nodes that would get primaries", async () => {
+  it("waits until Go coordination nodes can reach the nodes that would get primaries", async () => {
     const scene = await sceneOf();
     const changes = { "cluster.routing.allocation.coordination_delays": "on" };
     await scene.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -72,14 +72,14 @@ describe("the sets of nodes that a rollout restarts together", () => {
     expect(rollout.terminal.stderr.join()).toContain("until Go coordination nodes reach");
   });
 
-  it("leave a copy of each shard running if there are no zones, and obey --limit", async () => {
+  it("without zones, keeps a copy of each shard running and obeys --limit", async () => {
     const scene = await sceneOf({ nodesCount: 6, zones: [], shardsCount: 3 });
     const rollout = await scene.run(`--limit 2 ${command}`, scene.restartIn(3_000));
     expectFinished(scene, rollout);
     expect(Math.max(...setsOf(rollout).map((set) => set.split(",").length))).toBe(2);
   });
 
-  it("do not wait for the recoveries of other shards", async () => {
+  it("restarts a node without waiting for recoveries of shards on other nodes", async () => {
     const scene = await sceneOf({ nodesCount: 0, indicesCount: 0 });
     const add = (nodeId: string, zone: string): Promise<void> =>
       scene.cluster
@@ -96,7 +96,7 @@ describe("the sets of nodes that a rollout restarts together", () => {
     expect(clusterHealth(scene.state).initializingShards).toBe(1);
   });
 
-  it("omit nodes that join later, and nodes that were down at the start", async () => {
+  it("skips nodes that join later, and nodes that were down at the start", async () => {
     const scene = await sceneOf({ nodesCount: 4, shardsCount: 2 });
     scene.cluster.node("n4").crash();
     await scene.cluster.clock.advance(5_000);
@@ -113,7 +113,7 @@ describe("the sets of nodes that a rollout restarts together", () => {
 });
 
 describe("an interrupted rollout", () => {
-  it("runs the command again for nodes that were announced but not restarted", async () => {
+  it("reruns the restart command for nodes that were marked but not yet restarted", async () => {
     const scene = await sceneOf();
     const first = scene.start(command, (nodeId, signal) =>
       nodeId === "n2" ? new Promise(() => undefined) : scene.restartIn(3_000)(nodeId, signal),
@@ -147,7 +147,7 @@ describe("an interrupted rollout", () => {
   });
 });
 
-describe("two rollouts", () => {
+describe("concurrent rollouts", () => {
   it("the second rollout fails while the first is still running", async () => {
     const scene = await sceneOf();
     const first = scene.start(command, async (nodeId, signal) => {
@@ -162,7 +162,7 @@ describe("two rollouts", () => {
     expectFinished(scene, first);
   });
 
-  it("that start together restart each node once", async () => {
+  it("each node is restarted only once if two rollouts start together", async () => {
     const scene = await sceneOf({ nodesCount: 6 });
     const both = [command, `--yes ${command}`].map((line) =>
       scene.start(line, scene.restartIn(3_000)),
@@ -171,7 +171,7 @@ describe("two rollouts", () => {
     expectFinished(scene, both.find(({ exit }) => exit === 0) ?? expect.unreachable());
   });
 
-  it("a rollout withdraws its announcement if another node is announced meanwhile", async () => {
+  it("a rollout cancels its restart intent if another node gets one meanwhile", async () => {
     const scene = await sceneOf();
     const rollout = scene.start(command, scene.restartIn(1_000));
     const terms = { replacementId: "", owner: "bob", reason: "", expiresAtMs: 0 };
@@ -185,7 +185,7 @@ describe("two rollouts", () => {
     expect(rollout.terminal.stderr.at(-1)).toContain("the announced restart of n2");
   });
 
-  it("only one of several conditional announcements succeeds", async () => {
+  it("only one of two conditional restart intents for the same node succeeds", async () => {
     const scene = await sceneOf({ indicesCount: 0 });
     const service = serviceOf(scene.cluster);
     const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
@@ -206,8 +206,8 @@ describe("two rollouts", () => {
   });
 });
 
-describe("the rollout stops", () => {
-  it("if a command fails, after the other nodes of the set have returned", async () => {
+describe("safety checks of node rollout", () => {
+  it("stops after the current batch has returned if a restart command fails", async () => {
     const scene = await sceneOf({ nodesCount: 6 });
     const rollout = await scene.run(command, (nodeId, signal) =>
       nodeId === "n1" ? Promise.resolve("failed") : scene.restartIn(8_000)(nodeId, signal),
@@ -218,7 +218,7 @@ describe("the rollout stops", () => {
     expectFinished(scene, await scene.run(command, scene.restartIn(1_000)));
   });
 
-  it("if a command hangs, and aborts that command", async () => {
+  it("aborts a restart command that hangs, and stops", async () => {
     const scene = await sceneOf();
     const signals: AbortSignal[] = [];
     const rollout = await scene.run(`--expires 15s ${command}`, (_, signal) => {
@@ -230,7 +230,7 @@ describe("the rollout stops", () => {
     expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
   });
 
-  it("if a command restarts nothing", async () => {
+  it("stops if the restart command succeeds without restarting the node", async () => {
     const scene = await sceneOf();
     const rollout = await scene.run(command, () => Promise.resolve(undefined));
     expect(rollout).toMatchObject({ exit: 1, commands: ["n1"] });
@@ -239,7 +239,7 @@ describe("the rollout stops", () => {
     );
   });
 
-  it("if a node does not return, and continues only with --accept-health", async () => {
+  it("stops if a node does not return, and continues only with --accept-health", async () => {
     const scene = await sceneOf();
     const restart: Restart = (nodeId, signal) =>
       nodeId === "n2"
@@ -256,7 +256,7 @@ describe("the rollout stops", () => {
     expect(scene.redShardsCountMax).toBe(0);
   });
 
-  it("if the copies of a restarted node fail, although the next set is safe", async () => {
+  it("stops if the copies of a restarted node fail, even if the next batch is safe", async () => {
     const scene = await sceneOf({ replicasCount: 2, shardsCount: 1 });
     const rollout = await scene.run(command, async (nodeId, signal) => {
       await scene.restartIn(4_000)(nodeId, signal);
@@ -267,7 +267,7 @@ describe("the rollout stops", () => {
     expect(rollout.error).toContain("1 more copy is unassigned");
   });
 
-  it("before nodes that hold shards without replicas, unless --allow-downtime is set", async () => {
+  it("restarts nodes with unreplicated shards only with --allow-downtime", async () => {
     const scene = await sceneOf({ replicasCount: 0, shardsCount: 2 });
     const first = await scene.run(command, scene.restartIn(3_000));
     expect(first).toMatchObject({ exit: 1, commands: { length: 1 } });
@@ -278,7 +278,7 @@ describe("the rollout stops", () => {
     expect(scene.redShardsCountMax).toBe(1);
   });
 
-  it("before Go nodes, which have no replicas, unless --allow-downtime is set", async () => {
+  it("restarts Go nodes, which have no replicas, only with --allow-downtime", async () => {
     const leader = await LeaderFixture.start({ go: 2 });
     await leader.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 1 });
     await leader.clock.advance(2_000);
@@ -300,7 +300,7 @@ describe("the rollout stops", () => {
     expect(setsOf(allowed)).toEqual(["g1", "g2"]);
   });
 
-  it.each(["n4;reboot", "-oProxyCommand=x", "a b", "$(id)"])("at the unsafe ID %s", async (id) => {
+  it.each(["n4;reboot", "-oProxyCommand=x", "a b", "$(id)"])("rejects node ID '%s'", async (id) => {
     const scene = await sceneOf({ nodesCount: 0, indicesCount: 0 });
     inBackground(scene.cluster.addNode(id).start());
     await scene.cluster.clock.advance(1_000);
@@ -318,7 +318,7 @@ describe("node rollout without a restart command", () => {
     return nodes.map((node) => node.node_id);
   }
 
-  it("each call announces the next set, and the last one exits with status 3", async () => {
+  it("marks the next batch for restart on each call, and exits with 3 when done", async () => {
     const scene = await sceneOf();
     let call = await scene.run("--json");
     for (; call.exit === 0; call = await scene.run("--json")) {
@@ -331,7 +331,7 @@ describe("node rollout without a restart command", () => {
     expect(nodesOf(call)).toEqual([]);
   });
 
-  it("a set is printed again only with --take-over", async () => {
+  it("prints an unfinished batch a second time only with --take-over", async () => {
     const scene = await sceneOf();
     expect(nodesOf(await scene.run("--json"))).toEqual(["n1"]);
     const again = await scene.run("--json --timeout 40s");
@@ -357,7 +357,7 @@ it.each([
   ["--", "COMMAND is missing"],
   ["--limit 0", "--limit"],
   ["--cancel --dry-run", "--cancel takes no"],
-])("rejects node rollout %s", (line, text) => {
+])("rejects 'node rollout %s' with the error '%s'", (line, text) => {
   expect(() => parseAdminArguments(["node", "rollout", ...line.split(" ")])).toThrow(text);
 });
 

@@ -47,8 +47,8 @@ function logs(): IndexRecord {
   return index;
 }
 
-describe("a setting of an index", () => {
-  it("may be named without its index. prefix", async () => {
+describe("the index settings command", () => {
+  it("accepts a setting name without the 'index.' prefix", async () => {
     await run("index settings logs number_of_replicas=1 refresh_interval=5s");
     expect(logs().settings).toMatchObject({
       numberOfReplicas: 1,
@@ -57,21 +57,21 @@ describe("a setting of an index", () => {
     });
   });
 
-  it("that is mistyped is refused with the name that was meant", async () => {
+  it("rejects a misspelled setting, and suggests the correct name", async () => {
     const text = await refusal("index settings logs index.number_of_replica=1");
     expect(text).toContain("the nearest known name is [index.number_of_replicas]");
     expect(await refusal("index settings logs number_of_shard=1")).toContain("number_of_shards]");
     expect(logs().settings.custom).toEqual({});
   });
 
-  it("that is fixed cannot be changed later", async () => {
+  it("rejects a change of number_of_shards after the index was created", async () => {
     const text = await refusal("index settings logs index.number_of_shards=4");
     expect(text).toContain("[index.number_of_shards] is fixed when an index is created");
     expect(logs().settings).toMatchObject({ numberOfShards: 1, custom: {} });
     await run("index settings logs index.number_of_shards=1");
   });
 
-  it("that is a boolean accepts true or false in any case, and rejects other values", async () => {
+  it("accepts only true or false, in upper or lower case, for a boolean setting", async () => {
     await run("index settings logs index.blocks.write=True");
     expect(logs().settings.custom).toEqual({ "index.blocks.write": "true" });
     expect(isWriteBlocked(logs())).toBe(true);
@@ -79,7 +79,7 @@ describe("a setting of an index", () => {
     expect(text).toContain("does not take [maybe]; use [true] or [false]");
   });
 
-  it("stored as a custom setting by an older release can be shown and reset", async () => {
+  it("shows and resets settings that an older release stored as custom settings", async () => {
     const custom = {
       "index.number_of_shards": "4",
       number_of_replicas: "3",
@@ -96,20 +96,20 @@ describe("a setting of an index", () => {
     expect(logs().settings.custom["number_of_replicas"]).toBeUndefined();
   });
 
-  it("with a custom name is kept and reported as having no effect here", async () => {
+  it("stores a custom setting, and warns that it has no effect on the masters", async () => {
     const text = await run("index settings logs team=search");
     expect(text).toContain("warning: [team] has no effect here");
     expect(logs().settings.custom).toEqual({ team: "search" });
   });
 
-  it("that leaves no node for its copies is accepted with a warning", async () => {
+  it("accepts a filter that matches no data node, with a warning", async () => {
     const text = await run("index settings logs index.routing.allocation.require.zone=moon");
     expect(text).toContain("warning: no data node can take copies of [logs]: node [n1]");
   });
 });
 
-describe("a setting of the cluster", () => {
-  it("that is mistyped is refused with the name that was meant", async () => {
+describe("the cluster settings command", () => {
+  it("rejects a misspelled setting, and suggests the correct name", async () => {
     const text = await refusal("settings set cluster.routing.alocation.enable=none");
     expect(text).toContain("the nearest known name is [cluster.routing.allocation.enable]");
     const other = await refusal("settings set index.number_of_replicas=1");
@@ -117,7 +117,7 @@ describe("a setting of the cluster", () => {
     expect(harness.controlPlane.state.settings).toEqual({});
   });
 
-  it("stored by an older release under a rejected name can be reset", async () => {
+  it("resets a setting that an older release stored under an invalid name", async () => {
     const key = "cluster.routing.alocation.enable";
     scene.commit({ kind: "cluster.settings", changes: { [key]: "none" } });
     expect(await run("settings get cluster.routing.al")).toContain(`${key} (not used by masters)`);
@@ -126,7 +126,7 @@ describe("a setting of the cluster", () => {
     expect(await refusal(`settings unset ${key}`)).toContain("nearest known name");
   });
 
-  it("that allows no copies on some nodes is accepted with a warning naming them", async () => {
+  it("accepts a setting that keeps all copies off some nodes, and names those nodes", async () => {
     const text = await run("settings set cluster.routing.allocation.awareness.attributes=rack");
     expect(text).toContain("warning: no copies are allowed on n1, n2: n1 has no label");
     const again = await run("settings set cluster.routing.allocation.enable=all");
@@ -134,16 +134,16 @@ describe("a setting of the cluster", () => {
   });
 });
 
-describe("a filter by address", () => {
+describe("an allocation filter by address", () => {
   const key = "index.routing.allocation.exclude._host_ip";
 
-  it("is rejected until the upgrade is finished, with the command that finishes it", async () => {
+  it("is rejected before the upgrade is finished, and suggests upgrade finish", async () => {
     const text = await refusal(`index settings logs ${key}=10.0.0.1`);
     expect(text).toContain(`setting [${key}] needs feature version 6, and the cluster has 1`);
     expect(text).toContain("quidditch-admin upgrade finish");
   });
 
-  it.each(["_ip", "_host_ip", "_publish_ip", "_host"])("picks nodes by %s", async (attribute) => {
+  it.each(["_ip", "_host_ip", "_publish_ip", "_host"])("matches by %s", async (attribute) => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     const prefix = "index.routing.allocation.require";
     const text = await run(`index settings logs ${prefix}.${attribute}=10.0.0.*`);
@@ -154,7 +154,7 @@ describe("a filter by address", () => {
 });
 
 describe("a plan", () => {
-  it("lists its lasting settings and drains, both in the preview and when applied", async () => {
+  it("lists the settings and drains that stay in effect, in preview and on apply", async () => {
     const key = "cluster.routing.allocation.enable";
     const shown = await run(`plan --set ${key}=none --drain n2 --set-index logs:blocks.write=TRUE`);
     const changes = [
@@ -189,7 +189,7 @@ it.each([
   ["cluster.routing.allocation.enable", undefined, "all"],
   ["cluster.routing.allocation.enable", "primaries", "primaries"],
   ["cluster.metadata.note", undefined, "unset"],
-])("shows the value of %s after --expires if it was %s", async (key, before, shown) => {
+])("settings get shows what %s reverts to on expiry (old value: %s)", async (key, before, shown) => {
   scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
   if (before !== undefined) await run(`settings set ${key}=${before}`);
   expect(await run("settings get")).not.toContain("expiry");

@@ -47,7 +47,7 @@ describe("status", () => {
     });
   });
 
-  it("exits with status 0 when yellow, and gives advice", async () => {
+  it("exits with status 0 and gives advice if the cluster is yellow", async () => {
     scene.nodes("n1");
     scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     const { text, exit } = await status();
@@ -57,7 +57,7 @@ describe("status", () => {
     expect(text).toContain("\n  1 copy is missing: logs (1)\n  Add data nodes");
   });
 
-  it("exits with 10 when red, and names the cause first", async () => {
+  it("exits with status 10 and names the cause first if the cluster is red", async () => {
     scene.nodes("n1", "n2");
     scene.startedIndex("logs", ["n1"]);
     scene.lose("n1");
@@ -80,7 +80,7 @@ describe("status", () => {
     expect(text).toMatch(/^Master m3 does not answer.* \[attention\]$/m);
   });
 
-  it("includes a stopped node in the total while its copies wait for it", async () => {
+  it("counts a stopped node in the total while the cluster waits for its return", async () => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     scene.nodes("n1", "n2", "n3");
     scene.startedIndex("logs", ["n1", "n2"]);
@@ -94,7 +94,7 @@ describe("status", () => {
   it.each([
     [1_700_000_600_000, /^ {2}return of m3 with an empty disk; .*, until \S+.*\)$/m, false],
     [undefined, /^ {2}return of m3 with an empty disk; .*, no fixed end\)$/m, true],
-  ])("names a master that waits with an empty disk until %s", async (untilMs, line, isManual) => {
+  ])("reports a master with an empty disk (deadline: %s)", async (untilMs, line, isManual) => {
     scene.nodes("n1");
     admin.edit(103, { lastContactMs: 60_000 });
     const waitingMasters = [{ nodeId: "m3", sinceMs: 1_700_000_000_000, untilMs }];

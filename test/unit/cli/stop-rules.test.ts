@@ -42,22 +42,22 @@ function order(seen: ClusterFacts): string {
 describe("the order in which masters are stopped", () => {
   const upgrade = { feature_version: 4, newest_feature_version: 5, can_finish: false };
   it.each([
-    ["followers first, the leader last", sight(), "m2 m3 m1"],
-    ["the masters that run an older release", sight([{}, { release: "1.10.0" }]), "m3 m1"],
-    ["the leader once all others are done", sight([{ release: "1.8.0" }]), "m1"],
-    ["those of the first release, which do not say it", sight([{}, {}, { release: "" }]), "m3"],
+    ["the followers first and the leader last", sight(), "m2 m3 m1"],
+    ["only masters on an older release", sight([{}, { release: "1.10.0" }]), "m3 m1"],
+    ["only the leader if the rest is upgraded", sight([{ release: "1.8.0" }]), "m1"],
+    ["a master too old to report its release", sight([{}, {}, { release: "" }]), "m3"],
     [
-      "those that know less, where names of releases are equal",
+      "only the master with a lower feature version if the releases are equal",
       sight([], { upgrade: { ...upgrade, waits_for: [{ node_id: "m3", feature_version: 4 }] } }),
       "m3",
     ],
-    ["all while no master is known to be older", sight([{}, { release: undefined }]), "m2 m3 m1"],
+    ["all masters if none is known to be older", sight([{}, { release: undefined }]), "m2 m3 m1"],
     [
-      "those that were not reached, too",
+      "unreachable masters along with older masters",
       sight([{}, { release: undefined }, { release: "2.0.0" }]),
       "m2 m1",
     ],
-  ] as const)("has %s", (_, seen, expected) => {
+  ] as const)("lists %s", (_, seen, expected) => {
     expect(order(seen)).toBe(expected);
   });
 });
@@ -68,12 +68,16 @@ describe("stopping a master", () => {
   });
 
   it.each([
-    ["another one is silent", sight([{}, {}, { isSilent: true }]), "m3 does not answer the leader"],
-    ["another one is behind", sight([{ behindCount: 1 }]), "m1 is 1 entry behind"],
+    ["a peer is silent", sight([{}, {}, { isSilent: true }]), "m3 does not answer the leader"],
+    ["another master lags", sight([{ behindCount: 1 }]), "m1 is 1 entry behind"],
     ["a disk is nearly full", sight([{}, {}, { troubles: ["no room"] }]), "m3: no room"],
-    ["it has trouble itself", sight([{}, { troubles: ["no room"] }]), "m2: no room"],
-    ["one could not be asked", sight([], { unchecked: "m3 says nothing" }), "m3 says nothing"],
-    ["members change", sight([], { changes: ["m4 is about to vote"] }), "m4 is about to vote"],
+    ["that master's own disk is full", sight([{}, { troubles: ["no room"] }]), "m2: no room"],
+    ["a peer is unreachable", sight([], { unchecked: "m3 says nothing" }), "m3 says nothing"],
+    [
+      "membership is changing",
+      sight([], { changes: ["m4 is about to vote"] }),
+      "m4 is about to vote",
+    ],
   ] as const)("must wait while %s", (_, seen, text) => {
     const [first, ...others] = obstaclesTo("m2", seen);
     expect(first?.text).toContain(text);

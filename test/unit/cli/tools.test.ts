@@ -71,7 +71,7 @@ describe("api get", () => {
     expect(terminal.stdout).toEqual(['{"path":"/ready"}']);
   });
 
-  it("explains that the endpoint variable has gRPC ports if the HTTP port is closed", async () => {
+  it("says that the endpoint variable lists gRPC ports if the HTTP port is closed", async () => {
     const [port = 0] = await freePorts(1);
     Object.assign(harness.deps.self, { httpAddress: `127.0.0.1:${String(port)}` });
     const asked = run(["/ready"], `127.0.0.1:${String(harness.port)}`);
@@ -202,7 +202,7 @@ describe("index delete", () => {
     });
   });
 
-  it("continues without a prompt in a script", async () => {
+  it("does not prompt if there is no terminal", async () => {
     scene.nodes("n1");
     scene.startedIndex("logs", ["n1"]);
     await remove([]);

@@ -121,7 +121,7 @@ describe("upgrade check", () => {
     });
   });
 
-  it("exits with status 1 and lists the obstacles", async () => {
+  it("exits with status 1 and the reasons if stopping the next master is unsafe", async () => {
     const { run, members, selfCheck } = await settled();
     members.edit(103, { lastContactMs: 60_000 });
     expect(await refusal(run("upgrade check"))).toContain("1 m2 cannot be stopped now:\nm3 does");
@@ -157,14 +157,14 @@ describe("upgrade check", () => {
     expect(members.listedCount).toBeGreaterThanOrEqual(40);
   });
 
-  it("reports the obstacle, not a timeout, if --wait is longer than --timeout", async () => {
+  it("reports what blocks the stop, not a timeout, if --wait exceeds --timeout", async () => {
     const { run, members } = await settled();
     members.edit(103, { lastContactMs: 60_000 });
     const text = await refusal(run("upgrade check m2 --wait 12s --timeout 2s"));
     expect(text).toContain("1 m2 cannot be stopped now:\nm3 does not answer the leader");
   });
 
-  it("does not wait for obstacles that waiting cannot remove", async () => {
+  it("fails without waiting if the stop is blocked permanently", async () => {
     const { run, members } = await settled();
     members.drop(103);
     expect(await refusal(run("upgrade check m2 --wait 10m"))).toContain("Add members first");

@@ -56,11 +56,11 @@ describe.each<[string, Command]>([
   ["that was removed", replicas(0)],
   ["of a purged index", { kind: "index.delete", name: "logs" }],
 ])("a copy %s", (_, ending) => {
-  it("is deleted if it never started and its files appear later", async () => {
+  it("is deleted if it never started and its node creates it late", async () => {
     expect(await isKept(await afterEnd(ending, { starts: false }))).toBe(false);
   });
 
-  it("stays if it had started, because an operator may have brought its files back", async () => {
+  it("is kept if it had started and reappears, as an operator may have restored it", async () => {
     expect(await isKept(await afterEnd(ending, { starts: true }))).toBe(true);
   });
 
@@ -85,7 +85,7 @@ it("removes a deleted index's copy that is created after its node re-registered"
   expect(node.shards).toEqual([]);
 });
 
-it("the leader remembers only the newest abandoned copies, and only those it ordered", () => {
+it("the leader remembers only the newest abandoned copies that it requested itself", () => {
   const abandoned = new AbandonedCopies();
   const count = limits.abandonedCopiesCount;
   for (let n = 0; n <= 2 * count; n += 1) {

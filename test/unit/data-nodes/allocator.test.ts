@@ -91,7 +91,7 @@ describe("the allocator", () => {
     );
   });
 
-  it("places an index at once after a quiet period, and batches those created during recoveries", async () => {
+  it("places a new index at once if idle, and batches new indices during recoveries", async () => {
     const { harness } = await leading(2);
     await harness.clock.advance(1_000);
     const placed = (): string[] =>
@@ -136,7 +136,7 @@ describe("the allocator", () => {
     expect(said()).toEqual([3]);
   });
 
-  it("gives the planner the state, every version, and the leader's local data", async () => {
+  it("sends the planner the cluster state, its versions, and the readiness of nodes", async () => {
     const { harness, planner } = await leading(2);
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(2_000);
@@ -152,7 +152,7 @@ describe("the allocator", () => {
     expect(ready).toMatchObject([{ isReady: true }, { isReady: false }]);
   });
 
-  it("executes a plan under its id, including interim plans, and requests another when done", async () => {
+  it("executes interim and final plans under the plan ID, then requests a new plan", async () => {
     const { harness, planner } = await leading(3);
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(10_000);
@@ -178,7 +178,7 @@ describe("the allocator", () => {
     expect(planner.asked.length).toBe(after);
   });
 
-  it("requests a plan at once when nodes or intents change, but not for each of many changes", async () => {
+  it("requests a plan at once for a drain, but limits plans for repeated changes", async () => {
     const { harness, planner } = await leading(3);
     await harness.clock.advance(5_000);
     planner.answer([]);
@@ -197,7 +197,7 @@ describe("the allocator", () => {
     expect(planner.asked.length).toBeGreaterThan(before + 1);
   });
 
-  it("requests a plan in time even if copies never settle", async () => {
+  it("requests plans periodically even while recoveries keep running", async () => {
     const { harness, planner } = await leading(3);
     await harness.clock.advance(5_000);
     planner.answer([]);

@@ -14,7 +14,7 @@ function lastSeenMs(harness: LeaderFixture): number {
   return harness.controller.lastSeenMs("n1") ?? 0;
 }
 
-it("at a bad moment the leader postpones node probes, but only for a limited time", async () => {
+it("a busy leader postpones node probes, but only for a limited time", async () => {
   const harness = await leading();
   harness.isBadMoment = true;
   let longestMs = 0;

@@ -49,7 +49,7 @@ async function decisionsOf(harness: LeaderFixture, lastsMs: number): Promise<str
   return seen;
 }
 
-describe("a clock that jumps", () => {
+describe("a jump of the wall clock", () => {
   it("changes neither a leader's decisions nor their timing", async () => {
     const [steady, ahead, back] = await Promise.all(
       [0, hourMs, -hourMs].map(async (jumpMs) => {
@@ -66,7 +66,7 @@ describe("a clock that jumps", () => {
     expect(back?.map(inTens)).toEqual(steady?.map(inTens));
   });
 
-  it("leaves the next leader the remaining time of an announced restart", async () => {
+  it("does not expire a restart intent early, even across leader changes", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const { clock, plane } = harness;
     plane.useClock(clock);

@@ -45,7 +45,7 @@ function leaderOf({ controller }: LeaderFixture): LeaderContext {
   };
 }
 
-describe("with Go coordination nodes", () => {
+describe("the 35 s delay until Go coordination nodes see a new node", () => {
   it("a new node gets replicas at once, and primaries after 35 s", async () => {
     const harness = await withCoordinationNodes(2);
     await create(harness, 12, 1);
@@ -108,7 +108,7 @@ describe("with Go coordination nodes", () => {
     expect(harness.primariesPerNode("books")).toEqual([0, 2]);
   });
 
-  it("a restart must wait for the replicas, but a promotion after a loss does not", async () => {
+  it("delays a planned restart of the primary's node, but not a failover", async () => {
     const harness = await withCoordinationNodes(1);
     await create(harness, 1, 1);
     await join(harness, "e2");
@@ -123,7 +123,7 @@ describe("with Go coordination nodes", () => {
   });
 
   it.each([1, 2, 3, 4, 5, 6])(
-    "random joins and drains move no primary early (seed %i)",
+    "no new node gets a primary early under random joins and drains (seed %i)",
     async (seed) => {
       const random = createRandom(seed);
       const harness = await withCoordinationNodes(2);

@@ -16,7 +16,7 @@ function moves(harness: LeaderFixture): number {
 }
 
 describe("a new index in an upgraded cluster", () => {
-  it("starts all copies with only one index.create and one shard.started entry", async () => {
+  it("starts all copies with two log entries: index.create and shard.started", async () => {
     const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     await harness.createIndex("logs", tenByTwo);
     expect(harness.states("logs")).toBe("STARTED 20");
@@ -26,7 +26,7 @@ describe("a new index in an upgraded cluster", () => {
     expect(creates).toHaveLength(20);
   });
 
-  it("records the same reason for each copy as the allocation loop", async () => {
+  it("has the same allocation history as an index placed by the allocation loop", async () => {
     const reasons = async (isUpgraded: boolean): Promise<ReadonlySet<string>> => {
       const harness = await LeaderFixture.start({ capable: 3, isUpgraded });
       await harness.createIndex("logs", { numberOfShards: 2 });
@@ -48,7 +48,7 @@ describe("a new index in an upgraded cluster", () => {
     expect(proposed(harness, "index.create")).not.toHaveProperty("0.places");
   });
 
-  it("gets its copies on other nodes if the chosen ones leave before the entry", async () => {
+  it("is placed on other nodes if a chosen node dies during the creation", async () => {
     const harness = await LeaderFixture.start({ capable: 4, isUpgraded: true });
     const creation = harness.createIndex("logs", tenByTwo);
     harness.node("n4").kill();
@@ -77,7 +77,7 @@ describe("replicas of a new index", () => {
     expect(sources(harness)).toEqual(new Set(["empty"]));
   });
 
-  it("start empty with their primaries, even if one entry cannot place them all", async () => {
+  it("start empty with their primaries, even if placement needs several log entries", async () => {
     const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     await harness.createIndex("logs", { numberOfShards: 150, numberOfReplicas: 1 });
     await harness.clock.advance(1_000);

@@ -77,31 +77,63 @@ const loaded = { phase: { ok: true, value: "started" } } as const;
 const exists = failure("failed to create shard: shard logs:0 already exists");
 const inTheWay = failure("failed to create Diagon shard: shard at path /d already exists");
 
-describe("the outcome of a data node's answer to a shard request", () => {
+describe("executeShardRequest", () => {
   it.each([
-    ["created by a Go node: usable", run(create, done), "done"],
-    ["created empty by a capable node", run(create, done, { peerRecovery: true }), "done"],
-    ["to be filled from a peer", run(fromPeer, done, { peerRecovery: true }), "recovering"],
-    ["exists and is loaded", run(create, exists, loaded), "done"],
-    ["exists, files only", run(create, inTheWay), "refused"],
-    ["exists, and no telling", run(create, exists, { phase: failure("?") }), "retry"],
-    ["full", run(create, failure("max shards limit reached")), "refused"],
-    ["bad name", run(create, failure("bad", grpcStatus.invalidArgument)), "refused"],
-    ["another failure", run(create, failure("disk is slow")), "retry"],
-    ["no answer", run(create, failure("", grpcStatus.deadlineExceeded, "timeout")), "retry"],
-    ["refused", run(create, failure("", grpcStatus.unavailable, "unreachable")), "retry"],
-    ["cancelled", run(create, failure("", grpcStatus.cancelled, "cancelled")), "dropped"],
-    ["obeys another", run(create, failure("", grpcStatus.failedPrecondition)), "fenced"],
-    ["deleted", run(remove, done), "done"],
-    ["was not there", run(remove, failure("shard logs:0 not found")), "done"],
-    ["could not delete", run(remove, failure("busy")), "retry"],
-    ["knows no updates", run(update, failure("", 12, "unimplemented")), "done"],
-    ["has no such copy", run(update, failure("", grpcStatus.notFound)), "retry"],
+    ["is done if a Go node created the copy", run(create, done), "done"],
+    ["is done if an empty copy was created", run(create, done, { peerRecovery: true }), "done"],
+    ["waits for a peer recovery", run(fromPeer, done, { peerRecovery: true }), "recovering"],
+    ["is done if the copy already exists and is started", run(create, exists, loaded), "done"],
+    ["is refused if leftover files block the creation", run(create, inTheWay), "refused"],
+    [
+      "retries if the copy already exists but its state cannot be read",
+      run(create, exists, { phase: failure("?") }),
+      "retry",
+    ],
+    [
+      "is refused at the node's shard limit",
+      run(create, failure("max shards limit reached")),
+      "refused",
+    ],
+    [
+      "is refused on INVALID_ARGUMENT",
+      run(create, failure("bad", grpcStatus.invalidArgument)),
+      "refused",
+    ],
+    ["retries a create after an unknown error", run(create, failure("disk is slow")), "retry"],
+    [
+      "retries on timeout",
+      run(create, failure("", grpcStatus.deadlineExceeded, "timeout")),
+      "retry",
+    ],
+    [
+      "retries if unreachable",
+      run(create, failure("", grpcStatus.unavailable, "unreachable")),
+      "retry",
+    ],
+    [
+      "drops a cancelled call",
+      run(create, failure("", grpcStatus.cancelled, "cancelled")),
+      "dropped",
+    ],
+    [
+      "is fenced by a newer leader",
+      run(create, failure("", grpcStatus.failedPrecondition)),
+      "fenced",
+    ],
+    ["is done if the node deleted the copy", run(remove, done), "done"],
+    [
+      "is done if the copy to delete is not found",
+      run(remove, failure("shard logs:0 not found")),
+      "done",
+    ],
+    ["retries a delete that failed", run(remove, failure("busy")), "retry"],
+    ["is done if updates are unimplemented", run(update, failure("", 12, "unimplemented")), "done"],
+    ["retries an update on NOT_FOUND", run(update, failure("", grpcStatus.notFound)), "retry"],
   ] as const)("%s", async (_name, outcome, kind) => {
     expect((await outcome).kind).toBe(kind);
   });
 
-  it("is a lasting refusal for leftover files, but a temporary one for the shard limit", async () => {
+  it("treats leftover files as a permanent refusal, and the shard limit as temporary", async () => {
     expect(await run(create, inTheWay)).toMatchObject({ lasting: true });
     expect(await run(create, failure("max shards limit reached"))).toMatchObject({
       lasting: false,

@@ -148,9 +148,9 @@ describe("the data-node client", () => {
   });
 
   it.each([
-    ["of the existing kind", {}, undefined, undefined],
+    ["returns no disk or load statistics if a Go node sends none", {}, undefined, undefined],
     [
-      "that says everything",
+      "reads complete disk and load statistics",
       {
         disk_total_bytes: 100,
         disk_used_bytes: 40,
@@ -162,7 +162,7 @@ describe("the data-node client", () => {
       { cpuPercent: 7, searchPerSec: 8, indexingPerSec: 9 },
     ],
     [
-      "that talks nonsense",
+      "discards impossible disk and load statistics",
       {
         disk_total_bytes: 100,
         disk_used_bytes: 101,
@@ -174,18 +174,18 @@ describe("the data-node client", () => {
       undefined,
     ],
     [
-      "that leaves something out",
+      "discards incomplete disk and load statistics",
       { disk_total_bytes: 100, search_queries_per_sec: 8 },
       undefined,
       undefined,
     ],
     [
-      "with a negative rate",
+      "discards load statistics with a negative rate",
       { disk_used_bytes: 1, search_queries_per_sec: -1, indexing_rate_per_sec: 0 },
       undefined,
       undefined,
     ],
-  ] as const)("reads the figures of a node %s", async (_name, said, disk, cpuLoad) => {
+  ] as const)("%s", async (_name, said, disk, cpuLoad) => {
     figures = { ...said, process_uuid: "p7" };
     const client = createDataNodeClient(address);
     const answer = await client.getNodeStats({ includeShards: false }, limits);
@@ -203,7 +203,7 @@ describe("the data-node client", () => {
     client.close();
   });
 
-  it("distinguishes kinds of failure", async () => {
+  it("classifies failures as answered, unimplemented, cancelled or unreachable", async () => {
     const client = createDataNodeClient(address);
     fail = { code: status.INTERNAL, details: "shard logs:3 already exists" };
     expect(await client.send(order, authority, limits)).toMatchObject({
@@ -266,7 +266,7 @@ describe("the data-node client", () => {
     open.close();
   });
 
-  it("connects to the address of a host name that accepts the connection", async () => {
+  it("connects via localhost to a node that listens only on 127.0.0.1", async () => {
     const client = createDataNodeClient(address.replace("127.0.0.1", "localhost"));
     expect(await client.getNodeStats({ includeShards: false }, limits)).toMatchObject({ ok: true });
     client.close();
@@ -282,7 +282,7 @@ describe("the data-node client", () => {
 });
 
 describe("a data node with TLS", () => {
-  it("is called only if its certificate names it, also after a certificate reload", async () => {
+  it("is called only if its certificate has its node ID, even after a TLS reload", async () => {
     const certificates = new Certificates();
     const { ca, key = "", cert = "" } = certificates.shown("node");
     const pair = { private_key: Buffer.from(key), cert_chain: Buffer.from(cert) };

@@ -87,7 +87,7 @@ function drawStats(random: Random, shards: ShardStats[]): DataNodeStats {
 }
 
 describe("an answer to GetNodeStats", () => {
-  it("is decoded like the generated decoder does, regardless of earlier answers", () => {
+  it("decodes to the same value as with the generated decoder, after any earlier answer", () => {
     const random = createRandom(1);
     for (let history = 0; history < 40; history += 1) {
       const reader = new NodeResponseReader();

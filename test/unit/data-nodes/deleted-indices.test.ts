@@ -137,7 +137,7 @@ describe("a deleted index", () => {
     expect(cluster.node("n1").heldShards()).toMatchObject([{ indexName: "new", state: "STARTED" }]);
   });
 
-  it("stays if its space would not help an unassigned copy", async () => {
+  it("is not purged if the freed space would not help an unassigned copy", async () => {
     const cluster = await clusterOf(1, { equipment: { diskBytes: 1_000_000, copyBytes: 320_000 } });
     await cluster.createIndex("live", 1, 1);
     await createAndDelete(cluster, "old");
@@ -180,7 +180,7 @@ describe("a deleted index", () => {
   });
 
   const seeds = Array.from({ length: casesCount({ all: 60, fast: 5 }) }, (_, at) => at + 1);
-  it.each(seeds)("loses no document while nodes and leaders fail, seed %i", async (seed) => {
+  it.each(seeds)("is undeleted with all documents despite faults (seed %i)", async (seed) => {
     const cluster = await clusterOf(3, {}, seed);
     const { random, clock, plane } = cluster;
     await cluster.createIndex("logs", 1, 1);
@@ -232,7 +232,7 @@ describe("deleted indices", () => {
     expect(harness.orders().sort()).toEqual(["g1 create logs/0", "g1 create logs/1"]);
   });
 
-  it("no longer block their name on a Go data node whose files were removed", async () => {
+  it("allow their name to be reused on a Go data node after its disk is wiped", async () => {
     const harness = await LeaderFixture.start({ go: 1, isUpgraded: true });
     const node = harness.node("g1");
     for (let round = 0; round < 2; round += 1) {
@@ -247,7 +247,7 @@ describe("deleted indices", () => {
     }
   });
 
-  it("are purged at once for a new index with their name if nodes lack index_uuids", async () => {
+  it("are purged when their name is reused if nodes do not support index UUIDs", async () => {
     const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
     for (let round = 0; round < 2; round += 1) {
       await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });

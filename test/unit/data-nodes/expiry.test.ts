@@ -15,8 +15,8 @@ async function switchedOff(): Promise<LeaderFixture> {
   return harness;
 }
 
-describe("allocation that is switched off for ten minutes", () => {
-  it("is enabled again on time, even if the leader changes", async () => {
+describe("allocation.enable=none with a ten-minute expiry", () => {
+  it("expires on time, even if the leader changes", async () => {
     const harness = await switchedOff();
     await harness.clock.advance(4 * minuteMs);
     harness.plane.lead(false);
@@ -29,7 +29,7 @@ describe("allocation that is switched off for ten minutes", () => {
     expect(harness.states("logs")).toBe("STARTED 1");
   });
 
-  it("is on again at once if the time passed without a leader", async () => {
+  it("expires right after an election if the time ran out without a leader", async () => {
     const harness = await switchedOff();
     harness.plane.lead(false);
     await harness.clock.advance(11 * minuteMs);

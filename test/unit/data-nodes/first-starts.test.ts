@@ -56,7 +56,7 @@ beforeEach(() => {
   });
 });
 
-describe("the report that starts a new primary", () => {
+describe("the shard-started report of a new primary", () => {
   it("is forwarded together with the reports of all replicas, primary first", () => {
     for (const slot of [2, 0]) starts.started(key, item(slot));
     expect(ready).toEqual([]);
@@ -65,7 +65,7 @@ describe("the report that starts a new primary", () => {
     expect(starts.size).toBe(0);
   });
 
-  it("waits for missing replicas at most emptyReplicaWaitMs after its arrival", async () => {
+  it("is held back for at most emptyReplicaWaitMs if replica reports are missing", async () => {
     starts.started(key, item(1));
     await clock.advance(10 * limits.emptyReplicaWaitMs);
     starts.started(key, item(0));

@@ -90,7 +90,7 @@ describe("a forced primary", () => {
     expect(shardRequest).toMatchObject({ source: "empty", acceptDataLoss: false });
   });
 
-  it("keeps the old primary's copy until it has started, then deletes the old copy", () => {
+  it("must start before the files of the old primary are deleted", () => {
     const forced = force("emptyPrimary", "n3");
     const { cluster, lost } = forced;
     cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
@@ -132,7 +132,7 @@ describe("a write block", () => {
     (one) => `index.blocks.${one}`,
   );
 
-  it.each(blocks)("%s is sent to the primary only, once, and can be lifted", (name) => {
+  it.each(blocks)("%s is sent once, only to the primary, and can be lifted", (name) => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const primary = reportedCopy(cluster, "logs", 0, { writeBlocked: false });
@@ -169,7 +169,7 @@ describe("a write block", () => {
     },
   };
 
-  it.each(Object.entries(blockers))("reaches a lost primary in %s", (_, blocker) => {
+  it.each(Object.entries(blockers))("is sent to a returning primary in %s", (_, blocker) => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const lost = reportedCopy(cluster, "logs", 0, { writeBlocked: false });
@@ -184,7 +184,7 @@ describe("a write block", () => {
     expect(orderFor({ ...lost, writeBlocked: true })).toBeUndefined();
   });
 
-  it.each(Object.entries(blockers))("reaches a replaced primary in %s", (_, blocker) => {
+  it.each(Object.entries(blockers))("is sent to a replaced primary in %s", (_, blocker) => {
     const forced = force("emptyPrimary", "n3");
     forced.cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
     forced.cluster.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -198,7 +198,7 @@ describe("a write block", () => {
     });
   });
 
-  it("is set by closing an index; creating or deleting an index is no block change", () => {
+  it("is set by closing an index, but not changed by creating or deleting an index", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const before = cluster.index("logs");

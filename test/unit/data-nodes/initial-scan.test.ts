@@ -50,7 +50,7 @@ describe("the first scan of a new leader", () => {
     }
   });
 
-  it("lists all initializing copies as possibly ordered by an earlier leader", () => {
+  it("assumes that an earlier leader may have requested each initializing copy", () => {
     const cluster = clusterOf(100);
     cluster.addIndex("new", 3);
     cluster.beginAll();

@@ -38,13 +38,13 @@ it("keeps a cancelled copy while no in-sync copy is active", () => {
   expect(kindOn(cluster, "n2", late)).toBe("keep");
 });
 
-it("treats a copy as dangling if the history has no cancellation of it on that node", () => {
+it("treats an unknown copy as dangling if no cancellation is recorded for its node", () => {
   const { cluster, late } = afterCancellation();
   expect(kindOn(cluster, "n2", { ...late, allocationId: "unknown" })).toBe("dangling");
   expect(kindOn(cluster, "n1", late)).toBe("dangling");
 });
 
-describe("files on a node that was forced to open an old copy", () => {
+describe("the files of an abandoned allocate-stale-primary", () => {
   function force(
     cluster: StateFixture,
     action: "stalePrimary" | "emptyPrimary",
@@ -72,7 +72,7 @@ describe("files on a node that was forced to open an old copy", () => {
     return { cluster, cancelled: late, stale: { ...late, allocationId } };
   }
 
-  it.each(["cancelled", "stale"] as const)("are kept with the ID of the %s copy", (id) => {
+  it.each(["cancelled", "stale"] as const)("are kept if reported under the %s copy's ID", (id) => {
     const after = afterSecondForce();
     expect(kindOn(after.cluster, "n2", after[id])).toBe("dangling");
   });

@@ -25,32 +25,32 @@ const cpuLoad = (
   indexingPerSec = 0,
 ): Parameters<typeof isCpuLoadChanged>[0] => ({ cpuPercent, searchPerSec, indexingPerSec });
 
-describe("a change in statistics", () => {
+describe("change detection for statistics", () => {
   it.each([
-    [undefined, undefined, false],
-    [undefined, disk(1), true],
-    [disk(100), disk(150), false],
-    [disk(100), disk(151), true],
-    [disk(151), disk(100), true],
-    [disk(100), disk(100, 2_000), true],
-  ])("disk usage from %o to %o is reported: %s", (told, now, isNews) => {
+    ["ignores disk usage that stays unknown", undefined, undefined, false],
+    ["reports the first disk usage", undefined, disk(1), true],
+    ["ignores disk growth of a twentieth of the disk", disk(100), disk(150), false],
+    ["reports disk growth of over a twentieth of the disk", disk(100), disk(151), true],
+    ["reports a drop of over a twentieth of the disk", disk(151), disk(100), true],
+    ["reports a change of the disk size", disk(100), disk(100, 2_000), true],
+  ])("%s", (_, told, now, isNews) => {
     expect(isDiskChanged(told, now)).toBe(isNews);
   });
 
   it.each([
-    [undefined, undefined, false],
-    [undefined, cpuLoad(1), true],
-    [cpuLoad(50), cpuLoad(59), false],
-    [cpuLoad(50), cpuLoad(60), true],
-    [cpuLoad(50, 1), cpuLoad(50, 9), false],
-    [cpuLoad(50, 100), cpuLoad(50, 180), false],
-    [cpuLoad(50, 100), cpuLoad(50, 201), true],
-    [cpuLoad(50, 0, 100), cpuLoad(50, 0, 10), true],
-  ])("load from %o to %o is reported: %s", (told, now, isNews) => {
+    ["ignores a load that stays unknown", undefined, undefined, false],
+    ["reports the first load", undefined, cpuLoad(1), true],
+    ["ignores a CPU rise from 50 to 59 percent", cpuLoad(50), cpuLoad(59), false],
+    ["reports a CPU rise from 50 to 60 percent", cpuLoad(50), cpuLoad(60), true],
+    ["ignores a rise from 1 to 9 searches/s", cpuLoad(50, 1), cpuLoad(50, 9), false],
+    ["ignores a rise from 100 to 180 searches/s", cpuLoad(50, 100), cpuLoad(50, 180), false],
+    ["reports a rise from 100 to 201 searches/s", cpuLoad(50, 100), cpuLoad(50, 201), true],
+    ["reports a drop from 100 to 10 writes/s", cpuLoad(50, 0, 100), cpuLoad(50, 0, 10), true],
+  ])("%s", (_, told, now, isNews) => {
     expect(isCpuLoadChanged(told, now)).toBe(isNews);
   });
 
-  it("is reported 8 times while a size doubles in steps of one byte", () => {
+  it("reports 8 changes while a shard size doubles in steps of one byte", () => {
     expect(isSizeChanged(0, 0)).toBe(false);
     expect(isSizeChanged(0, 1)).toBe(true);
     let news = 0;
@@ -59,7 +59,7 @@ describe("a change in statistics", () => {
     expect(news).toBe(8);
   });
 
-  it("becomes due once after statsQuietMs, and take() returns it only once", () => {
+  it("delivers the collected changes only once, statsQuietMs after the first change", () => {
     const news = new ChangedStats();
     expect(news.isDue(0)).toBe(false);
     news.noteNode("n1", 100);
@@ -75,7 +75,7 @@ describe("a change in statistics", () => {
   });
 });
 
-describe("the watermark stage of a disk", () => {
+describe("the disk watermark level", () => {
   const watermark = "cluster.routing.allocation.disk.watermark";
   const absolute = {
     [`${watermark}.low`]: "300b",
@@ -84,18 +84,18 @@ describe("the watermark stage of a disk", () => {
   };
 
   it.each([
-    [849, {}, "roomy"],
-    [850, {}, "low"],
-    [899, {}, "low"],
-    [900, {}, "high"],
-    [949, {}, "high"],
-    [950, {}, "flood"],
-    [1_000, {}, "flood"],
-    [699, absolute, "roomy"],
-    [700, absolute, "low"],
-    [800, absolute, "high"],
-    [900, absolute, "flood"],
-  ] as const)("with %i of 1000 bytes used under %o is %s", (usedBytes, settings, stage) => {
+    [849, "default", {}, "roomy"],
+    [850, "default", {}, "low"],
+    [899, "default", {}, "low"],
+    [900, "default", {}, "high"],
+    [949, "default", {}, "high"],
+    [950, "default", {}, "flood"],
+    [1_000, "default", {}, "flood"],
+    [699, "free-byte", absolute, "roomy"],
+    [700, "free-byte", absolute, "low"],
+    [800, "free-byte", absolute, "high"],
+    [900, "free-byte", absolute, "flood"],
+  ] as const)("at %i of 1000 bytes with %s watermarks is '$3'", (usedBytes, _, settings, stage) => {
     expect(diskStage({ totalBytes: 1_000, usedBytes }, settings)).toBe(stage);
   });
 });

@@ -24,41 +24,66 @@ function after(...signs: readonly (readonly [atMs: number, sign: Sign["kind"]])[
 
 describe("the health status of a data node", () => {
   it.each([
-    ["one reset says nothing", after([0, "answered"], [1000, "refused"]), 1000, "healthy"],
-    ["nor do two", after([1000, "refused"], [2000, "refused"]), 2000, "healthy"],
+    ["stays healthy after one reset", after([0, "answered"], [1000, "refused"]), 1000, "healthy"],
     [
-      "three in a row: lost",
+      "stays healthy after two resets",
+      after([1000, "refused"], [2000, "refused"]),
+      2000,
+      "healthy",
+    ],
+    [
+      "is offline after three connection resets in a row",
       after([1000, "refused"], [1001, "refused"], [2000, "refused"]),
       2000,
       "offline",
     ],
     [
-      "a closed port: lost",
+      "is offline at once if the node's port is closed",
       observe(after(), { kind: "refused", isPortClosed: true }, 10),
       10,
       "offline",
     ],
     [
-      "an answer between them starts afresh",
+      "stays healthy if the node responds between two connection resets",
       after([1000, "refused"], [1500, "answered"], [2000, "refused"]),
       2000,
       "healthy",
     ],
     [
-      "so does a heartbeat",
+      "stays healthy if a heartbeat arrives between two connection resets",
       after([1000, "refused"], [1500, "heartbeat"], [2000, "refused"]),
       2000,
       "healthy",
     ],
-    ["short silence", after([0, "answered"], [2000, "silent"]), 4999, "healthy"],
-    ["suspect at 5 s", after([0, "answered"], [2000, "silent"]), 5000, "unhealthy"],
-    ["still suspect", after([0, "answered"]), limits.lostAfterMs - 1, "unhealthy"],
-    ["lost at 6 s", after([0, "answered"]), limits.lostAfterMs, "offline"],
-    ["heard again", after([0, "answered"], [20_000, "answered"]), 20_000, "healthy"],
-    ["another node answers", after([0, "answered"], [1000, "stranger"]), 1000, "unhealthy"],
-    ["and went on answering", after([0, "answered"], [9000, "stranger"]), 10_000, "offline"],
+    ["is healthy before 5 s of silence", after([0, "answered"], [2000, "silent"]), 4999, "healthy"],
+    ["is unhealthy at 5 s of silence", after([0, "answered"], [2000, "silent"]), 5000, "unhealthy"],
     [
-      "heartbeats alone",
+      "is unhealthy until 6 s of silence",
+      after([0, "answered"]),
+      limits.lostAfterMs - 1,
+      "unhealthy",
+    ],
+    ["is offline at 6 s of silence", after([0, "answered"]), limits.lostAfterMs, "offline"],
+    [
+      "is healthy after a late response",
+      after([0, "answered"], [20_000, "answered"]),
+      20_000,
+      "healthy",
+    ],
+    [
+      "is unhealthy if another node responds at its address",
+      after([0, "answered"], [1000, "stranger"]),
+      1000,
+      "unhealthy",
+    ],
+    [
+      "is offline if only another node responds at its address for 10 s",
+      after([0, "answered"], [9000, "stranger"]),
+      10_000,
+      "offline",
+    ],
+    [
+      "is degraded if heartbeats arrive but probes time out",
       after([0, "answered"], [4000, "silent"], [5000, "heartbeat"]),
       5000,
       "degraded",
@@ -67,7 +92,7 @@ describe("the health status of a data node", () => {
     expect(verdictOf(liveness, capable, nowMs).status).toBe(status);
   });
 
-  it("becomes offline later for a silent node without peer recovery", () => {
+  it("becomes offline after a longer silence if the node lacks peer recovery", () => {
     const silent = after([0, "answered"]);
     expect(verdictOf(silent, plain, limits.lostAfterMs).status).toBe("unhealthy");
     expect(verdictOf(silent, plain, limits.lostWithoutRecoveryAfterMs - 1).status).toBe(
@@ -90,7 +115,7 @@ describe("the health status of a data node", () => {
     expect(after([0, "answered"], [1, "heartbeat"]).reachable).toBe(true);
   });
 
-  it("changes with the status or reason, but not with a new reason for being offline", () => {
+  it("is updated for a new status or reason, but not for a new offline reason", () => {
     const healthy = { status: "healthy", statusReason: "" } as const;
     expect(isNewVerdict(healthy, { status: "healthy", reason: "" })).toBe(false);
     expect(isNewVerdict(healthy, { status: "offline", reason: "silent" })).toBe(true);

@@ -5,11 +5,11 @@ import type { Command } from "../../../src/state/commands.js";
 import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 const blocks: Record<string, Command> = {
-  "a block of the cluster": {
+  "a cluster write block": {
     kind: "cluster.settings",
     changes: { "cluster.blocks.read_only": "true" },
   },
-  "a block of the index": {
+  "an index write block": {
     kind: "index.settings",
     name: "logs",
     patch: { custom: { "index.blocks.write": "true" } },
@@ -29,7 +29,7 @@ it.each(Object.entries(blocks))("%s is resent within 13 s if it was lost", async
   expect(node.received.at(-1)).toMatchObject({ kind: "update", writeBlocked: true });
 });
 
-it("a lost order to create a copy is resent after 30 s", async () => {
+it("a lost request to create a copy is resent after 30 s", async () => {
   const harness = await LeaderFixture.start({ capable: 1 });
   await harness.clock.advance(5_000);
   harness.node("n1").lostOrdersCount = 1;

@@ -33,14 +33,14 @@ describe("the mean load of a node", () => {
     expect(after(...long, ...steady(100, 4 * limits.cpuLoadSpanMs))).toBeGreaterThan(98);
   });
 
-  it("weights all figures equally until its window is full", () => {
+  it("weights all samples equally until its window is full", () => {
     const random = createRandom(1);
     const figures = Array.from({ length: 200 }, () => random.below(100));
     const mean = figures.reduce((sum, figure) => sum + figure, 0) / figures.length;
     expect(after(...figures)).toBeCloseTo(mean);
   });
 
-  it("discards figures from before a long silence", () => {
+  it("discards samples from before a long gap", () => {
     const cpuLoad = new MeanNodeLoad();
     const idle = { searchPerSec: 0, indexingPerSec: 0 };
     cpuLoad.note({ cpuPercent: 90, ...idle }, 0);

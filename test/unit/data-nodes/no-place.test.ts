@@ -46,7 +46,7 @@ describe("a new index", () => {
     expect(health(harness)).toBe("GREEN 0");
   });
 
-  it("is red at once, without a further command, if there is no data node", async () => {
+  it("is red at once, without a second log entry, if there is no data node", async () => {
     const harness = await upgraded(0);
     await harness.createIndex("logs", { numberOfShards: 2 });
     expect(health(harness)).toBe("RED 2");
@@ -123,7 +123,7 @@ describe("a new index", () => {
     expect(health(harness)).toBe("RED 1");
   });
 
-  it("stays yellow without an allowed node until the cluster is upgraded", async () => {
+  it("stays yellow if the rules allow no node and the cluster is not yet upgraded", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: "rack" } });
     await harness.createIndex("logs", { numberOfShards: 1 });

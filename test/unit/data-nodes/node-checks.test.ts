@@ -36,7 +36,7 @@ async function indexOn(harness: LeaderFixture, name: string, nodeId: string): Pr
 }
 
 describe("the leader's statistics", () => {
-  it("keep a node's last disk usage if later reports omit it, and include its load", async () => {
+  it("keep a node's last disk usage if later reports omit it", async () => {
     const harness = await withNodes(2);
     const leaderStats = harness.controller.leader().leaderStats();
     expect(leaderStats?.disk("n1")).toEqual({ totalBytes, usedBytes: 100 });
@@ -83,7 +83,7 @@ describe("the leader's statistics", () => {
   });
 });
 
-describe("the flood stage", () => {
+describe("the flood-stage disk watermark", () => {
   it("makes indices on a full disk read-only, and writable again below the high mark", async () => {
     const harness = await withNodes(2);
     await indexOn(harness, "here", "n1");
@@ -104,7 +104,7 @@ describe("the flood stage", () => {
     expect(settingsProposed(harness)).toBe(2);
   });
 
-  it("lifts the block although another node of the index reports no disk", async () => {
+  it("lifts the write block even if another node of the index reports no disk usage", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     fill(harness, "n1", 100);
     const custom = { "index.routing.allocation.total_shards_per_node": "1" };
@@ -171,7 +171,7 @@ describe("the flood stage", () => {
   });
 });
 
-describe("intents", () => {
+describe("node intents, such as a drain", () => {
   const drain = intentKey("drain", "n1");
 
   it("record once how many copies and bytes the node held at the start", async () => {

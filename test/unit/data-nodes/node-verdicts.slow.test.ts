@@ -41,9 +41,9 @@ function verdicts(harness: LeaderFixture): string[] {
     .map(({ nodeId, status, reason }) => `${nodeId} ${status} ${reason}`.trim());
 }
 
-describe("a node that is lost", () => {
+describe("a failing data node", () => {
   it.each([0, 300, 700, 1_000])(
-    "is marked offline within 2 s if it is killed (at offset %i ms)",
+    "is marked offline within 2 s if it is killed %i ms into a probe interval",
     async (ms) => {
       const harness = await LeaderFixture.start({ capable: 2 });
       await harness.clock.advance(5_000 + ms);
@@ -54,7 +54,7 @@ describe("a node that is lost", () => {
     },
   );
 
-  it("stays lost while it sends heartbeats but refuses connections", async () => {
+  it("stays offline while it sends heartbeats but refuses connections", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const beat = async (): Promise<void> => {
       harness.controller.heartbeat("n1", silentStats);
@@ -73,7 +73,7 @@ describe("a node that is lost", () => {
     expect(record(harness, "n1").status).toBe("healthy");
   });
 
-  it("is detected after about 4 s if it is paused and its heartbeats were regular", async () => {
+  it("is marked offline after about 4 s of silence if it responded regularly before", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     await harness.clock.advance(90_000);
     harness.node("n1").condition = "silent";
@@ -83,7 +83,7 @@ describe("a node that is lost", () => {
     expect(verdicts(harness)).toEqual(["n1 unhealthy silent", "n1 offline silent"]);
   });
 
-  it("gets the default silence limit if its heartbeat history is too short", async () => {
+  it("gets the default failure timeout if its heartbeat history is too short", async () => {
     const harness = await LeaderFixture.start({ capable: 2, go: 1 });
     await harness.clock.advance(20_000);
     harness.node("n1").condition = "silent";
@@ -95,7 +95,7 @@ describe("a node that is lost", () => {
     );
   });
 
-  it("is waited for longer if all nodes are silent, unless it is a Go node", async () => {
+  it("gets a longer failure timeout if all nodes are silent, unless it is a Go node", async () => {
     const harness = await LeaderFixture.start({ capable: 1, go: 1 });
     await harness.clock.advance(20_000);
     harness.node("n1").condition = "silent";
@@ -107,7 +107,7 @@ describe("a node that is lost", () => {
     );
   });
 
-  it("is waited for longer when its pauses were long", async () => {
+  it("gets a longer failure timeout after it has had a long pause", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     await harness.clock.advance(90_000);
     harness.node("n1").condition = "silent";
@@ -119,7 +119,7 @@ describe("a node that is lost", () => {
     expect(await untilOffline(harness, "n1")).toBeGreaterThan(6_000);
   });
 
-  it("shows its time of silence and its silence limits in the leader's node figures", async () => {
+  it("has its silent time and failure timeouts shown in the leader's node statistics", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const leader = harness.controller.leader();
     expect(leader.nodeStats("n9")).toBeUndefined();
@@ -143,7 +143,7 @@ describe("a node that is lost", () => {
 });
 
 describe("a zone that stops responding", () => {
-  it("has its 120 hanging nodes marked offline, and none of the other 120", async () => {
+  it("has all its 120 nodes marked offline, while the other 120 nodes stay healthy", async () => {
     const [count, hungCount] = [240, 120];
     const harness = await LeaderFixture.start({ capable: count });
     await harness.clock.advance(2_000);
@@ -205,7 +205,7 @@ describe("a leader that was paused", () => {
 });
 
 describe("processes with the same node ID", () => {
-  it("get no orders while an older process answers at the registered address", async () => {
+  it("get no requests while an older process answers at the registered address", async () => {
     const harness = new LeaderFixture();
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     harness.plane.lead(true);

@@ -62,7 +62,7 @@ describe("a data node that answers", () => {
     expect(await probesIn(harness, "n2", 60_000)).toBeGreaterThanOrEqual(54);
   });
 
-  it("is probed every two seconds if it sends heartbeats, however many", async () => {
+  it("is probed every two seconds if it sends heartbeats, at any heartbeat rate", async () => {
     const harness = await started({ capable: 1 });
     await pass(harness, 10_000);
     const count = await probesIn(harness, "n1", 60_000);
@@ -73,7 +73,7 @@ describe("a data node that answers", () => {
     expect(harness.node("n1").probesCount - before).toBeGreaterThanOrEqual(28);
   });
 
-  it("is probed every two seconds if it cannot recover copies", async () => {
+  it("is probed every two seconds if it does not support peer recovery", async () => {
     const harness = await LeaderFixture.start({ go: 1, capable: 1 });
     const count = await probesIn(harness, "g1", 60_000);
     expect(count).toBeGreaterThanOrEqual(26);
@@ -81,10 +81,10 @@ describe("a data node that answers", () => {
   });
 });
 
-describe("a data node that is lost", () => {
+describe("failure detection", () => {
   const phases = Array.from({ length: 10 }, (_, phase) => 200 * phase);
 
-  it.each(phases)("by hanging is offline within lostFloorMs (offset %i ms)", async (ms) => {
+  it.each(phases)("marks a hung node offline in 4 s (hang at +%i ms)", async (ms) => {
     const harness = await started({ capable: 1 });
     await pass(harness, 90_000 + ms);
     harness.node("n1").condition = "hung";
@@ -93,7 +93,7 @@ describe("a data node that is lost", () => {
     );
   });
 
-  it.each(phases)("by a crash is offline within 1.2 s (offset %i ms)", async (ms) => {
+  it.each(phases)("marks a crashed node offline in 1.2 s (crash at +%i ms)", async (ms) => {
     const harness = await started({ capable: 1, go: 1 });
     await pass(harness, 10_000 + ms);
     harness.node("n1").kill();

@@ -79,7 +79,7 @@ function dueNodes({ trackers, nowMs }: Crowd, hasPlace: boolean): NodeTracker[] 
 }
 
 describe("the probe schedule", () => {
-  it("returns each due node once, and no other node, in random histories", () => {
+  it("returns exactly the nodes that are due for a probe, after random events", () => {
     let askedCount = 0;
     for (let seed = 1; seed <= 25; seed += 1) {
       const random = createRandom(seed);
@@ -118,8 +118,8 @@ describe("the probe schedule", () => {
   });
 });
 
-describe("the nodes that may receive copies", () => {
-  it("match a scan of all nodes, and each is reported once when it becomes ready", () => {
+describe("the tracking of nodes that are ready for copies", () => {
+  it("agrees with a full scan, and reports each node once when it becomes ready", () => {
     let toldCount = 0;
     for (let seed = 1; seed <= 25; seed += 1) {
       const random = createRandom(seed);

@@ -22,19 +22,19 @@ function idleAfter(...reports: readonly (Partial<ReportedShard> | undefined)[]):
   return growth.isIdle("a1", nowMs);
 }
 
-describe("the idle check of a recovery", () => {
+describe("a recovery", () => {
   it.each([
-    ["just begun", [{}], false],
-    ["without anything new", [{ sizeBytes: 5 }, { sizeBytes: 5 }], true],
-    ["with more bytes", [{ sizeBytes: 5 }, { sizeBytes: 6 }], false],
-    ["with more documents", [{ docsCount: 1 }, { docsCount: 2 }], false],
-    ["of another copy by now", [{ allocationId: "a0" }, {}], false],
-    ["that is over", [{}, undefined], false],
+    ["is not stalled if it has just begun", [{}], false],
+    ["is stalled if its size stays the same", [{ sizeBytes: 5 }, { sizeBytes: 5 }], true],
+    ["is not stalled if its size grows", [{ sizeBytes: 5 }, { sizeBytes: 6 }], false],
+    ["is not stalled if its document count grows", [{ docsCount: 1 }, { docsCount: 2 }], false],
+    ["is not stalled if its allocation ID is new", [{ allocationId: "a0" }, {}], false],
+    ["is not stalled after it has ended", [{}, undefined], false],
   ])("%s", (_, reports, expected) => {
     expect(idleAfter(...reports)).toBe(expected);
   });
 
-  it("is true from recoveryIdleMs after the first report, and false without a report", () => {
+  it("counts as stalled recoveryIdleMs after its first report, never without a report", () => {
     const growth = new RecoveryGrowth();
     expect(growth.isIdle("a1", recoveryIdleMs)).toBe(false);
     growth.note([reported("logs", 0, copy)], 0);

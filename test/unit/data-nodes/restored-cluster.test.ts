@@ -28,25 +28,25 @@ function held(cluster: StateFixture, more: Partial<ReportedShard>): ReportedShar
   return { ...emptyReport, indexName, indexUuid, shard, phase: "started", ...more };
 }
 
-describe("a shard that has never started according to the backup", () => {
+describe("restoring a shard that had not started at backup time", () => {
   const created = (): StateFixture => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs", { numberOfShards: 1, numberOfReplicas: 1 }));
     return cluster;
   };
 
-  it("stays new if all nodes have answered and none holds a copy", () => {
+  it("keeps the shard new if all nodes have responded and none holds a copy", () => {
     const { cluster, changedCount } = settled(created(), new Map([["n1", []]]));
     expect(cluster.indices.get("logs")?.shards[0]?.everStarted).toBe(false);
     expect(changedCount).toBe(0);
   });
 
-  it("skips the terms that a node which joined after the backup may have used", () => {
+  it("raises the primary term above any term that was used after the backup", () => {
     const { cluster } = settled(created(), new Map());
     expect(cluster.indices.get("logs")?.shards[0]?.primaryTerm).toBe(limits.restoredTermGapCount);
   });
 
-  it.each(["a restarted node has it", "a node is silent"])("never starts empty if %s", (why) => {
+  it.each(["a restarted node has it", "a node is silent"])("never starts it empty if %s", (why) => {
     const before = created();
     const isHeld = why !== "a node is silent";
     const copy = held(before, { allocationId: "later", primaryTerm: 1 });
@@ -57,7 +57,7 @@ describe("a shard that has never started according to the backup", () => {
     expect(undecidedCount).toBe(1);
   });
 
-  it("gives its index the engine kind of the node that has started it since", () => {
+  it("takes the index's engine kind from the node that started the shard later", () => {
     const before = created();
     before.upgrade();
     before.ok(nodeRegister("e1", { engineKind: "sqlite-1" }));
@@ -76,7 +76,7 @@ describe("a shard that has never started according to the backup", () => {
   });
 });
 
-it("a restore returns to the lost primary if no node holds its forced replacement", () => {
+it("a restore reverts to the old primary if no node holds the forced new primary", () => {
   const before = StateFixture.withNodes(2);
   before.startedIndex("logs", 0);
   const { allocationId } = before.copy("logs", 0);

@@ -8,8 +8,8 @@ import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 const tenByTwo = { numberOfShards: 10, numberOfReplicas: 1 };
 
-describe("four capable nodes and an index of 10 shards and 1 replica", () => {
-  it("assigns all primaries in one command and orders them at once", async () => {
+describe("the leader, with 4 nodes and an index of 10 shards and 1 replica", () => {
+  it("assigns all primaries in one log entry, and requests their creation at once", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", tenByTwo);
     const assigned = harness.plane.proposed.filter((command) => command.kind === "shard.assign");
@@ -31,7 +31,7 @@ describe("four capable nodes and an index of 10 shards and 1 replica", () => {
     }
   });
 
-  it("starts all of 100 shards even if the order queue holds only one order", async () => {
+  it("starts 100 shards even if the request queue holds only one request", async () => {
     const harness = await LeaderFixture.start({ capable: 1, requestsQueuedCountMax: 1 });
     await harness.createIndex("logs", { numberOfShards: 100 });
     await harness.clock.advance(1_000);
@@ -42,7 +42,7 @@ describe("four capable nodes and an index of 10 shards and 1 replica", () => {
     }
   });
 
-  it("after a node loss, promotes at once, rebuilds later, and rebalances on return", async () => {
+  it("promotes replicas at once if a node is lost, and rebuilds its copies later", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", { ...tenByTwo, delayedTimeoutMs: 20_000 });
     await harness.clock.advance(5_000);
@@ -89,8 +89,8 @@ describe("four capable nodes and an index of 10 shards and 1 replica", () => {
   });
 });
 
-describe("nodes that behave like the existing Go node", () => {
-  it("stay red while a node is lost, recreate nothing, and turn green on its return", async () => {
+describe("a cluster of Go data nodes", () => {
+  it("stays red and recreates no shard until a lost node returns", async () => {
     const harness = await LeaderFixture.start({ go: 4 });
     await harness.createIndex("logs", { numberOfShards: 8 });
     await harness.clock.advance(2_000);
@@ -109,7 +109,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(harness.orders()).toEqual(orders);
   });
 
-  it("report copy_missing and create nothing if a node returns with an empty disk", async () => {
+  it("reports copy_missing and creates nothing if a node returns with an empty disk", async () => {
     const harness = await LeaderFixture.start({ go: 4 });
     await harness.createIndex("logs", { numberOfShards: 8 });
     await harness.clock.advance(2_000);
@@ -127,7 +127,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(harness.orders()).toEqual(orders);
   });
 
-  it("report copy_missing if a node restarts with an empty disk between two probes", async () => {
+  it("reports copy_missing if a node restarts with an empty disk between two probes", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(2_000);
@@ -139,7 +139,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(missing.map((copy) => `${copy.nodeId} ${copy.reason}`)).toEqual(["g2 copy_missing"]);
   });
 
-  it("get no replicas, so the index stays yellow", async () => {
+  it("allocates no replicas, so the index stays yellow", async () => {
     const harness = await LeaderFixture.start({ go: 3 });
     await harness.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 1 });
     await harness.clock.advance(60_000);
@@ -147,7 +147,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(status(harness)).toBe("YELLOW");
   });
 
-  it("have their unknown shards listed as dangling, and get no orders for them", async () => {
+  it("lists unknown shards as dangling, and sends no requests for them", async () => {
     const harness = await LeaderFixture.start({});
     const node = harness.addNode("g1", false);
     for (const shard of [0, 1, 2]) node.plant("old", shard);
@@ -163,7 +163,7 @@ describe("nodes that behave like the existing Go node", () => {
     ]);
   });
 
-  it("get no shard of a new index while they hold old files with its name", async () => {
+  it("places no shard of a new index on a node that has old files with that name", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     harness.node("g1").plant("logs", 0);
     await harness.clock.advance(20_000);
@@ -173,7 +173,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(harness.node("g1").orders).toEqual([]);
   });
 
-  it("do not reuse the shard of a deleted index for a new index of the same name", async () => {
+  it("does not reuse the shard of a deleted index for a new index of the same name", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(2_000);
@@ -195,7 +195,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(harness.node(holder).orders.slice(2)).toEqual(["delete logs/0"]);
   });
 
-  it("accept a deleted index's name again after a restart shows the files are gone", async () => {
+  it("allows reuse of a deleted index's name once a node restarts without the files", async () => {
     const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");
     const restart = async (): Promise<void> => {
@@ -223,7 +223,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(harness.plane.cluster.state.tombstones.size).toBe(0);
   });
 
-  it("start a shard from the files that an interrupted creation left", async () => {
+  it("starts a shard from the files that an interrupted creation left", async () => {
     const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");
     node.condition = "silent";
@@ -240,7 +240,7 @@ describe("nodes that behave like the existing Go node", () => {
     expect(node.shards).toEqual(["logs/0"]);
   });
 
-  it("start a shard despite a lost answer; a full node's shards go to another node", async () => {
+  it("retries a failed create request, and uses another node if a node is full", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     const [one, two] = [harness.node("g1"), harness.node("g2")];
     // The answer of the first try is lost, so the order is repeated and the shard is there.
@@ -258,7 +258,7 @@ describe("nodes that behave like the existing Go node", () => {
 });
 
 describe("leadership", () => {
-  it("a follower sends no orders; after its election it starts the pending shards", async () => {
+  it("a follower sends no shard requests, and starts pending shards once elected", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     harness.plane.lead(false);
     await harness.createIndex("logs", { numberOfShards: 3, numberOfReplicas: 1 });
@@ -272,7 +272,7 @@ describe("leadership", () => {
     expect([...epochs]).toEqual([harness.plane.cluster.epoch]);
   });
 
-  it("a node that has reported to a new leader rejects the old leader's late order", async () => {
+  it("a node that has reported to a new leader rejects the old leader's late request", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const node = harness.node("n1");
     await harness.createIndex("logs", { numberOfShards: 1 });
@@ -305,7 +305,7 @@ describe("leadership", () => {
     expect(harness.plane.cluster.state.tombstones.size).toBe(0);
   });
 
-  it("a paused leader sends no orders until a quorum confirms its leadership", async () => {
+  it("a paused leader sends no shard requests until a quorum confirms its leadership", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     harness.plane.confirms = false;
     harness.clock.stall(5_000);
@@ -336,8 +336,8 @@ describe("leadership", () => {
   });
 });
 
-describe("when nodes join and leave, the leader", () => {
-  it("sends no orders to a node if another node answers at its address", async () => {
+describe("the leader's handling of node changes", () => {
+  it("sends no requests to a node if another node answers at its address", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     harness.node("n2").answersAs = "n9";
     await harness.clock.advance(3_000);
@@ -350,7 +350,7 @@ describe("when nodes join and leave, the leader", () => {
     expect(harness.node("n2").orders).toEqual([]);
   });
 
-  it("does not spread copies onto a node of another cluster", async () => {
+  it("places no copies on a node of another cluster", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const node = harness.addNode("n2", true);
     node.clusterUuid = "another";

@@ -245,7 +245,9 @@ function pick<T>(random: Random, list: readonly T[]): T {
   return found;
 }
 
-it.each(Array.from({ length: 12 }, (_, at) => at + 1))("misses no shard, seed %i", async (seed) => {
+const seeds = Array.from({ length: 12 }, (_, at) => at + 1);
+
+it.each(seeds)("reconciliation misses no shard under random faults (seed %i)", async (seed) => {
   const history = new RandomHistory(seed);
   await history.begin();
   for (let step = 0; step < 150; step += 1) await history.step();
@@ -255,9 +257,9 @@ it.each(Array.from({ length: 12 }, (_, at) => at + 1))("misses no shard, seed %i
 });
 
 it.each([
-  ["records", true],
-  ["without fencing, does not record", false],
-])("%s a deleted copy if more shards are due than one run checks", async (_, isFenced) => {
+  ["records the deletion of a copy", true],
+  ["does not record a deletion on a node without fencing", false],
+])("%s if reconciliation takes several iterations", async (_, isFenced) => {
   const plane = FakeControlPlane.checked();
   const { cluster } = plane;
   cluster.ok({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });

@@ -17,8 +17,8 @@ import {
   startedOn,
 } from "../../support/data-nodes/report-builders.js";
 
-describe("creating", () => {
-  it("orders an empty copy for an initializing primary that the node does not hold", () => {
+describe("reconciliation of missing copies", () => {
+  it("requests an empty copy for an initializing primary that the node does not hold", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "n1");
@@ -31,7 +31,7 @@ describe("creating", () => {
     });
   });
 
-  it("orders a replica to recover from the address of its primary", () => {
+  it("requests a replica's recovery from the address of its primary", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     cluster.assign("logs", 0, "n1");
@@ -45,7 +45,7 @@ describe("creating", () => {
     });
   });
 
-  it("fails a started copy with copy_missing if the node lacks it, and orders nothing", () => {
+  it("fails a started copy with copy_missing if the node lacks it, and creates nothing", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const { shardRequest, failed } = reconcileShard(pictureOf(cluster, "n1", []), "logs/0");
@@ -60,7 +60,7 @@ describe("creating", () => {
     expect(found).toEqual({ stale: true });
   });
 
-  it("reports copy_missing and orders nothing if a node returns without its in-sync copy", () => {
+  it("reports copy_missing and creates nothing if a node returns without its in-sync copy", () => {
     const cluster = goCluster(1);
     startedOn(cluster, "logs", "g1");
     cluster.ok(nodeOffline("g1"));
@@ -75,7 +75,7 @@ describe("creating", () => {
   });
 });
 
-describe("starting", () => {
+describe("reconciliation of initializing copies", () => {
   it("starts a Go node's copy only if this leader received the acknowledgement", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
@@ -87,7 +87,7 @@ describe("starting", () => {
     expect(unknown.started).toBeUndefined();
   });
 
-  it("does not adopt a shard that existed before the copy was ordered", () => {
+  it("does not adopt a shard that existed before the copy was requested", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "g1");
@@ -104,7 +104,7 @@ describe("starting", () => {
     expect(danglingOf(listed, shards)).toHaveLength(1);
   });
 
-  it("starts a replica reported in the current term, and recovers it again if older", () => {
+  it("starts a replica of the current primary term, and recovers one of an older term", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     cluster.assign("logs", 0, "n1");
@@ -119,7 +119,7 @@ describe("starting", () => {
     expect(again.shardRequest).toMatchObject({ kind: "create", source: "peer" });
   });
 
-  it("orders a recovery if the node holds the shard under another allocation ID", () => {
+  it("requests a recovery if the node holds the shard under another allocation ID", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 2);
     cluster.ok(nodeOffline("n1"));
@@ -168,7 +168,7 @@ describe("starting", () => {
   });
 });
 
-describe("sending role, term and peers", () => {
+describe("updates of a copy's role, term and peers", () => {
   it("updates a copy only if its node reports an older shard version", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
@@ -205,7 +205,7 @@ describe("sending role, term and peers", () => {
   });
 });
 
-describe("deleting", () => {
+describe("reconciliation of obsolete copies", () => {
   it("matches a tombstone by index UUID, or by name and shard number on a Go node", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
@@ -292,7 +292,7 @@ describe("deleting", () => {
 });
 
 describe("removing tombstones and superseded copies", () => {
-  it("drops a tombstone once the node lacks the index; a Go node must show its files", () => {
+  it("drops a tombstone once the node's report proves that the files are gone", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const mine = reportedCopy(cluster, "logs", 0);

@@ -23,8 +23,8 @@ function workshop(limits: { perNodeCountMax: number; countMax: number; queuedCou
   return { queue, started, add, finish };
 }
 
-describe("the order queue", () => {
-  it("limits the running orders per node, and starts the next when an order ends", async () => {
+describe("the shard request queue", () => {
+  it("limits the running requests per node, and starts the next when a request ends", async () => {
     const { started, add, finish, queue } = workshop({ perNodeCountMax: 2, countMax: 10 });
     for (const name of ["a", "b", "c"]) add("n1", name);
     expect(started).toEqual(["a", "b"]);
@@ -33,7 +33,7 @@ describe("the order queue", () => {
     expect(started).toEqual(["a", "b", "c"]);
   });
 
-  it("alternates between nodes under the shared limit", async () => {
+  it("serves the nodes in turn when the cluster-wide limit is reached", async () => {
     const { started, add, finish } = workshop({ perNodeCountMax: 2, countMax: 2 });
     for (const name of ["a", "b", "c"]) add("n1", name);
     add("n2", "x");
@@ -43,7 +43,7 @@ describe("the order queue", () => {
     expect(started.slice(2).sort()).toEqual(["c", "x"]);
   });
 
-  it("rejects orders when full, and drops queued ones when closed", async () => {
+  it("rejects requests when full, and drops queued requests when closed", async () => {
     const { started, add, finish, queue } = workshop({
       perNodeCountMax: 1,
       countMax: 1,

@@ -29,23 +29,28 @@ function heard(gapMs: number, count: number, ...more: readonly number[]): [GapHi
   return [rhythm, nowMs];
 }
 
-describe("the silence limits of a node", () => {
+describe("the adaptive failure timeouts of a node", () => {
   it.each([
-    ["nothing heard yet", heard(1000, 0), 5000, 6000],
-    ["too short a history", heard(1000, 59), 5000, 6000],
-    ["a long one with too few gaps", heard(3000, 29), 5000, 9000],
-    ["an even rhythm: the floor", heard(1000, 60), limits.suspectFloorMs, limits.lostFloorMs],
-    ["slow answers: three times as long", heard(2000, 40), limits.suspectFloorMs, 6000],
-    ["one pause counts", heard(1000, 60, 2500), 3750, 7500],
-    ["one pause counts before the rhythm is known", heard(1000, 5, 5000), 7500, 15_000],
-    ["long pauses, one longer than the other", heard(1000, 60, 3000, 8000), 10_000, 20_000],
-    ["an absence counts only to the fixed patience", heard(1000, 60, 60_000), 3300, 6000],
-    ["a second absence too", heard(1000, 60, 60_000, 60_000), 3300, 6000],
+    ["have their defaults before any response", heard(1000, 0), 5000, 6000],
+    ["have their defaults with under 60 s of history", heard(1000, 59), 5000, 6000],
+    ["are not lowered with only 29 samples", heard(3000, 29), 5000, 9000],
+    [
+      "are minimal for steady responses",
+      heard(1000, 60),
+      limits.suspectFloorMs,
+      limits.lostFloorMs,
+    ],
+    ["allow 3 times the response gap", heard(2000, 40), limits.suspectFloorMs, 6000],
+    ["grow after a single pause of 2.5 s", heard(1000, 60, 2500), 3750, 7500],
+    ["grow after a pause even with a short history", heard(1000, 5, 5000), 7500, 15_000],
+    ["are capped at 20 s after long pauses", heard(1000, 60, 3000, 8000), 10_000, 20_000],
+    ["allow only 6 s after a 60 s outage", heard(1000, 60, 60_000), 3300, 6000],
+    ["allow only 6 s after two 60 s outages", heard(1000, 60, 60_000, 60_000), 3300, 6000],
   ] as const)("%s", (_name, [rhythm, nowMs], suspectAfterMs, lostAfterMs) => {
     expect(usualLimits(rhythm, nowMs)).toEqual({ suspectAfterMs, lostAfterMs });
   });
 
-  it("grow after one long gap in heartbeats, and stay so for 30 to 60 minutes", () => {
+  it("stay raised for 30 to 60 minutes after one long gap in heartbeats", () => {
     for (const pauseAtMs of [100_000, limits.gapsSpanMs - 1000, limits.gapsSpanMs + 1000]) {
       let rhythm = newGapHistory(0);
       const seen: number[] = [];
@@ -63,7 +68,7 @@ describe("the silence limits of a node", () => {
     }
   });
 
-  it("are lowered only after unanswered probes, and only with peer recovery", () => {
+  it("are lowered only after two unanswered probes, and only for peer-recovery nodes", () => {
     let liveness = steady(120);
     const silentMs = limits.lostFloorMs + 100;
     const lastMs = liveness.heardAtMs;
@@ -181,7 +186,7 @@ describe("failure detection over many simulated probes", () => {
     expect(tookMs).toBeLessThanOrEqual(4300);
   });
 
-  it("marks a node with answers of up to 1.9 s offline after 3 times its longest gap", () => {
+  it("marks a slow node offline only after 3 times its longest gap between responses", () => {
     const watched = watch(2, 100_000, (random) => heavyTail(random, 5, 1900, 1.1));
     expect(watched).toMatchObject({ offlineCount: 0, suspectCount: 0 });
     // Such a gap: the pause before the question, and the answer.
@@ -193,8 +198,8 @@ describe("failure detection over many simulated probes", () => {
   it.each([
     ["often", 3, 0.6, 10],
     ["rarely", 4, 2.5, 2],
-    ["once in an hour", 9, 0.1, 3600],
-  ] as const)("keeps a node online that briefly pauses %s", (_name, seed, shape, every) => {
+    ["once an hour", 9, 0.1, 3600],
+  ] as const)("keeps a node online if short pauses occur %s", (_name, seed, shape, every) => {
     // The interval before a pause and the pause itself stay below the floor, so no history matters.
     const mostMs = limits.lostFloorMs - 1.1 * limits.probeIntervalMs - 2 * limits.tickMs;
     let pausedAt = -1;

@@ -104,8 +104,8 @@ class CaredFor {
   }
 }
 
-describe("planning is triggered", () => {
-  it("once, some time after a node's first disk report, and not for small changes", () => {
+describe("replanning after a change of statistics", () => {
+  it("runs once after a node's first disk report, and not for small changes", () => {
     const cared = new CaredFor();
     expect(cared.tick(5_000)).toBe(0);
     cared.uses(500);
@@ -120,7 +120,7 @@ describe("planning is triggered", () => {
     expect(cared.tick(5_000)).toBe(1);
   });
 
-  it("when a watermark is crossed by any amount, up or down, or is changed", () => {
+  it("runs when disk usage crosses a watermark, or the watermark setting changes", () => {
     const cared = new CaredFor();
     cared.uses(849);
     expect(cared.tick(5_000)).toBe(1);
@@ -139,7 +139,7 @@ describe("planning is triggered", () => {
     expect(cared.tick(5_000)).toBe(1);
   });
 
-  it("when a shard's reported size changes a lot, but not by one byte", () => {
+  it("runs when a shard's size changes a lot, but not when it changes by one byte", () => {
     const cared = new CaredFor();
     cared.holds(1_000);
     expect(cared.tick(5_000)).toBe(1);

@@ -30,7 +30,7 @@ function learn(cluster: StateFixture, shards: readonly ReportedShard[]): void {
 }
 
 describe("a dangling shard that does not fit in the node's dangling list", () => {
-  it("is not opened as a copy that an earlier leader may have ordered", () => {
+  it("is not mistaken for a new copy that an earlier leader requested", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "g1");
@@ -40,7 +40,7 @@ describe("a dangling shard that does not fit in the node's dangling list", () =>
     expect(found.failed).toMatchObject({ reason: "allocation_failed" });
   });
 
-  it("is not deleted with an index of the same name that was assigned to its node", () => {
+  it("is kept when an index of the same name on its node is deleted", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "g1");
@@ -77,7 +77,7 @@ describe("a dangling shard that does not fit in the node's dangling list", () =>
   });
 });
 
-it("a copy assigned over an unlisted dangling shard fails, and the files are kept", async () => {
+it("a new copy fails rather than overwrite an unlisted dangling shard", async () => {
   const harness = await LeaderFixture.start({ go: 1 });
   const node = harness.node("g1");
   node.kill();

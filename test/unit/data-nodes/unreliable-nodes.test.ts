@@ -7,8 +7,8 @@ import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/data-nodes/limits.js";
 import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
-describe("a node that accepts a recovery order but never reports the copy", () => {
-  it("gets the order a few more times, and then the copy fails with the reason", async () => {
+describe("a node that accepts a recovery request but never reports the copy", () => {
+  it("gets the request a few more times before the copy is marked as failed", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     for (const nodeId of ["n1", "n2"]) harness.node(nodeId).forgetsRecoveries = true;
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 1 });
@@ -24,8 +24,8 @@ describe("a node that accepts a recovery order but never reports the copy", () =
   });
 });
 
-describe("a node whose copy breaks again and again", () => {
-  it("rebuilds the copy at once the first time, and then with doubling delays", async () => {
+describe("a copy that is corrupted repeatedly", () => {
+  it("is rebuilt at once the first time, and then with doubling delays", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
@@ -75,7 +75,7 @@ describe("a node that has accepted a higher epoch than the current leader's", ()
   });
 });
 
-describe("a Go node that is started again at once", () => {
+describe("a Go node that restarts instantly", () => {
   it("is queried for its files again, although it never appeared to be down", async () => {
     const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");

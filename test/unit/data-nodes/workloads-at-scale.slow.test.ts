@@ -33,11 +33,11 @@ async function expectBalance(cluster: BusyCluster, minutes: number): Promise<voi
   expect(cluster.copiesMovedTwice()).toEqual([]);
 }
 
-describe("ten minutes after five nodes have joined, no node is above 1.3 times the mean", () => {
+describe("load balancing after 5 nodes join a cluster of 50", () => {
   // Takes two minutes. workloads.test.ts checks the hour in a small cluster.
   if (isLongRun) {
     it(
-      "and no shard moves twice in an hour, if the load is old and a copy takes a minute",
+      "evens out a long-standing load in 10 minutes, and moves no shard twice in an hour",
       async () => {
         const cluster = await skewedCluster(2, minuteMs);
         await cluster.pass(30 * minuteMs);
@@ -50,7 +50,7 @@ describe("ten minutes after five nodes have joined, no node is above 1.3 times t
   }
 
   it(
-    "also if the load begins at the same time, and a copy takes 20 s",
+    "brings every node within 1.3 times the mean load in 10 minutes if the load is new",
     async () => {
       await expectBalance(await skewedCluster(3, 20_000), 15);
     },

@@ -61,7 +61,7 @@ describe("a node with a high load", () => {
     expect(cluster.moves()).toHaveLength(4);
   });
 
-  it("has its planned moves explained by load, and a moved shard by its cooldown", async () => {
+  it("shard explain gives load as the cause of a move, and the cooldown afterwards", async () => {
     const { cluster, busy } = await withBusyNode(1_000);
     await cluster.set({ "cluster.routing.allocation.cluster_concurrent_rebalance": "0" });
     await cluster.pass(2 * minuteMs);
@@ -137,8 +137,8 @@ describe("a shard that has moved", () => {
   });
 });
 
-describe("two nodes with the same busy shards", () => {
-  it("move both copies of one shard if the load cannot be balanced otherwise", async () => {
+describe("load balancing of two nodes with the same busy shards", () => {
+  it("moves both copies of one shard if the load cannot be balanced otherwise", async () => {
     const cluster = await BusyCluster.withNodes(2);
     const keys = await cluster.createIndex("logs", 3, 1, false);
     await cluster.set({ "cluster.routing.rebalance.enable": "none" });
@@ -154,8 +154,8 @@ describe("two nodes with the same busy shards", () => {
   });
 });
 
-describe("no copy moves", () => {
-  it("if the load is light, however uneven", async () => {
+describe("load balancing", () => {
+  it("moves no copy if the load is uneven but light", async () => {
     const { cluster } = await withBusyNode(100);
     await cluster.pass(6 * minuteMs);
     expect(cluster.harness.controller.leader().nodeStats("n1")?.workload?.msPerSec).toBeGreaterThan(
@@ -165,7 +165,7 @@ describe("no copy moves", () => {
     expect(cluster.moves()).toEqual([]);
   });
 
-  it("if the load is heavy and even, in spite of noise and a short peak", async () => {
+  it("moves no copy if the load is heavy but even, despite noise and a short peak", async () => {
     const { cluster, busy } = await withBusyNode(0, { busyCount: 8 });
     for (let shard = 0; shard < 24; shard += 1) cluster.workloads.set(`logs/${String(shard)}`, 500);
     await cluster.pass(6 * minuteMs);

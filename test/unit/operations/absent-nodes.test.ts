@@ -58,7 +58,7 @@ async function cutUnderWrites(
   }
 }
 
-describe("a replica that its primary has failed", () => {
+describe("a replica that its primary reports as failed", () => {
   it.each([[["n1"]], [["n1", "n2"]]])(
     "gets the reason node_left if the nodes %j are partitioned away",
     async (lostIds) => {
@@ -86,8 +86,8 @@ describe("a replica that its primary has failed", () => {
   });
 });
 
-describe.each(["crash", "stop"])("after a %s of nodes", (how) => {
-  it("an undelete does not turn two separate losses into a mass loss", async () => {
+describe.each(["crash", "stop"])("nodes that leave by a %s", (how) => {
+  it("two nodes lost minutes apart do not count as a mass loss after an undelete", async () => {
     const operated = await OperatedCluster.start(5);
     await operated.createIndex("logs", 5, 2);
     await operated.propose({ kind: "index.delete", name: "logs" });
@@ -173,7 +173,7 @@ it("rebuilds a failed replica whose node sends heartbeats but answers no call", 
 });
 
 it.each(["INTERNAL", "UNAVAILABLE", "RESOURCE_EXHAUSTED"] as const)(
-  "does not probe in a loop if a reset is followed by %s",
+  "does not probe a node in a tight loop if a connection reset is followed by %s",
   async (code) => {
     const { cluster } = await OperatedCluster.start(3);
     const calls = vi
@@ -272,7 +272,7 @@ describe("a deleted index", () => {
     expect(await cluster.untilComplete("logs", 120_000)).toBe(true);
   });
 
-  it("is complete again when a node returns with the copy that it lacked", async () => {
+  it("is listed as complete again when a node's missing copy reappears", async () => {
     const operated = await OperatedCluster.start(1);
     const listed = async (): Promise<unknown> =>
       (await operated.call<Deleted>("ListDeletedIndices")).indices;

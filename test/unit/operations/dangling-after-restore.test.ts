@@ -42,7 +42,7 @@ it("rejects writes to a dangling index until it is adopted", async () => {
   expect(await isWrittenByName(operated)).toBe(true);
 });
 
-it("a write by name does not bypass a restored index's block via a dangling index", async () => {
+it("a write to a blocked index does not go to a dangling index of the same name", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.createIndex("logs", 1, 0);
   await operated.cluster.setCustom("logs", { "index.blocks.write": "true" });
@@ -51,9 +51,9 @@ it("a write by name does not bypass a restored index's block via a dangling inde
 });
 
 it.each([
-  { name: "another index has the name", isInBackup: true, discardsCount: 1 },
+  { name: "a live index has the same name", isInBackup: true, discardsCount: 1 },
   { name: "two dangling indices have the same name", isInBackup: false, discardsCount: 2 },
-])("suggests no adoption if $name", async ({ isInBackup, discardsCount }) => {
+])("status does not suggest index adopt if $name", async ({ isInBackup, discardsCount }) => {
   const operated = await OperatedCluster.start(1);
   if (isInBackup) await operated.createIndex("logs", 1, 0);
   await undo(operated, async () => {
@@ -106,7 +106,7 @@ it("loses no writes if an old backup is restored, and then a newer backup", asyn
   expect(operated.cluster.losses("logs")).toEqual([]);
 });
 
-it.each(["stops", "crashes"])("rejects an adoption if a node with a copy %s", async (how) => {
+it.each(["stops", "crashes"])("index adopt fails if a node with a copy %s", async (how) => {
   const operated = await OperatedCluster.start(2);
   await undo(operated, () => operated.createIndex("logs", 1, 1));
   if (how === "stops") await operated.stopNode("n1");
@@ -120,7 +120,7 @@ it.each(["stops", "crashes"])("rejects an adoption if a node with a copy %s", as
 it.each([
   { index: "is newer than the backup", isInBackup: false },
   { index: "has moved there since the backup", isInBackup: true },
-])("a drained node is not empty if its index $index", async ({ isInBackup }) => {
+])("after a restore, a drained node is not empty if its index $index", async ({ isInBackup }) => {
   const operated = await OperatedCluster.start(isInBackup ? 1 : 0);
   if (isInBackup) await operated.createIndex("logs", 1, 0);
   await operated.addNode("late");
@@ -163,7 +163,7 @@ it.each([1, 2, 3])(
   },
 );
 
-it("a drained node is not empty while the other dangling copy is being discarded", async () => {
+it("a drained node with a dangling copy is not empty if the other copy is discarded", async () => {
   const operated = await OperatedCluster.start(2);
   await undo(operated, () => operated.createIndex("logs", 1, 1));
   await operated.admin("node drain n1");

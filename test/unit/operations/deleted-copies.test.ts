@@ -37,7 +37,7 @@ const losses = ["n1", "n2"].flatMap((gone) =>
 );
 
 it.each(losses)(
-  "undeletes from the restarting node if $gone has crashed (drained: $isDrained)",
+  "undelete uses the surviving copy if $gone has crashed (drained first: $isDrained)",
   async ({ gone, isDrained }) => {
     const operated = await OperatedCluster.start(2);
     const { cluster } = operated;
@@ -93,7 +93,7 @@ it.each([0, 1])(
   },
 );
 
-it("adopts a stale copy of a purged index with a higher primary term than before", async () => {
+it("index adopt raises the primary term for a stale copy of a purged index", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 1);

@@ -26,7 +26,7 @@ it.each([
   { range: "0-all", counts: [0, 1, 2] },
   { range: "1-5", counts: [1, 1, 2] },
   { range: "false", counts: [1, 1, 1] },
-])("adjusts the replicas to 1, 2 and 3 nodes with the range $range", async ({ range, counts }) => {
+])("obeys auto_expand_replicas=$range as nodes join", async ({ range, counts }) => {
   const operated = await withRange(1, range);
   const seen = [await replicasAfter(operated, 0)];
   for (const nodeId of ["n2", "n3"]) {
@@ -36,7 +36,7 @@ it.each([
   expect(seen).toEqual(counts);
 });
 
-it.each(["crash", "stop"])("removes a replica only after the delay after a %s", async (how) => {
+it.each(["crash", "stop"])("after a node %s, drops its replica only after a delay", async (how) => {
   const operated = await withRange(3, "0-all");
   if (how === "crash") operated.cluster.node("n2").crash();
   else await operated.stopNode("n2");
@@ -81,7 +81,7 @@ it.each([
   },
   { range: "0-all", line: "node drain n1", count: 1 },
   { range: "0-1", line: `index settings logs ${key}=0-all`, count: 2 },
-])("has $count replicas when the wait for moves ends after: $line", async (one) => {
+])("the replica count is $count once relocations end after '$line'", async (one) => {
   const operated = await withRange(3, one.range);
   await operated.cluster.clock.advance(5000);
   expect(await operated.admin(one.line)).toMatchObject({ exit: 0 });
@@ -94,7 +94,7 @@ it.each([
   expect(nodeIds()).toEqual(atEnd);
 });
 
-it("applies a range from before the upgrade only after the suggested command is run", async () => {
+it("auto_expand_replicas from before the upgrade applies only after it is set again", async () => {
   const operated = await OperatedCluster.start(2, {}, 1, featureVersions.protections - 1);
   await operated.createIndex("logs", 1, 0);
   await operated.cluster.setCustom("logs", { [key]: "0-1" });

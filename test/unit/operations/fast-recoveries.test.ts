@@ -10,7 +10,7 @@ it.each([
   [40, 2],
   [25, 3],
   [20, 4],
-])("assigns only as many copies of %i GiB as fit on 100 GiB: %i", async (copyGib, count) => {
+])("with shards of %i GiB, a 100 GiB disk gets only %i of 5 replicas", async (copyGib, count) => {
   const copyBytes = copyGib * gib;
   const operated = await OperatedCluster.start(1, {
     equipment: { diskBytes: 1_000 * gib, copyBytes },

@@ -115,7 +115,7 @@ describe("a drained node", () => {
   });
 });
 
-it("index deleted, node remove and undelete warn if a lost node had the last copy", async () => {
+it("commands warn if a lost node had the last copy of a deleted index", async () => {
   const operated = await withOneCopy(0);
   const unavailableCounts = async (): Promise<(number | undefined)[]> => {
     const { indices } = await operated.call<Deleted>("ListDeletedIndices");

@@ -26,8 +26,8 @@ async function startWithIndex(nodesCount: number, ageMs = 0): Promise<DevNodeClu
   return operated.cluster;
 }
 
-describe.each([0, 120_000])("a node that has run for %i ms", (ageMs) => {
-  it("loses its primary at the first refused connection", async () => {
+describe.each([0, 120_000])("a data node with an uptime of %i ms", (ageMs) => {
+  it("has its primary failed over at the first refused connection", async () => {
     const cluster = await startWithIndex(3, ageMs);
     const node = cluster.node(primaryNode(cluster));
     const handle = node.handle.bind(node);
@@ -43,7 +43,7 @@ describe.each([0, 120_000])("a node that has run for %i ms", (ageMs) => {
     );
   });
 
-  it("loses its primary within 6.2 s of a freeze", async () => {
+  it("has its primary failed over within 6.2 s if it stops responding", async () => {
     const cluster = await startWithIndex(3, ageMs);
     const nodeId = primaryNode(cluster);
     cluster.cut(nodeId, "master");

@@ -91,7 +91,7 @@ it("a replacement node gets its copies back after it restarts", async () => {
   expect(shardsOn(operated, "n3")).toEqual(expect.arrayContaining(before));
 });
 
-it("warns of a replacement whose new node was removed", async () => {
+it("status warns if the target node of a node replace was removed", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   await operated.addNode("n3");
@@ -129,7 +129,7 @@ it("a drained node is not empty while it opens a last copy that was missing befo
 });
 
 it.each([10, featureVersionMax])(
-  "keeps a replica reserved for a restarting node under writes at feature version %i",
+  "does not reassign the replica of a restarting node despite writes (feature version %i)",
   async (version) => {
     const operated = await OperatedCluster.start(3, {}, 1, version);
     const { cluster } = operated;

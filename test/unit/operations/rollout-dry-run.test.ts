@@ -14,7 +14,7 @@ const cases = [1, 2, 3].flatMap((nodesCount) =>
 );
 
 it.each(cases)(
-  "an idle rollout mentions no recovery: $nodesCount nodes, $replicasCount replicas, $flags",
+  "rollout $flags reports no recovery if idle ($nodesCount nodes, $replicasCount replicas)",
   async ({ nodesCount, replicasCount, flags }) => {
     const operated = await OperatedCluster.start(nodesCount);
     await operated.requestIndex("logs", 2, replicasCount);

@@ -55,7 +55,7 @@ it.each([
   [60_000, 0],
   [60_000, 2],
   [60_000, 60],
-])("waits %i ms for a node to open its copies (%i unreplicated)", async (openMs, soloCount) => {
+])("waits while a node opens copies for %i ms (%i unreplicated shards)", async (openMs, soloCount) => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   if (soloCount > 0) await operated.createIndex("a", soloCount, 0);
@@ -105,7 +105,7 @@ it("a rollout without a command waits for a node that was down at the start", as
   expect(cluster.plane.cluster.state.intents.size).toBe(0);
 });
 
-it("a shard created as a rollout announces restarts stays writable throughout", async () => {
+it("a shard stays writable if it is created just as a rollout begins", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   for (const node of cluster.nodes.values()) {
@@ -148,7 +148,7 @@ it("a rollout restarts an excluded node, and the index gets all its copies back"
   expect(cluster.isComplete("logs")).toBe(true);
 });
 
-it("a dry run fails and names an index without replicas, unless --allow-downtime", async () => {
+it("a dry run fails for an index without replicas, unless --allow-downtime is set", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("solo", 2, 0);
   const refused = await rollOut(operated, "--dry-run");

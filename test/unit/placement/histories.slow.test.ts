@@ -158,8 +158,8 @@ function places(state: ClusterState): string[] {
   );
 }
 
-describe("through random histories", { timeout: 120_000 }, () => {
-  it("the rules allow every decision, and no copy is rebalanced twice per topology", () => {
+describe("placement under random cluster events", { timeout: 120_000 }, () => {
+  it("obeys all rules, and rebalances no copy twice while the nodes stay the same", () => {
     let moves = 0;
     for (let seed = 1; seed <= 550; seed += 1) {
       const random = createRandom(seed);

@@ -65,7 +65,7 @@ function objections(question: NodeQuestion): Decision[] {
   return decisions.filter(({ verdict }) => verdict !== "yes");
 }
 
-describe("all rules", () => {
+describe("the placement rules", () => {
   it("are evaluated under their names, and each has a test file in rules/", () => {
     const cluster = started();
     const asked = new Set([
@@ -151,8 +151,8 @@ const severities: readonly SeverityCase[] = [
   { kinds: ["throttle", "no"], verdict: "no", codes: ["node_drain", "throttled"] },
 ];
 
-describe("the combined verdict", () => {
-  it.each(severities)("for the objections $kinds is $verdict", ({ kinds, verdict, codes }) => {
+describe("the combined verdict of the rules", () => {
+  it.each(severities)("is $verdict if the rules return $kinds", ({ kinds, verdict, codes }) => {
     const question = objectionable(kinds);
     const worst = codes.find((code) =>
       objections(question).some((made) => made.code === code && made.verdict === verdict),
@@ -171,7 +171,7 @@ describe("the combined verdict", () => {
   });
 });
 
-describe("the decisions to allocate, place, keep and rebalance a copy", () => {
+describe("placement decisions", () => {
   it("a drained node must give up its copies and receives no new ones", () => {
     const cluster = started();
     intend(cluster, "n1", "drain");
@@ -181,7 +181,7 @@ describe("the decisions to allocate, place, keep and rebalance a copy", () => {
     expect(decideNode(askNode(cluster, "n1", { name: "other" })).code).toBe("node_drain");
   });
 
-  it("disabling moves for balance does not hold back copies that must leave", () => {
+  it("disabling rebalancing does not block copies that must leave their node", () => {
     const cluster = started();
     cluster.assign("logs", 1, "n2");
     cluster.start("logs", 1);
@@ -211,7 +211,7 @@ describe("the decisions to allocate, place, keep and rebalance a copy", () => {
     expect(decideRemain(askNode(cluster, "n1")).verdict).toBe("yes");
   });
 
-  it("an uneven spread gives not_preferred, but reaching max_shards gives no", () => {
+  it("an uneven spread gives the verdict not_preferred, and max_shards gives no", () => {
     const cluster = new StateFixture();
     cluster.ok(register("n1"));
     cluster.ok(register("n2", { maxShards: 1 }));

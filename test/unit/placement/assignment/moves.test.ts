@@ -60,8 +60,8 @@ beforeEach(() => {
   made = life();
 });
 
-describe("moves for balance", () => {
-  it("run in order under the plan's id, two at a time, and continue as recoveries end", () => {
+describe("rebalancing moves", () => {
+  it("run in plan order, two at a time, and continue as recoveries end", () => {
     setting(made, "cluster.routing.allocation.node_concurrent_recoveries", "3");
     made.desire([move(0), move(1), move(2), move(3, { toNode: "n4" })]);
     const first = made.actAll();
@@ -115,7 +115,7 @@ describe("moves for balance", () => {
     expect(made.actAll()).toHaveLength(1);
   });
 
-  it("may move a moved copy again after a long time", () => {
+  it("may move the same copy a second time after a long wait", () => {
     made.desire([move(0)]);
     made.settle();
     made.nowMs += limits.movedCopyRestMs;
@@ -124,7 +124,7 @@ describe("moves for balance", () => {
     expect(made.actAll()).toHaveLength(1);
   });
 
-  it("pause while a lost node is awaited, and its copies return to that node", () => {
+  it("pause while the cluster waits for a lost node, which gets its copies back", () => {
     made.apply(nodeOffline("n2"));
     const other = move(0, { slot: 0, fromNode: "n1", toNode: "n3" });
     made.desire([other]);
@@ -164,7 +164,7 @@ describe("moves for balance", () => {
     expect(other.actAll()).toEqual([]);
   });
 
-  it("are checked in bounded slices if there are 20 000 of them", () => {
+  it("are checked in bounded batches if there are 20 000 of them", () => {
     const many = Array.from({ length: 20_000 }, (_, i) => move(i % 6, { fromNode: "n4" }));
     made.desire(many);
     let rounds = 0;
@@ -199,7 +199,7 @@ describe("copies that must leave their node", () => {
   });
 
   it.each(["must_leave", "balance"] as const)(
-    "move although thousands of other copies cannot be placed (%s)",
+    "move although thousands of other copies cannot be placed (cause of the move: %s)",
     (cause) => {
       if (cause === "must_leave") drain(made, "n2");
       const custom = { "index.routing.allocation.require.zone": "nowhere" };
@@ -241,7 +241,7 @@ describe("copies that must leave their node", () => {
 });
 
 describe("primary roles", () => {
-  it("are all transferred at once, while moves wait for capacity", () => {
+  it("are all swapped at once, even while relocations are throttled", () => {
     setting(made, "cluster.routing.allocation.node_concurrent_recoveries", "3");
     made.desire([move(3), move(4), move(5), swap(0), swap(1), swap(2)]);
     const actions = made.act().map(({ assignment }) => assignment.action);

@@ -18,7 +18,7 @@ import {
 } from "../../../support/data-nodes/report-builders.js";
 
 describe("placing a new index", () => {
-  it("gives 5 copies to each of 4 nodes, primaries 2 or 3, without a single move", () => {
+  it("gives each of 4 nodes 5 copies, including 2 or 3 primaries, without a move", () => {
     const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "logs", { numberOfShards: 10, numberOfReplicas: 1 });
     runPlans(cluster);
@@ -28,7 +28,7 @@ describe("placing a new index", () => {
     }
   });
 
-  it("places all primaries of 1000 shards on 4 nodes in one pass, in bounded slices", () => {
+  it("places all primaries of 1000 shards on 4 nodes in one pass, in bounded batches", () => {
     const cluster = goCluster(4);
     createIndex(cluster, "logs", { numberOfShards: 1000 });
     const life = new AllocationLife(cluster);
@@ -82,7 +82,7 @@ describe("placing a new index", () => {
   });
 });
 
-describe("after a node left", () => {
+describe("allocation after a node has left", () => {
   function withLostReplica(delayedTimeoutMs = 60_000): StateFixture {
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs", { numberOfReplicas: 1, delayedTimeoutMs });
@@ -94,7 +94,7 @@ describe("after a node left", () => {
     return cluster;
   }
 
-  it("waits out the delay on the leader's own clock, then places the replica elsewhere", () => {
+  it("places the replica elsewhere once the delay has passed on the leader's clock", () => {
     const cluster = withLostReplica(20_000);
     const early = planOnce(cluster, { nowMs: 19_999 });
     expect(early.batches).toEqual([]);
@@ -115,7 +115,7 @@ describe("after a node left", () => {
     ]);
   });
 
-  it("resumes a lost primary only when its node reports the copy, never as an empty one", () => {
+  it("reassigns a lost primary only when its node reports the copy, and never empty", () => {
     const cluster = StateFixture.withNodes(2);
     startedOn(cluster, "logs", "n1");
     cluster.ok(nodeOffline("n1"));
@@ -129,7 +129,7 @@ describe("after a node left", () => {
   });
 });
 
-describe("after failures", () => {
+describe("allocation of a copy that keeps failing", () => {
   function failOnce(cluster: StateFixture): void {
     const item = { ...cluster.ref("logs"), reason: "allocation_failed" as const, detail: "no" };
     const { allocationId } = cluster.copy("logs", 0);
@@ -167,7 +167,7 @@ describe("after failures", () => {
 });
 
 describe("balancing", () => {
-  it("does nothing in a balanced cluster, nor between nodes without capabilities", () => {
+  it("moves nothing in a balanced cluster, or between nodes without peer recovery", () => {
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs", { numberOfShards: 6, numberOfReplicas: 1 });
     runPlans(cluster);
@@ -179,7 +179,7 @@ describe("balancing", () => {
     expect(planOnce(go, { nowMs: 1_000 }).batches).toEqual([]);
   });
 
-  it("moves to a node that joined, two at a time and no more than needed", () => {
+  it("moves copies to a new node, two at a time and no more than needed", () => {
     const life = grown(2, 6);
     const changes = { "cluster.routing.allocation.node_concurrent_recoveries": "3" };
     life.apply({ kind: "cluster.settings", changes });
@@ -198,7 +198,7 @@ describe("balancing", () => {
     }
   });
 
-  it("does not wait for a quiet period: constant index creation does not delay moves", () => {
+  it("is not delayed by constant index creation", () => {
     const life = grown(2, 6);
     life.apply(nodeRegister("n3"));
     life.replan();

@@ -214,17 +214,17 @@ function hundredThousandWaiting(): LargeLife {
   return life;
 }
 
-describe("while 100 000 replicas wait", () => {
+describe("planning with many unassigned replicas", () => {
   const life = hundredThousandWaiting();
 
-  it("a plan costs no more than its bound", () => {
+  it("each planning pass stays within its work limit", () => {
     const waiting = [...life.view.unassigned].length;
     expect(waiting).toBe(20_000);
     expect(life.exhaust()).toBeLessThanOrEqual(unitsMax(3, 6));
     expect(life.view.unassigned.size).toBe(20_000);
   });
 
-  it("a node change rechecks all of them in slices, and a new primary goes first", () => {
+  it("rechecks all replicas in batches if a node joins, and places a new primary first", () => {
     life.apply(nodeRegister("n4"));
     expect(life.plan().more).toBe(true);
     life.apply(indexCreate("new", { tiering: anyTier }));
@@ -237,7 +237,7 @@ describe("while 100 000 replicas wait", () => {
     expect(life.exhaust()).toBeLessThanOrEqual(unitsMax(4, 6));
   });
 
-  it("the end of one recovery rechecks only a few, and its slot is reused", () => {
+  it("rechecks only a few replicas when a recovery ends, and reuses its slot", () => {
     const under = [...life.view.load("n4").incoming][0] ?? "";
     const place = life.view.place(under);
     const copy = place?.shard.copies.find((one) => one.state === "INITIALIZING");

@@ -11,8 +11,8 @@ import { carryOut, planned, settle } from "../../../support/placement/random-clu
 
 const mebibyte = 1024 * 1024;
 
-describe("copies that must leave", () => {
-  it("move first: copies without other copies before the rest, then the largest", () => {
+describe("copies that must leave their node", () => {
+  it("are planned first: unreplicated copies before others, and larger before smaller", () => {
     const { cluster, planner } = settled(4, [
       ["alone", 3, 0],
       ["pair", 4, 1],
@@ -36,7 +36,7 @@ describe("copies that must leave", () => {
     }
   });
 
-  it("move only to the replacement, which receives nothing else meanwhile", () => {
+  it("move only to the replacement node, which receives no other copies meanwhile", () => {
     const { cluster, planner } = settled(3, [["a", 6, 1]]);
     planner.feed(cluster.addNode("spare"));
     planner.feed(cluster.setIntent("replace", "n001", "spare"));
@@ -48,7 +48,7 @@ describe("copies that must leave", () => {
     );
   });
 
-  it("leave a disk above the high watermark, largest first, until it is below the low", () => {
+  it("leave a full disk, largest first, until it is below the low watermark", () => {
     const { cluster, planner } = settled(3, [["a", 12, 0]]);
     for (let shard = 0; shard < 12; shard += 1) cluster.setSize("a", shard, 10 + shard);
     for (const nodeId of cluster.nodes.keys()) {
@@ -68,7 +68,7 @@ describe("copies that must leave", () => {
   it.each([
     [40, 2, 0],
     [1, 3, 1],
-  ])("are stranded only if the disk stays full (others: %i bytes)", (bytes, moved, stranded) => {
+  ])("are stuck only if the disk stays full (movable copies: %i B)", (bytes, moved, stranded) => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);
     cluster.addIndex("a", 4, { replicas: 0 });

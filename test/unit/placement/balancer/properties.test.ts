@@ -99,7 +99,7 @@ describe.each([
     });
   });
 
-  it("the plan does not depend on how the work is sliced", () => {
+  it("the plan is the same whether it is computed in one step or in many", () => {
     each((seed) => {
       const cluster = mixedCluster(createRandom(seed), engineKinds);
       const [sliced, whole] = [plannerOf(cluster), plannerOf(cluster)];

@@ -84,8 +84,8 @@ function changesOf(advice: Advice): readonly Change[] {
   return advice.kind === "fix" ? advice.changes : [];
 }
 
-describe("advice in random situations", () => {
-  it("of every kind has the predicted effect, with changes of every kind", () => {
+describe("allocation advice in random situations", () => {
+  it("has the predicted effect when it is followed, for every kind of advice", () => {
     const kinds = new Map<string, number>();
     const count = (kind: string): void => {
       kinds.set(kind, (kinds.get(kind) ?? 0) + 1);
@@ -116,7 +116,7 @@ describe("advice in random situations", () => {
   }, 60_000);
 });
 
-describe("advice in chosen situations", () => {
+describe("allocation advice", () => {
   function advise(world: PlacementCluster, slot?: number): Advice | undefined {
     const query = { indexName: stuckIndex, shard: 0, ...(slot === undefined ? {} : { slot }) };
     return adviseShard(world.view, world.leaderStats, query);
@@ -147,7 +147,7 @@ describe("advice in chosen situations", () => {
     expect(advice?.kind === "will_be_assigned" && advice.atMs).toBeGreaterThan(world.nowMs);
   });
 
-  it("suggests the one blocking setting, or a node if no setting blocks", () => {
+  it("suggests resetting the blocking setting, or adding a node if no setting blocks", () => {
     const world = worldOf(2, 0);
     const key = "cluster.routing.allocation.enable";
     world.ok({ kind: "cluster.settings", changes: { [key]: "primaries" } });

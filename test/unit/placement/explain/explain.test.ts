@@ -119,13 +119,13 @@ function explainIndex(
   });
 }
 
-describe("an operator's placement", () => {
+describe("a manual allocation command", () => {
   const leaderQueriesOf = ({ state }: StateFixture): Parameters<typeof planPlacement>[0] => ({
     view: new ClusterView(state, 0),
     leaderStats: noLeaderStats,
   });
 
-  it("assigns an unassigned copy to the preferred node, or to the best", () => {
+  it("assigns an unassigned copy to the preferred node, or else to the best node", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const request = { indexName: "logs", shard: 0, primary: true };
@@ -182,8 +182,8 @@ describe("an operator's placement", () => {
   });
 });
 
-describe("the explanation of moves for balance", () => {
-  it("matches the plan: after a node joins, it names exactly the copies that move", () => {
+describe("the explanation of rebalancing moves", () => {
+  it("names exactly the copies that the plan moves after a node joins", () => {
     let said = 0;
     for (let seed = 1; seed <= 10; seed += 1) {
       const random = createRandom(seed);
@@ -226,7 +226,7 @@ describe("the explanation of moves for balance", () => {
 });
 
 describe("a dry run of rebalancing", () => {
-  it("lists moves of the named indices, none when balanced", () => {
+  it("lists the moves of the given indices, and no moves if the cluster is balanced", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfShards: 4, numberOfReplicas: 1 });
     runPlans(cluster);

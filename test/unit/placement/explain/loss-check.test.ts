@@ -54,7 +54,7 @@ function watchOf({ life }: FillingCluster): LossWatch {
   return new LossWatch({ view: () => life.view, leaderStats: () => life.leaderStats });
 }
 
-describe("the simulation of losses", () => {
+describe("the simulation of node and zone losses", () => {
   it("predicts as many unassigned shards as the real loss of a zone causes", () => {
     const cluster = clusterOf({ percent: 65 });
     expect(cluster.unassignedAfterLoss(["a0", "a1"])).toBe(12);
@@ -79,7 +79,7 @@ describe("the simulation of losses", () => {
     ["one node", { zones: "a", perZone: 1, replicas: 0, percent: 84 }],
     ["no replicas", { replicas: 0, percent: 84 }],
     ["as many copies as nodes", { zones: "a", perZone: 3, replicas: 2, percent: 84 }],
-    ["as many copies as zones of one node", { perZone: 1, replicas: 2, percent: 84 }],
+    ["one copy in each single-node zone", { perZone: 1, replicas: 2, percent: 84 }],
     ["one zone", { zones: "a", perZone: 4, percent: 50 }],
     [
       "forced zones",
@@ -88,7 +88,7 @@ describe("the simulation of losses", () => {
         settings: { ...awareness, [`${allocation}.awareness.force.zone.values`]: "a,b" },
       },
     ],
-  ])("finds nothing with %s", (_, layout) => {
+  ])("reports no risk in a cluster with %s", (_, layout) => {
     expect(linesOf(clusterOf(layout))).toEqual([]);
   });
 
@@ -144,7 +144,7 @@ describe("the simulation of losses", () => {
     expect(reportOf(cluster).zone?.deletedIndexNames).toEqual([]);
   });
 
-  it.each([0, 1])("does not warn if only a deleted index (%i replicas) is hit", (replicas) => {
+  it.each([0, 1])("does not warn if only a deleted index (%i replicas) is lost", (replicas) => {
     const cluster = clusterOf({ zones: "a", settings: {}, replicas, percent: 1 });
     cluster.addZones("b", 2);
     cluster.life.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -160,7 +160,7 @@ describe("the simulation of losses", () => {
     expect(linesOf(cluster)[0]).toMatch(/^warning: If zone a is lost/);
   });
 
-  it("finds nothing while a drain moves copies between nodes with enough space", () => {
+  it("reports no risk while a drain moves copies between nodes with enough space", () => {
     const cluster = clusterOf({ percent: 20 });
     cluster.life.apply(intentSet("a0", { intent: "drain" }));
     cluster.life.replan();
@@ -178,18 +178,18 @@ describe("the simulation of losses", () => {
 
 describe("the trend of disk usage", () => {
   it.each<[string, number[], number]>([
-    ["steady growth", [130, 120, 110, 100], 10],
-    ["too few days", [120, 110, 100], 0],
-    ["one import", [200, 150, 100, 100], 0],
-    ["growth and an import", [230, 220, 110, 100], 10],
-    ["a weekly deletion", [130, 120, 110, 100, 160, 150, 140, 130], 0],
-    ["shrinking", [100, 110, 120], 0],
-  ])("estimates the daily growth for: %s", (_, peaks, perDayBytes) => {
+    ["the daily growth if usage grows steadily", [130, 120, 110, 100], 10],
+    ["no growth from only three days of data", [120, 110, 100], 0],
+    ["no growth from a one-time import", [200, 150, 100, 100], 0],
+    ["the steady growth without a one-time import", [230, 220, 110, 100], 10],
+    ["no growth if data is deleted weekly", [130, 120, 110, 100, 160, 150, 140, 130], 0],
+    ["no growth if usage shrinks", [100, 110, 120], 0],
+  ])("estimates %s", (_, peaks, perDayBytes) => {
     const days = peaks.map((peak) => [peak - 5, peak]);
     expect(trendOf(days, peaks[0] ?? 0)).toEqual({ riseBytes: 0, perDayBytes });
   });
 
-  it("expects the daily peak again, but not the one before a large deletion", () => {
+  it("expects the daily peak to recur, but not a peak from before a large deletion", () => {
     const day = [90, 100];
     expect(trendOf([day, day, day, day], 93).riseBytes).toBe(7);
     expect(trendOf([[40, 100], day, day, day], 40).riseBytes).toBe(10);
@@ -213,7 +213,7 @@ describe("the leader's periodic loss checks", () => {
     expect(await watch.after(5 * minuteMs)).toEqual([]);
   });
 
-  it("forecast the date from which a loss is harmful after four days of growth", async () => {
+  it("use four days of growth to forecast when a zone loss becomes a risk", async () => {
     const cluster = clusterOf({ percent: 0 });
     const watch = watchOf(cluster);
     const textAt = async (hour: number): Promise<string | undefined> => {
@@ -238,7 +238,7 @@ describe("the leader's periodic loss checks", () => {
     expect(watch.checksCount).toBe(1);
   });
 
-  it("keep the result if a plan is running, and drop it after an error", async () => {
+  it("keep the last result while a what-if plan runs, and drop it after an error", async () => {
     const watch = watchOf(clusterOf({ percent: 65 }));
     await watch.after(5 * minuteMs);
     watch.run = () => Promise.reject(new MasterError("overloaded", "a plan is running"));
@@ -261,7 +261,7 @@ describe("the leader's periodic loss checks", () => {
   });
 });
 
-describe("the metrics of losses", () => {
+describe("the metrics of the loss simulation", () => {
   async function samplesOf(report: LossReport | undefined): Promise<string[]> {
     const clock = new VirtualClock();
     const metrics = createMetrics();
@@ -271,7 +271,7 @@ describe("the metrics of losses", () => {
     return lines.flatMap((line) => /^quidditch_master_loss_harm_(.*)/.exec(line)?.[1] ?? []);
   }
 
-  it("report the days until harm and the affected shards, and nothing before a check", async () => {
+  it("report the days until shards are at risk and their count, once a check has run", async () => {
     expect(await samplesOf(undefined)).toEqual([]);
     expect(await samplesOf(reportOf(clusterOf({ percent: 65 })))).toEqual([
       ...['days{loss="node"} +Inf', 'days{loss="zone"} 0'],

@@ -156,7 +156,7 @@ async function stay(seed: number): Promise<boolean> {
 describe("the warning that a loss would leave shards unassigned", () => {
   // Faster: unit/devnode/simulated-loss-warning
   it.runIf(runsSlowScenarios)(
-    `comes before the day of the harm in ${clustersCount} clusters that fill, and at most once too early`,
+    `comes in time in ${clustersCount} growing clusters, and too early in at most one`,
     async () => {
       const runs: Filled[] = [];
       for (const seed of seeds) runs.push(await fill(seed));
@@ -167,7 +167,7 @@ describe("the warning that a loss would leave shards unassigned", () => {
   );
 
   it(
-    `comes at most once in ${clustersCount} clusters that stay just below the harm`,
+    `is a false alarm in at most one of ${clustersCount} clusters that stay just safe`,
     async () => {
       const warned: number[] = [];
       for (const seed of seeds) if (await stay(seed)) warned.push(seed);

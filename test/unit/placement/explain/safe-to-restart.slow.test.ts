@@ -72,7 +72,7 @@ describe("a deleted index", () => {
     expect(ask(cluster).nodes[0]?.why).toBe("the node has no active copy");
   });
 
-  it("is mentioned only if no other running node has a copy", () => {
+  it("is mentioned in the restart advice only if no other running node has a copy", () => {
     const cluster = withDeleted(["n1", "n2"]);
     expect(ask(cluster).together).toEqual(["n1", "n2"]);
     expect(ask(cluster).nodes[0]?.why).not.toContain(note);
@@ -152,8 +152,8 @@ function randomCluster(random: Random): StateFixture {
   return cluster;
 }
 
-describe("the largest set to restart together", () => {
-  it("is safe, and is the largest possible if it claims so, in 80 random clusters", () => {
+describe("the largest set of nodes that can restart together", () => {
+  it("is safe in 80 random clusters, and is maximal whenever isLargest is true", () => {
     let manyTogether = 0;
     let proven = 0;
     let unsafe = 0;
@@ -183,7 +183,7 @@ describe("the largest set to restart together", () => {
     expect(unsafe).toBeGreaterThan(20);
   }, 30_000);
 
-  it("has at least 18 of 40 nodes if neighbours in a ring share a shard", () => {
+  it("has at least 18 of 40 nodes if each node shares a shard with the next node", () => {
     const cluster = StateFixture.withNodes(40);
     for (let n = 1; n <= 40; n += 1) {
       put(cluster, `i${String(n)}`, [`n${String(n)}`, `n${String((n % 40) + 1)}`]);

@@ -49,7 +49,7 @@ function heldBy(world: PlacementCluster, nodeId: string): number {
 }
 
 describe("a what-if plan", () => {
-  it("without changes has no steps, and no plan modifies the real cluster", () => {
+  it("has no steps if nothing is changed, and never modifies the real cluster", () => {
     const world = settledWorld();
     const before = world.cluster.state;
     const plan = ask(world, {});
@@ -62,7 +62,7 @@ describe("a what-if plan", () => {
     expect(world.view.load("n1").held.size).toBe(3);
   });
 
-  it("of a drain empties the node, and every shard keeps two active copies throughout", () => {
+  it("empties a drained node while every shard keeps two active copies", () => {
     const world = settledWorld();
     const plan = ask(world, { drain: ["n1"] });
     expect(plan.steps).toHaveLength(heldBy(world, "n1"));
@@ -92,7 +92,7 @@ describe("a what-if plan", () => {
       { indexSettings: { logs: { "index.routing.allocation.total_shards_per_node": "2" } } },
     ],
     ["balance", {}],
-  ])("gives the cause %s for the moves to new nodes, with %j", (cause, more) => {
+  ])("labels moves to added nodes as %s, given the changes %j", (cause, more) => {
     const { view, leaderStats } = settledWorld();
     const addNodes = [{ count: 2, tier: "hot", labels: {}, diskBytes: 10_000 }];
     const hypothetical = { ...nothing, addNodes, ...more };
@@ -115,7 +115,7 @@ describe("a what-if plan", () => {
     for (const round of rounds) expect(round.activeCopiesLeast).toBeLessThanOrEqual(3);
   });
 
-  it("of a lost zone shows the remaining copies, and which cannot be placed and why", () => {
+  it("shows which copies cannot be placed after the loss of a zone, and why", () => {
     const prefix = "cluster.routing.allocation.awareness";
     const world = settledWorld({ [`${prefix}.attributes`]: "zone" });
     const removeZone = { attribute: "zone", value: "b" };
@@ -134,7 +134,7 @@ describe("a what-if plan", () => {
     expect(unforced.rounds[0]?.shardsAtRiskCount).toBeGreaterThan(0);
   });
 
-  it("with added nodes and replicas uses the IDs +1 and +2, and cannot be applied", () => {
+  it("names hypothetical nodes +1 and +2, and cannot be applied if it has such nodes", () => {
     const world = settledWorld();
     const plan = ask(world, {
       addNodes: [{ count: 2, tier: "hot", labels: { zone: "c" }, diskBytes: 5_000 }],
@@ -210,7 +210,7 @@ describe("applying a plan", () => {
   it.each([
     [0, "resume"],
     [1, "assign"],
-  ])("resumes returned copies only if in sync, with %i replicas", (replicas, expected) => {
+  ])("with %i replicas, plans '%s' for a returned node's copies", (replicas, expected) => {
     const world = settledWorld();
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: replicas } });
     const heldCount = heldBy(world, "n1");
@@ -238,7 +238,7 @@ describe("applying a plan", () => {
     ["2", { settings: { seen: "1" }, drain: ["n1"] }],
     ["0", { drain: ["n1"] }],
     ["1", { drain: ["n1"] }],
-  ])("starts the first round after it has set %s replicas, with %j", (replicas, more) => {
+  ])("sets %s replicas and then starts the first moves (other changes: %j)", (replicas, more) => {
     const world = settledWorld();
     const indexSettings = { logs: { "index.number_of_replicas": replicas } };
     const plan = ask(world, { indexSettings, ...more });

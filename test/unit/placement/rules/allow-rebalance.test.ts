@@ -51,13 +51,13 @@ const primaries = no("primaries", "indices_primaries_active");
 
 describe("allow_rebalance", () => {
   it.each([
-    ["all is well", calm, "yes", "yes"],
-    ["a replica is missing", replicaMissing, "yes", all],
-    ["a replica is starting", replicaStarting, "yes", all],
-    ["a primary is missing", primaryMissing, primaries, all],
-    ["a primary is starting", primaryStarting, primaries, all],
-    ["a primary is moving", primaryMoving, "yes", "yes"],
-  ])("decides for each value of the setting when %s", (_, setup, whilePrimaries, whileAll) => {
+    ["rebalances in every mode if all copies are active", calm, "yes", "yes"],
+    ["only indices_all_active blocks on an unassigned replica", replicaMissing, "yes", all],
+    ["only indices_all_active blocks on a starting replica", replicaStarting, "yes", all],
+    ["only 'always' rebalances with a lost primary", primaryMissing, primaries, all],
+    ["only 'always' rebalances with a starting primary", primaryStarting, primaries, all],
+    ["rebalances in every mode while a primary relocates", primaryMoving, "yes", "yes"],
+  ])("%s", (_, setup, whilePrimaries, whileAll) => {
     expect(answer(setup, "always")).toBe("yes");
     expect(answer(setup, "indices_primaries_active")).toBe(whilePrimaries);
     expect(answer(setup, "indices_all_active")).toBe(whileAll);

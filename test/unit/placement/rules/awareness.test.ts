@@ -57,7 +57,7 @@ describe("awareness", () => {
     expect(comes(cluster, "b2", 1)).toBe("yes");
   });
 
-  it("is off without attributes", () => {
+  it("has no effect if no awareness attributes are set", () => {
     const cluster = zones("a", "b");
     configure(cluster, { [setting]: null });
     placed(cluster, 1, "a1");
@@ -66,7 +66,7 @@ describe("awareness", () => {
     expect(stays(cluster, "x1", 0)).toBe("yes");
   });
 
-  it("a node without the label gets nothing and keeps nothing", () => {
+  it("a node without the zone label may neither receive nor keep copies", () => {
     const cluster = zones("a", "b");
     placed(cluster, 1, "a1");
     const text = `no awareness: x1 has no label zone [${setting}=zone] (${setting})`;
@@ -74,7 +74,7 @@ describe("awareness", () => {
     expect(stays(cluster, "x1", 1)).toBe(text);
   });
 
-  it("does not mistake the attribute name constructor for a label", () => {
+  it("does not treat the inherited property 'constructor' as a node label", () => {
     const cluster = zones("a", "b");
     placed(cluster, 1, "a1");
     configure(cluster, { [setting]: "constructor" });

@@ -21,15 +21,15 @@ function primaryOn(nodeId: string | undefined): StateFixture {
 
 describe("capabilities", () => {
   it.each([
-    ["a new primary copies nothing", undefined, "g1", 0, "yes"],
-    ["a replica to a node that cannot copy", "n1", "g1", 1, target],
-    ["a replica to one that can", "n1", "n2", 1, "yes"],
-    ["a replica from a node that cannot give", "g1", "n1", 1, source],
-    ["the primary moves to a node that cannot copy", "n1", "g1", 0, target],
-    ["the primary moves from one that cannot give", "g1", "n1", 0, source],
-    ["the primary moves between two that can", "n1", "n2", 0, "yes"],
-    ["a replica whose primary is nowhere", undefined, "n1", 1, "yes"],
-  ])("checks peer recovery support: %s", (...[, primary, nodeId, slot, expected]) => {
+    ["allows a new primary on a node without peer recovery", undefined, "g1", 0, "yes"],
+    ["rejects a replica on a node without peer recovery", "n1", "g1", 1, target],
+    ["allows a replica if both nodes support peer recovery", "n1", "n2", 1, "yes"],
+    ["rejects a replica if the primary's node lacks peer recovery", "g1", "n1", 1, source],
+    ["rejects moving a primary to a node without peer recovery", "n1", "g1", 0, target],
+    ["rejects moving a primary off a node without peer recovery", "g1", "n1", 0, source],
+    ["allows moving a primary if both nodes support peer recovery", "n1", "n2", 0, "yes"],
+    ["does not block a replica whose primary is unassigned", undefined, "n1", 1, "yes"],
+  ])("%s", (...[, primary, nodeId, slot, expected]) => {
     const question = askNode(primaryOn(primary), nodeId, { slot });
     expect(said(decideCapabilities(question))).toBe(expected);
   });

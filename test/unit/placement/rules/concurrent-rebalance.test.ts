@@ -38,14 +38,14 @@ function later(count: number, value: string): string {
 
 describe("concurrent_rebalance", () => {
   it.each([
-    ["none under way", 0, 0, undefined, "yes"],
-    ["one of two", 1, 0, undefined, "yes"],
-    ["two of two", 2, 0, undefined, later(2, "2")],
-    ["one under way, one planned", 1, 1, undefined, later(2, "2")],
-    ["more than allowed by now", 3, 0, "1", later(3, "1")],
-    ["none allowed", 0, 0, "0", later(0, "0")],
-    ["no bound", 3, 0, "-1", "yes"],
-  ])("limits the concurrent moves: %s", (...[, moving, planned, value, expected]) => {
+    ["allows a move if none is running", 0, 0, undefined, "yes"],
+    ["allows a second move by default", 1, 0, undefined, "yes"],
+    ["throttles a third move by default", 2, 0, undefined, later(2, "2")],
+    ["counts planned moves towards the limit", 1, 1, undefined, later(2, "2")],
+    ["throttles a move if the limit is already exceeded", 3, 0, "1", later(3, "1")],
+    ["throttles every move if the limit is 0", 0, 0, "0", later(0, "0")],
+    ["allows any number of moves if the limit is -1", 3, 0, "-1", "yes"],
+  ])("%s", (...[, moving, planned, value, expected]) => {
     expect(answer(moving, planned, value)).toBe(expected);
   });
 });

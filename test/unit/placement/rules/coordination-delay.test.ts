@@ -20,12 +20,18 @@ function cluster(): StateFixture {
 
 describe("coordination_delay", () => {
   it.each([
-    ["delays a started primary", "logs", 0, "n2", `throttle coordination_delay: ${wait} @19501`],
-    ["allows it on another node", "logs", 0, "n4", "yes"],
-    ["allows a started replica", "logs", 2, "n2", "yes"],
-    ["allows a new replica", "new", 1, "n2", "yes"],
     [
-      "prefers another node for a new primary",
+      "delays moving a primary to a new node",
+      "logs",
+      0,
+      "n2",
+      `throttle coordination_delay: ${wait} @19501`,
+    ],
+    ["allows moving a primary to an established node", "logs", 0, "n4", "yes"],
+    ["allows moving a replica to a new node", "logs", 2, "n2", "yes"],
+    ["allows a new replica on a new node", "new", 1, "n2", "yes"],
+    [
+      "prefers an established node for a new primary",
       "new",
       0,
       "n2",
@@ -37,9 +43,9 @@ describe("coordination_delay", () => {
   });
 
   it.each([
-    ["avoids the node", "", "n3", ""],
-    ["warns if it names the node", "n2", "n2", wait],
-  ])("an operator's swap %s", (...[, nodeId, toNode, text]) => {
+    ["avoids a new node if no node is given", "", "n3", ""],
+    ["warns if the given node is new", "n2", "n2", wait],
+  ])("swap-primary %s", (...[, nodeId, toNode, text]) => {
     const question = askCopy(cluster(), { leaderStats });
     const checker = new OperatorRequestChecker(question.view, question.leaderStats, () => "a");
     const result = checker.check({ kind: "swapPrimary", indexName: "logs", shard: 0, nodeId });

@@ -50,13 +50,13 @@ function lowNo(percent: string, value = "85%"): string {
 
 describe("disk_watermark: incoming copies", () => {
   it.each([
-    ["well below", 10, 5, "yes"],
-    ["just below low with its bytes", 84.9, 0, "yes"],
-    ["at low", 85, 0, lowNo("85.0")],
-    ["brought to low by its own bytes", 80, 5, lowNo("85.0")],
-    ["just not brought to low by its own bytes", 80, 4.9, "yes"],
-    ["above high", 96, 1, lowNo("97.0")],
-  ])("decides by the projected disk usage: %s", (_, used, size, expected) => {
+    ["allows a copy on a node far below the low watermark", 10, 5, "yes"],
+    ["allows a copy on a node just below the low watermark", 84.9, 0, "yes"],
+    ["rejects a node at the low watermark", 85, 0, lowNo("85.0")],
+    ["rejects a copy that would fill the disk to the low watermark", 80, 5, lowNo("85.0")],
+    ["allows a copy that leaves the disk just below the low watermark", 80, 4.9, "yes"],
+    ["rejects a node above the high watermark", 96, 1, lowNo("97.0")],
+  ])("%s", (_, used, size, expected) => {
     expect(comes(primaries(), disks({ n2: used }, size))).toBe(expected);
   });
 
@@ -166,15 +166,15 @@ function lastStays(cluster: StateFixture, leaderStats: Partial<LeaderStats>): st
 
 describe("disk_watermark: existing copies", () => {
   it.each([
-    ["below low", 84, "yes"],
-    ["between the marks", 89.9, "yes"],
-    ["at high", 90, highNo("90.0")],
-    ["above high", 97, highNo("97.0")],
-  ])("stay or leave by the disk usage: %s", (_, used, expected) => {
+    ["may stay on a node below the low watermark", 84, "yes"],
+    ["may stay on a node between the low and the high watermark", 89.9, "yes"],
+    ["must leave a node at the high watermark", 90, highNo("90.0")],
+    ["must leave a node above the high watermark", 97, highNo("97.0")],
+  ])("%s", (_, used, expected) => {
     expect(stays(primaries(), disks({ n1: used }, 1))).toBe(expected);
   });
 
-  it("from the high watermark on, copies leave until the node will be below low", () => {
+  it("leave a node above the high watermark until it will be below the low watermark", () => {
     const cluster = primaries();
     const leaderStats = disks({ n1: 91 }, 4);
     expect(lastStays(cluster, leaderStats)).toBe(highNo("91.0"));
@@ -203,7 +203,7 @@ describe("disk_watermark: existing copies", () => {
     expect(planned(["logs/0", "logs/1"])).toBe("yes");
   });
 
-  it("a node that is being relieved keeps shedding copies below high, until it is below low", () => {
+  it("keep leaving a node that has dropped below the high but not the low watermark", () => {
     const cluster = primaries();
     moving(cluster, 0);
     const relieved = "n1 is moving copies away, but still uses 87.0 % of its 100.0 GiB disk";
@@ -225,7 +225,7 @@ describe("disk_watermark: existing copies", () => {
     expect(lastStays(cluster, leaderStats)).toBe(highNo("91.0"));
   });
 
-  it("incoming copies count against the node", () => {
+  it("counts incoming copies towards the node's disk usage", () => {
     const cluster = primaries();
     createIndex(cluster, "other", { numberOfReplicas: 1 });
     cluster.assign("other", 0, "n3");

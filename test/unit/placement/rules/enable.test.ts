@@ -35,18 +35,22 @@ const onlyNew = no("only primaries of new shards are placed", "new_primaries");
 const nothing = no("no copies are placed", "none");
 const yes = "yes";
 
-describe("enable", () => {
+describe("allocation.enable", () => {
   it.each([
-    ["unset", null, [yes, yes, yes, yes]],
-    ["all", "all", [yes, yes, yes, yes]],
-    ["primaries", "primaries", [yes, yes, yes, replicas]],
-    ["new_primaries", "new_primaries", [yes, onlyNew, onlyNew, onlyNew]],
-    ["none", "none", [nothing, nothing, nothing, nothing]],
-  ])("applies the cluster setting: %s", (_, value, expected) => {
+    ["allows all copies by default", null, [yes, yes, yes, yes]],
+    ["allows all copies if set to all", "all", [yes, yes, yes, yes]],
+    ["rejects replicas if set to primaries", "primaries", [yes, yes, yes, replicas]],
+    [
+      "allows only new primaries if set to new_primaries",
+      "new_primaries",
+      [yes, onlyNew, onlyNew, onlyNew],
+    ],
+    ["rejects all copies if set to none", "none", [nothing, nothing, nothing, nothing]],
+  ])("%s", (_, value, expected) => {
     expect(answers(value)).toEqual(expected);
   });
 
-  it("the index setting takes precedence, in both directions", () => {
+  it("the index setting overrides the cluster setting, whether stricter or looser", () => {
     expect(answers("none", "all")).toEqual([yes, yes, yes, yes]);
     const own = no("replicas are not placed", "primaries", ofIndex);
     expect(answers("all", "primaries")).toEqual([yes, yes, yes, own]);

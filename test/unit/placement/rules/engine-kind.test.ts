@@ -34,23 +34,31 @@ function settledNodes(world: PlacementCluster): string[] {
   return [...new Set(copies.map((one) => (one.state === "UNASSIGNED" ? "-" : one.nodeId)))].sort();
 }
 
-describe("a new index in a mixed cluster", () => {
+describe("a new index, if only some nodes have a search engine", () => {
   it("goes to the nodes with an engine, even if they are too few", () => {
     expect(nodesOfNewIndex(worldWith("n1", "n2", "n3", "e1", "e2"))).toEqual(["e1", "e2"]);
     expect(nodesOfNewIndex(worldWith("n1", "n2", "e1"))).toEqual(["-", "e1"]);
   });
 
-  it("goes to the other nodes if its filter selects them", () => {
+  it("goes to nodes without an engine if its allocation filter selects them", () => {
     const custom = { "index.routing.allocation.include._name": "n*" };
     expect(nodesOfNewIndex(worldWith("n1", "n2", "e1"), { custom })).toEqual(["n1", "n2"]);
   });
 
   it.each([
-    ["offline", nodeOffline("e1"), ["n1", "n2"]],
-    ["drained", intentSet("e1"), ["n1", "n2"]],
-    ["excluded", intentSet("e1", { intent: "exclude" }), ["n1", "n2"]],
-    ["briefly silent", nodeOffline("e1", { status: "unhealthy" }), ["-"]],
-  ])("is placed or waits when the only engine node is %s", (_, command, expected) => {
+    ["goes to other nodes if the only engine node is offline", nodeOffline("e1"), ["n1", "n2"]],
+    ["goes to other nodes if the only engine node is drained", intentSet("e1"), ["n1", "n2"]],
+    [
+      "goes to other nodes if the only engine node is excluded",
+      intentSet("e1", { intent: "exclude" }),
+      ["n1", "n2"],
+    ],
+    [
+      "waits if the only engine node is briefly unresponsive",
+      nodeOffline("e1", { status: "unhealthy" }),
+      ["-"],
+    ],
+  ])("%s", (_, command, expected) => {
     const world = worldWith("n1", "n2", "e1");
     world.ok(command);
     expect(nodesOfNewIndex(world)).toEqual(expected);

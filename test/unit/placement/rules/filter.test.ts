@@ -25,16 +25,16 @@ function refused(what: string, key: string): string {
 }
 
 const include: readonly Row[] = [
-  ["no filter", {}, "yes"],
-  ["by name", { "include._name": "node-a1" }, "yes"],
-  ["by id, which is the name", { "include._id": "other,node-a1" }, "yes"],
-  ["by address", { "include._ip": "10.0.1.7" }, "yes"],
-  ["by host, which is the address", { "include._host": "10.0.1.*" }, "yes"],
-  ["by tier", { "include._tier": "warm, hot" }, "yes"],
-  ["by label", { "include.zone": "z2,z1" }, "yes"],
-  ["by any of several", { "include.zone": "z9", "include.rack": "r-*" }, "yes"],
+  ["accepts any node if no filter is set", {}, "yes"],
+  ["include._name accepts a matching node", { "include._name": "node-a1" }, "yes"],
+  ["include._id accepts a matching node", { "include._id": "other,node-a1" }, "yes"],
+  ["include._ip accepts a matching node", { "include._ip": "10.0.1.7" }, "yes"],
+  ["include._host accepts a matching address", { "include._host": "10.0.1.*" }, "yes"],
+  ["include._tier accepts a node of a listed tier", { "include._tier": "warm, hot" }, "yes"],
+  ["include accepts a node with a listed label value", { "include.zone": "z2,z1" }, "yes"],
+  ["include needs only one matching label", { "include.zone": "z9", "include.rack": "r-*" }, "yes"],
   [
-    "another name",
+    "include._name rejects a node with another name",
     { "include._name": "node-b1,node-b2" },
     refused(
       `matches none of [${cluster}.include._name=node-b1,node-b2]`,
@@ -42,7 +42,7 @@ const include: readonly Row[] = [
     ),
   ],
   [
-    "none of several",
+    "include rejects a node that matches none of several attributes",
     { "include._name": "b", "include.zone": "z9" },
     refused(
       `matches none of [${cluster}.include._name=b], [${cluster}.include.zone=z9]`,
@@ -50,58 +50,66 @@ const include: readonly Row[] = [
     ),
   ],
   [
-    "a label that the node has not",
+    "include rejects a node that lacks the label",
     { "include.colour": "*" },
     refused(`matches none of [${cluster}.include.colour=*]`, `${cluster}.include.colour`),
   ],
   [
-    "a property that every object has is not a label",
+    "include does not treat the inherited property 'constructor' as a label",
     { "include.constructor": "*" },
     refused(`matches none of [${cluster}.include.constructor=*]`, `${cluster}.include.constructor`),
   ],
-  ["switched off by an empty list", { "include._name": "" }, "yes"],
+  ["an empty include list accepts any node", { "include._name": "" }, "yes"],
 ];
 
 const require: readonly Row[] = [
-  ["all match", { "require.zone": "z1", "require._tier": "hot" }, "yes"],
-  ["all values match", { "require.rack": "r-*,*-12" }, "yes"],
   [
-    "one of two labels",
+    "require accepts if all attributes match",
+    { "require.zone": "z1", "require._tier": "hot" },
+    "yes",
+  ],
+  ["require accepts a node that matches all values", { "require.rack": "r-*,*-12" }, "yes"],
+  [
+    "require rejects a node that matches only one of two labels",
     { "require.zone": "z1", "require.rack": "r-1" },
     refused(`does not match [${cluster}.require.rack=r-1]`, `${cluster}.require.rack`),
   ],
   [
-    "one of two values",
+    "require rejects a node that matches only one of two values",
     { "require.zone": "z1,z2" },
     refused(`does not match [${cluster}.require.zone=z1,z2]`, `${cluster}.require.zone`),
   ],
-  ["one of two addresses, of which a node has one", { "require._ip": "10.0.1.7,10.0.1.8" }, "yes"],
+  ["require._ip needs only one matching address", { "require._ip": "10.0.1.7,10.0.1.8" }, "yes"],
   [
-    "none of two addresses",
+    "require._ip rejects a node that matches neither of two addresses",
     { "require._ip": "10.0.2.*,10.0.3.*" },
     refused(`does not match [${cluster}.require._ip=10.0.2.*,10.0.3.*]`, `${cluster}.require._ip`),
   ],
   [
-    "a label that the node has not",
+    "require rejects a node that lacks the label",
     { "require.colour": "*" },
     refused(`does not match [${cluster}.require.colour=*]`, `${cluster}.require.colour`),
   ],
 ];
 
 const exclude: readonly Row[] = [
-  ["others", { "exclude._name": "node-b1,node-c*", "exclude.colour": "*" }, "yes"],
   [
-    "by name",
+    "exclude accepts a node that does not match",
+    { "exclude._name": "node-b1,node-c*", "exclude.colour": "*" },
+    "yes",
+  ],
+  [
+    "exclude._name rejects a matching node",
     { "exclude._name": "node-b1,node-a1" },
     refused(`matches [${cluster}.exclude._name=node-b1,node-a1]`, `${cluster}.exclude._name`),
   ],
   [
-    "by wildcard",
+    "exclude._ip rejects a node that matches a wildcard",
     { "exclude._ip": "10.0.1.*" },
     refused(`matches [${cluster}.exclude._ip=10.0.1.*]`, `${cluster}.exclude._ip`),
   ],
   [
-    "included and excluded",
+    "exclude takes precedence over include",
     { "include.zone": "z1", "exclude._tier": "hot" },
     refused(`matches [${cluster}.exclude._tier=hot]`, `${cluster}.exclude._tier`),
   ],
@@ -112,12 +120,12 @@ function prefixed(prefix: string, settings: Settings): Settings {
   return Object.fromEntries(entries.map(([key, value]) => [`${prefix}.${key}`, value]));
 }
 
-describe("filter", () => {
-  it.each([...include, ...require, ...exclude])("of the cluster: %s", (_, settings, expected) => {
+describe("allocation filters", () => {
+  it.each([...include, ...require, ...exclude])("cluster level: %s", (_, settings, expected) => {
     expect(answer(prefixed(cluster, settings))).toBe(expected);
   });
 
-  it.each([...include, ...require, ...exclude])("of an index: %s", (_, settings, expected) => {
+  it.each([...include, ...require, ...exclude])("index level: %s", (_, settings, expected) => {
     const said = answer({}, prefixed(index, settings));
     expect(said).toBe(expected.replaceAll(cluster, index));
   });
@@ -148,7 +156,7 @@ describe("filter", () => {
     ["a1*", false],
     ["n?de-a1", false],
     ["node.a1", false],
-  ])("matches the node name against the wildcard pattern %s", (pattern, matches) => {
+  ])("matching the node name node-a1 against the pattern '%s' gives %s", (pattern, matches) => {
     const said = answer(prefixed(cluster, { "include._name": pattern }));
     expect(said === "yes").toBe(matches);
   });

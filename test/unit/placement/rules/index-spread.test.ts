@@ -28,11 +28,11 @@ function over(here: number, share: number): string {
 
 describe("index_spread", () => {
   it.each([
-    ["below its share", 1, 0, "yes"],
-    ["has its share, rounded up", 2, 0, over(2, 2)],
-    ["replicas count", 2, 1, "yes"],
-    ["has its share with replicas", 3, 1, over(3, 3)],
-  ])("prefers nodes below an even share: %s", (_, onN1, replicas, expected) => {
+    ["accepts a node below its even share of the index", 1, 0, "yes"],
+    ["avoids a node that has its even share, rounded up", 2, 0, over(2, 2)],
+    ["includes replicas when it computes the even share", 2, 1, "yes"],
+    ["avoids a node that has its even share of primaries and replicas", 3, 1, over(3, 3)],
+  ])("%s", (_, onN1, replicas, expected) => {
     expect(answer(spread(onN1, replicas))).toBe(expected);
   });
 
@@ -51,7 +51,7 @@ describe("index_spread", () => {
     expect(answer(cluster)).toBe("yes");
   });
 
-  it("counts the plan's earlier decisions", () => {
+  it("counts copies that the same plan has already placed", () => {
     const cluster = spread(1);
     const planned = askNode(cluster, "n1", {
       shard: 5,

@@ -22,16 +22,16 @@ function full(held: number, most: number): string {
 
 describe("max_shards", () => {
   it.each([
-    ["no limit", 0, 2, "yes"],
-    ["empty", 1, 0, "yes"],
-    ["room for one", 2, 1, "yes"],
-    ["full", 2, 2, full(2, 2)],
-    ["fuller than it would be now", 1, 2, full(2, 1)],
-  ])("accepts a copy only below the limit: %s", (_, most, held, expected) => {
+    ["accepts a copy if the node has no limit", 0, 2, "yes"],
+    ["accepts a copy on an empty node", 1, 0, "yes"],
+    ["accepts a copy on a node that is one below its limit", 2, 1, "yes"],
+    ["rejects a node that is at its limit", 2, 2, full(2, 2)],
+    ["rejects a node that is above its limit", 1, 2, full(2, 1)],
+  ])("%s", (_, most, held, expected) => {
     expect(answer(most, held)).toBe(expected);
   });
 
-  it.each(["stalePrimary", "emptyPrimary"] as const)("counts an earlier %s command", (kind) => {
+  it.each(["stalePrimary", "emptyPrimary"] as const)("counts a pending %s command", (kind) => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(register("n3", { maxShards: 1 }));
     startedOn(cluster, "lost", "n1");

@@ -30,14 +30,14 @@ function hot(percent: number, mean: number): string {
 
 describe("node_heat", () => {
   it.each([
-    ["nothing is known", heats(), "yes"],
-    ["busy, but not hot", heats(89.9, 0, 0), "yes"],
-    ["hot among calm ones", heats(90, 30, 30), hot(90, 50)],
-    ["hot, the others just calm", heats(100, 54, 55), hot(100, 70)],
-    ["hot among busy ones", heats(90, 60, 60), "yes"],
-    ["hot, some not known", heats(95, 5, undefined), hot(95, 50)],
-    ["hot, and all that is known", heats(95, undefined, undefined), "yes"],
-  ])("avoids a node only if its CPU is far above the mean: %s", (_, leaderStats, expected) => {
+    ["accepts a node if no CPU usage is known", heats(), "yes"],
+    ["accepts a node just below 90 percent CPU", heats(89.9, 0, 0), "yes"],
+    ["avoids a node at 90 percent CPU if the mean is 50", heats(90, 30, 30), hot(90, 50)],
+    ["avoids a node at full CPU if the mean is just below 70", heats(100, 54, 55), hot(100, 70)],
+    ["accepts a node at 90 percent CPU if the mean is 70", heats(90, 60, 60), "yes"],
+    ["omits nodes with unknown CPU usage from the mean", heats(95, 5, undefined), hot(95, 50)],
+    ["accepts a busy node if no other node reports CPU", heats(95, undefined, undefined), "yes"],
+  ])("%s", (_, leaderStats, expected) => {
     expect(answer(leaderStats)).toBe(expected);
   });
 
@@ -48,7 +48,7 @@ describe("node_heat", () => {
     expect(answer(heats(95, 85, 0, 0), cluster)).toBe("yes");
   });
 
-  it("the mean is computed once for all copies of a plan", () => {
+  it("computes the mean CPU load only once for all copies of a plan", () => {
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs");
     const asked: string[] = [];

@@ -31,11 +31,16 @@ const words: Readonly<Record<NodeIntentKind, string>> = {
 
 describe("node_intent", () => {
   it.each([
-    ["drain", words.drain, words.drain],
-    ["exclude", words.exclude, "yes"],
-    ["restart", words.restart, "yes"],
-    ["replace", words.replace, words.replace],
-  ] as const)("%s: incoming and existing copies", (kind, comes, stays) => {
+    ["drain rejects new copies and evicts existing copies", "drain", words.drain, words.drain],
+    ["exclude rejects new copies but keeps existing copies", "exclude", words.exclude, "yes"],
+    ["restart rejects new copies but keeps existing copies", "restart", words.restart, "yes"],
+    [
+      "replace rejects new copies and evicts existing copies",
+      "replace",
+      words.replace,
+      words.replace,
+    ],
+  ] as const)("%s", (_, kind, comes, stays) => {
     const cluster = started();
     const isReplaced = kind === "replace";
     intend(cluster, "n1", kind, isReplaced ? { replacementId: "n4" } : {});
@@ -52,14 +57,14 @@ describe("node_intent", () => {
     expect(said(decideNodeIntentRemain(askNode(cluster, "n1")))).toBe("yes");
   });
 
-  it("omits the reason if none was given", () => {
+  it("omits the operator's reason from the explanation if none was given", () => {
     const cluster = started();
     intend(cluster, "n3", "drain", { reason: "" });
     const text = "no node_drain: n3 is being drained (requested by ops)";
     expect(said(decideNodeIntent(askNode(cluster, "n3")))).toBe(text);
   });
 
-  it("restart: the node gets back its own copies and no others", () => {
+  it("a restarting node gets back its own copies and no others", () => {
     const cluster = started();
     intend(cluster, "n2", "restart");
     cluster.ok(nodeOffline("n2"));
@@ -67,14 +72,14 @@ describe("node_intent", () => {
     expect(decideNodeIntent(askNode(cluster, "n2", { name: "other" })).code).toBe("node_restart");
   });
 
-  it("drain: the node does not get back its copies", () => {
+  it("a drained node does not get back its copies after it was offline", () => {
     const cluster = started();
     intend(cluster, "n2", "drain");
     cluster.ok(nodeOffline("n2"));
     expect(decideNodeIntent(askNode(cluster, "n2", { slot: 1 })).code).toBe("node_drain");
   });
 
-  it("replace: the copies go to the replacement and nowhere else", () => {
+  it("the copies of a replaced node go only to the replacement node", () => {
     const cluster = started();
     intend(cluster, "n1", "replace", { replacementId: "n4" });
     expect(said(decideNodeIntent(askNode(cluster, "n4")))).toBe("yes");
@@ -82,7 +87,7 @@ describe("node_intent", () => {
     expect(said(decideNodeIntent(askNode(cluster, "n3")))).toBe(elsewhere);
   });
 
-  it("replace: the new node takes no other copies until the old node is empty", () => {
+  it("a replacement node takes no other copies until the old node is empty", () => {
     const cluster = started();
     intend(cluster, "n1", "replace", { replacementId: "n4" });
     const reserved = `no node_replace: n4 takes only copies of n1 until n1 is empty${by}`;
@@ -95,7 +100,7 @@ describe("node_intent", () => {
     expect(said(decideNodeIntent(askNode(cluster, "n4", { name: "other" })))).toBe("yes");
   });
 
-  it("replace: if the old node is lost, its copies may go anywhere, others stay blocked", () => {
+  it("the copies of a replaced node may go to any node if the replaced node is lost", () => {
     const cluster = started();
     intend(cluster, "n2", "replace", { replacementId: "n4" });
     cluster.ok(nodeOffline("n2"));
@@ -104,7 +109,7 @@ describe("node_intent", () => {
     expect(said(decideNodeIntent(askNode(cluster, "n3", { slot: 1 })))).toBe("yes");
   });
 
-  it("replace: a node that replaces two nodes takes the copies of both", () => {
+  it("a node that replaces two nodes takes the copies of both", () => {
     const cluster = started();
     intend(cluster, "n1", "replace", { replacementId: "n4" });
     intend(cluster, "n2", "replace", { replacementId: "n4" });

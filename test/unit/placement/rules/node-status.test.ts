@@ -17,23 +17,48 @@ function answer(nodeType: NodeType, status: NodeStatus, isReady: boolean): strin
 
 describe("node_status", () => {
   it.each([
-    ["data", "healthy", true, "yes"],
+    ["accepts a healthy data node", "data", "healthy", true, "yes"],
     [
+      "rejects a healthy data node that has not reported its shards",
       "data",
       "healthy",
       false,
       "no node_not_reported: n1 has not reported its shards since it registered",
     ],
-    ["data", "degraded", true, "no node_status: n1 is degraded: no answer"],
-    ["data", "unhealthy", true, "no node_status: n1 is unhealthy: no answer"],
-    ["data", "offline", false, "no node_status: n1 is offline: no answer"],
-    ["coordination", "healthy", true, "no node_status: n1 is not a data node"],
-    ["master", "healthy", true, "no node_status: n1 is not a data node"],
-  ] as const)("decides for a %s node, %s, reported: %s", (nodeType, status, isReady, expected) => {
+    [
+      "rejects a degraded node",
+      "data",
+      "degraded",
+      true,
+      "no node_status: n1 is degraded: no answer",
+    ],
+    [
+      "rejects an unhealthy node",
+      "data",
+      "unhealthy",
+      true,
+      "no node_status: n1 is unhealthy: no answer",
+    ],
+    [
+      "rejects an offline node",
+      "data",
+      "offline",
+      false,
+      "no node_status: n1 is offline: no answer",
+    ],
+    [
+      "rejects a coordination node",
+      "coordination",
+      "healthy",
+      true,
+      "no node_status: n1 is not a data node",
+    ],
+    ["rejects a master node", "master", "healthy", true, "no node_status: n1 is not a data node"],
+  ] as const)("%s", (...[, nodeType, status, isReady, expected]) => {
     expect(answer(nodeType, status, isReady)).toBe(expected);
   });
 
-  it("omits the reason if none was given", () => {
+  it("omits the status reason from the explanation if it is empty", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     const question = askNode(cluster, "n1");

@@ -23,8 +23,8 @@ const inOrder = [
   "10.0.0+build.7",
 ];
 
-describe("versions", () => {
-  it("are ordered as semantic versions are", () => {
+describe("version comparison", () => {
+  it("follows the order of semantic versioning", () => {
     for (const [i, a] of inOrder.entries()) {
       for (const [j, b] of inOrder.entries()) {
         expect([a, b, isOlder({ version: a }, { version: b })]).toEqual([a, b, i < j]);
@@ -40,7 +40,7 @@ describe("versions", () => {
     ["dev", "1.0.0"],
     ["1.0.0.0", "2.0.0"],
     ["1.x", "2.0.0"],
-  ])("%s and %s: neither is older", (a, b) => {
+  ])("treats neither '%s' nor '%s' as older than the other", (a, b) => {
     expect(isOlder({ version: a }, { version: b })).toBe(false);
     expect(isOlder({ version: b }, { version: a })).toBe(false);
   });
@@ -63,12 +63,12 @@ const older =
 
 describe("node_version", () => {
   it.each([
-    ["a replica from a newer node", "2.0.0", "1.9.0", 1, older],
-    ["the primary moves to an older node", "2.0.0", "1.9.0", 0, older],
-    ["a replica to a newer node", "1.9.0", "2.0.0", 1, "yes"],
-    ["the same version", "2.0.0", "2.0.0", 1, "yes"],
-    ["a version nobody understands", "2.0.0", "nightly", 1, "yes"],
-  ])("rejects only copies to an older node: %s", (...[, source, target, slot, expected]) => {
+    ["rejects a replica on a node older than the primary's node", "2.0.0", "1.9.0", 1, older],
+    ["rejects moving the primary to an older node", "2.0.0", "1.9.0", 0, older],
+    ["allows a replica on a newer node", "1.9.0", "2.0.0", 1, "yes"],
+    ["allows a replica on a node of the same version", "2.0.0", "2.0.0", 1, "yes"],
+    ["allows a replica on a node with an unparsable version", "2.0.0", "nightly", 1, "yes"],
+  ])("%s", (...[, source, target, slot, expected]) => {
     const cluster = versions(source, target);
     expect(said(decideNodeVersion(askNode(cluster, "n2", { slot })))).toBe(expected);
   });

@@ -5,7 +5,7 @@ import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 describe("rebalance_active", () => {
-  it("a shard moves for balance only while all of its copies are active", () => {
+  it("a shard is rebalanced only while all of its copies are active", () => {
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     const answer = (): string => said(decideRebalanceActive(askCopy(cluster)));

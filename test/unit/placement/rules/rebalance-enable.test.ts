@@ -28,11 +28,11 @@ describe("rebalance_enable", () => {
     ["primaries", ["yes", no("replica", "primaries")]],
     ["replicas", [no("primary", "replicas"), "yes"]],
     ["none", [no("primary", "none"), no("replica", "none")]],
-  ])("of the cluster: %s", (value, expected) => {
+  ])("the cluster setting '%s' allows rebalancing of exactly those copies", (value, expected) => {
     expect(answers(value)).toEqual(expected);
   });
 
-  it("the index setting takes precedence, in both directions", () => {
+  it("the index setting overrides the cluster setting, whether stricter or looser", () => {
     expect(answers("none", "all")).toEqual(["yes", "yes"]);
     expect(answers("all", "replicas")).toEqual([no("primary", "replicas", ofIndex), "yes"]);
   });

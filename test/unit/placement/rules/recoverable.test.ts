@@ -25,7 +25,7 @@ describe("recoverable", () => {
     );
   });
 
-  it("a replica waits for its primary", () => {
+  it("a replica is not allocated until its primary is active", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     const answer = (): string => said(decideRecoverable(askCopy(cluster, { slot: 1 })));

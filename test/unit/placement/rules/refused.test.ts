@@ -9,10 +9,10 @@ const refusal = "n1 rejected logs[1]; " + "allocation is retried later, or after
 
 describe("refused", () => {
   it.each([
-    ["this node, this shard", "n1", 1, `no refused: ${refusal}`],
-    ["this node, another shard", "n1", 0, "yes"],
-    ["another node", "n2", 1, "yes"],
-  ])("rejects a node only for the shard that it refused: %s", (_, nodeId, shard, expected) => {
+    ["rejects a node for a shard that the node refused earlier", "n1", 1, `no refused: ${refusal}`],
+    ["accepts a node for a shard other than the one it refused", "n1", 0, "yes"],
+    ["accepts a node for a shard that another node refused", "n2", 1, "yes"],
+  ])("%s", (_, nodeId, shard, expected) => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfShards: 2 });
     const isRefused: LeaderStats["isRefused"] = (id, ref) =>

@@ -56,16 +56,16 @@ describe("retry", () => {
   });
 
   it.each([
-    ["by default", {}, 4, "yes"],
-    ["by default", {}, 5, limited(5, 5)],
-    ["by the index", { [setting]: "2" }, 1, "yes"],
-    ["by the index", { [setting]: "2" }, 2, limited(2, 2)],
-    ["never", { [setting]: "0" }, 1, limited(1, 0)],
-  ])("the limit %s: %s after %s tries", (_, custom, tries, expected) => {
+    ["retries after 4 failures by default", {}, 4, "yes"],
+    ["stops after 5 failures by default", {}, 5, limited(5, 5)],
+    ["retries after 1 failure if max_retries is 2", { [setting]: "2" }, 1, "yes"],
+    ["stops after 2 failures if max_retries is 2", { [setting]: "2" }, 2, limited(2, 2)],
+    ["never retries if max_retries is 0", { [setting]: "0" }, 1, limited(1, 0)],
+  ])("%s", (_, custom, tries, expected) => {
     expect(answer(failing(tries, custom), 1e9)).toBe(expected);
   });
 
-  it("a change of nodes after the last failure lets it be tried again", () => {
+  it("a copy that reached max_retries is retried after a node joins", () => {
     const cluster = failing(5);
     const view = new ClusterView(cluster.state, 0);
     const before = cluster.state;
@@ -83,7 +83,7 @@ describe("retry", () => {
     expect(answer(cluster, 0)).toBe("yes");
   });
 
-  it("delays double, are bounded, and differ between copies", () => {
+  it("the backoff doubles up to a limit, with jitter between copies", () => {
     for (let attempt = 1; attempt < 12; attempt += 1) {
       const delayMs = retryDelayMs(attempt, "some-id");
       const most = Math.min(limits.retryBaseMs * 2 ** (attempt - 1), limits.retryMaxMs);

@@ -24,12 +24,12 @@ const onHost =
 
 describe("same_shard", () => {
   it.each([
-    ["the node has the other copy", "n1", "false", onNode],
-    ["the host has the other copy, which does not matter", "n2", "false", "yes"],
-    ["the host has the other copy, which matters", "n2", "true", onHost],
-    ["another host", "n3", "true", "yes"],
-    ["the node has the other copy, and hosts matter", "n1", "true", onNode],
-  ])("a replica: %s", (_, nodeId, byHost, expected) => {
+    ["rejects a replica on the primary's node", "n1", "false", onNode],
+    ["allows a replica on the primary's host if same_shard.host is off", "n2", "false", "yes"],
+    ["rejects a replica on the primary's host if same_shard.host is on", "n2", "true", onHost],
+    ["allows a replica on another host if same_shard.host is on", "n3", "true", "yes"],
+    ["rejects a replica on the primary's node if same_shard.host is on", "n1", "true", onNode],
+  ])("%s", (_, nodeId, byHost, expected) => {
     const cluster = twoHosts();
     configure(cluster, { [hostSetting]: byHost });
     expect(said(decideSameShard(askNode(cluster, nodeId, { slot: 1 })))).toBe(expected);
@@ -41,7 +41,7 @@ describe("same_shard", () => {
     expect(said(decideSameShard(askNode(cluster, "n2", { slot: 0 })))).toBe("yes");
   });
 
-  it("a copy that moves away is on its host until it has moved", () => {
+  it("a relocating copy counts on its source host until the move ends", () => {
     const cluster = twoHosts();
     configure(cluster, { [hostSetting]: "true" });
     const allocationId = cluster.freshId();
@@ -50,7 +50,7 @@ describe("same_shard", () => {
     expect(said(decideSameShard(askNode(cluster, "n2", { slot: 1 })))).toBe(onHost);
   });
 
-  it("counts the plan's earlier decisions as done", () => {
+  it("counts copies that the same plan has already placed", () => {
     const cluster = twoHosts();
     configure(cluster, { [hostSetting]: "true" });
     const placement = { nodeId: "n3", indexName: "logs", key: "logs/0", primary: false };

@@ -39,20 +39,32 @@ function no(count: number, of: string, setting: string, most: string): string {
 
 describe("total_shards_per_node", () => {
   it.each([
-    ["no bound", "-1", "-1", "yes", "yes"],
-    ["0 is no bound either", "0", "0", "yes", "yes"],
-    ["room for one more", "3", "4", "yes", "yes"],
-    ["full of the index", "2", "-1", no(2, " of index logs", ofIndex, "2"), "yes"],
-    ["full in all", "-1", "3", no(3, "", ofCluster, "3"), "yes"],
+    ["treats -1 as no limit", "-1", "-1", "yes", "yes"],
+    ["treats 0 as no limit", "0", "0", "yes", "yes"],
+    ["accepts a new copy one below the limits", "3", "4", "yes", "yes"],
     [
-      "too full of the index",
+      "rejects new copies at the index limit",
+      "2",
+      "-1",
+      no(2, " of index logs", ofIndex, "2"),
+      "yes",
+    ],
+    ["rejects new copies at the cluster limit", "-1", "3", no(3, "", ofCluster, "3"), "yes"],
+    [
+      "evicts copies above the index limit",
       "1",
       "-1",
       no(2, " of index logs", ofIndex, "1"),
       no(2, " of index logs", ofIndex, "1"),
     ],
-    ["too full in all", "-1", "2", no(3, "", ofCluster, "2"), no(3, "", ofCluster, "2")],
-  ])("limits new and existing copies: %s", (...[, indexMost, clusterMost, come, stay]) => {
+    [
+      "evicts copies above the cluster limit",
+      "-1",
+      "2",
+      no(3, "", ofCluster, "2"),
+      no(3, "", ofCluster, "2"),
+    ],
+  ])("%s", (...[, indexMost, clusterMost, come, stay]) => {
     const made = cluster(indexMost, clusterMost);
     expect(comes(made)).toBe(come);
     expect(stays(made)).toBe(stay);
@@ -69,7 +81,7 @@ describe("total_shards_per_node", () => {
     expect(comes(made)).toBe(no(2, " of index logs", ofIndex, "1"));
   });
 
-  it("counts the plan's earlier decisions", () => {
+  it("counts copies that the same plan has already placed", () => {
     const made = cluster("3");
     const question = askNode(made, "n1", {
       shard: 2,

@@ -54,7 +54,7 @@ describe("throttle", () => {
     expect(replica(cluster, "n8")).toBe("yes");
   });
 
-  it("moves count like any recovery", () => {
+  it("a relocation counts towards the recovery limits", () => {
     const cluster = primaries(spread, { [incoming]: "1" });
     const move = { action: "relocate", slot: 0, nodeId: "n8", allocationId: "m1" } as const;
     cluster.ok(cluster.decide("logs", move, 0));
@@ -71,7 +71,7 @@ describe("throttle", () => {
     expect(replica(cluster, "n8")).toBe(fed);
   });
 
-  it("counts the plan's earlier decisions", () => {
+  it("counts recoveries that the same plan has already started", () => {
     const cluster = primaries(spread);
     const full = replica(cluster, "n8", (loads) => {
       loads.place(put(0, "n8", false));
@@ -131,19 +131,19 @@ function kept(nodeId: string, setting: string): string {
   return `throttle throttled: ${text} (${setting})`;
 }
 
-describe("throttle of moves for balance", () => {
-  it("reserves the last slot of the target node", () => {
+describe("throttling of rebalancing moves", () => {
+  it("reserves the target node's last recovery slot for unassigned copies", () => {
     expect(balance([])).toBe("yes");
     expect(balance(["n2"])).toBe(kept("n3", incoming));
     expect(balance(["n2"], { [incoming]: "3" })).toBe("yes");
   });
 
-  it("reserves the last slot of the source node", () => {
+  it("reserves the source node's last recovery slot for unassigned copies", () => {
     expect(balance(["n2"], { [incoming]: "9" })).toBe("yes");
     expect(balance(["n1"], { [incoming]: "9" })).toBe(kept("n1", outgoing));
   });
 
-  it("reserves nothing if there is only one slot", () => {
+  it("reserves nothing if a node has only one recovery slot", () => {
     expect(balance(["n1"], { [both]: "1" })).toBe("yes");
   });
 });

@@ -7,12 +7,12 @@ import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
-describe("held_back", () => {
+describe("held_back: the wait for late requests of the previous leader", () => {
   it.each([
-    ["before the deadline", "n1", 49],
-    ["at the deadline", "n1", 50],
-    ["another node", "n2", 0],
-  ])("throttles an unfenced node until its deadline: %s", (_, nodeId, nowMs) => {
+    ["throttles a node without fencing before its deadline", "n1", 49],
+    ["accepts a node without fencing at its deadline", "n1", 50],
+    ["accepts a node that has no deadline", "n2", 0],
+  ])("%s", (_, nodeId, nowMs) => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const leaderStats: Partial<LeaderStats> = {
@@ -24,7 +24,7 @@ describe("held_back", () => {
     expect(said(decideUnfencedNodeDelay(askNode(cluster, nodeId, { leaderStats })))).toBe(expected);
   });
 
-  it.each(["stalePrimary", "emptyPrimary"] as const)("delays an operator's %s", (kind) => {
+  it.each(["stalePrimary", "emptyPrimary"] as const)("delays a manual %s", (kind) => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1"));

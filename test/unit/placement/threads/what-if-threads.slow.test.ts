@@ -77,7 +77,7 @@ describe("a what-if request in a worker thread", () => {
 });
 
 describe("the simulation of losses in a thread", () => {
-  it("gives the same report as in the main thread, and is cancelled for a plan", async () => {
+  it("gives the same report as in the main thread, and yields to a what-if plan", async () => {
     const state = startedState();
     const threads = new WhatIfThreads(setImmediate);
     const usage = new Map([["hot", { copiesBytes: 600, otherBytes: 50 }]]);
@@ -98,8 +98,8 @@ describe("the simulation of losses in a thread", () => {
   }, 20_000);
 });
 
-describe("transferring the leader's data", () => {
-  it("uses bounded portions that reassemble to the same data", () => {
+describe("sending the leader's state to a worker thread", () => {
+  it("uses bounded chunks that reassemble to the same data", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(4);
     for (const name of ["a", "b", "c"]) cluster.addIndex(name, 500);

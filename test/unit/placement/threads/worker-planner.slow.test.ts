@@ -18,8 +18,8 @@ afterEach(() => {
 });
 
 const kinds = [
-  ["in a thread", (): PlannerPort => new WorkerPlanner(setImmediate)],
-  ["in slices", (): PlannerPort => new InlinePlanner(setImmediate)],
+  ["in a worker thread", (): PlannerPort => new WorkerPlanner(setImmediate)],
+  ["on the main thread", (): PlannerPort => new InlinePlanner(setImmediate)],
 ] as const;
 
 describe.each(kinds)("a planner %s", (_, create) => {
@@ -43,7 +43,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
     expect((await finalOf(port)).moves).toEqual([]);
   });
 
-  it("plans from the input before the request, and uses later input for the next", async () => {
+  it("uses input that arrives after a request only for the next plan", async () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);
     cluster.addIndex("a", 2, { replicas: 0 });
@@ -75,7 +75,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
     expect((await finalOf(port)).isFinal).toBe(true);
   });
 
-  it("gives interim plans during a long search, whose number of moves never drops", async () => {
+  it("returns interim plans during a long search, and their move count never drops", async () => {
     const cluster = new PlannedCluster();
     // Several times the work after which the first interim plan is due.
     cluster.addNodes(100);

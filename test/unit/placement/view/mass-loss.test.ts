@@ -69,17 +69,17 @@ function finish<T>(steps: Generator<undefined, T>): T {
   }
 }
 
-describe("the delay after a mass loss", () => {
+describe("the longer reallocation delay after many nodes are lost", () => {
   it.each([
-    { name: "a fifth", nodes: 15, lost: [2, 3, 4], waiting: 3 },
-    { name: "less than a fifth", nodes: 16, lost: [2, 3, 4], waiting: 0 },
-    { name: "one of five", nodes: 5, lost: [2], waiting: 0 },
-    { name: "two of five", nodes: 5, lost: [2, 3], waiting: 2 },
+    { name: "3 of 15 nodes", nodes: 15, lost: [2, 3, 4], waiting: 3 },
+    { name: "3 of 16 nodes", nodes: 16, lost: [2, 3, 4], waiting: 0 },
+    { name: "1 of 5 nodes", nodes: 5, lost: [2], waiting: 0 },
+    { name: "2 of 5 nodes", nodes: 5, lost: [2, 3], waiting: 2 },
     { name: "a small zone", nodes: 16, zone: [2, 3], lost: [2, 3], waiting: 2 },
     { name: "most of a small zone", nodes: 16, zone: [2, 3, 4], lost: [2, 3], waiting: 0 },
     { name: "a zone of one node", nodes: 4, zone: [2], lost: [2], waiting: 0 },
     { name: "a zone and another node", nodes: 16, zone: [2, 3], lost: [2, 3, 4], waiting: 2 },
-  ])("after the loss of $name, $waiting copies wait", ({ nodes, zone = [], lost, waiting }) => {
+  ])("applies to $waiting copies after losing $name", ({ nodes, zone = [], lost, waiting }) => {
     const life = lifeOf({ nodes, zoneOf: (n) => (zone.includes(n) ? "b" : "a") });
     lose(life, ...lost);
     expect(missingAfter(life, minuteMs - 1)).toBe(lost.length);
@@ -92,7 +92,7 @@ describe("the delay after a mass loss", () => {
   it.each([
     [59_000, 2],
     [61_000, 0],
-  ])("two losses %i ms apart: %i copies wait", (gapMs, waiting) => {
+  ])("if two nodes are lost %i ms apart, applies to %i copies", (gapMs, waiting) => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2);
     pass(life, gapMs);
@@ -108,7 +108,7 @@ describe("the delay after a mass loss", () => {
     expect(missingAfter(life, minuteMs)).toBe(2);
   });
 
-  it("a shard with one copy left gets a second one after the usual delay", () => {
+  it("does not apply to the second copy of a shard that has only one copy left", () => {
     const life = lifeOf({ nodes: 6, shards: [[0, 2, 3]] });
     lose(life, 2, 3);
     expect(missingAfter(life, minuteMs)).toBe(1);
@@ -119,7 +119,7 @@ describe("the delay after a mass loss", () => {
     expect(missingAfter(pairs, minuteMs)).toBe(0);
   });
 
-  it("an index without a delay does not wait", () => {
+  it("does not apply to an index whose delayed_timeout is 0", () => {
     const life = lifeOf({ nodes: 6, delayedTimeoutMs: 0 });
     lose(life, 2, 3);
     expect(missingAfter(life, 0)).toBe(0);
@@ -180,7 +180,7 @@ describe("the delay after a mass loss", () => {
     expect(missingAfter(life, minuteMs)).toBe(0);
   });
 
-  it("keeps its end time under a new leader, and does not grow if that clock is behind", () => {
+  it("keeps its end time under a new leader, even if that leader's clock is behind", () => {
     const life = lifeOf({ nodes: 6 });
     lose(life, 2, 3);
     const { state, nowMs: lostMs } = life.cluster;
@@ -212,7 +212,7 @@ describe("the delay after a mass loss", () => {
     expect([countAt(2 * minuteMs), countAt(delayMs)]).toEqual([2, 0]);
   });
 
-  it("nothing moves for balance while a node is silent", () => {
+  it("rebalancing is paused while a node does not respond", () => {
     const life = lifeOf({ nodes: 6 });
     life.apply(nodeOffline("n2", { status: "unhealthy", reason: "silent" }));
     expect(life.view.awaitsNodes(life.nowMs)).toBe(true);

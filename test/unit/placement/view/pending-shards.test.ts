@@ -16,7 +16,7 @@ function drain(pending: PendingShards): string[] {
 }
 
 describe("pending shards", () => {
-  it("are returned by urgency, and among equals in order of arrival", () => {
+  it("are returned by urgency, and in order of arrival if equally urgent", () => {
     const pending = new PendingShards();
     pending.touch("safe/0", 3);
     pending.touch("b/0", 1);
@@ -48,7 +48,7 @@ describe("pending shards", () => {
     expect(drain(pending).sort()).toEqual(["a/0", "c/0", "p/0"]);
   });
 
-  it("wait for capacity on any of their nodes, a bounded number at a time", () => {
+  it("are released in bounded batches when a node that they wait for has capacity", () => {
     const pending = new PendingShards();
     const keys = Array.from({ length: 20 }, (_, i) => `i/${String(i)}`);
     for (const key of keys) {
@@ -70,7 +70,7 @@ describe("pending shards", () => {
     expect(drain(pending)).toEqual(["x/0"]);
   });
 
-  it("become due at their time, unless they were checked earlier", () => {
+  it("become due at their retry time, unless they were checked earlier", () => {
     const pending = new PendingShards();
     for (const [key, atMs] of [
       ["a/0", 30],
