@@ -59,13 +59,16 @@ const native = {
   ],
 };
 
+/** Options of every project. Vitest's default would cut the values in titles at 40 characters. */
+const common = { ...native, taskTitleValueFormatTruncate: 120 };
+
 export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
     projects: [
       {
         test: {
-          ...native,
+          ...common,
           name: "shared",
           include: ["test/**/*.test.ts"],
           exclude: [clusters, withSuffix("alone"), ...isolated, ...omitted],
@@ -76,7 +79,7 @@ export default defineConfig({
       },
       {
         test: {
-          ...native,
+          ...common,
           name: "clusters",
           // Hooks start and stop whole clusters.
           hookTimeout: 60_000,
@@ -89,7 +92,7 @@ export default defineConfig({
       },
       {
         test: {
-          ...native,
+          ...common,
           name: "isolated",
           include: isolated,
           exclude: omitted,
@@ -99,7 +102,7 @@ export default defineConfig({
       },
       {
         test: {
-          ...native,
+          ...common,
           name: "alone",
           include: [withSuffix("alone")],
           exclude: omitted,

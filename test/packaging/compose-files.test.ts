@@ -85,25 +85,22 @@ describe.each([
   it.each<[string, string[]]>([
     ["is empty", []],
     ["has data of quidditch-node", ["data-node.json", "shards"]],
-  ])(
-    "runs quidditch-node if its volume %s",
-    async (_, names) => {
-      const { calls } = await start(service, names);
-      expect(calls.map(([program]) => program)).toEqual(["quidditch-node", "quidditch-node"]);
-      const sources = {
-        env: service.environment,
-        hostname: "other",
-        readFile: () => undefined,
-        mayEnter: () => true,
-      };
-      expect(
-        calls.map(([, ...argv]) => loadNodeConfig({ ...sources, argv }, "1.0.0")),
-      ).toMatchObject([
+  ])("runs quidditch-node if its volume %s", async (_, names) => {
+    const { calls } = await start(service, names);
+    expect(calls.map(([program]) => program)).toEqual(["quidditch-node", "quidditch-node"]);
+    const sources = {
+      env: service.environment,
+      hostname: "other",
+      readFile: () => undefined,
+      mayEnter: () => true,
+    };
+    expect(calls.map(([, ...argv]) => loadNodeConfig({ ...sources, argv }, "1.0.0"))).toMatchObject(
+      [
         { command: "serve", config: { node: expected, http: { host: "0.0.0.0", port: 9200 } } },
         { command: "health", config: { node: security, http: { port: 9200 } } },
-      ]);
-    },
-  );
+      ],
+    );
+  });
 
   it("runs quidditch-devnode if quidditch-devnode created its volume", async () => {
     const { calls, output } = await start(service, ["fence.json", "shards"]);

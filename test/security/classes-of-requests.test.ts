@@ -80,9 +80,12 @@ describe("authorization of composite requests", () => {
     expect(widened(permission, calls)).toEqual([]);
   });
 
-  it.each(callsOfCalls)("%s needs the permissions of the calls that it can replace: %s", (call, calls) => {
-    expect(widened(permissionOf(call), calls)).toEqual([]);
-  });
+  it.each(callsOfCalls)(
+    "%s needs the permissions of the calls that it can replace: %s",
+    (call, calls) => {
+      expect(widened(permissionOf(call), calls)).toEqual([]);
+    },
+  );
 
   it("a caller that may only change indices cannot change copies or settings", async () => {
     const harness = new GrpcHarness({ admission: new Admission({ plainRoles: ["coordination"] }) });

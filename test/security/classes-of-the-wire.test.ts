@@ -184,7 +184,10 @@ describe.each(listeners)("%s", (_, start) => {
           ),
         ],
       ],
-      ["a flood of SETTINGS frames", () => Array<Buffer>(20).fill(times(500, () => settingsFrame([])))],
+      [
+        "a flood of SETTINGS frames",
+        () => Array<Buffer>(20).fill(times(500, () => settingsFrame([]))),
+      ],
       [
         "a flood of PING frames",
         () => Array<Buffer>(20).fill(times(500, () => frame(6, 0, 0, Buffer.alloc(8)))),
@@ -251,12 +254,15 @@ describe.each(listeners)("%s", (_, start) => {
       ["invalid protobuf", message(Buffer.alloc(40, 0xff)), []],
       ["an invalid grpc-timeout", message(Buffer.alloc(0)), [["grpc-timeout", "soon"]]],
     ];
-    it.each(bodies)("rejects a call with %s, and serves other clients", async (_name, body, fields) => {
-      const client = connect();
-      client.send(head(1, server.path, fields), data(1, body));
-      expect(await statusOf(client, 1)).not.toBe("0");
-      await othersAreServed();
-    });
+    it.each(bodies)(
+      "rejects a call with %s, and serves other clients",
+      async (_name, body, fields) => {
+        const client = connect();
+        client.send(head(1, server.path, fields), data(1, body));
+        expect(await statusOf(client, 1)).not.toBe("0");
+        await othersAreServed();
+      },
+    );
   });
 
   describe("path matching", () => {

@@ -92,10 +92,7 @@ async function start(name: string): Promise<Started> {
 it.each<[string, (started: Started) => void]>([
   ["SIGTERM to npm", ({ npm }) => npm.kill("SIGTERM")],
   ["SIGHUP to npm", ({ npm }) => npm.kill("SIGHUP")],
-  [
-    "SIGHUP to the whole process group",
-    ({ npm }) => process.kill(-(npm.pid ?? 0), "SIGHUP"),
-  ],
+  ["SIGHUP to the whole process group", ({ npm }) => process.kill(-(npm.pid ?? 0), "SIGHUP")],
   ["SIGKILL to npm", ({ npm }) => npm.kill("SIGKILL")],
   ["SIGKILL to bootstrap.mjs", ({ bootstrap }) => process.kill(bootstrap, "SIGKILL")],
   ["SIGKILL to the demo", ({ demo: pid }) => process.kill(pid, "SIGKILL")],

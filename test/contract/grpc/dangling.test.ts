@@ -130,9 +130,17 @@ describe("AdoptIndex", () => {
   });
 
   it.each([
-    ["an index that no node reports as dangling", { index_name: "none" }, /no data node reports a dangling/],
+    [
+      "an index that no node reports as dangling",
+      { index_name: "none" },
+      /no data node reports a dangling/,
+    ],
     ["a request without index_name", {}, /index_name is required/],
-    ["a request without a shard count", { index_name: "books" }, /specify how many shards index \[books\] had/],
+    [
+      "a request without a shard count",
+      { index_name: "books" },
+      /specify how many shards index \[books\] had/,
+    ],
     [
       "a shard count below the number of shards found",
       { index_name: "books", settings: { number_of_shards: 1 } },
@@ -208,7 +216,11 @@ describe("DiscardIndex", () => {
   it.each([
     ["a request without accept_data_loss", { index_name: "books" }, /accept_data_loss must be set/],
     ["a request without index_name", { ...accepted }, /index_name is required/],
-    ["an index that no node has", { index_name: "none", ...accepted }, /no data node holds dangling/],
+    [
+      "an index that no node has",
+      { index_name: "none", ...accepted },
+      /no data node holds dangling/,
+    ],
     [
       "a name that two dangling indices share",
       { index_name: "twice", ...accepted },
@@ -219,7 +231,11 @@ describe("DiscardIndex", () => {
       { index_name: "plain", ...accepted },
       /node \[g1\] identifies shards/,
     ],
-    ["shards on an unreachable node", { index_name: "away", ...accepted }, /\[n3\] does not answer/],
+    [
+      "shards on an unreachable node",
+      { index_name: "away", ...accepted },
+      /\[n3\] does not answer/,
+    ],
   ])("refuses %s", async (_, request, text) => {
     scene.commit(nodeRegister("g1", { capabilities: [] }));
     show("n1", { "books/0": copy(), "twice/0": copy() });

@@ -13,7 +13,11 @@ function standing(p50Ms: number, perSecond: number): Standing {
 
 describe("performance targets", () => {
   it.each([
-    { name: "are all met exactly at the limits", ours: standing(1.5, 2500), met: [true, true, true] },
+    {
+      name: "are all met exactly at the limits",
+      ours: standing(1.5, 2500),
+      met: [true, true, true],
+    },
     { name: "fail on single-client latency", ours: standing(1.51, 2500), met: [false, true, true] },
     { name: "fail below etcd's throughput", ours: standing(1.5, 2499), met: [true, false, true] },
     { name: "fail below 1000 writes/s", ours: standing(1.5, 999), met: [true, false, false] },

@@ -11,7 +11,11 @@ describe("per-call work budgets", () => {
     { name: "accept unchanged counts", now: counts, over: [] },
     { name: "accept a lower count", now: { ...counts, "write: messages": 5 }, over: [] },
     { name: "flag one more message", now: { ...counts, "write: messages": 7 }, over: [0] },
-    { name: "accept 4% more bytes", now: { ...counts, "write: allocated bytes": 52_000 }, over: [] },
+    {
+      name: "accept 4% more bytes",
+      now: { ...counts, "write: allocated bytes": 52_000 },
+      over: [],
+    },
     { name: "flag 6% more bytes", now: { ...counts, "write: allocated bytes": 53_000 }, over: [1] },
     { name: "flag one more timer", now: { ...counts, "read: timers": 2.1 }, over: [2] },
     { name: "flag a counter without a budget", now: { ...counts, "read: syncs": 1 }, over: [3] },

@@ -46,12 +46,15 @@ async function run(
 it.each([
   ["member add m3", [removed, ...times(70, silent), noLeader, silent]],
   ["member replace m3 m3", [...times(5, member), ...times(70, silent)]],
-])("'%s' waits over a minute for the new master, and prints one progress line", async (line, errors) => {
-  const { failure, callsCount, stderr } = await run(line, errors);
-  expect(failure).toBeUndefined();
-  expect(callsCount).toBe(errors.length + 1);
-  expect(stderr.filter((one) => one === progress)).toHaveLength(1);
-});
+])(
+  "'%s' waits over a minute for the new master, and prints one progress line",
+  async (line, errors) => {
+    const { failure, callsCount, stderr } = await run(line, errors);
+    expect(failure).toBeUndefined();
+    expect(callsCount).toBe(errors.length + 1);
+    expect(stderr.filter((one) => one === progress)).toHaveLength(1);
+  },
+);
 
 it.each([
   ["member add m3 --timeout 20s", silent, 18],
@@ -59,8 +62,11 @@ it.each([
   ["member replace m3 m3", member, 61],
   ["member add m3", member, 1],
   ["member replace m2 m3", member, 1],
-])("'%s' prints the leader's error if the leader keeps rejecting it", async (line, error, expectedCount) => {
-  const { failure, callsCount } = await run(line, times(100, error));
-  expect(failure).toBe(`1 refused: ${error.message}`);
-  expect(callsCount).toBe(expectedCount);
-});
+])(
+  "'%s' prints the leader's error if the leader keeps rejecting it",
+  async (line, error, expectedCount) => {
+    const { failure, callsCount } = await run(line, times(100, error));
+    expect(failure).toBe(`1 refused: ${error.message}`);
+    expect(callsCount).toBe(expectedCount);
+  },
+);

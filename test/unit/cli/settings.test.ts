@@ -189,10 +189,13 @@ it.each([
   ["cluster.routing.allocation.enable", undefined, "all"],
   ["cluster.routing.allocation.enable", "primaries", "primaries"],
   ["cluster.metadata.note", undefined, "unset"],
-])("settings get shows what %s reverts to on expiry (old value: %s)", async (key, before, shown) => {
-  scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
-  if (before !== undefined) await run(`settings set ${key}=${before}`);
-  expect(await run("settings get")).not.toContain("expiry");
-  await run(`settings set ${key}=none --expires 2h`);
-  expect(await run(`settings get ${key}`)).toContain(`\nafter its expiry, ${key} is ${shown}`);
-});
+])(
+  "settings get shows what %s reverts to on expiry (old value: %s)",
+  async (key, before, shown) => {
+    scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    if (before !== undefined) await run(`settings set ${key}=${before}`);
+    expect(await run("settings get")).not.toContain("expiry");
+    await run(`settings set ${key}=none --expires 2h`);
+    expect(await run(`settings get ${key}`)).toContain(`\nafter its expiry, ${key} is ${shown}`);
+  },
+);

@@ -44,11 +44,7 @@ describe("config check", () => {
   });
 
   it.each([
-    [
-      "this master's gRPC port",
-      "[127.0.0.1:9301, b:9300, c:9300]",
-      "127.0.0.1:9301 (grpc_port)",
-    ],
+    ["this master's gRPC port", "[127.0.0.1:9301, b:9300, c:9300]", "127.0.0.1:9301 (grpc_port)"],
     ["only gRPC ports", "[a:9301, b:9301]", "a:9301 (grpc_port), b:9301 (grpc_port)"],
     ["an HTTP port", "[a:9300, b:9400]", "b:9400 (http_port)"],
   ])("reports an error if peers lists %s, while startup only warns", (_name, peers, named) => {

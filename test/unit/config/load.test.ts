@@ -551,9 +551,6 @@ describe("the health subcommand", () => {
 it.each([
   [{ argv: ["--grpc-server", "grpc-js"] }, "--grpc-server"],
   [{ env: { QUIDDITCH_GRPC_SERVER: "grpc-js" } }, "QUIDDITCH_GRPC_SERVER"],
-])(
-  "accepts the obsolete option %j, and warns that it has no effect",
-  (given, origin) => {
-    expect(warnings(given)).toMatchObject([{ event: "config-key-without-effect", origin }]);
-  },
-);
+])("accepts the obsolete option %j, and warns that it has no effect", (given, origin) => {
+  expect(warnings(given)).toMatchObject([{ event: "config-key-without-effect", origin }]);
+});

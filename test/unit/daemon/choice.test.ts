@@ -38,7 +38,12 @@ type Row = readonly [
 const rows: readonly Row[] = [
   // An explicit setting wins, unless it would abandon a Raft cluster.
   ["chooses Raft by default", { asked: "raft", askedAt: "default" }, "raft", "it is the default"],
-  ["mode raft: chooses Raft in a pod", { asked: "raft", ...pod }, "raft", "control_plane_mode is set (m.yml:1)"],
+  [
+    "mode raft: chooses Raft in a pod",
+    { asked: "raft", ...pod },
+    "raft",
+    "control_plane_mode is set (m.yml:1)",
+  ],
   [
     "mode raft: chooses Raft if Raft data exists",
     { asked: "raft", holdsCluster: true },
@@ -63,7 +68,12 @@ const rows: readonly Row[] = [
     "kubernetes",
     "control_plane_mode is set (m.yml:1)",
   ],
-  ["mode kubernetes: fails if Raft data exists", { ...kubernetes, ...pod, holdsCluster: true }, "refused", moveIt],
+  [
+    "mode kubernetes: fails if Raft data exists",
+    { ...kubernetes, ...pod, holdsCluster: true },
+    "refused",
+    moveIt,
+  ],
   [
     "mode kubernetes: fails outside a pod if kubernetes_server is not set",
     kubernetes,
@@ -77,7 +87,12 @@ const rows: readonly Row[] = [
     install + elseRaft,
   ],
   // The mode of a cluster never changes automatically.
-  ["mode auto: chooses Raft if Raft data exists", { holdsCluster: true }, "raft", "/d belongs to a Raft cluster"],
+  [
+    "mode auto: chooses Raft if Raft data exists",
+    { holdsCluster: true },
+    "raft",
+    "/d belongs to a Raft cluster",
+  ],
   [
     "mode auto: chooses Raft in a pod if Raft data exists",
     { holdsCluster: true, ...pod },
@@ -90,18 +105,38 @@ const rows: readonly Row[] = [
     "raft",
     "/d belongs to a Raft cluster",
   ],
-  ["mode auto: chooses Raft if peers is set", { peersCount: 3 }, "raft", "peers contains members of a Raft cluster"],
+  [
+    "mode auto: chooses Raft if peers is set",
+    { peersCount: 3 },
+    "raft",
+    "peers contains members of a Raft cluster",
+  ],
   [
     "mode auto: chooses Raft in a pod if peers is set",
     { peersCount: 3, ...pod },
     "raft",
     "peers contains members of a Raft cluster",
   ],
-  ["mode auto: chooses Raft in a pod if join is set", { join: true, ...pod }, "raft", "this member joins a Raft cluster"],
+  [
+    "mode auto: chooses Raft in a pod if join is set",
+    { join: true, ...pod },
+    "raft",
+    "this member joins a Raft cluster",
+  ],
   // A new member follows its surroundings.
-  ["mode auto: chooses Raft outside a pod", {}, "raft", "this is not a pod, and no Kubernetes API is configured"],
+  [
+    "mode auto: chooses Raft outside a pod",
+    {},
+    "raft",
+    "this is not a pod, and no Kubernetes API is configured",
+  ],
   ["mode auto: chooses Kubernetes in a pod", pod, "kubernetes", "this is a pod"],
-  ["mode auto: chooses Kubernetes if kubernetes_server is set", server, "kubernetes", "kubernetes_server is set"],
+  [
+    "mode auto: chooses Kubernetes if kubernetes_server is set",
+    server,
+    "kubernetes",
+    "kubernetes_server is set",
+  ],
   // Something missing in Kubernetes never causes a fallback to Raft.
   [
     "mode auto: fails outside a pod if only kubernetes_namespace is set",
@@ -121,7 +156,12 @@ const rows: readonly Row[] = [
     "refused",
     `/ca is missing, which is needed for the Kubernetes API: correct kubernetes_ca_file or kubernetes_token_file${elseRaft}`,
   ],
-  ["mode auto: fails in a pod if the CRDs are not installed", { ...pod, logProblem: install }, "refused", install + elseRaft],
+  [
+    "mode auto: fails in a pod if the CRDs are not installed",
+    { ...pod, logProblem: install },
+    "refused",
+    install + elseRaft,
+  ],
 ];
 
 describe("control plane mode selection", () => {

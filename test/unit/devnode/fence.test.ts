@@ -39,10 +39,13 @@ describe("Fence (rejects requests of stale leaders)", () => {
     expect(fence.record).toEqual({ clusterUuid: "one", epoch: 3 });
   });
 
-  it.each(["{", "[]", '{"clusterUuid":"one"}'])("rejects a fence.json that contains '%s'", async (text) => {
-    writeFileSync(join(directory, "fence.json"), text);
-    await expect(Fence.open(diskFiles, directory)).rejects.toMatchObject({
-      exit: exitCode.dataRefused,
-    });
-  });
+  it.each(["{", "[]", '{"clusterUuid":"one"}'])(
+    "rejects a fence.json that contains '%s'",
+    async (text) => {
+      writeFileSync(join(directory, "fence.json"), text);
+      await expect(Fence.open(diskFiles, directory)).rejects.toMatchObject({
+        exit: exitCode.dataRefused,
+      });
+    },
+  );
 });

@@ -113,8 +113,14 @@ describe("CreateShard for an empty copy", () => {
 
   it.each([
     ["the order field is missing", { ...createEmpty("a1"), order: null }],
-    ["the recovery source is missing", { ...createEmpty("a1"), source: "RECOVERY_SOURCE_UNSPECIFIED" as const }],
-    ["a peer recovery names no primary", { ...createEmpty("a1"), source: "RECOVERY_SOURCE_PEER" as const }],
+    [
+      "the recovery source is missing",
+      { ...createEmpty("a1"), source: "RECOVERY_SOURCE_UNSPECIFIED" as const },
+    ],
+    [
+      "a peer recovery names no primary",
+      { ...createEmpty("a1"), source: "RECOVERY_SOURCE_PEER" as const },
+    ],
     ["the allocation ID is empty", createEmpty("")],
     ["the index UUID is a path", createEmpty("a1", { index_uuid: "../../etc" })],
     ["the cluster UUID is empty", createEmpty("a1", { cluster_uuid: "" })],

@@ -156,17 +156,20 @@ describe("a stale primary that an operator forces", () => {
 });
 
 describe("an empty primary that an operator forces", () => {
-  it.each(["stale", "third"] as const)("replaces all old copies when placed on the %s node", async (which) => {
-    const lost = await lose();
-    const nodeId = which === "third" ? lost.third : lost.stale.nodeId;
-    await force("emptyPrimary", nodeId);
-    expect(await cluster.untilComplete(index)).toBe(true);
-    expect(await write("new")).toBe(true);
-    await start(lost.complete.nodeId);
-    await cluster.clock.advance(30_000);
-    expect(await cluster.untilComplete(index)).toBe(true);
-    expectOneTruth(["new"]);
-  });
+  it.each(["stale", "third"] as const)(
+    "replaces all old copies when placed on the %s node",
+    async (which) => {
+      const lost = await lose();
+      const nodeId = which === "third" ? lost.third : lost.stale.nodeId;
+      await force("emptyPrimary", nodeId);
+      expect(await cluster.untilComplete(index)).toBe(true);
+      expect(await write("new")).toBe(true);
+      await start(lost.complete.nodeId);
+      await cluster.clock.advance(30_000);
+      expect(await cluster.untilComplete(index)).toBe(true);
+      expectOneTruth(["new"]);
+    },
+  );
 });
 
 describe("a write block", () => {

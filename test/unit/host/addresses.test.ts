@@ -11,15 +11,18 @@ describe("the advertised address", () => {
     { named: [], interfaces: ["fd00::1", "10.9.9.9"], found: "10.9.9.9" },
     { named: [], interfaces: ["::1", "fe80::1", "fd00::1"], found: "fd00::1" },
     { named: ["::1"], interfaces: ["127.0.0.1", "169.254.1.1"], found: undefined },
-  ])("is $found if the host name resolves to $named and the interfaces have $interfaces", async ({ named, interfaces, found }) => {
-    const host = {
-      ...patient,
-      byName: () => Promise.resolve(named),
-      ofInterfaces: () => interfaces,
-    };
-    const address = found === undefined ? undefined : { address: found, isOwn: true };
-    expect(await findAdvertiseAddr(host)).toEqual(address);
-  });
+  ])(
+    "is $found if the host name resolves to $named and the interfaces have $interfaces",
+    async ({ named, interfaces, found }) => {
+      const host = {
+        ...patient,
+        byName: () => Promise.resolve(named),
+        ofInterfaces: () => interfaces,
+      };
+      const address = found === undefined ? undefined : { address: found, isOwn: true };
+      expect(await findAdvertiseAddr(host)).toEqual(address);
+    },
+  );
 
   it("is marked as not local if the host name resolves to no interface's address", async () => {
     const byName = (): Promise<string[]> => Promise.resolve(["198.51.100.1"]);

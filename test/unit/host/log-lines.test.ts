@@ -11,9 +11,17 @@ it("the log check accepts a valid line", () => {
 });
 
 it.each([
-  ["a duplicate event", good.replace('"node"', '"event":"one-two","node"'), "a key stands twice in it"],
+  [
+    "a duplicate event",
+    good.replace('"node"', '"event":"one-two","node"'),
+    "a key stands twice in it",
+  ],
   ["a duplicate level", good.replace('"node":"m1"', '"level":"low"'), "a key stands twice in it"],
-  ["a duplicate nested key", good.replace('"node":"m1"', '"disk":{"a":1,"a":2}'), "a key stands twice in it"],
+  [
+    "a duplicate nested key",
+    good.replace('"node":"m1"', '"disk":{"a":1,"a":2}'),
+    "a key stands twice in it",
+  ],
   ["invalid JSON", good.slice(1), "it is not JSON"],
   ["an array instead of an object", "[1]", "it is not an object"],
   ["an unknown level", good.replace("info", "low"), "it has no level"],

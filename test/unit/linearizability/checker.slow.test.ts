@@ -46,21 +46,37 @@ const registerTable: readonly [string, Verdict, readonly RegisterOperation[]][] 
     "linearizable",
     [write(0, 9, 7), read(1, 2), read(3, 4, 7)],
   ],
-  ["reads of the new, then the old value during a write", "not-linearizable", [write(0, 9, 7), read(1, 2, 7), read(3, 4)]],
+  [
+    "reads of the new, then the old value during a write",
+    "not-linearizable",
+    [write(0, 9, 7), read(1, 2, 7), read(3, 4)],
+  ],
   [
     "reads that see two writes in both orders",
     "not-linearizable",
     [write(0, 9, 1), write(0, 9, 2), read(1, 2, 1), read(3, 4, 2), read(5, 6, 1)],
   ],
-  ["a read of the old value at the instant a write returns", "linearizable", [write(0, 5, 7), read(5, 6), read(7, 8, 7)]],
-  ["a read of the old value just after a write returns", "not-linearizable", [write(0, 5, 7), read(6, 7)]],
+  [
+    "a read of the old value at the instant a write returns",
+    "linearizable",
+    [write(0, 5, 7), read(5, 6), read(7, 8, 7)],
+  ],
+  [
+    "a read of the old value just after a write returns",
+    "not-linearizable",
+    [write(0, 5, 7), read(6, 7)],
+  ],
   ["operations of zero duration", "linearizable", [write(3, 3, 7), read(3, 3, 7), read(3, 3)]],
   [
     "an unanswered write that takes effect late",
     "linearizable",
     [write(0, neverReturned, 7), read(1, 2), read(100, 101, 7)],
   ],
-  ["an unanswered write that never takes effect", "linearizable", [write(0, neverReturned, 7), read(50, 51)]],
+  [
+    "an unanswered write that never takes effect",
+    "linearizable",
+    [write(0, neverReturned, 7), read(50, 51)],
+  ],
   [
     "an unanswered write that takes effect twice",
     "not-linearizable",
@@ -71,9 +87,21 @@ const registerTable: readonly [string, Verdict, readonly RegisterOperation[]][] 
     "not-linearizable",
     [read(0, 1, 7), write(2, neverReturned, 7)],
   ],
-  ["a successful CAS on the current value", "linearizable", [write(0, 1, 1), cas(2, 3, [1, 2, true]), read(4, 5, 2)]],
-  ["a successful CAS on a wrong value", "not-linearizable", [write(0, 1, 1), cas(2, 3, [3, 2, true])]],
-  ["a failed CAS on the current value", "not-linearizable", [write(0, 1, 1), cas(2, 3, [1, 2, false])]],
+  [
+    "a successful CAS on the current value",
+    "linearizable",
+    [write(0, 1, 1), cas(2, 3, [1, 2, true]), read(4, 5, 2)],
+  ],
+  [
+    "a successful CAS on a wrong value",
+    "not-linearizable",
+    [write(0, 1, 1), cas(2, 3, [3, 2, true])],
+  ],
+  [
+    "a failed CAS on the current value",
+    "not-linearizable",
+    [write(0, 1, 1), cas(2, 3, [1, 2, false])],
+  ],
   [
     "two successful CAS operations on the same value",
     "not-linearizable",

@@ -126,7 +126,10 @@ const good: readonly Row[] = [
       got([9, 10], 7, { uuid: "z", version: 7, mark: "lost" }),
     ],
   ],
-  ["an unanswered create that has no effect", [created([0, 1], 5), lostCreate(2), got([3, 4], 5, view(5))]],
+  [
+    "an unanswered create that has no effect",
+    [created([0, 1], 5), lostCreate(2), got([3, 4], 5, view(5))],
+  ],
   [
     "operations on two independent indices",
     [
@@ -213,7 +216,10 @@ const bad: readonly Row[] = [
     [got([0, 1], 9, { uuid: "z", version: 9, mark: "refused" })],
   ],
   ["two writes at one version", [created([0, 9], 5), created([1, 8], 5, "b")]],
-  ["a version that decreases between writes to two indices", [created([0, 1], 6), created([2, 3], 5, "b")]],
+  [
+    "a version that decreases between writes to two indices",
+    [created([0, 1], 6), created([2, 3], 5, "b")],
+  ],
   [
     "a read at a version before an acknowledged write to another index",
     [created([0, 1], 5), created([2, 3], 6, "b"), got([4, 5], 5, view(5))],

@@ -55,15 +55,18 @@ it.each([
   [60_000, 0],
   [60_000, 2],
   [60_000, 60],
-])("waits while a node opens copies for %i ms (%i unreplicated shards)", async (openMs, soloCount) => {
-  const operated = await OperatedCluster.start(2);
-  await operated.createIndex("logs", 1, 1);
-  if (soloCount > 0) await operated.createIndex("a", soloCount, 0);
-  const flags = soloCount > 0 ? "--allow-downtime" : "";
-  const { rollout, gapMs } = await rollOutSlowNodes(operated, flags, openMs);
-  expect(rollout).toMatchObject({ exit: 0, commands: ["n1", "n2"] });
-  expect(gapMs).toBeGreaterThanOrEqual(openMs);
-});
+])(
+  "waits while a node opens copies for %i ms (%i unreplicated shards)",
+  async (openMs, soloCount) => {
+    const operated = await OperatedCluster.start(2);
+    await operated.createIndex("logs", 1, 1);
+    if (soloCount > 0) await operated.createIndex("a", soloCount, 0);
+    const flags = soloCount > 0 ? "--allow-downtime" : "";
+    const { rollout, gapMs } = await rollOutSlowNodes(operated, flags, openMs);
+    expect(rollout).toMatchObject({ exit: 0, commands: ["n1", "n2"] });
+    expect(gapMs).toBeGreaterThanOrEqual(openMs);
+  },
+);
 
 it("a rollout stops at a node that never opens its copies, and names that node", async () => {
   const operated = await OperatedCluster.start(2);

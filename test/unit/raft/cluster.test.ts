@@ -364,19 +364,22 @@ describe("a partial partition", () => {
         [5, 1],
       ],
     },
-  ] as const)("ends with a stable leader ($size members, cut links: $cuts.length)", ({ size, cuts }) => {
-    const cluster = clusterOf(size, { preVote: true, checkQuorum: true });
-    campaign(cluster, 1);
-    for (const [a, b] of cuts) cut(cluster, a, b);
-    tick(cluster, 200);
-    const leader = cluster.leader?.node.inspect();
-    tick(cluster, 200);
-    expect(cluster.leader?.node.inspect()).toMatchObject({
-      memberId: leader?.memberId,
-      term: leader?.term,
-    });
-    expect(propose(cluster, leader?.memberId ?? 0, "x")).toBe(true);
-  });
+  ] as const)(
+    "ends with a stable leader ($size members, cut links: $cuts.length)",
+    ({ size, cuts }) => {
+      const cluster = clusterOf(size, { preVote: true, checkQuorum: true });
+      campaign(cluster, 1);
+      for (const [a, b] of cuts) cut(cluster, a, b);
+      tick(cluster, 200);
+      const leader = cluster.leader?.node.inspect();
+      tick(cluster, 200);
+      expect(cluster.leader?.node.inspect()).toMatchObject({
+        memberId: leader?.memberId,
+        term: leader?.term,
+      });
+      expect(propose(cluster, leader?.memberId ?? 0, "x")).toBe(true);
+    },
+  );
 });
 
 describe("a cluster of one", () => {

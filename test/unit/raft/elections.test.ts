@@ -92,17 +92,14 @@ describe("an election timeout (5.2)", () => {
     ]);
   });
 
-  it.each([1, 5, 14])(
-    "never expires if the leader sends a heartbeat every %i ticks",
-    (ticks) => {
-      const solo = inRole("follower", { drawnTicks: 5 });
-      for (let round = 0; round < 5; round += 1) {
-        solo.tick(ticks);
-        solo.heartbeat(2);
-      }
-      expect(solo.view).toMatchObject({ role: "follower", term: 1, leader: 2 });
-    },
-  );
+  it.each([1, 5, 14])("never expires if the leader sends a heartbeat every %i ticks", (ticks) => {
+    const solo = inRole("follower", { drawnTicks: 5 });
+    for (let round = 0; round < 5; round += 1) {
+      solo.tick(ticks);
+      solo.heartbeat(2);
+    }
+    expect(solo.view).toMatchObject({ role: "follower", term: 1, leader: 2 });
+  });
 
   it("is uniformly distributed between 1 and 2 times the configured value", () => {
     const solo = new ScriptedMember({ random: seeded(3) });
@@ -182,15 +179,18 @@ describe("a campaign (5.2)", () => {
     [5, { 2: false, 3: false, 4: false }, "follower"],
     [5, { 2: true, 3: false, 4: false, 5: false }, "follower"],
   ];
-  it.each(rows)("among %i voters, given the peers' votes %j, leaves the member as %s", (size, votes, role) => {
-    const voters = Array.from({ length: size }, (_, at) => at + 1);
-    const solo = new ScriptedMember({ voters });
-    solo.hup();
-    for (const [from, granted] of Object.entries(votes)) {
-      solo.hear(Number(from), "voteResponse", { reject: !granted, term: 1 });
-    }
-    expect(solo.view).toMatchObject({ role, term: 1 });
-  });
+  it.each(rows)(
+    "among %i voters, given the peers' votes %j, leaves the member as %s",
+    (size, votes, role) => {
+      const voters = Array.from({ length: size }, (_, at) => at + 1);
+      const solo = new ScriptedMember({ voters });
+      solo.hup();
+      for (const [from, granted] of Object.entries(votes)) {
+        solo.hear(Number(from), "voteResponse", { reject: !granted, term: 1 });
+      }
+      expect(solo.view).toMatchObject({ role, term: 1 });
+    },
+  );
 
   it("counts only the first response of each member", () => {
     const solo = new ScriptedMember({ voters: [1, 2, 3, 4, 5] });

@@ -44,19 +44,51 @@ describe("checkState", () => {
 
   const rows: readonly (readonly [string, Partial<RaftView>, string])[] = [
     ["an uncommitted entry is applied", { applied: 5 }, "only committed entries are applied"],
-    ["the commit position is beyond the log", { commit: 6 }, "only entries in the log are committed"],
-    ["the durable position is beyond the log", { stableLogIndex: 6 }, "only entries in the log are durable"],
+    [
+      "the commit position is beyond the log",
+      { commit: 6 },
+      "only entries in the log are committed",
+    ],
+    [
+      "the durable position is beyond the log",
+      { stableLogIndex: 6 },
+      "only entries in the log are durable",
+    ],
     ["a compacted entry is not in the snapshot", { snapshotLogIndex: 0 }, "in the snapshot"],
     ["a leader records another member as leader", { leader: 2 }, "records itself as the leader"],
     ["a follower records itself as leader", { role: "follower" }, "records itself as the leader"],
     ["a leader voted for another member", { vote: 2 }, "voted for itself"],
     ["a leader does not track a member", { progress: [] }, "exactly the members"],
-    ["a match position is beyond the log", { progress: [{ ...progress, match: 6, next: 7 }] }, "the match position is in the log"],
-    ["a next position is not above the match position", { progress: [{ ...progress, next: 4 }] }, "below the next position"],
-    ["a leader counts its own entry before it is durable", { progress: [{ ...progress, match: 5 }] }, "only its durable entries"],
-    ["a probed member has appends in flight", { progress: [{ ...progress, state: "probe", inflightCount: 1 }] }, "in flight"],
-    ["an empty in-flight window counts bytes", { progress: [{ ...progress, inflightBytes: 3 }] }, "window has 0 bytes"],
-    ["a voter is tracked as a learner", { progress: [{ ...progress, isLearner: true }] }, "agrees with the membership"],
+    [
+      "a match position is beyond the log",
+      { progress: [{ ...progress, match: 6, next: 7 }] },
+      "the match position is in the log",
+    ],
+    [
+      "a next position is not above the match position",
+      { progress: [{ ...progress, next: 4 }] },
+      "below the next position",
+    ],
+    [
+      "a leader counts its own entry before it is durable",
+      { progress: [{ ...progress, match: 5 }] },
+      "only its durable entries",
+    ],
+    [
+      "a probed member has appends in flight",
+      { progress: [{ ...progress, state: "probe", inflightCount: 1 }] },
+      "in flight",
+    ],
+    [
+      "an empty in-flight window counts bytes",
+      { progress: [{ ...progress, inflightBytes: 3 }] },
+      "window has 0 bytes",
+    ],
+    [
+      "a voter is tracked as a learner",
+      { progress: [{ ...progress, isLearner: true }] },
+      "agrees with the membership",
+    ],
   ];
   it.each(rows)("throws if %s", (_, change, message) => {
     expect(() => {
@@ -80,7 +112,11 @@ describe("checkStep", () => {
     ["the vote changes within a term", { vote: 2 }, "one vote"],
     ["a leader becomes a candidate in the same term", { role: "candidate" }, "does not campaign"],
     ["a leader's log shrinks", { lastLogIndex: 4 }, "only appends"],
-    ["a match position decreases", { progress: [{ ...progress, match: 3 }] }, "match position never decreases"],
+    [
+      "a match position decreases",
+      { progress: [{ ...progress, match: 3 }] },
+      "match position never decreases",
+    ],
     ["the member ID changes", { memberId: 2 }, "the same member"],
   ];
   it.each(rows)("throws if %s", (_, change, message) => {

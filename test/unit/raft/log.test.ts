@@ -41,8 +41,22 @@ function termsOf(log: RaftLog): (number | undefined)[] {
 
 describe("appending to a follower's log", () => {
   it.each([
-    { name: "adds entries at the end", prev: 3, prevTerm: 2, terms: [3], last: 4, after: [1, 2, 2, 3] },
-    { name: "rejects entries that leave a gap", prev: 5, prevTerm: 2, terms: [3], last: undefined, after: [1, 2, 2] },
+    {
+      name: "adds entries at the end",
+      prev: 3,
+      prevTerm: 2,
+      terms: [3],
+      last: 4,
+      after: [1, 2, 2, 3],
+    },
+    {
+      name: "rejects entries that leave a gap",
+      prev: 5,
+      prevTerm: 2,
+      terms: [3],
+      last: undefined,
+      after: [1, 2, 2],
+    },
     {
       name: "rejects a wrong previous term",
       prev: 3,
@@ -51,10 +65,38 @@ describe("appending to a follower's log", () => {
       last: undefined,
       after: [1, 2, 2],
     },
-    { name: "ignores entries that already exist", prev: 1, prevTerm: 1, terms: [2], last: 2, after: [1, 2, 2] },
-    { name: "overwrites conflicting entries", prev: 1, prevTerm: 1, terms: [2, 3, 3], last: 4, after: [1, 2, 3, 3] },
-    { name: "changes nothing for an empty batch", prev: 2, prevTerm: 2, terms: [], last: 2, after: [1, 2, 2] },
-    { name: "keeps entries after a repeated prefix", prev: 0, prevTerm: 0, terms: [1], last: 1, after: [1, 2, 2] },
+    {
+      name: "ignores entries that already exist",
+      prev: 1,
+      prevTerm: 1,
+      terms: [2],
+      last: 2,
+      after: [1, 2, 2],
+    },
+    {
+      name: "overwrites conflicting entries",
+      prev: 1,
+      prevTerm: 1,
+      terms: [2, 3, 3],
+      last: 4,
+      after: [1, 2, 3, 3],
+    },
+    {
+      name: "changes nothing for an empty batch",
+      prev: 2,
+      prevTerm: 2,
+      terms: [],
+      last: 2,
+      after: [1, 2, 2],
+    },
+    {
+      name: "keeps entries after a repeated prefix",
+      prev: 0,
+      prevTerm: 0,
+      terms: [1],
+      last: 1,
+      after: [1, 2, 2],
+    },
   ])("$name", ({ prev, prevTerm, terms, last, after }) => {
     const log = logOf([1, 2, 2]);
     expect(log.maybeAppend(prev, prevTerm, entriesOf(prev + 1, terms))).toBe(last);
@@ -77,9 +119,12 @@ describe("findConflictByTerm", () => {
     { terms: [2, 2, 5], from: 3, term: 5, expected: 3 },
     { terms: [2, 2, 5], from: 3, term: 1, expected: 0 },
     { terms: [2, 2, 5], from: 9, term: 1, expected: 9 },
-  ])("returns $expected for term $term, searching log terms $terms back from $from", ({ terms, from, term, expected }) => {
-    expect(logOf(terms).findConflictByTerm(from, term).logIndex).toBe(expected);
-  });
+  ])(
+    "returns $expected for term $term, searching log terms $terms back from $from",
+    ({ terms, from, term, expected }) => {
+      expect(logOf(terms).findConflictByTerm(from, term).logIndex).toBe(expected);
+    },
+  );
 
   it("equals a linear search", () => {
     const terms = fc.array(fc.integer({ min: 1, max: 6 }), { maxLength: 12 });
@@ -103,12 +148,15 @@ describe("slice() of four 10-byte entries", () => {
     { from: 1, count: 9, bytes: 25, expected: [1, 2] },
     { from: 1, count: 9, bytes: 3, expected: [1] },
     { from: 5, count: 9, bytes: 3, expected: [] },
-  ])("returns $expected from position $from, with limits of $count entries and $bytes bytes", ({ from, count, bytes, expected }) => {
-    const log = logOf([]);
-    log.append(entriesOf(1, [1, 1, 1, 1], 10));
-    const slice = log.slice(from, count, bytes);
-    expect(slice.map(({ logIndex }) => logIndex)).toEqual(expected);
-  });
+  ])(
+    "returns $expected from position $from, with limits of $count entries and $bytes bytes",
+    ({ from, count, bytes, expected }) => {
+      const log = logOf([]);
+      log.append(entriesOf(1, [1, 1, 1, 1], 10));
+      const slice = log.slice(from, count, bytes);
+      expect(slice.map(({ logIndex }) => logIndex)).toEqual(expected);
+    },
+  );
 });
 
 describe("compaction", () => {
@@ -129,7 +177,12 @@ describe("compaction", () => {
       to: 1,
       message: "only applied entries",
     },
-    { name: "it goes beyond the snapshot", snapshot: snapshotAt(2, 1), to: 3, message: "in the snapshot" },
+    {
+      name: "it goes beyond the snapshot",
+      snapshot: snapshotAt(2, 1),
+      to: 3,
+      message: "in the snapshot",
+    },
     {
       name: "the snapshot's term does not match",
       snapshot: snapshotAt(2, 2),

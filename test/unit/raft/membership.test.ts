@@ -144,7 +144,11 @@ describe("assertMembership", () => {
     ["unsorted voters", { ...three, voters: [2, 1] }, "are sorted"],
     ["a voter that is also a learner", { ...three, learners: [3] }, "a learner is not a voter"],
     ["a future learner that is not outgoing", { ...three, learnersNext: [3] }, "outgoing voter"],
-    ["autoLeave outside joint consensus", { ...three, autoLeave: true }, "autoLeave needs a joint configuration"],
+    [
+      "autoLeave outside joint consensus",
+      { ...three, autoLeave: true },
+      "autoLeave needs a joint configuration",
+    ],
   ])("refuses %s", (_, membership, message) => {
     expect(() => {
       assertMembership(membership);

@@ -75,11 +75,14 @@ describe("a follower in the probe state", () => {
     { match: 0, next: 10, rejected: 9, hint: 20, expected: 9, changed: true },
     { match: 7, next: 10, rejected: 9, hint: 2, expected: 8, changed: true },
     { match: 0, next: 10, rejected: 8, hint: 5, expected: 10, changed: false },
-  ])("is next probed at $expected after rejecting $rejected with hint $hint (match $match)", (row) => {
-    const progress = progressOf(row.match, row.next);
-    expect(progress.maybeDecrementTo(row.rejected, row.hint)).toBe(row.changed);
-    expect(progress.next).toBe(row.expected);
-  });
+  ])(
+    "is next probed at $expected after rejecting $rejected with hint $hint (match $match)",
+    (row) => {
+      const progress = progressOf(row.match, row.next);
+      expect(progress.maybeDecrementTo(row.rejected, row.hint)).toBe(row.changed);
+      expect(progress.next).toBe(row.expected);
+    },
+  );
 });
 
 describe("a follower in the replicate state", () => {

@@ -23,9 +23,12 @@ describe("committedIndex", () => {
     { voters: [1, 2, 3], outgoing: [3, 4, 5], acked: { 1: 9, 2: 9, 3: 1, 4: 5 }, expected: 1 },
     { voters: [], outgoing: [1], acked: { 1: 4 }, expected: 4 },
   ];
-  it.each(rows)("is $expected for voters $voters, outgoing voters $outgoing, acks $acked", (row) => {
-    expect(committedIndex(row.voters, row.outgoing, ackedOf(row.acked))).toBe(row.expected);
-  });
+  it.each(rows)(
+    "is $expected for voters $voters, outgoing voters $outgoing, acks $acked",
+    (row) => {
+      expect(committedIndex(row.voters, row.outgoing, ackedOf(row.acked))).toBe(row.expected);
+    },
+  );
 
   it("agrees with a naive implementation for random voters and acknowledgements", () => {
     const members = fc.uniqueArray(fc.integer({ min: 1, max: 12 }), { maxLength: 9 });
@@ -70,10 +73,13 @@ describe("voteResult", () => {
     { voters: [1, 2, 3], outgoing: [4], votes: { 1: true, 2: true, 4: false }, expected: "lost" },
     { voters: [1, 2, 3], outgoing: [4], votes: { 1: true, 2: true, 4: true }, expected: "won" },
   ];
-  it.each(rows)("is $expected for voters $voters, outgoing voters $outgoing, votes $votes", (row) => {
-    const voteOf = (member: number): boolean | undefined => row.votes[member];
-    expect(voteResult(row.voters, row.outgoing, voteOf)).toBe(row.expected);
-  });
+  it.each(rows)(
+    "is $expected for voters $voters, outgoing voters $outgoing, votes $votes",
+    (row) => {
+      const voteOf = (member: number): boolean | undefined => row.votes[member];
+      expect(voteResult(row.voters, row.outgoing, voteOf)).toBe(row.expected);
+    },
+  );
 
   it("agrees with committedIndex for random voters and votes", () => {
     const members = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 7 });

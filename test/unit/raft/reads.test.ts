@@ -180,10 +180,28 @@ describe("a read at a non-leader", () => {
   it.each([
     { what: "one of 2 voters", options: { voters: [1, 2] }, from: 2, atOnce: true, needs: "no" },
     { what: "one of 3 voters", options: {}, from: 3, atOnce: true, needs: "no" },
-    { what: "one of 4 voters", options: { voters: [1, 2, 3, 4] }, from: 2, atOnce: false, needs: "a" },
-    { what: "one of 5 voters", options: { voters: [1, 2, 3, 4, 5] }, from: 2, atOnce: false, needs: "a" },
+    {
+      what: "one of 4 voters",
+      options: { voters: [1, 2, 3, 4] },
+      from: 2,
+      atOnce: false,
+      needs: "a",
+    },
+    {
+      what: "one of 5 voters",
+      options: { voters: [1, 2, 3, 4, 5] },
+      from: 2,
+      atOnce: false,
+      needs: "a",
+    },
     { what: "a learner", options: { learners: [4] }, from: 4, atOnce: false, needs: "a" },
-    { what: "the learner of a sole voter", options: { voters: [1], learners: [2] }, from: 2, atOnce: true, needs: "no" },
+    {
+      what: "the learner of a sole voter",
+      options: { voters: [1], learners: [2] },
+      from: 2,
+      atOnce: true,
+      needs: "no",
+    },
     { what: "a removed member", options: {}, from: 9, atOnce: false, needs: "a" },
     {
       what: "a voter in a joint configuration",

@@ -215,8 +215,16 @@ describe("a follower that receives an append (5.3)", () => {
     { does: "accepts a matching", prev: [0, 0], answer: { logIndex: 1, reject: false } },
     { does: "accepts a matching", prev: [1, 1], answer: { logIndex: 1, reject: false } },
     { does: "accepts a matching", prev: [2, 2], answer: { logIndex: 2, reject: false } },
-    { does: "rejects a conflicting", prev: [2, 1], answer: { logIndex: 2, reject: true, hintLogIndex: 1, hintTerm: 1 } },
-    { does: "rejects a missing", prev: [3, 3], answer: { logIndex: 3, reject: true, hintLogIndex: 2, hintTerm: 2 } },
+    {
+      does: "rejects a conflicting",
+      prev: [2, 1],
+      answer: { logIndex: 2, reject: true, hintLogIndex: 1, hintTerm: 1 },
+    },
+    {
+      does: "rejects a missing",
+      prev: [3, 3],
+      answer: { logIndex: 3, reject: true, hintLogIndex: 2, hintTerm: 2 },
+    },
   ] as const)("$does previous entry (index $prev.0, term $prev.1)", ({ prev, answer }) => {
     const solo = new ScriptedMember({ terms: [1, 2], term: 2, commit: 1 });
     const sent = solo.hearAppend(2, { term: 3, prev });
@@ -231,14 +239,17 @@ describe("a follower that receives an append (5.3)", () => {
     { prev: [0, 0], terms: [3], after: [3], written: [3] },
     { prev: [1, 1], terms: [2], after: [1, 2], written: [] },
     { prev: [0, 0], terms: [1, 2, 2], after: [1, 2, 2], written: [2] },
-  ] as const)("turns log terms [ 1, 2 ] into $after given terms $terms after index $prev.0", ({ prev, terms, after, written }) => {
-    const solo = new ScriptedMember({ terms: [1, 2], term: 2 });
-    const from = solo.readys.length;
-    solo.hearAppend(2, { term: 4, prev, terms });
-    expect(solo.terms).toEqual(after);
-    const entries = solo.readys.slice(from).flatMap((ready) => ready.entries);
-    expect(entries.map(({ term }) => term)).toEqual(written);
-  });
+  ] as const)(
+    "turns log terms [ 1, 2 ] into $after given terms $terms after index $prev.0",
+    ({ prev, terms, after, written }) => {
+      const solo = new ScriptedMember({ terms: [1, 2], term: 2 });
+      const from = solo.readys.length;
+      solo.hearAppend(2, { term: 4, prev, terms });
+      expect(solo.terms).toEqual(after);
+      const entries = solo.readys.slice(from).flatMap((ready) => ready.entries);
+      expect(entries.map(({ term }) => term)).toEqual(written);
+    },
+  );
 
   it.each([
     { prev: [0, 0], terms: [1], commit: 1, expected: 1 },
@@ -246,12 +257,15 @@ describe("a follower that receives an append (5.3)", () => {
     { prev: [0, 0], terms: [1, 1], commit: 1, expected: 1 },
     { prev: [0, 0], terms: [1, 1], commit: 9, expected: 2 },
     { prev: [0, 0], terms: [], commit: 3, expected: 0 },
-  ] as const)("commits up to $expected given leader commit $commit and entry terms $terms", (row) => {
-    const solo = new ScriptedMember({ term: 1 });
-    solo.hearAppend(2, row);
-    expect(solo.view.commit).toBe(row.expected);
-    expect(solo.applied.length).toBe(row.expected);
-  });
+  ] as const)(
+    "commits up to $expected given leader commit $commit and entry terms $terms",
+    (row) => {
+      const solo = new ScriptedMember({ term: 1 });
+      solo.hearAppend(2, row);
+      expect(solo.view.commit).toBe(row.expected);
+      expect(solo.applied.length).toBe(row.expected);
+    },
+  );
 
   it("commits no more than the append has shown to match, however long its own log is", () => {
     const solo = new ScriptedMember({ terms: [1, 1, 1], term: 1 });

@@ -33,7 +33,10 @@ describe("the model checker for moves between Raft and Kubernetes", () => {
     expect(explore(start).violation?.text).toBe("no side ever accepts writes");
   });
 
-  it.each(searchMutants.map((mutant) => [mutant.name, mutant] as const))("can apply the mutation '%s' to the source", (_, mutant) => {
-    expect(mutate(mutant, sourceOf(mutant))).not.toHaveProperty("problem");
-  });
+  it.each(searchMutants.map((mutant) => [mutant.name, mutant] as const))(
+    "can apply the mutation '%s' to the source",
+    (_, mutant) => {
+      expect(mutate(mutant, sourceOf(mutant))).not.toHaveProperty("problem");
+    },
+  );
 });

@@ -93,8 +93,18 @@ describe("the simulator's checker of moves", () => {
 
   it.each<[string, string, Sent[], string | undefined]>([
     ["rejects", "a cancelled move", [move, cancel], "cancellation is final"],
-    ["rejects", "a cancellation and a rejected move", [cancel, ["move", "rejected"]], "cancellation is final"],
-    ["rejects", "a timed-out move and a cancellation", [["move", "unknown"], cancel], "cancellation is final"],
+    [
+      "rejects",
+      "a cancellation and a rejected move",
+      [cancel, ["move", "rejected"]],
+      "cancellation is final",
+    ],
+    [
+      "rejects",
+      "a timed-out move and a cancellation",
+      [["move", "unknown"], cancel],
+      "cancellation is final",
+    ],
     ["accepts", "a cancellation and a new move", [cancel, move], undefined],
     ["accepts", "a cancellation with an unknown outcome", [move, ["cancel", "unknown"]], undefined],
   ])("%s a write in Kubernetes mode after %s", async (_verb, _when, commands, checker) => {

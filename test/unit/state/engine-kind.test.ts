@@ -48,13 +48,10 @@ describe("node.register with a storage engine kind", () => {
     ["is empty", ""],
     ["is too long", "x".repeat(1_000)],
     ["contains a newline", "a\nb"],
-  ])(
-    "is rejected if the kind %s",
-    (_, engineKind) => {
-      const { message } = mixed().rejects(nodeRegister("e3", { engineKind }), "invalid_argument");
-      expect(message).toContain("engine_kind");
-    },
-  );
+  ])("is rejected if the kind %s", (_, engineKind) => {
+    const { message } = mixed().rejects(nodeRegister("e3", { engineKind }), "invalid_argument");
+    expect(message).toContain("engine_kind");
+  });
 
   it("unassigns the node's copies if its engine kind has changed", () => {
     const cluster = mixed();

@@ -67,9 +67,23 @@ const covered = { terms: [1, 1, 1, 1], lost: 1, last: [4, 1] };
 
 describe("salvage of a log with a damaged batch", () => {
   const cases: readonly Damaged[] = [
-    { ...covered, when: "keeps later entries if the state is beyond the damaged batch", base: [3, 1] },
-    { ...covered, when: "keeps later entries if the state ends at the damaged batch", base: [2, 1] },
-    { ...covered, when: "drops later entries if the state ends before the damaged batch", base: [0, 0], last: [1, 1], leftOut: [4, 1] },
+    {
+      ...covered,
+      when: "keeps later entries if the state is beyond the damaged batch",
+      base: [3, 1],
+    },
+    {
+      ...covered,
+      when: "keeps later entries if the state ends at the damaged batch",
+      base: [2, 1],
+    },
+    {
+      ...covered,
+      when: "drops later entries if the state ends before the damaged batch",
+      base: [0, 0],
+      last: [1, 1],
+      leftOut: [4, 1],
+    },
     {
       when: "drops later entries if a new term begins after the damage",
       terms: [1, 1, 2, 2],
@@ -86,7 +100,13 @@ describe("salvage of a log with a damaged batch", () => {
       last: [2, 2],
       leftOut: [4, 3],
     },
-    { ...covered, when: "drops later entries if their term is older than that of the state", base: [3, 2], last: [3, 2], leftOut: [4, 1] },
+    {
+      ...covered,
+      when: "drops later entries if their term is older than that of the state",
+      base: [3, 2],
+      last: [3, 2],
+      leftOut: [4, 1],
+    },
   ];
   const rows = cases.map((one) => [one.when, one] as const);
   it.each(rows)("%s", (_, { terms, lost, base, last, leftOut }) => {
@@ -239,19 +259,22 @@ describe("salvage of a log that is followed by stale entries", () => {
     { older: [1, 1, 1, 1, 1], present: [1, 1], last: [5, 1] },
     { older: [1, 1, 1, 1, 1], present: [1, 2], last: [2, 2], leftOut: [5, 1] },
     { older: [1, 1, 1, 3, 3], present: [1, 2], last: [2, 2], leftOut: [5, 3] },
-  ])("ends at position $last.0 for log terms $present and stale terms $older", ({ older, present, last, leftOut }) => {
-    const disk = writtenDisk(logOf(...present));
-    const [path = ""] = segmentPaths(disk);
-    const stale = writtenDisk(logOf(...older)).bytesOf(path);
-    const end = sector * (present.length + 1);
-    disk.damage(path, (bytes) => {
-      bytes.set(stale.subarray(end), end);
-      return bytes;
-    });
-    const found = salvaged(disk, nothing);
-    expect(found.last).toEqual(markerOf(last));
-    expect(found.leftOut).toEqual(leftOut && markerOf(leftOut));
-  });
+  ])(
+    "ends at position $last.0 for log terms $present and stale terms $older",
+    ({ older, present, last, leftOut }) => {
+      const disk = writtenDisk(logOf(...present));
+      const [path = ""] = segmentPaths(disk);
+      const stale = writtenDisk(logOf(...older)).bytesOf(path);
+      const end = sector * (present.length + 1);
+      disk.damage(path, (bytes) => {
+        bytes.set(stale.subarray(end), end);
+        return bytes;
+      });
+      const found = salvaged(disk, nothing);
+      expect(found.last).toEqual(markerOf(last));
+      expect(found.leftOut).toEqual(leftOut && markerOf(leftOut));
+    },
+  );
 });
 
 describe("salvage of a log from a newer release", () => {

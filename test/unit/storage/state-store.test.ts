@@ -397,33 +397,38 @@ describe("a state store change that is written in parts", () => {
     await reopened.close();
   });
 
-  it.each([0, 1, 2, 3, 4])("is never read half-applied if writing stops after %i parts", async (count) => {
-    const directory = join(scratchDirectory(), "state");
-    const before = manyItems(4);
-    await (await filled(directory, before)).close();
-    let leftCount = count;
-    const store = await openStateStore({
-      ...{ disk, directory, bootId: "boot-1", partLength: 1 },
-      openKeyValue: async (...args) => {
-        const level = await openLevel(...args);
-        const write = level.write.bind(level);
-        level.write = (...batch) => {
-          leftCount -= 1;
-          return leftCount < 0 ? Promise.reject(new Error("stopped")) : write(...batch);
-        };
-        return level;
-      },
-    });
-    await loadItems(store, hashItems);
-    const after = manyItems(4, 90);
-    const puts = new Map([...after].map(([key, value]) => [key, () => value]));
-    const change = { puts, deletes: [], applied: appliedAt(6, after) };
-    await store.write(change, { sync: false }).catch(() => undefined);
-    leftCount = Infinity;
-    await store.close();
-    const reopened = await open(directory);
-    const expected = [{ items: before }, undefined, undefined, undefined, { items: after }][count];
-    expect(await loadItems(reopened, hashItems)).toMatchObject(expected ?? { kind: "rebuild" });
-    await reopened.close();
-  });
+  it.each([0, 1, 2, 3, 4])(
+    "is never read half-applied if writing stops after %i parts",
+    async (count) => {
+      const directory = join(scratchDirectory(), "state");
+      const before = manyItems(4);
+      await (await filled(directory, before)).close();
+      let leftCount = count;
+      const store = await openStateStore({
+        ...{ disk, directory, bootId: "boot-1", partLength: 1 },
+        openKeyValue: async (...args) => {
+          const level = await openLevel(...args);
+          const write = level.write.bind(level);
+          level.write = (...batch) => {
+            leftCount -= 1;
+            return leftCount < 0 ? Promise.reject(new Error("stopped")) : write(...batch);
+          };
+          return level;
+        },
+      });
+      await loadItems(store, hashItems);
+      const after = manyItems(4, 90);
+      const puts = new Map([...after].map(([key, value]) => [key, () => value]));
+      const change = { puts, deletes: [], applied: appliedAt(6, after) };
+      await store.write(change, { sync: false }).catch(() => undefined);
+      leftCount = Infinity;
+      await store.close();
+      const reopened = await open(directory);
+      const expected = [{ items: before }, undefined, undefined, undefined, { items: after }][
+        count
+      ];
+      expect(await loadItems(reopened, hashItems)).toMatchObject(expected ?? { kind: "rebuild" });
+      await reopened.close();
+    },
+  );
 });

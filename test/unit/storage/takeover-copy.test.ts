@@ -9,13 +9,16 @@ const paths = dataPaths("/data");
 const parts = [paths.wal, paths.snapshots, paths.state];
 
 describe("setting aside the unfinished data copy of a takeover", () => {
-  it.each([0, 1, 2, 3, 4, 5, 6, 7])("leaves no cluster data (empty-folder combination %i)", (mask) => {
-    const disk = new MemoryDisk();
-    for (const [at, part] of parts.entries()) {
-      disk.makeDirectory(part);
-      if ((mask & (1 << at)) === 0) disk.plant(`${part}/file`, new Uint8Array(1));
-    }
-    setAsideTakeoverCopy(disk, paths.directory, 0);
-    expect(readBootstrapRecord(disk, paths.directory)).toBeUndefined();
-  });
+  it.each([0, 1, 2, 3, 4, 5, 6, 7])(
+    "leaves no cluster data (empty-folder combination %i)",
+    (mask) => {
+      const disk = new MemoryDisk();
+      for (const [at, part] of parts.entries()) {
+        disk.makeDirectory(part);
+        if ((mask & (1 << at)) === 0) disk.plant(`${part}/file`, new Uint8Array(1));
+      }
+      setAsideTakeoverCopy(disk, paths.directory, 0);
+      expect(readBootstrapRecord(disk, paths.directory)).toBeUndefined();
+    },
+  );
 });

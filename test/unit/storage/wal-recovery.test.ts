@@ -169,7 +169,12 @@ describe("recovery of a log that was closed", () => {
 describe("recovery after a crash within a multi-record append", () => {
   it.each([
     { name: "extends the log", first: 3, commit: 9, expected: [4, 6, 8, 9, 9] },
-    { name: "overwrites an old leader's entries", first: 2, commit: 6, expected: [3, 5, 6, 6, 6, 6] },
+    {
+      name: "overwrites an old leader's entries",
+      first: 2,
+      commit: 6,
+      expected: [3, 5, 6, 6, 6, 6],
+    },
     { name: "commits nothing new", first: 3, commit: 2, expected: [2, 2, 2, 2, 2] },
     { name: "follows a snapshot", first: 41, snapshot: 40, commit: 44, expected: [42, 44, 44] },
   ])(

@@ -284,20 +284,23 @@ describe("backup restore", () => {
     );
   });
 
-  it.each([false, true])("can be repeated after any failed write (--new-uuid: %s)", async (isCopy) => {
-    const { disk: saved } = await create(emptyFolder(), path, backupOf(stateOf("c1", 1), 1_000));
-    const whole = saved.restart();
-    const before = whole.mutations;
-    await restore(whole, { isCopy });
-    expect(whole.mutations).toBeGreaterThan(before);
-    for (let mutation = before + 1; mutation <= whole.mutations; mutation += 1) {
-      const disk = saved.restart();
-      disk.failure = { mutation, code: "ENOSPC" };
-      await expect(restore(disk, { isCopy })).rejects.toMatchObject({ exit: exitCode.temporary });
-      await restore(disk, { isCopy });
-      expect(disk.list("/data")).toEqual(whole.list("/data"));
-    }
-  });
+  it.each([false, true])(
+    "can be repeated after any failed write (--new-uuid: %s)",
+    async (isCopy) => {
+      const { disk: saved } = await create(emptyFolder(), path, backupOf(stateOf("c1", 1), 1_000));
+      const whole = saved.restart();
+      const before = whole.mutations;
+      await restore(whole, { isCopy });
+      expect(whole.mutations).toBeGreaterThan(before);
+      for (let mutation = before + 1; mutation <= whole.mutations; mutation += 1) {
+        const disk = saved.restart();
+        disk.failure = { mutation, code: "ENOSPC" };
+        await expect(restore(disk, { isCopy })).rejects.toMatchObject({ exit: exitCode.temporary });
+        await restore(disk, { isCopy });
+        expect(disk.list("/data")).toEqual(whole.list("/data"));
+      }
+    },
+  );
 });
 
 describe("state export", () => {

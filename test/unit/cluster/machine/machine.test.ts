@@ -205,7 +205,10 @@ describe("the state machine", () => {
     ["a new member that has no node ID", membershipEntry(1, "addLearner", 4, { origin: "o" })],
     ["metadata in a newer format", membershipEntry(1, "update", 1, { version: 3, origin: "o" })],
     ["metadata that has an invalid origin", membershipEntry(1, "update", 1, { origin: 7 })],
-    ["an incomplete member update", membershipEntry(1, "update", 1, { set: { memberId: 1 }, origin: "o" })],
+    [
+      "an incomplete member update",
+      membershipEntry(1, "update", 1, { set: { memberId: 1 }, origin: "o" }),
+    ],
     ["metadata that is not JSON", membershipEntry(1, "update", 1, "{")],
     ["the removal of the last voter", membershipEntry(1, "remove", 1, { origin: "" })],
   ])("exits with status 79, state unchanged, on a membership entry with %s", (_, change) => {
@@ -237,7 +240,10 @@ describe("the state machine", () => {
 
   it.each<[string, Uint8Array]>([
     ["an entry without an envelope", new Uint8Array([1, 2, 3])],
-    ["an entry in a newer format", Uint8Array.from(command(indexCreate("b")), (b, at) => (at === 0 ? 9 : b))],
+    [
+      "an entry in a newer format",
+      Uint8Array.from(command(indexCreate("b")), (b, at) => (at === 0 ? 9 : b)),
+    ],
     [
       "an unknown kind of entry",
       Uint8Array.from(command(indexCreate("b")), (b, at) => (at === 1 ? 9 : b)),

@@ -122,8 +122,14 @@ describe("the size limit of the history", () => {
 
   const long = (n: number): string => String(n).padEnd(500_000, "x");
   it.each<[string, (n: number) => Command]>([
-    ["cluster settings", (n) => ({ kind: "cluster.settings", changes: { "cluster.metadata.a": long(n) } })],
-    ["index settings", (n) => ({ kind: "index.settings", name: "a", patch: { custom: { "index.a": long(n) } } })],
+    [
+      "cluster settings",
+      (n) => ({ kind: "cluster.settings", changes: { "cluster.metadata.a": long(n) } }),
+    ],
+    [
+      "index settings",
+      (n) => ({ kind: "index.settings", name: "a", patch: { custom: { "index.a": long(n) } } }),
+    ],
     ["aliases", (n) => indexAliases(aliasAdd("a", "x", { indexRouting: String(n) }))],
   ])(
     "counts the size of the old values when %s change",

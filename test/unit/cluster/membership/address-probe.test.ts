@@ -59,17 +59,14 @@ describe("the member at an address", () => {
     ["fails", "fails"],
     ["times out", "silent"],
     ["returns no address", []],
-  ] as const)(
-    "is probed at the last resolved address if the name lookup %s",
-    async (_, reply) => {
-      const one = scene(["10.0.0.2"]);
-      await one.ask("master-2:9300");
-      one.reply = reply;
-      const asked = one.ask("master-2:9300");
-      one.clock.advanceSync(nameLookupPatienceMs);
-      expect(await asked).toEqual(["10.0.0.2:9300"]);
-    },
-  );
+  ] as const)("is probed at the last resolved address if the name lookup %s", async (_, reply) => {
+    const one = scene(["10.0.0.2"]);
+    await one.ask("master-2:9300");
+    one.reply = reply;
+    const asked = one.ask("master-2:9300");
+    one.clock.advanceSync(nameLookupPatienceMs);
+    expect(await asked).toEqual(["10.0.0.2:9300"]);
+  });
 
   it("is unknown while the name server hangs, and no second lookup starts", async () => {
     const one = scene("silent");

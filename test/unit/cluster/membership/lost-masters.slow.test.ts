@@ -172,31 +172,34 @@ describe("a master with an erased disk", () => {
     await members.agreement();
   });
 
-  it.each(["is stopped", "has rejoined"])("is listed as a waiting master until it %s", async (end) => {
-    const members = await formed();
-    await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "20s" } });
-    const leader = await members.leader();
-    const [lost = 0, follower = 0] = members.others(leader);
-    const listedAt = (at: number): Promise<MembersView> =>
-      members.settle(members.admin(at).members(call));
-    const nodeId = `m${String(lost + 1)}`;
-    await members.stop(lost);
-    const stoppedMs = members.clock.wallMs();
-    await reinstall(lost);
-    await members.pass(6000);
-    const { waitingMasters = [] } = await listedAt(leader);
-    expect(waitingMasters).toMatchObject([{ nodeId }]);
-    expect(Math.abs((waitingMasters[0]?.untilMs ?? 0) - stoppedMs - 20_000)).toBeLessThan(4000);
-    expect((await listedAt(follower)).automaticChanges).toEqual([
-      expect.stringMatching(`^${nodeId} has an empty disk and replaces .* at .*stop ${nodeId}.$`),
-    ]);
-    if (end === "is stopped") await members.stop(lost);
-    else await members.settle(members.joined(lost));
-    await members.pass(end === "is stopped" ? 11_000 : 2000);
-    const after = await listedAt(leader);
-    expect(after.waitingMasters).toBeUndefined();
-    expect(after.automaticChanges?.join()).not.toContain("If the disk is only unmounted");
-  });
+  it.each(["is stopped", "has rejoined"])(
+    "is listed as a waiting master until it %s",
+    async (end) => {
+      const members = await formed();
+      await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "20s" } });
+      const leader = await members.leader();
+      const [lost = 0, follower = 0] = members.others(leader);
+      const listedAt = (at: number): Promise<MembersView> =>
+        members.settle(members.admin(at).members(call));
+      const nodeId = `m${String(lost + 1)}`;
+      await members.stop(lost);
+      const stoppedMs = members.clock.wallMs();
+      await reinstall(lost);
+      await members.pass(6000);
+      const { waitingMasters = [] } = await listedAt(leader);
+      expect(waitingMasters).toMatchObject([{ nodeId }]);
+      expect(Math.abs((waitingMasters[0]?.untilMs ?? 0) - stoppedMs - 20_000)).toBeLessThan(4000);
+      expect((await listedAt(follower)).automaticChanges).toEqual([
+        expect.stringMatching(`^${nodeId} has an empty disk and replaces .* at .*stop ${nodeId}.$`),
+      ]);
+      if (end === "is stopped") await members.stop(lost);
+      else await members.settle(members.joined(lost));
+      await members.pass(end === "is stopped" ? 11_000 : 2000);
+      const after = await listedAt(leader);
+      expect(after.waitingMasters).toBeUndefined();
+      expect(after.automaticChanges?.join()).not.toContain("If the disk is only unmounted");
+    },
+  );
 
   it("is replaced at once by an operator, without --join", async () => {
     const members = await formed();

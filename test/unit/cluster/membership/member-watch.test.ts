@@ -35,7 +35,11 @@ function steadyAt(
 describe("promotion of a learner", () => {
   it.each<[string, (check: number) => State, number]>([
     ["is allowed after the minimum number of checks if it keeps up", () => ({}), steadyChecksMin],
-    ["is allowed if its lag is exactly at the limit", () => ({ lagEntriesCount: promoteLagEntriesMax }), 6],
+    [
+      "is allowed if its lag is exactly at the limit",
+      () => ({ lagEntriesCount: promoteLagEntriesMax }),
+      6,
+    ],
     ["is not allowed if it is too far behind", () => behind, -1],
     ["is not allowed if it does not respond", () => silent, -1],
     ["is delayed if it falls behind once", (check) => (check === 3 ? behind : {}), 9],

@@ -105,7 +105,13 @@ describe("a joining master", () => {
   const removedFourth = { ...three, directory: { ...three.directory, removed: [4] } };
   const elsewhere = { clusterUuid: "d", members: [] };
   it.each<[string, PlanView, PeerProbeResponse, string, string]>([
-    ["it is already a member", three, newcomer(2), "h2:1", "invalid_argument: m2 at h2:1 is already a member"],
+    [
+      "it is already a member",
+      three,
+      newcomer(2),
+      "h2:1",
+      "invalid_argument: m2 at h2:1 is already a member",
+    ],
     [
       "its ID was removed",
       removedFourth,
@@ -141,7 +147,13 @@ describe("a joining master", () => {
       "h10:1",
       "already has 9 members",
     ],
-    ["a member has the same address", three, newcomer(4), "h3:1", "m3 already has the address h3:1"],
+    [
+      "a member has the same address",
+      three,
+      newcomer(4),
+      "h3:1",
+      "m3 already has the address h3:1",
+    ],
     [
       "it does not support the feature version of an upgrade in progress",
       { ...three, featureVersion: 8, requiredVersion: 9 },
@@ -262,9 +274,21 @@ describe("a member that returns under a new id", () => {
   });
 
   it.each<[string, PlanView, PeerProbeResponse, Partial<typeof request>, string]>([
-    ["it has a different address", three, back, { peerAddress: "h9:1" }, "m3 is at h3:1, not at h9:1"],
+    [
+      "it has a different address",
+      three,
+      back,
+      { peerAddress: "h9:1" },
+      "m3 is at h3:1, not at h9:1",
+    ],
     ["its old ID is unknown", three, back, { memberId: 9 }, "node_not_found"],
-    ["another ID answers at its address", three, newcomer(6), {}, "the member at h3:1 has ID 6, not 7"],
+    [
+      "another ID answers at its address",
+      three,
+      newcomer(6),
+      {},
+      "the member at h3:1 has ID 6, not 7",
+    ],
     [
       "its new ID was removed earlier",
       { ...three, directory: { ...three.directory, removed: [7] } },
@@ -272,7 +296,13 @@ describe("a member that returns under a new id", () => {
       {},
       "was removed",
     ],
-    ["another master is already replacing it", replacing, back, {}, "m4 at h4:1 already replaces m3"],
+    [
+      "another master is already replacing it",
+      replacing,
+      back,
+      {},
+      "m4 at h4:1 already replaces m3",
+    ],
   ])("is refused if %s", (...row) => {
     const [, view, answer, more, text] = row;
     expect(refusal(planRejoin(view, answer, { ...request, ...more }, false))).toContain(text);
@@ -296,7 +326,12 @@ describe("planning a promotion or removal", () => {
     ["a voter", 2, near, "wrong_state: m2 is already a voter"],
     ["an unknown member", 9, near, "node_not_found: there is no member 9"],
     ["an unreachable learner", 4, { ...near, isReachable: false }, "it is not reachable"],
-    ["a learner that is too far behind", 4, { ...near, lagEntriesCount: 1001 }, "it is 1001 entries behind, at most 1000 are allowed"],
+    [
+      "a learner that is too far behind",
+      4,
+      { ...near, lagEntriesCount: 1001 },
+      "it is 1001 entries behind, at most 1000 are allowed",
+    ],
   ])("refuses to promote %s", (_, memberId, progress, text) => {
     expect(refusal(planPromote(learnerOnly, memberId, progress, 1000))).toContain(text);
   });
@@ -336,7 +371,13 @@ function fail(): never {
 describe("the quorum check of a membership change", () => {
   const successor = replacing.directory.members.at(-1) ?? fail();
   it.each<[string, PlanView, Plan, number[], string | undefined]>([
-    ["allows a removal if all voters are reachable", three, planRemove(three, 3), [1, 2, 3], undefined],
+    [
+      "allows a removal if all voters are reachable",
+      three,
+      planRemove(three, 3),
+      [1, 2, 3],
+      undefined,
+    ],
     [
       "refuses a removal that leaves 1 of 2 voters reachable",
       three,
@@ -365,8 +406,20 @@ describe("the quorum check of a membership change", () => {
       [1, 4],
       "replacing m3 by m4 requires the current voters m1, m2, m3: 2 of 3 are required, only m1 is reachable",
     ],
-    ["allows adding a learner without a reachable quorum", three, planAdd(three, newcomer(4), addFourth), [1], undefined],
-    ["allows removing a learner without a reachable quorum", withFourth, planRemove(withFourth, 4), [1], undefined],
+    [
+      "allows adding a learner without a reachable quorum",
+      three,
+      planAdd(three, newcomer(4), addFourth),
+      [1],
+      undefined,
+    ],
+    [
+      "allows removing a learner without a reachable quorum",
+      withFourth,
+      planRemove(withFourth, 4),
+      [1],
+      undefined,
+    ],
   ])("%s", (...row) => {
     const [, { directory }, plan, reachable, problem] = row;
     if (plan.kind !== "change") throw new Error("it is a change");
@@ -409,11 +462,35 @@ describe("checking the member list after a lost response", () => {
   it.each([
     ["add is done if the new member is listed", { ...addFourth }, there, true, 4],
     ["add is not done if the new member is missing", { ...addFourth }, described(), false, 0],
-    ["add is not done if the member at the address was listed before", { ...addFourth, peerAddress: "h1:1" }, first, false, 0],
-    ["replace is done if a successor is recorded", { ...replaceThird, memberId: 2 }, there, true, 4],
+    [
+      "add is not done if the member at the address was listed before",
+      { ...addFourth, peerAddress: "h1:1" },
+      first,
+      false,
+      0,
+    ],
+    [
+      "replace is done if a successor is recorded",
+      { ...replaceThird, memberId: 2 },
+      there,
+      true,
+      4,
+    ],
     ["replace is done if the old member is already removed", { ...replaceThird }, there, true, 4],
-    ["replace is not done if the new member replaces a different member", { ...replaceThird, memberId: 5 }, there, false, 4],
-    ["replace is not done if the member at the address was listed before", { ...replaceThird, peerAddress: "h1:1" }, first, false, 0],
+    [
+      "replace is not done if the new member replaces a different member",
+      { ...replaceThird, memberId: 5 },
+      there,
+      false,
+      4,
+    ],
+    [
+      "replace is not done if the member at the address was listed before",
+      { ...replaceThird, peerAddress: "h1:1" },
+      first,
+      false,
+      0,
+    ],
     [
       "replace is done if a successor is recorded at the same address",
       { ...replaceThird, memberId: 7, peerAddress: "h7:1" },
@@ -421,16 +498,76 @@ describe("checking the member list after a lost response", () => {
       true,
       4,
     ],
-    ["remove is done if the ID is listed as removed", { kind: "remove", memberId: 3 } as const, there, true, 3],
-    ["remove is not done if the member is still listed", { kind: "remove", memberId: 4 } as const, there, false, 4],
-    ["promote is done if the member is a voter", { kind: "promote", memberId: 4 } as const, there, true, 4],
-    ["promote is done if the learner is marked for promotion", { kind: "promote", memberId: 4 } as const, wished, true, 4],
-    ["promote is not done if the learner is not marked", { kind: "promote", memberId: 4 } as const, learner, false, 4],
-    ["promote is not done if the member is still a spare", { kind: "promote", memberId: 4 } as const, formerVoter, false, 4],
-    ["transfer is done if the target is the leader", { kind: "transfer", memberId: 4 } as const, there, true, 4],
-    ["transfer is not done if a different member is the leader", { kind: "transfer", memberId: 2 } as const, there, false, 4],
-    ["transfer without a target is done if the leader has changed", { kind: "transfer", memberId: 0 } as const, there, true, 4],
-    ["transfer without a target is not done if there is no leader", { kind: "transfer", memberId: 0 } as const, learner, false, 0],
+    [
+      "remove is done if the ID is listed as removed",
+      { kind: "remove", memberId: 3 } as const,
+      there,
+      true,
+      3,
+    ],
+    [
+      "remove is not done if the member is still listed",
+      { kind: "remove", memberId: 4 } as const,
+      there,
+      false,
+      4,
+    ],
+    [
+      "promote is done if the member is a voter",
+      { kind: "promote", memberId: 4 } as const,
+      there,
+      true,
+      4,
+    ],
+    [
+      "promote is done if the learner is marked for promotion",
+      { kind: "promote", memberId: 4 } as const,
+      wished,
+      true,
+      4,
+    ],
+    [
+      "promote is not done if the learner is not marked",
+      { kind: "promote", memberId: 4 } as const,
+      learner,
+      false,
+      4,
+    ],
+    [
+      "promote is not done if the member is still a spare",
+      { kind: "promote", memberId: 4 } as const,
+      formerVoter,
+      false,
+      4,
+    ],
+    [
+      "transfer is done if the target is the leader",
+      { kind: "transfer", memberId: 4 } as const,
+      there,
+      true,
+      4,
+    ],
+    [
+      "transfer is not done if a different member is the leader",
+      { kind: "transfer", memberId: 2 } as const,
+      there,
+      false,
+      4,
+    ],
+    [
+      "transfer without a target is done if the leader has changed",
+      { kind: "transfer", memberId: 0 } as const,
+      there,
+      true,
+      4,
+    ],
+    [
+      "transfer without a target is not done if there is no leader",
+      { kind: "transfer", memberId: 0 } as const,
+      learner,
+      false,
+      0,
+    ],
   ])("finds that %s", (...row) => {
     const [, request, view, reached, subject] = row;
     const asked = { firstLeader: 1, before: new Set([1, 2, 3, 7]) };

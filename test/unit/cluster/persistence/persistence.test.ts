@@ -114,12 +114,15 @@ describe("snapshots", () => {
   it.each([
     { bytes: 100, compactedTo: 5 },
     { bytes: 2 ** 20, compactedTo: 13 },
-  ])("compact the log to $compactedTo if entries have $bytes bytes", async ({ bytes, compactedTo }) => {
-    const scene = new PersistingMember(15);
-    await scene.applyTen(bytes);
-    await scene.applyTen(bytes);
-    expect(scene.compactedTo.at(-1)).toBe(compactedTo);
-  });
+  ])(
+    "compact the log to $compactedTo if entries have $bytes bytes",
+    async ({ bytes, compactedTo }) => {
+      const scene = new PersistingMember(15);
+      await scene.applyTen(bytes);
+      await scene.applyTen(bytes);
+      expect(scene.compactedTo.at(-1)).toBe(compactedTo);
+    },
+  );
 
   it("that do not fit on the disk are retried later, and the process keeps running", async () => {
     const scene = new PersistingMember();

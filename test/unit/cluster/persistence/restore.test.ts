@@ -63,8 +63,18 @@ function restore(saved: SavedStates, recovered: RecoveredLog): RestoredMachine {
 
 describe("restoring a member's state at startup", () => {
   it.each([
-    ["starts empty if nothing is stored", states(), logOf(0, 0), { applied: 0, base: 0, entries: 0, commit: 0 }],
-    ["starts at position 0 if only the log exists", states(), logOf(0, 9), { applied: 0, base: 0, entries: 9, commit: 9 }],
+    [
+      "starts empty if nothing is stored",
+      states(),
+      logOf(0, 0),
+      { applied: 0, base: 0, entries: 0, commit: 0 },
+    ],
+    [
+      "starts at position 0 if only the log exists",
+      states(),
+      logOf(0, 9),
+      { applied: 0, base: 0, entries: 9, commit: 9 },
+    ],
     [
       "resumes from the state store if there is no snapshot",
       states(savedAt(7, 2)),

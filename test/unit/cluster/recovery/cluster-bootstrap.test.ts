@@ -93,14 +93,22 @@ describe("bootstrap of a member that is configured to join", () => {
   });
 
   it.each([
-    ["no peer responds", probes(undefined, undefined), "no member of a cluster responds at a:1, b:1"],
+    [
+      "no peer responds",
+      probes(undefined, undefined),
+      "no member of a cluster responds at a:1, b:1",
+    ],
     [
       "all peers are former members",
       probes(undefined),
       "list a current member of the cluster in peers",
     ],
     ["a peer address is a gRPC port", otherServices, "wrong ports in peers: a:1 is a gRPC port"],
-    ["the peers are also waiting for a cluster", probes(answer(2), answer(3)), "no member of a cluster responds"],
+    [
+      "the peers are also waiting for a cluster",
+      probes(answer(2), answer(3)),
+      "no member of a cluster responds",
+    ],
     [
       "it was not added",
       probes(answer(7, { bootstrapRecord, members: [other] }), undefined),
@@ -426,7 +434,11 @@ describe("bootstrap after probing the peers", () => {
       probes(answer(1), answer(2, { nodeId: "m3" }), answer(3)),
       "both have node id m3",
     ],
-    ["peers does not include this member", probes(answer(4), answer(2), answer(3)), "add its own address"],
+    [
+      "peers does not include this member",
+      probes(answer(4), answer(2), answer(3)),
+      "add its own address",
+    ],
   ])("fails if %s", (_, probed, words) => {
     const step = decideBootstrap(probed, self);
     expect(step.kind === "refuse" && step.text).toContain(words);

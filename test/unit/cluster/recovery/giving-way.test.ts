@@ -116,31 +116,34 @@ describe("an empty single-member cluster", () => {
 });
 
 describe("a single-member cluster with data", () => {
-  it.each(["is probed by founders", "is started with peers"])("is kept if its member %s", async (how) => {
-    const members = prepared();
-    const id = await foundsAlone(members, 0);
-    await write(members, "kept");
-    if (how === "is started with peers") {
-      await members.stop(0);
-      await members.restart(0);
-    }
-    for (const at of [1, 2]) await members.restart(at);
-    await members.until("the others are told how to become members", () =>
-      [1, 2].every((at) => {
-        const why = members.member(at).waitsBecause ?? "";
-        const command = `\`quidditch-admin member add ${members.addressOf(at)}\``;
-        return why.includes("m1 at 10.0.0.1:9300") && why.includes(command);
-      }),
-    );
-    for (const at of [1, 2]) {
-      const add = { kind: "add", peerAddress: members.addressOf(at), suffrage: "voter" } as const;
-      await members.settle(members.admin(0).administer(add, { budgetMs: 20_000 }));
-      await members.settle(members.joined(at));
-    }
-    await areOne(members, []);
-    expect(members.idOf(0)).toBe(id);
-    expect(members.plane(2).local().state.indices.has("kept")).toBe(true);
-  });
+  it.each(["is probed by founders", "is started with peers"])(
+    "is kept if its member %s",
+    async (how) => {
+      const members = prepared();
+      const id = await foundsAlone(members, 0);
+      await write(members, "kept");
+      if (how === "is started with peers") {
+        await members.stop(0);
+        await members.restart(0);
+      }
+      for (const at of [1, 2]) await members.restart(at);
+      await members.until("the others are told how to become members", () =>
+        [1, 2].every((at) => {
+          const why = members.member(at).waitsBecause ?? "";
+          const command = `\`quidditch-admin member add ${members.addressOf(at)}\``;
+          return why.includes("m1 at 10.0.0.1:9300") && why.includes(command);
+        }),
+      );
+      for (const at of [1, 2]) {
+        const add = { kind: "add", peerAddress: members.addressOf(at), suffrage: "voter" } as const;
+        await members.settle(members.admin(0).administer(add, { budgetMs: 20_000 }));
+        await members.settle(members.joined(at));
+      }
+      await areOne(members, []);
+      expect(members.idOf(0)).toBe(id);
+      expect(members.plane(2).local().state.indices.has("kept")).toBe(true);
+    },
+  );
 
   it("is kept even if all its content was deleted", async () => {
     const members = prepared();

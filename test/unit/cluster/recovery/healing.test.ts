@@ -69,7 +69,10 @@ describe("a member with suspect data", () => {
     ],
     ["answers with an unknown member ID", [leader, at("m3:1", { memberId: 9 })]],
     ["turns out to be this member itself", [leader, at("m1:1")]],
-    ["turns out to be the leader at another address", [leader, { ...leader, address: "master-2:1" }]],
+    [
+      "turns out to be the leader at another address",
+      [leader, { ...leader, address: "master-2:1" }],
+    ],
     ["is a learner", [at("m2:1", { leaderEpoch: 4, members: withLearner }), at("m3:1")]],
   ])("waits despite a leader if the third member %s", (_, probed) => {
     const step = decideHealing(probed, old);

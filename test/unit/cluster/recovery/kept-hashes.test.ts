@@ -9,11 +9,14 @@ import {
 it.each([
   { entryBytes: 500, reportedLogIndex: 1 },
   { entryBytes: 500_000, reportedLogIndex: 100 },
-])("after 100 entries of $entryBytes bytes, the oldest kept hash is at $reportedLogIndex", (one) => {
-  const hashes = new StateHashes(1);
-  for (let logIndex = 1; logIndex <= 100; logIndex += 1) {
-    const changesCount = weightOfChanges(one.entryBytes, [{ kind: "settings" }]);
-    hashes.onApplied(logIndex, { changesCount, read: () => "hash" });
-  }
-  expect(hashes.toReport(1).logIndex).toBe(one.reportedLogIndex);
-});
+])(
+  "after 100 entries of $entryBytes bytes, the oldest kept hash is at $reportedLogIndex",
+  (one) => {
+    const hashes = new StateHashes(1);
+    for (let logIndex = 1; logIndex <= 100; logIndex += 1) {
+      const changesCount = weightOfChanges(one.entryBytes, [{ kind: "settings" }]);
+      hashes.onApplied(logIndex, { changesCount, read: () => "hash" });
+    }
+    expect(hashes.toReport(1).logIndex).toBe(one.reportedLogIndex);
+  },
+);

@@ -17,15 +17,18 @@ function recorded(id: number, firstTerm: number, logTerm = firstTerm): Lineage {
 }
 
 describe("the first term of a revived cluster", () => {
-  it.each([0, nowMs - 1e10, nowMs, nowMs + 1e10, 9e15])("exceeds all known terms if the clock reads %i ms", (wallMs) => {
-    for (const highestKnown of [0, 5, 1e9 + 7, nowMs * 1000]) {
-      const first = firstNumberOf({ highestKnown, wallMs, random: draw() });
-      expect(Number.isSafeInteger(first + 1e15)).toBe(true);
-      expect(isOlderLineage(lineageOf(undefined, highestKnown + 1), recorded(1, first + 1))).toBe(
-        true,
-      );
-    }
-  });
+  it.each([0, nowMs - 1e10, nowMs, nowMs + 1e10, 9e15])(
+    "exceeds all known terms if the clock reads %i ms",
+    (wallMs) => {
+      for (const highestKnown of [0, 5, 1e9 + 7, nowMs * 1000]) {
+        const first = firstNumberOf({ highestKnown, wallMs, random: draw() });
+        expect(Number.isSafeInteger(first + 1e15)).toBe(true);
+        expect(isOlderLineage(lineageOf(undefined, highestKnown + 1), recorded(1, first + 1))).toBe(
+          true,
+        );
+      }
+    },
+  );
 
   it("is higher for a later revival from older data, even after a chain of revivals", () => {
     let highestKnown = 20;
@@ -53,7 +56,11 @@ describe("isOlderLineage", () => {
     ["the original cluster before a revived cluster", lineageOf(undefined, 7), recorded(5, first)],
     ["two revivals by their first term", recorded(9, first, first + 50), recorded(5, first + 1)],
     ["two revivals with the same term by their ID", recorded(5, first), recorded(9, first)],
-    ["the original cluster before a revival by an older release", lineageOf(undefined, 7), lineageOf(undefined, 1e9 + 5)],
+    [
+      "the original cluster before a revival by an older release",
+      lineageOf(undefined, 7),
+      lineageOf(undefined, 1e9 + 5),
+    ],
     [
       "a recorded revival before a later, unrecorded revival",
       recorded(5, first),

@@ -167,19 +167,22 @@ describe("a member with a suspect log tail", () => {
     { what: "tail", named: false, harm: damageTail },
     { what: "tail (with host names)", named: true, harm: damageTail },
     { what: "last batch", named: false, harm: damageLastBatch },
-  ])("exits with status 79, files intact, as sole member with a damaged $what", async ({ named, harm }) => {
-    const members = await formed({ size: 1, named });
-    await members.stop(0);
-    harm(members.paths(0));
-    const before = readdirSync(members.paths(0).directory);
-    await members.restart(0);
-    const thrown: unknown = await members
-      .settle(members.joined(0))
-      .catch((error: unknown) => error);
-    expect(thrown instanceof FatalError && thrown.exit).toBe(exitCode.dataRefused);
-    expect(readdirSync(members.paths(0).directory)).toEqual(before);
-    expect(readSuspicion(createDisk(), members.paths(0).directory)).toBeUndefined();
-  });
+  ])(
+    "exits with status 79, files intact, as sole member with a damaged $what",
+    async ({ named, harm }) => {
+      const members = await formed({ size: 1, named });
+      await members.stop(0);
+      harm(members.paths(0));
+      const before = readdirSync(members.paths(0).directory);
+      await members.restart(0);
+      const thrown: unknown = await members
+        .settle(members.joined(0))
+        .catch((error: unknown) => error);
+      expect(thrown instanceof FatalError && thrown.exit).toBe(exitCode.dataRefused);
+      expect(readdirSync(members.paths(0).directory)).toEqual(before);
+      expect(readSuspicion(createDisk(), members.paths(0).directory)).toBeUndefined();
+    },
+  );
 
   it("recovers from members that were added later if it was the only founder", async () => {
     const members = await formed({ size: 1 });

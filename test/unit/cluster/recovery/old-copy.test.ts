@@ -47,17 +47,42 @@ describe("the record of a peer's durable log position", () => {
     ["rejects a restarted peer that is in an earlier term", acknowledged, at(3, 20), false],
     ["rejects a restarted peer that has forgotten its vote", voted, at(4, 9), false],
     ["admits a restarted peer that has kept its vote", voted, at(4, 0, { vote: 1 }), true],
-    ["rejects a restarted peer that has a longer log of an earlier leader", at(4, 9), at(4, 12, { logTerm: 3 }), false],
-    ["admits a restarted peer that was truncated by a later leader", at(4, 9), at(5, 6, { logTerm: 2 }), true],
+    [
+      "rejects a restarted peer that has a longer log of an earlier leader",
+      at(4, 9),
+      at(4, 12, { logTerm: 3 }),
+      false,
+    ],
+    [
+      "admits a restarted peer that was truncated by a later leader",
+      at(4, 9),
+      at(5, 6, { logTerm: 2 }),
+      true,
+    ],
     [
       "admits a restarted peer that was truncated by the current leader",
       at(4, 9, { logTerm: 3 }),
       at(4, 6, { logTerm: 2 }),
       true,
     ],
-    ["rejects a restarted peer that lacks a committed entry in a later term", at(4, 9, { commitLogIndex: 7 }), at(5, 6), false],
-    ["admits a restarted peer that has only rejected entries", { ...acknowledged, reject: true }, at(4, 2), true],
-    ["admits a restarted peer that has only granted a pre-vote", { ...voted, kind: "preVoteResponse" }, at(3, 2), true],
+    [
+      "rejects a restarted peer that lacks a committed entry in a later term",
+      at(4, 9, { commitLogIndex: 7 }),
+      at(5, 6),
+      false,
+    ],
+    [
+      "admits a restarted peer that has only rejected entries",
+      { ...acknowledged, reject: true },
+      at(4, 2),
+      true,
+    ],
+    [
+      "admits a restarted peer that has only granted a pre-vote",
+      { ...voted, kind: "preVoteResponse" },
+      at(3, 2),
+      true,
+    ],
     ["admits a restarted peer that runs an older release", at(4, 9), undefined, true],
   ])("%s", async (_, proof, start, isAdmitted) => {
     const disk = new MemoryDisk();

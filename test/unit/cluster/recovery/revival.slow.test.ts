@@ -465,7 +465,11 @@ describe("decideRevival", () => {
     ["revives if no peer responds", [silent], "begin"],
     ["revives if less than a quorum responds", [at(2), silent], "begin"],
     ["waits if the responding peers could elect a leader", [at(2), at(3)], "wait"],
-    ["rejoins if there is a leader with a majority", [leader, at(3, { members: voters })], "rejoin"],
+    [
+      "rejoins if there is a leader with a majority",
+      [leader, at(3, { members: voters })],
+      "rejoin",
+    ],
     ["waits if a leader responds but its followers do not", [leader, silent], "wait"],
     [
       "revives if only members of another cluster respond",

@@ -80,7 +80,11 @@ describe("a follower's action based on free disk space", () => {
       { ...view("low", []), peersWithSpace: new Set([2]) },
       false,
     ],
-    ["drops entries if it is a learner with a low disk", view("low", [], { voters: [2, 3, 4], votersOutgoing: [] }), true],
+    [
+      "drops entries if it is a learner with a low disk",
+      view("low", [], { voters: [2, 3, 4], votersOutgoing: [] }),
+      true,
+    ],
   ])("%s", (_, disks, drops) => {
     expect(dropsEntries(disks)).toBe(drops);
   });
@@ -88,8 +92,18 @@ describe("a follower's action based on free disk space", () => {
 
 describe("a leader's action based on free disk space", () => {
   it.each([
-    ["accepts writes if all disks have space", view("room", []), [peer(2, 9), peer(3, 9)], { kind: "go" }],
-    ["accepts writes if one follower's disk is low", view("room", [3]), [peer(2, 9), peer(3, 1)], { kind: "go" }],
+    [
+      "accepts writes if all disks have space",
+      view("room", []),
+      [peer(2, 9), peer(3, 9)],
+      { kind: "go" },
+    ],
+    [
+      "accepts writes if one follower's disk is low",
+      view("room", [3]),
+      [peer(2, 9), peer(3, 1)],
+      { kind: "go" },
+    ],
     [
       "rejects writes if both followers' disks are low",
       view("room", [2, 3]),
@@ -108,7 +122,12 @@ describe("a leader's action based on free disk space", () => {
       [peer(2, 9), peer(3, 9)],
       { kind: "go" },
     ],
-    ["transfers leadership if its own disk is low", view("low", []), [peer(2, 8), peer(3, 9)], { kind: "handOver", to: 3 }],
+    [
+      "transfers leadership if its own disk is low",
+      view("low", []),
+      [peer(2, 8), peer(3, 9)],
+      { kind: "handOver", to: 3 },
+    ],
     [
       "rejects writes if its own disk and that of the most up-to-date follower are low",
       view("low", [3]),

@@ -116,33 +116,36 @@ function loopOf(node: RaftNode): Loop {
 }
 
 describe("many entries that are committed at once", () => {
-  it.each([false, true])("are applied over several iterations (with a membership change: %s)", (changesMembers) => {
-    const { membership } = foundingDirectory(founders);
-    const entries = Array.from({ length: 450 }, (_, n) =>
-      entryOf(n + 1, nodeRegister(`n${String(n + 1)}`)),
-    );
-    if (changesMembers) entries.push(newLearner(451, 2));
-    const node = new RaftNode(defaultRaftConfig(1, createRandom(1)), {
-      hardState: { term: 1, vote: 1, commit: entries.length },
-      snapshot: { logIndex: 0, term: 0, membership },
-      entries,
-      applied: 0,
-      membership,
-    });
-    const { driver, machine, fatal, later, told } = loopOf(node);
-    driver.start();
-    const appliedPerTurn: number[] = [];
-    for (let turn = later.shift(); turn !== undefined; turn = later.shift()) {
-      const before = machine.state.logIndex;
-      turn();
-      appliedPerTurn.push(machine.state.logIndex - before);
-    }
-    expect(fatal).toEqual([]);
-    expect(machine.state.cluster.nodes.size).toBe(450);
-    expect(node.inspect().applied).toBe(entries.length);
-    expect(told).toEqual(changesMembers ? [451] : []);
-    expect(Math.max(...appliedPerTurn)).toBeLessThanOrEqual(100);
-  });
+  it.each([false, true])(
+    "are applied over several iterations (with a membership change: %s)",
+    (changesMembers) => {
+      const { membership } = foundingDirectory(founders);
+      const entries = Array.from({ length: 450 }, (_, n) =>
+        entryOf(n + 1, nodeRegister(`n${String(n + 1)}`)),
+      );
+      if (changesMembers) entries.push(newLearner(451, 2));
+      const node = new RaftNode(defaultRaftConfig(1, createRandom(1)), {
+        hardState: { term: 1, vote: 1, commit: entries.length },
+        snapshot: { logIndex: 0, term: 0, membership },
+        entries,
+        applied: 0,
+        membership,
+      });
+      const { driver, machine, fatal, later, told } = loopOf(node);
+      driver.start();
+      const appliedPerTurn: number[] = [];
+      for (let turn = later.shift(); turn !== undefined; turn = later.shift()) {
+        const before = machine.state.logIndex;
+        turn();
+        appliedPerTurn.push(machine.state.logIndex - before);
+      }
+      expect(fatal).toEqual([]);
+      expect(machine.state.cluster.nodes.size).toBe(450);
+      expect(node.inspect().applied).toBe(entries.length);
+      expect(told).toEqual(changesMembers ? [451] : []);
+      expect(Math.max(...appliedPerTurn)).toBeLessThanOrEqual(100);
+    },
+  );
 
   it("are applied one per event loop iteration if each is slow", () => {
     const { membership } = foundingDirectory(founders);

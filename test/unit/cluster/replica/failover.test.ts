@@ -74,15 +74,18 @@ describe("fast failover", () => {
     expect(campaigns.length).toBeGreaterThan(0);
   });
 
-  it.each(["before the first campaign", "between two campaigns"])("stops once a leader is found %s", (when) => {
-    const { clock, failover, campaigns, state } = harness(5);
-    failover.onLeaderLost(0);
-    if (when === "between two campaigns") clock.advanceSync(failoverJitterMs);
-    const before = campaigns.length;
-    state.leaderless = false;
-    clock.advanceSync(longMs);
-    expect(campaigns).toHaveLength(before);
-  });
+  it.each(["before the first campaign", "between two campaigns"])(
+    "stops once a leader is found %s",
+    (when) => {
+      const { clock, failover, campaigns, state } = harness(5);
+      failover.onLeaderLost(0);
+      if (when === "between two campaigns") clock.advanceSync(failoverJitterMs);
+      const before = campaigns.length;
+      state.leaderless = false;
+      clock.advanceSync(longMs);
+      expect(campaigns).toHaveLength(before);
+    },
+  );
 
   it("stops campaigning when closed, and restarts its count after a second loss", () => {
     const { clock, failover, campaigns } = harness(6);

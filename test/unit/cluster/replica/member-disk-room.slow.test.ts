@@ -215,18 +215,21 @@ describe("a nearly full disk", () => {
 });
 
 describe("a follower with a nearly full disk", () => {
-  it.each(["leader", "other follower"])("accepts entries at once when the %s is gone", async (gone) => {
-    const members = await formed();
-    const leader = await members.leader();
-    const [full, other] = followersOf(members, leader);
-    members.freeBytes.set(full, lowBytes - 1);
-    await members.pass(2000);
-    const [dies, stays] = gone === "leader" ? [leader, other] : [other, leader];
-    await members.stop(dies);
-    const sinceMs = members.clock.monotonicMs();
-    expect((await write(members, stays, "after")).result.ok).toBe(true);
-    expect(members.clock.monotonicMs() - sinceMs).toBeLessThan(500);
-  });
+  it.each(["leader", "other follower"])(
+    "accepts entries at once when the %s is gone",
+    async (gone) => {
+      const members = await formed();
+      const leader = await members.leader();
+      const [full, other] = followersOf(members, leader);
+      members.freeBytes.set(full, lowBytes - 1);
+      await members.pass(2000);
+      const [dies, stays] = gone === "leader" ? [leader, other] : [other, leader];
+      await members.stop(dies);
+      const sinceMs = members.clock.monotonicMs();
+      expect((await write(members, stays, "after")).result.ok).toBe(true);
+      expect(members.clock.monotonicMs() - sinceMs).toBeLessThan(500);
+    },
+  );
 
   it("blocks writes if its disk is critical and the quorum needs this follower", async () => {
     const members = await formed();

@@ -184,24 +184,21 @@ describe("ReadIndex rounds", () => {
     ["the round to start", "queued"],
     ["the leader's response", "asked"],
     ["entries to be applied", "applying"],
-  ])(
-    "a read is dropped if it is cancelled while it waits for %s",
-    (_, at) => {
-      const { reads, done, ask } = harness();
-      const giveUp = ask("gone");
-      ask("stays");
-      if (at !== "queued") reads.startRound();
-      if (at === "applying") reads.onReadState({ requestId: 100, logIndex: 11 });
-      giveUp();
-      expect(reads.waitingCount).toBe(1);
-      reads.retry("all");
-      reads.startRound();
-      if (at === "applying") reads.onApplied(11);
-      else reads.onReadState({ requestId: 100, logIndex: 1 });
-      expect(done).toEqual(["stays"]);
-      expect(reads.waitingCount).toBe(0);
-    },
-  );
+  ])("a read is dropped if it is cancelled while it waits for %s", (_, at) => {
+    const { reads, done, ask } = harness();
+    const giveUp = ask("gone");
+    ask("stays");
+    if (at !== "queued") reads.startRound();
+    if (at === "applying") reads.onReadState({ requestId: 100, logIndex: 11 });
+    giveUp();
+    expect(reads.waitingCount).toBe(1);
+    reads.retry("all");
+    reads.startRound();
+    if (at === "applying") reads.onApplied(11);
+    else reads.onReadState({ requestId: 100, logIndex: 1 });
+    expect(done).toEqual(["stays"]);
+    expect(reads.waitingCount).toBe(0);
+  });
 
   it("reads that are cancelled before this member catches up retain no memory", () => {
     const { reads, state, ask } = harness();

@@ -137,11 +137,7 @@ describe("the Helm hook Job for masters", () => {
       },
       rejection("controlPlane.k8s.enabled=false"),
     ],
-    [
-      "restarts a StatefulSet that was scaled to 0",
-      { workloads: { raft: { count: 0 } } },
-      start,
-    ],
+    ["restarts a StatefulSet that was scaled to 0", { workloads: { raft: { count: 0 } } }, start],
     [
       "starts no pod on the volume of a non-member during an election",
       { workloads: { raft: { count: 1 } }, pods: [pod("m-0", "member", { memberNames: ["m-0"] })] },

@@ -300,50 +300,47 @@ describe.each([
     prepare: upgrade,
   },
   { when: "directly after a log rewrite", prepare: rewriteAfterDamage },
-])(
-  "undetected deletion of the newest log entry $when",
-  ({ featureVersion, prepare }) => {
-    /** Returns the position of an acknowledged write that only the leader has applied. */
-    async function writeAndDelete(leader: number): Promise<number> {
-      await prepare(leader);
-      masters.cut(1 - leader);
-      expect(await write(leader, "precious")).toBe(true);
-      const { position } = masters.status(leader);
-      masters.pause(leader);
-      deleteUnseenBy(1 - leader, position);
-      masters.heal();
-      return position;
-    }
+])("undetected deletion of the newest log entry $when", ({ featureVersion, prepare }) => {
+  /** Returns the position of an acknowledged write that only the leader has applied. */
+  async function writeAndDelete(leader: number): Promise<number> {
+    await prepare(leader);
+    masters.cut(1 - leader);
+    expect(await write(leader, "precious")).toBe(true);
+    const { position } = masters.status(leader);
+    masters.pause(leader);
+    deleteUnseenBy(1 - leader, position);
+    masters.heal();
+    return position;
+  }
 
-    it("does not let a lagging master write another entry at that position", async () => {
-      const [leader, other] = await start(featureVersion);
-      await writeAndDelete(leader);
-      expect(await write(other, "fork")).toBe(false);
-      masters.resume(leader);
-      await untilDamaged(leader);
-      expect(await rewrite(leader)).toBe("done");
-      expect(await storedIndices()).toEqual(["first", "precious"]);
-    });
+  it("does not let a lagging master write another entry at that position", async () => {
+    const [leader, other] = await start(featureVersion);
+    await writeAndDelete(leader);
+    expect(await write(other, "fork")).toBe(false);
+    masters.resume(leader);
+    await untilDamaged(leader);
+    expect(await rewrite(leader)).toBe("done");
+    expect(await storedIndices()).toEqual(["first", "precious"]);
+  });
 
-    it.each([
-      ["is missing", false],
-      ["was recreated empty by a delayed request", true],
-    ])("blocks a restarted master until --accept-data-loss if the object %s", async (_, isLate) => {
-      const [leader, other] = await start(featureVersion);
-      const position = await writeAndDelete(leader);
-      for (const at of masters.places) masters.kill(at);
-      if (isLate) reserve(position);
-      await masters.restart(other);
-      expect(await write(other, "fork")).toBe(false);
-      expect(masters.member(other).waitsBecause).toContain(
-        `the object after position ${String(position - 1)} of the log was deleted or replaced`,
-      );
-      expect(await rewrite(other)).toContain("cluster rewrite --accept-data-loss");
-      expect(await rewrite(other, true)).toBe("done");
-      expect(await storedIndices()).toEqual(["first"]);
-    });
-  },
-);
+  it.each([
+    ["is missing", false],
+    ["was recreated empty by a delayed request", true],
+  ])("blocks a restarted master until --accept-data-loss if the object %s", async (_, isLate) => {
+    const [leader, other] = await start(featureVersion);
+    const position = await writeAndDelete(leader);
+    for (const at of masters.places) masters.kill(at);
+    if (isLate) reserve(position);
+    await masters.restart(other);
+    expect(await write(other, "fork")).toBe(false);
+    expect(masters.member(other).waitsBecause).toContain(
+      `the object after position ${String(position - 1)} of the log was deleted or replaced`,
+    );
+    expect(await rewrite(other)).toContain("cluster rewrite --accept-data-loss");
+    expect(await rewrite(other, true)).toBe("done");
+    expect(await storedIndices()).toEqual(["first"]);
+  });
+});
 
 describe("a log rewrite after all log objects were deleted", () => {
   it("needs no --accept-data-loss on a master that has watched the deletion", async () => {

@@ -49,6 +49,7 @@ it.each([
   [1600, "is an outage after a refused connection with no watch open", "refused", false, true],
   [2900, "is no outage after a 503 while the watch is open", "503", true, false],
   [1600, "is an outage after a 503 with no watch open", "503", false, true],
-] as const)("a gap of %i ms between API responses %s", async (gapMs, _, fault, has, is) => {
-  expect(await isOutage(fault, gapMs, has)).toBe(is);
+] as const)("a gap of %i ms between API responses %s", async (...row) => {
+  const [gapMs, , fault, hasWatch, expected] = row;
+  expect(await isOutage(fault, gapMs, hasWatch)).toBe(expected);
 });

@@ -313,12 +313,15 @@ describe.each(["restored", "deleted"])("old Raft masters with a %s Kubernetes lo
     await homes.pass(10_000);
   });
 
-  it.each([false, true])("reject writes while newer Raft masters run (--accept-data-loss: %s)", async (loses) => {
-    expect(await cancel(loses)).toContain("first remove their mark");
-    await homes.pass(30_000);
-    expect(await acknowledges(homes, homes.raft.plane(0), "fork")).toBe(false);
-    expect(await acknowledges(homes, homes.raft.plane(4), "open")).toBe(true);
-  });
+  it.each([false, true])(
+    "reject writes while newer Raft masters run (--accept-data-loss: %s)",
+    async (loses) => {
+      expect(await cancel(loses)).toContain("first remove their mark");
+      await homes.pass(30_000);
+      expect(await acknowledges(homes, homes.raft.plane(0), "fork")).toBe(false);
+      expect(await acknowledges(homes, homes.raft.plane(4), "open")).toBe(true);
+    },
+  );
 
   it("can resume once the operator removes the newer masters' Lease annotation", async () => {
     await stopRaft([4]);

@@ -63,39 +63,42 @@ function expectTruth(kubectl: KubectlHarness): void {
 }
 
 describe("QuidditchIndex objects", () => {
-  it.each(Array.from({ length: 15 }, (_, seed) => seed))("match the indices after random actions and faults (seed %i)", async (seed) => {
-    const random = createRandom(seed);
-    const kubectl = await KubectlHarness.leading(3);
-    const doomed = new Set<string>();
-    Object.assign(kubectl.client.faults, {
-      latencyMeanMs: 20,
-      requestLossRate: 0.1,
-      answerLossRate: 0.1,
-      lateRate: 0.05,
-      lateMaxMs: 3_000,
-      repeatRate: 0.05,
-    });
-    const seen = new Set<string>();
-    for (let step = 0; step < 40; step += 1) {
-      await act(kubectl, random, doomed);
-      for (const name of kubectl.leader.plane.cluster.state.indices.keys()) seen.add(name);
-    }
-    Object.assign(kubectl.client.faults, {
-      requestLossRate: 0,
-      answerLossRate: 0,
-      lateRate: 0,
-      repeatRate: 0,
-    });
-    await kubectl.pass(200_000);
-    expectTruth(kubectl);
-    for (const name of seen) {
-      if (!doomed.has(name)) {
-        expect(kubectl.leader.plane.cluster.state.indices.has(name)).toBe(true);
+  it.each(Array.from({ length: 15 }, (_, seed) => seed))(
+    "match the indices after random actions and faults (seed %i)",
+    async (seed) => {
+      const random = createRandom(seed);
+      const kubectl = await KubectlHarness.leading(3);
+      const doomed = new Set<string>();
+      Object.assign(kubectl.client.faults, {
+        latencyMeanMs: 20,
+        requestLossRate: 0.1,
+        answerLossRate: 0.1,
+        lateRate: 0.05,
+        lateMaxMs: 3_000,
+        repeatRate: 0.05,
+      });
+      const seen = new Set<string>();
+      for (let step = 0; step < 40; step += 1) {
+        await act(kubectl, random, doomed);
+        for (const name of kubectl.leader.plane.cluster.state.indices.keys()) seen.add(name);
       }
-    }
-    kubectl.writes.length = 0;
-    await kubectl.pass(100_000);
-    const report = "PATCH quidditchclusters/quidditch/status";
-    expect(kubectl.writes.map(({ what }) => what)).toEqual(Array(10).fill(report));
-  });
+      Object.assign(kubectl.client.faults, {
+        requestLossRate: 0,
+        answerLossRate: 0,
+        lateRate: 0,
+        repeatRate: 0,
+      });
+      await kubectl.pass(200_000);
+      expectTruth(kubectl);
+      for (const name of seen) {
+        if (!doomed.has(name)) {
+          expect(kubectl.leader.plane.cluster.state.indices.has(name)).toBe(true);
+        }
+      }
+      kubectl.writes.length = 0;
+      await kubectl.pass(100_000);
+      const report = "PATCH quidditchclusters/quidditch/status";
+      expect(kubectl.writes.map(({ what }) => what)).toEqual(Array(10).fill(report));
+    },
+  );
 });

@@ -136,7 +136,12 @@ const shared: readonly Row[] = [
     status.INTERNAL,
     "the response has no grpc-status",
   ],
-  ["an OK response without a message", (id) => [good(id), end(id, ok)], status.UNIMPLEMENTED, "No message received"],
+  [
+    "an OK response without a message",
+    (id) => [good(id), end(id, ok)],
+    status.UNIMPLEMENTED,
+    "No message received",
+  ],
   [
     "a message that is too large",
     (id) => [good(id), data(id, packed(Buffer.alloc(responseBytesMax + 1))), end(id, ok)],

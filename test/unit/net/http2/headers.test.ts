@@ -140,7 +140,12 @@ describe("a header block that differs from the cached one in one value", () => {
   }
 
   it.each<readonly [string, number, string, object | string]>([
-    ["parsed with its new grpc-timeout", 5, "499m", { path: "/a", method: "PUT", contentLength: 5 }],
+    [
+      "parsed with its new grpc-timeout",
+      5,
+      "499m",
+      { path: "/a", method: "PUT", contentLength: 5 },
+    ],
     ["parsed with its new path", 2, "/b", { path: "/b", method: "PUT", contentLength: 5 }],
     ["parsed with its new content-length", 3, "7", { path: "/a", contentLength: 7 }],
     ["rejected for an invalid content-length", 3, "x", "malformed"],

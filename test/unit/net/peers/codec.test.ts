@@ -73,7 +73,11 @@ describe("the codec of Raft messages", () => {
       { ...good, kind: "KIND_SNAPSHOT", snapshot: { log_index: 1, term: 1, learners: [0] } },
       "learners",
     ],
-    ["accepts consecutive entries", { ...append, entries: [entry, { ...entry, log_index: 9 }] }, undefined],
+    [
+      "accepts consecutive entries",
+      { ...append, entries: [entry, { ...entry, log_index: 9 }] },
+      undefined,
+    ],
     [
       "rejects entries with a gap",
       { ...append, entries: [{ ...entry, log_index: 9 }] },
@@ -85,7 +89,11 @@ describe("the codec of Raft messages", () => {
       { ...append, entries: [{ ...entry, kind: 2 }] },
       "entries.kind",
     ],
-    ["rejects an entry whose term is not a safe integer", { ...append, entries: [{ ...entry, term: 2 ** 60 }] }, "entries.term"],
+    [
+      "rejects an entry whose term is not a safe integer",
+      { ...append, entries: [{ ...entry, term: 2 ** 60 }] },
+      "entries.term",
+    ],
   ])("%s", (_, message, field) => {
     expect(refusedField(() => receive([message]))).toBe(field);
   });

@@ -90,7 +90,11 @@ function heartbeat(commit: number): Message {
 
 describe("a probe of a port that is not a Raft port", () => {
   it.each([
-    ["recognizes the gRPC port of a data node", "the gRPC port of a master or data node", devnodePort],
+    [
+      "recognizes the gRPC port of a data node",
+      "the gRPC port of a master or data node",
+      devnodePort,
+    ],
     ["recognizes the gRPC port of a master", "the gRPC port of a master or data node", apiPort],
     ["recognizes an HTTP port", "an HTTP port", httpPort],
     ["names no service at an unused port", undefined, unusedPort],

@@ -14,8 +14,18 @@ const certificate = new X509Certificate(makeTestCertificate().cert);
 
 it.each([
   ["accepted for its own address", "127.0.0.1", "2", undefined],
-  ["rejected for another address", "127.0.0.2", "2", "127.0.0.2 is not trusted: its certificate names no role in a cluster"],
-  ["rejected if it is revoked", "127.0.0.1", "1", "127.0.0.1 is not trusted: its certificate was revoked"],
+  [
+    "rejected for another address",
+    "127.0.0.2",
+    "2",
+    "127.0.0.2 is not trusted: its certificate names no role in a cluster",
+  ],
+  [
+    "rejected if it is revoked",
+    "127.0.0.1",
+    "1",
+    "127.0.0.1 is not trusted: its certificate was revoked",
+  ],
 ])("a master's certificate without a role is %s", (_, host, revoked, error) => {
   const tlsFiles = { revokedSerials: new Set([revoked]), context: createSecureContext() };
   const dialer = dialerOfClient(() => tlsFiles as unknown as TlsFiles, systemClock);

@@ -91,7 +91,12 @@ it.each(placements)("all clients connect if the intermediate CA is %s", async (_
 });
 
 const masters: readonly (readonly [string, MadeCertificate, chain: string, reason: RegExp])[] = [
-  ["from the intermediate CA", master, intermediateCa.cert, /^the intermediate certificate is missing$/],
+  [
+    "from the intermediate CA",
+    master,
+    intermediateCa.cert,
+    /^the intermediate certificate is missing$/,
+  ],
   ["from the root CA", masterCertificate(), "", /, or the intermediate certificate is missing$/],
 ];
 
