@@ -10,13 +10,9 @@ import { MasterError } from "../base/errors.js";
 import type { Command } from "../state/commands.js";
 import type { CommandResult } from "../state/outcome.js";
 
-export interface FenceDeps {
-  readonly controlPlane: ControlPlane;
-  readonly clock: Clock;
-  readonly epoch: number;
+export interface FenceDeps extends Omit<ProposerDeps, "log"> {
   /** If the process pauses for longer than this, another leader may have been elected. */
   readonly gapMs: number;
-  readonly signal: AbortSignal;
   /** Called when requests may be sent again. */
   readonly onConfirmed: () => void;
 }

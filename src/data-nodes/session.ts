@@ -21,16 +21,13 @@ import type { PlannerPort } from "../placement/balancer/planner-port.js";
  * A session covers one leadership, whose number is `epoch`. It starts after the first log entry of
  * this leadership is applied, and ends when `signal` is aborted.
  */
-export interface Session {
+export interface Session extends Pick<
+  ControllerDeps,
+  "controlPlane" | "clock" | "random" | "log" | "onShardRequestFinished" | "newId"
+> {
   readonly epoch: number;
   readonly signal: AbortSignal;
-  readonly controlPlane: ControlPlane;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Logger;
-  readonly onShardRequestFinished: ControllerDeps["onShardRequestFinished"];
   readonly onLateReplicas: (count: number) => void;
-  readonly newId: () => string;
   readonly mayWait: ControllerDeps["mayWait"];
   /** The cluster state with lookup tables, such as the copies on each node. */
   readonly view: ClusterView;

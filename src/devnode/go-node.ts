@@ -52,40 +52,37 @@ export async function openGoNode(deps: GoNodeDeps): Promise<DevNodeBehaviour> {
 class GoNode implements DevNodeBehaviour {
   readonly capabilities: readonly string[] = [];
   readonly processUuid = undefined;
-  readonly #options: GoNodeDeps["options"];
-  readonly #files: NodeFiles;
-  readonly #gate: FaultGate;
-  readonly #logger: Logger;
+  readonly #deps: GoNodeDeps;
   readonly #shards = new Map<string, GoShard>();
   /** Folders that this process has opened, including those of deleted shards. */
   readonly #openedFolders = new Set<string>();
   readonly #requestMutex = new Mutex();
 
   constructor(deps: GoNodeDeps) {
-    this.#files = deps.files;
-    this.#options = deps.options;
-    this.#gate = deps.gate;
-    this.#logger = deps.logger;
+    this.#deps = deps;
   }
 
   async load(): Promise<void> {
-    const { dataDir } = this.#options;
-    await this.#files.makeDirectory(dataDir);
-    for (const index of await this.#files.list(dataDir)) {
-      for (const folder of await namesIn(this.#files, join(dataDir, index))) {
+    const { dataDir } = this.#deps.options;
+    await this.#deps.files.makeDirectory(dataDir);
+    for (const index of await this.#deps.files.list(dataDir)) {
+      for (const folder of await namesIn(this.#deps.files, join(dataDir, index))) {
         const shard = /^shard_(\d{1,9})$/.exec(folder)?.[1];
         if (shard === undefined) continue;
         await this.#open({ indexName: index, shard: Number(shard), isPrimary: false });
       }
     }
-    this.#logger.info({ event: "shards-loaded", shards: this.#shards.size }, "Shards are loaded");
+    this.#deps.logger.info(
+      { event: "shards-loaded", shards: this.#shards.size },
+      "Shards are loaded",
+    );
   }
 
   get data(): DataCalls {
     const acknowledged = { acknowledged: true };
     return {
       CreateShard: async (request) => {
-        this.#gate.passCreate();
+        this.#deps.gate.passCreate();
         const { index_name: indexName, shard_id: shard } = request;
         checkFolderName(indexName);
         if (shard < 0) throw invalid("shard_id must be non-negative");
@@ -166,7 +163,7 @@ class GoNode implements DevNodeBehaviour {
 
   async #create(spec: Pick<GoShard, "indexName" | "shard" | "isPrimary">): Promise<void> {
     const key = keyOf(spec.indexName, spec.shard);
-    const { maxShards } = this.#options;
+    const { maxShards } = this.#deps.options;
     if (this.#shards.has(key)) throw cannotCreate(`shard ${key} already exists`);
     if (maxShards > 0 && this.#shards.size >= maxShards) {
       throw cannotCreate(`max shards limit reached (${maxShards})`);
@@ -190,8 +187,8 @@ class GoNode implements DevNodeBehaviour {
 
   async #open(spec: Pick<GoShard, "indexName" | "shard" | "isPrimary">): Promise<void> {
     const path = this.#path(spec.indexName, spec.shard);
-    await this.#files.makeDirectory(path);
-    const log = await DocumentLog.open(this.#files, join(path, "documents.log"));
+    await this.#deps.files.makeDirectory(path);
+    const log = await DocumentLog.open(this.#deps.files, join(path, "documents.log"));
     this.#openedFolders.add(path);
     this.#shards.set(keyOf(spec.indexName, spec.shard), { ...spec, log, docsCount: 0 });
   }
@@ -204,13 +201,13 @@ class GoNode implements DevNodeBehaviour {
   }
 
   #path(indexName: string, shard: number): string {
-    return join(this.#options.dataDir, indexName, `shard_${shard}`);
+    return join(this.#deps.options.dataDir, indexName, `shard_${shard}`);
   }
 
   #nodeStats(includeShards: boolean): DataNodeStats {
     const shards = [...this.#shards.values()];
     return {
-      node_id: this.#options.nodeId,
+      node_id: this.#deps.options.nodeId,
       total_shards: shards.length,
       total_docs: shards.reduce((total, shard) => total + shard.docsCount, 0),
       shards: includeShards ? shards.map(statsOf) : [],

@@ -16,73 +16,48 @@ import type {
 import type { Absence } from "./nodes/node-facts.js";
 import type { Template } from "./model/template.js";
 
-/**
- * A change of one record. `before` is undefined if the record is new, and `after` if it is deleted.
- */
+/** `before` is undefined if the record is new, and `after` if it is deleted. */
+interface RecordChange<Value> {
+  readonly before: Value | undefined;
+  readonly after: Value | undefined;
+}
+
 export type Change =
   | { readonly kind: "cluster" }
   | { readonly kind: "settings" }
   | { readonly kind: "backups" }
   | { readonly kind: "purges" }
-  | {
-      readonly kind: "absence";
-      readonly nodeId: string;
-      readonly before: Absence | undefined;
-      readonly after: Absence | undefined;
-    }
-  | {
-      readonly kind: "node";
-      readonly nodeId: string;
-      readonly before: NodeRecord | undefined;
-      readonly after: NodeRecord | undefined;
-    }
-  | {
+  | (RecordChange<Absence> & { readonly kind: "absence"; readonly nodeId: string })
+  | (RecordChange<NodeRecord> & { readonly kind: "node"; readonly nodeId: string })
+  | (RecordChange<IndexRecord> & {
       /**
        * The index was created or deleted, or its metadata changed. Changes to the shards of an
        * existing index have the kind `shard`.
        */
       readonly kind: "index";
       readonly name: string;
-      readonly before: IndexRecord | undefined;
-      readonly after: IndexRecord | undefined;
-    }
-  | {
+    })
+  | (RecordChange<ShardRecord> & {
       /** A shard of an index that existed before and still exists. */
       readonly kind: "shard";
       readonly indexName: string;
       readonly indexUuid: string;
-      readonly before: ShardRecord | undefined;
-      readonly after: ShardRecord | undefined;
       readonly shard: number;
-    }
-  | {
-      readonly kind: "tombstone";
-      readonly indexUuid: string;
-      readonly before: Tombstone | undefined;
-      readonly after: Tombstone | undefined;
-    }
-  | {
+    })
+  | (RecordChange<Tombstone> & { readonly kind: "tombstone"; readonly indexUuid: string })
+  | (RecordChange<NodeIntent> & {
       readonly kind: "intent";
       /**
        * Result of `intentKey` for an operator's intent, such as the announced restart of a node.
        */
       readonly key: string;
-      readonly before: NodeIntent | undefined;
-      readonly after: NodeIntent | undefined;
-    }
-  | {
-      readonly kind: "token";
-      readonly name: string;
-      readonly before: AccessToken | undefined;
-      readonly after: AccessToken | undefined;
-    }
-  | {
+    })
+  | (RecordChange<AccessToken> & { readonly kind: "token"; readonly name: string })
+  | (RecordChange<Template> & {
       readonly kind: "template";
       /** From `templateKey`. */
       readonly key: string;
-      readonly before: Template | undefined;
-      readonly after: Template | undefined;
-    }
+    })
   | {
       readonly kind: "move";
       /** Key in `ClusterState.moves`, the ring buffer of recent events of shard copies. */

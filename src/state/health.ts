@@ -51,15 +51,8 @@ export interface ClusterHealth extends ShardTotals {
   readonly numberOfDataNodes: number;
 }
 
-interface Totals {
-  readonly redShards: number;
+interface Totals extends Omit<ShardTotals, "status" | "totalShards"> {
   readonly yellowShards: number;
-  readonly activePrimaryShards: number;
-  readonly activeShards: number;
-  readonly relocatingShards: number;
-  readonly initializingShards: number;
-  readonly unassignedShards: number;
-  readonly awaitedShards: number;
 }
 
 interface ClusterTotals {

@@ -374,12 +374,7 @@ interface FoundBatch {
   readonly chain: number;
 }
 
-interface BatchContext {
-  readonly batchNo: number;
-  readonly offset: number;
-  readonly bytes: number;
-  readonly isChained: boolean;
-}
+type BatchContext = Pick<InspectedBatch, "batchNo" | "offset" | "bytes" | "isChained">;
 
 function describeBatch(batch: DecodedBatch, context: BatchContext): InspectedBatch {
   assert(context.bytes > 0, "a batch has sectors");

@@ -39,7 +39,6 @@ export interface AppliedRecord {
   readonly count: number;
 }
 
-/** One pass over all items in the store. */
 export interface ItemPass {
   /** If the items are unreadable or damaged, throws an error and also stores it in `failure`. */
   pages(): AsyncIterable<readonly KeyValuePair[]>;

@@ -155,7 +155,6 @@ function chooseName(disk: Disk, paths: DataPaths, plan: IdentityReplacementPlan)
   return unusedName(disk, paths, plan);
 }
 
-/** Returns a name for a new directory below `set-aside/`. */
 export function unusedName(
   disk: Disk,
   paths: DataPaths,

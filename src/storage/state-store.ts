@@ -70,7 +70,6 @@ export interface StatePlace {
 
 export interface StateStoreOptions extends StatePlace {
   readonly openKeyValue: OpenKeyValue;
-  /** Reads a large store in another thread. */
   readonly readLarge?: ((path: string) => ItemPass) | undefined;
   /** Overrides {@link stateBatchLengthMax}. */
   readonly partLength?: number | undefined;

@@ -4,6 +4,7 @@
  * finished.
  */
 import type { Clock, TimerHandle } from "../../base/clock.js";
+import { MasterError } from "../../base/errors.js";
 import type { CallOptions } from "../control-plane.js";
 
 export type Expired = { readonly kind: "expired" };
@@ -91,4 +92,9 @@ export class Budget {
     this.#over = true;
     for (const listener of [...this.#listeners]) listener();
   }
+}
+
+export function unknownOutcome(): MasterError {
+  const text = "the outcome was not known in time; read the state before you repeat the request";
+  return new MasterError("leader_lost", text);
 }

@@ -9,10 +9,9 @@
  * stops before it applies the entry, because its state would diverge if it skipped an entry that
  * other members apply.
  */
-import { canonicalCommand, decodeCommand } from "../../state/commands.js";
+import { canonicalCommand, type Command, decodeCommand } from "../../state/commands.js";
 import { assert } from "../../base/assert.js";
 import type { ProposalTag } from "../../net/peers/types.js";
-import type { Command } from "../../state/commands.js";
 
 /** An `epoch` entry is the first entry of a new leader; a `command` entry changes the state. */
 export type EnvelopeKind = "command" | "epoch";

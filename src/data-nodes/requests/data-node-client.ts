@@ -5,9 +5,10 @@
 import { status } from "@grpc/grpc-js";
 
 import { SharedTimer } from "../../base/shared-timer.js";
-import { UnaryClient, type UnaryMethod } from "../../net/grpc/client.js";
+import { UnaryClient } from "../../net/grpc/client.js";
 import { dialOptions } from "../../net/grpc/dial.js";
 import { systemClock } from "../../host/system-clock.js";
+import type { ClientMethod } from "../../net/protocol/grpc-client.js";
 import { wire } from "../../net/protocol/load.js";
 import type { OutgoingSecurity } from "../../net/protocol/security.js";
 import type { NodeResponse } from "./data-node.js";
@@ -45,7 +46,7 @@ export function createDataNodeClient(
 }
 
 type Methods = {
-  readonly [M in keyof DataNodeExchanges]: UnaryMethod<
+  readonly [M in keyof DataNodeExchanges]: ClientMethod<
     DataNodeExchanges[M]["request"],
     DataNodeExchanges[M]["response"]
   >;

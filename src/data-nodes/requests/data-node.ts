@@ -8,13 +8,10 @@ import type {
   NodeConnectionProblem,
   ReportedStats,
 } from "../../placement/view/leader-stats.js";
-import type { RecoverySource } from "../../state/model/model.js";
+import type { RecoverySource, ShardRef } from "../../state/model/model.js";
 
 /** A node without the capability `peer_recovery` reports no UUID, allocation ID or term. */
-export interface ReportedShard {
-  readonly indexName: string;
-  readonly shard: number;
-  readonly indexUuid: string;
+export interface ReportedShard extends ShardRef {
   readonly allocationId: string;
   readonly primaryTerm: number;
   readonly isPrimary: boolean;
@@ -97,11 +94,8 @@ export interface Peer {
   readonly inSync: boolean;
 }
 
-interface ShardRequestBase {
+interface ShardRequestBase extends ShardRef {
   readonly nodeId: string;
-  readonly indexName: string;
-  readonly indexUuid: string;
-  readonly shard: number;
   /** Empty only for the deletion of a shard from a node that does not know allocation IDs. */
   readonly allocationId: string;
   readonly primaryTerm: number;

@@ -9,6 +9,7 @@
  * cannot copy them.
  */
 import { findShardByKey, shardKey, type IndexAndShard } from "../../placement/view/cluster-view.js";
+import { shardRefOf } from "../../state/indices/shard-copies.js";
 import { absentCopyDetails } from "../../state/nodes/shards-by-node.js";
 import {
   type ClusterState,
@@ -180,7 +181,7 @@ function reconcileInitializing(
 ): Reconciled {
   const { copy, entry } = onNode;
   const { index, shard } = place;
-  const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
+  const ref = shardRefOf(index, shard);
   const { allocationId } = copy;
   // The source "stale" means that an operator has chosen outdated files on this node.
   if (copy.source === "stale" && !hasCapability(context.node, "peer_recovery")) {
@@ -219,7 +220,7 @@ function reconcileUncreated(
   copy: InitializingCopy,
 ): Reconciled {
   const { index, shard } = place;
-  const ref = { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
+  const ref = shardRefOf(index, shard);
   const { allocationId } = copy;
   // Without a source, no request could be sent, and the copy would keep its recovery slot.
   if (copy.source === "peer" && shard.everStarted && hasLostPrimary(shard)) {
@@ -306,9 +307,7 @@ function createIfPossible(
   const shardRequest: CreateCopyRequest = {
     kind: "create",
     nodeId: copy.nodeId,
-    indexName: index.name,
-    indexUuid: index.uuid,
-    shard: shard.number,
+    ...shardRefOf(index, shard),
     allocationId: copy.allocationId,
     primaryTerm: shard.primaryTerm,
     primary: copy.role === "primary",
@@ -345,9 +344,7 @@ function updateIfNeeded(
   return {
     kind: "update",
     nodeId: copy.nodeId,
-    indexName: index.name,
-    indexUuid: index.uuid,
-    shard: shard.number,
+    ...shardRefOf(index, shard),
     allocationId: copy.allocationId,
     primaryTerm: shard.primaryTerm,
     primary,

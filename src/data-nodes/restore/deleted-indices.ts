@@ -68,7 +68,6 @@ export class DeletedIndices {
   /** By index UUID, oldest first. */
   readonly #restorable = new Map<string, RestorableIndex>();
   readonly #uuidsByName = new Map<string, Set<string>>();
-  /** Names of restorable indices that a new index reuses. */
   readonly #reusedNames = new Set<string>();
   #shardsCount = 0;
   #pausedUntilMs = -Infinity;

@@ -28,6 +28,7 @@ import { assert } from "../../base/assert.js";
 import { pause } from "../../host/pause.js";
 import { compareStrings } from "../../base/sorted.js";
 import { PersistentMap } from "../../base/persistent-map.js";
+import { addToList } from "../../placement/view/intent-index.js";
 import { limits as stateLimits } from "../../state/limits.js";
 import {
   type ClusterState,
@@ -101,10 +102,7 @@ export function* reconcileRestoredState(
     if (!hasPeerRecovery(nodeId)) continue;
     for (const shard of shards) {
       if (shard.allocationId === "") continue;
-      const key = keyOf(shard.indexUuid, shard.shard);
-      const others = held.get(key);
-      if (others === undefined) held.set(key, [{ ...shard, nodeId }]);
-      else others.push({ ...shard, nodeId });
+      addToList(held, keyOf(shard.indexUuid, shard.shard), { ...shard, nodeId });
     }
     yield shards.length;
   }

@@ -48,3 +48,9 @@ export function objectName(name: string, lengthMax = 63): string {
     .replaceAll(/^-+|-+$/g, "");
   return cleaned === "" ? `x-${digits}` : `${cleaned}-${digits}`;
 }
+
+export interface ClusterPlace {
+  readonly namespace: string;
+  readonly cluster: string;
+  readonly requestTimeoutMs: number;
+}

@@ -30,7 +30,7 @@ import type {
   ResumingSink,
   Subscription,
 } from "../../cluster/control-plane.js";
-import { encodeBatch, LogRing, RingCleaner } from "./log-ring.js";
+import { encodeBatch, LogRing, RingCleaner, type RingOptions } from "./log-ring.js";
 import { LeaderElection, Lease, type LeaseTimes } from "./leader-election.js";
 import { type LeaseRecords, readLeaseRecords } from "./lease-records.js";
 import { batchBytesMax, commandBytesMax, objectTextLengthMax, waitingReadsMax } from "../limits.js";
@@ -50,12 +50,8 @@ import { ServerTime } from "./server-time.js";
 import { type Restored, SnapshotKeeper, Snapshots } from "./snapshots.js";
 import { WriteLimits } from "./write-limits.js";
 
-export interface ControlPlaneOptions {
-  readonly namespace: string;
-  readonly cluster: string;
+export interface ControlPlaneOptions extends RingOptions {
   readonly self: WriterIdentity;
-  readonly ringSize: number;
-  readonly requestTimeoutMs: number;
   readonly times: LeaseTimes;
 }
 
@@ -65,9 +61,11 @@ export interface ControlPlaneDeps {
   readonly random: Random;
   readonly logger: Logger;
   readonly soon: (callback: () => void) => void;
+  /** Returns 22 characters of base64url. */
   readonly newUuid: () => string;
   /** Called when this member has found the log damaged, or has caught up after a snapshot. */
   readonly onStandingChanged?: () => void;
+  /** Ends the process with the exit code of the error. */
   readonly onFatal: (error: unknown) => void;
 }
 

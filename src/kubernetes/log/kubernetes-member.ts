@@ -22,7 +22,7 @@ import type { ControlPlane } from "../../cluster/control-plane.js";
 import { hashed } from "../../cluster/machine/machine.js";
 import { checkAccess } from "./access-check.js";
 import { KubernetesAdmin } from "./kubernetes-admin.js";
-import { KubernetesControlPlane } from "./kubernetes-control-plane.js";
+import { type ControlPlaneDeps, KubernetesControlPlane } from "./kubernetes-control-plane.js";
 import {
   joinRetryMs,
   leaseDurationMs,
@@ -40,9 +40,6 @@ import { type ListedMaster, MasterList } from "./master-list.js";
 import { MasterReports } from "./master-reports.js";
 import { MoveToRaft } from "./move-to-raft.js";
 import { TakeoverNotice } from "./takeover-notice.js";
-import type { Clock } from "../../base/clock.js";
-import type { Logger } from "../../base/log.js";
-import type { Random } from "../../base/random.js";
 import type { KubeApi } from "../client/types.js";
 
 export class KubernetesMember implements ClusterMember {
@@ -330,20 +327,12 @@ export interface KubernetesMemberOptions {
   readonly ringSize?: number;
 }
 
-export interface KubernetesMemberDeps {
+export interface KubernetesMemberDeps extends Omit<ControlPlaneDeps, "onStandingChanged"> {
   /** The member closes this client in its own `close`. */
   readonly kube: KubeApi;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly soon: (callback: () => void) => void;
   /** Returns a random positive safe integer. */
   readonly newId: () => number;
-  /** Returns 22 characters of base64url. */
-  readonly newUuid: () => string;
   readonly newClusterUuid: () => string;
-  /** Ends the process with the exit code of the error. */
-  readonly onFatal: (error: unknown) => void;
 }
 
 export interface KubernetesStatus {

@@ -208,11 +208,6 @@ export class Lease {
     return this.#records;
   }
 
-  /** Reason why the last request failed, or undefined after a successful one. */
-  get trouble(): string | undefined {
-    return this.#trouble;
-  }
-
   /** @throws MasterError `no_leader`. */
   async read(): Promise<void> {
     const path = `${this.#path}/${this.#options.name}`;

@@ -1,5 +1,5 @@
 /** Reads and writes the annotations of a cluster's Lease: the log position and the Raft marks. */
-import { leaseGroup, leasePath } from "../client/paths.js";
+import { type ClusterPlace, leaseGroup, leasePath } from "../client/paths.js";
 import type { KubeApi, KubeResponse } from "../client/types.js";
 import { leaseTimeoutMs } from "../limits.js";
 import { failure } from "./log-ring.js";
@@ -25,12 +25,6 @@ export interface LeaseRecords {
    */
   readonly batch?: RecordedBatch | undefined;
   readonly raftMarks?: RaftMarks | undefined;
-}
-
-interface LeasePlace {
-  readonly namespace: string;
-  readonly cluster: string;
-  readonly requestTimeoutMs: number;
 }
 
 const positionAnnotation = "quidditch.io/position";
@@ -67,7 +61,7 @@ export function annotationsOf({
 }
 
 /** @throws MasterError `no_leader`. */
-export async function readLeaseRecords(kube: KubeApi, place: LeasePlace): Promise<LeaseRecords> {
+export async function readLeaseRecords(kube: KubeApi, place: ClusterPlace): Promise<LeaseRecords> {
   const path = `${leasePath(place.namespace)}/${place.cluster}`;
   const response = await kube.call("GET", path, { timeoutMs: place.requestTimeoutMs });
   if (response.status === 404) return { position: 0 };
@@ -76,7 +70,7 @@ export async function readLeaseRecords(kube: KubeApi, place: LeasePlace): Promis
 }
 
 /** Returns "" if the Lease is free. @throws MasterError `no_leader`. */
-export async function readLeaseHolder(kube: KubeApi, place: LeasePlace): Promise<string> {
+export async function readLeaseHolder(kube: KubeApi, place: ClusterPlace): Promise<string> {
   const path = `${leasePath(place.namespace)}/${place.cluster}`;
   const response = await kube.call("GET", path, { timeoutMs: place.requestTimeoutMs });
   if (response.status === 404) return "";
@@ -92,7 +86,7 @@ export async function readLeaseHolder(kube: KubeApi, place: LeasePlace): Promise
  */
 export async function keepMark(
   kube: KubeApi,
-  { namespace, cluster: name }: LeasePlace,
+  { namespace, cluster: name }: ClusterPlace,
   mark: RaftMark,
   hasLog: () => Promise<boolean>,
 ): Promise<boolean> {

@@ -23,7 +23,6 @@ export function namesNext(position: number, ringSize: number, log: ReservingLog)
   return position < log.base + ringSize && isEnabled(log.cluster, "reservedObjects");
 }
 
-/** The reservations of one writer. */
 export class LogReservations {
   readonly #ring: Pick<LogRing, "reserve">;
   /** The value is undefined if another process had already written the position. */

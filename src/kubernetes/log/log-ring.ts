@@ -15,7 +15,7 @@ import { crc32, gunzipSync, gzipSync } from "node:zlib";
 
 import { assert } from "../../base/assert.js";
 import { MasterError } from "../../base/errors.js";
-import { customGroup, customPath } from "../client/paths.js";
+import { type ClusterPlace, customGroup, customPath } from "../client/paths.js";
 import type { KubeApi, KubeBody, KubeResponse } from "../client/types.js";
 import {
   averageTextLengthMax,
@@ -72,11 +72,8 @@ export interface RingSink {
   onEnd(why: number | string, retryAfterMs: number): void;
 }
 
-export interface RingOptions {
-  readonly namespace: string;
-  readonly cluster: string;
+export interface RingOptions extends ClusterPlace {
   readonly ringSize: number;
-  readonly requestTimeoutMs: number;
 }
 
 const placeDigits = 4;

@@ -10,6 +10,7 @@
  * this member has applied its position or a later one. A call that times out or is stopped during
  * that time fails with `leader_lost`.
  */
+import { Budget, isExpired, unknownOutcome } from "../../cluster/machine/budget.js";
 import { featureGateProblem } from "../../state/commands.js";
 import { isEnabled } from "../../state/versions.js";
 import type { WriteStats } from "../../cluster/member.js";
@@ -19,7 +20,6 @@ import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import type { Random } from "../../base/random.js";
 import { Backoff, retryAfterMsOf } from "../client/retry-after.js";
-import { Budget, isExpired } from "../../cluster/machine/budget.js";
 import type { EnvelopeKind } from "../../cluster/machine/log-entry.js";
 import {
   type AppliedEntry,
@@ -101,7 +101,6 @@ export interface WriterDeps {
   readonly limits: WriteLimits;
   readonly others: OtherWriters;
   readonly isOwnEpoch: (epoch: number) => boolean;
-  /** True if the object of a position must name the object of the next one. */
   readonly namesNext: (position: number, cluster?: ReservingLog["cluster"]) => boolean;
   /** True while this member holds the Kubernetes Lease, which allows it to start an epoch. */
   readonly mayClaim: () => boolean;
@@ -506,11 +505,6 @@ export function stoppingError(): MasterError {
 
 export function notLeader(epoch: number): MasterError {
   return new MasterError("not_leader", `this member does not lead in epoch ${String(epoch)}`);
-}
-
-function unknownOutcome(): MasterError {
-  const text = "the outcome was not known in time; read the state before you repeat the request";
-  return new MasterError("leader_lost", text);
 }
 
 function leftToLeader(): MasterError {

@@ -6,15 +6,13 @@
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
-import { customGroup, customPath, objectName } from "../client/paths.js";
+import { type ClusterPlace, customGroup, customPath, objectName } from "../client/paths.js";
 import type { KubeApi, KubeBody } from "../client/types.js";
 import { masterForgottenMs, masterRenewMs, masterSilentMs, slowRetryMs } from "../limits.js";
 import { failure } from "./log-ring.js";
+import type { WriterIdentity } from "./log-writer.js";
 
-export interface MasterIdentity {
-  readonly memberId: number;
-  readonly nodeId: string;
-  readonly grpcAddress: string;
+export interface MasterIdentity extends WriterIdentity {
   readonly httpAddress: string;
   /** Newest feature version (state/versions.ts) that the master supports. */
   readonly featureVersionMax: number;
@@ -64,15 +62,7 @@ export class MasterList {
   #isStopped = false;
   #renewal: Promise<unknown> = Promise.resolve();
 
-  constructor(
-    deps: MasterListDeps,
-    self: MasterIdentity,
-    options: {
-      readonly namespace: string;
-      readonly cluster: string;
-      readonly requestTimeoutMs: number;
-    },
-  ) {
+  constructor(deps: MasterListDeps, self: MasterIdentity, options: ClusterPlace) {
     this.#deps = deps;
     this.#self = self;
     this.#path = customPath(options.namespace, "quidditchmasters");

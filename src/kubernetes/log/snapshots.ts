@@ -7,7 +7,7 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import type { Clock } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
 import { MasterError } from "../../base/errors.js";
-import { customGroup, customPath } from "../client/paths.js";
+import { type ClusterPlace, customGroup, customPath } from "../client/paths.js";
 import type { KubeApi, KubeMetadata, KubeResponse } from "../client/types.js";
 import { type Item, itemsOf } from "../../state/encoding/items.js";
 import { hashed, type Machine, type MachineState } from "../../cluster/machine/machine.js";
@@ -92,14 +92,7 @@ export class Snapshots {
   readonly #cluster: string;
   readonly #timeoutMs: number;
 
-  constructor(
-    deps: SnapshotsDeps,
-    options: {
-      readonly namespace: string;
-      readonly cluster: string;
-      readonly requestTimeoutMs: number;
-    },
-  ) {
+  constructor(deps: SnapshotsDeps, options: ClusterPlace) {
     this.#deps = deps;
     this.#path = customPath(options.namespace, "quidditchsnapshots");
     this.#cluster = options.cluster;

@@ -3,12 +3,11 @@
  * while a cluster moves between Raft and Kubernetes. A copy is a new log, as log/log-fences.ts
  * describes. Its first entry (the claim) names the Raft leader and the move.
  */
-import type { Clock, TimerHandle } from "../../base/clock.js";
+import type { TimerHandle } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
 import { FatalError, MasterError } from "../../base/errors.js";
-import type { Logger } from "../../base/log.js";
-import type { KubeApi } from "../client/types.js";
-import { identityOf } from "../log/kubernetes-control-plane.js";
+import { type ControlPlaneDeps, identityOf } from "../log/kubernetes-control-plane.js";
+import type { KubernetesMemberOptions } from "../log/kubernetes-member.js";
 import {
   keepMark,
   type LeaseRecords,
@@ -50,23 +49,11 @@ import { LogCopy } from "./log-copy.js";
 import { type ApiLogSummary, unreadOf } from "./move-steps.js";
 import { type NoticeRenewalDeps, renewNotice } from "./notice-renewal.js";
 
-export interface ApiLogPlace {
-  readonly namespace: string;
-  readonly cluster: string;
-  /** Number of objects in the log, if not `ringObjectsCount`. Only tests set it. */
-  readonly ringSize?: number;
-}
+export type ApiLogPlace = Pick<KubernetesMemberOptions, "namespace" | "cluster" | "ringSize">;
 
 export type Copier = Omit<MasterIdentity, "featureVersionMax">;
 
-export interface ApiLogDeps {
-  readonly kube: KubeApi;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly soon: (callback: () => void) => void;
-  readonly newUuid: () => string;
-  readonly onFatal: (error: unknown) => void;
-}
+export type ApiLogDeps = Omit<ControlPlaneDeps, "random" | "onStandingChanged">;
 
 export interface FoundLog extends ApiLogSummary {
   readonly cluster: ClusterState;

@@ -4,13 +4,12 @@
  * The watch event for a written object triggers the next step. An object either belongs to a user,
  * or is a view: an object that the leader creates only to show an index (index-object.ts).
  */
-import { dryRun } from "../../state/commands.js";
+import { type Command, dryRun } from "../../state/commands.js";
 import type { Audit } from "../../security/audit/audit-log.js";
 import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import type { ControlPlane, Proposed, ProposeOptions } from "../../cluster/control-plane.js";
-import type { Command } from "../../state/commands.js";
 import { newIndexWarnings } from "../../state/indices/allocation-forecast.js";
 import { deleteBlock } from "../../state/draft.js";
 import type { ClusterState, IndexRecord } from "../../state/model/model.js";

@@ -60,10 +60,6 @@ export class ObjectMirror {
     return this.#objects.get(name);
   }
 
-  names(): Iterable<string> {
-    return this.#objects.keys();
-  }
-
   start(): void {
     this.#list().catch((thrown: unknown) => {
       this.#onFailure(thrown);

@@ -26,6 +26,7 @@ import {
 } from "../http2/client-connection.js";
 import { ownBytes } from "../http2/headers.js";
 import { encodeHeaders, type HeaderField } from "../http2/hpack.js";
+import type { ClientMethod } from "../protocol/grpc-client.js";
 import { connectMsMax, firstResponseMsMax } from "./limits.js";
 import { MessageError, MessageReader, type MessageRules, prefixOf } from "./messages.js";
 import { type CallStatus, refusalIn, statusIn, statusOfRequestFailure } from "./status.js";
@@ -45,12 +46,6 @@ export interface UnaryClientOptions<Failure> {
 
 /** A call is `connecting` until its connection has received any data. */
 export type CallStage = "connecting" | "waiting" | "answered";
-
-export interface UnaryMethod<Request, Response> {
-  readonly path: string;
-  readonly requestSerialize: (request: Request) => Buffer;
-  readonly responseDeserialize: (bytes: Buffer) => Response;
-}
 
 export type UnaryResult<Response, Failure> =
   | { readonly ok: true; readonly value: Response }
@@ -75,7 +70,7 @@ export class UnaryClient<Failure> implements ClientConnectionOwner, CallOwner {
 
   /** `deadlineMs` is the time that the call may take from now. The promise never rejects. */
   call<Request, Response>(
-    { path, requestSerialize, responseDeserialize }: UnaryMethod<Request, Response>,
+    { path, requestSerialize, responseDeserialize }: ClientMethod<Request, Response>,
     request: Request,
     { deadlineMs, signal }: { readonly deadlineMs: number; readonly signal: AbortSignal },
   ): Promise<UnaryResult<Response, Failure>> {

@@ -5,8 +5,7 @@
  * The handler of a unary call receives a {@link Call} instead of the call object of grpc-js.
  * Metadata and other parts are only created when the handler reads them.
  */
-import { status as grpcCodes } from "@grpc/grpc-js";
-import type { Metadata } from "@grpc/grpc-js";
+import { type Metadata, status as grpcCodes } from "@grpc/grpc-js";
 
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { RequestHead } from "../http2/headers.js";

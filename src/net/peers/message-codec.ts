@@ -178,11 +178,7 @@ function decodeVoteResult(
   return commit > 0 ? { reject: true, commit, commitTerm } : { reject: true };
 }
 
-interface MessageHeader {
-  readonly from: MemberId;
-  readonly to: MemberId;
-  readonly term: number;
-}
+type MessageHeader = Pick<Message, "from" | "to" | "term">;
 
 function decodeOther(base: MessageHeader, wire: RaftMessage__Output): Message {
   switch (wire.kind) {

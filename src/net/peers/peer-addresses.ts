@@ -6,7 +6,6 @@
 export class PeerAddresses {
   /** Address in the applied membership. */
   #recorded: string;
-  /** Address at which a probe has found the peer. */
   #found = "";
   /** Address that the peer has named in its last hello. */
   #reported = "";

@@ -98,14 +98,7 @@ export class PeerServer {
         this.#onStream(call, callback);
       },
       ForwardProposal: (call, callback) => {
-        this.#onForward(call.request).then(
-          (response) => {
-            callback(null, response);
-          },
-          (thrown: unknown) => {
-            callback({ code: status.INTERNAL, details: MasterError.from(thrown).message });
-          },
-        );
+        respond(this.#onForward(call.request), callback);
       },
       FetchSnapshot: (call) => {
         this.#onFetchSnapshot(call).catch((thrown: unknown) => {
@@ -116,14 +109,7 @@ export class PeerServer {
         });
       },
       Administer: (call, callback) => {
-        this.#onAdminister(call.request).then(
-          (response) => {
-            callback(null, response);
-          },
-          (thrown: unknown) => {
-            callback({ code: status.INTERNAL, details: MasterError.from(thrown).message });
-          },
-        );
+        respond(this.#onAdminister(call.request), callback);
       },
     };
     this.#server.addService(wire.PeerService.service, handlers);
@@ -348,4 +334,15 @@ function untilDrainedOrEnded(
     };
     for (const event of events) call.on(event, end);
   });
+}
+
+function respond<Response>(result: Promise<Response>, callback: sendUnaryData<Response>): void {
+  result.then(
+    (response) => {
+      callback(null, response);
+    },
+    (thrown: unknown) => {
+      callback({ code: status.INTERNAL, details: MasterError.from(thrown).message });
+    },
+  );
 }

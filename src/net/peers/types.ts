@@ -432,7 +432,6 @@ export interface Transport {
   fetchSnapshot(from: MemberId, snapshot: SnapshotId): AsyncIterable<Uint8Array>;
   /** Returns undefined for a peer from which this process has not accepted a hello. */
   factsOf(member: MemberId): PeerFacts | undefined;
-  /** Returns the address at which the member is connected, or undefined if it is not connected. */
   connectedAt(member: MemberId): string | undefined;
   /** Connects to a member of this cluster that has responded to a probe. */
   onFound(peer: PeerAddress): void;

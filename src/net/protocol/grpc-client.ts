@@ -14,7 +14,7 @@ import type { CancelSignal } from "../../base/cancel-signal.js";
  */
 export const freshAddressOptions = { "grpc.dns_min_time_between_resolutions_ms": 1000 } as const;
 
-interface ClientMethod<Request, Response> {
+export interface ClientMethod<Request, Response> {
   readonly path: string;
   readonly requestSerialize: (request: Request) => Buffer;
   readonly responseDeserialize: (bytes: Buffer) => Response;

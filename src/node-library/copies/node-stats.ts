@@ -30,13 +30,9 @@ export interface StatsDeps<Copy extends ControlledCopy> {
   readonly problems: Pick<ConnectionProblems, "all">;
 }
 
-export interface Totals {
+export interface Totals extends HostLoad {
   readonly docsCount: number;
   readonly sizeBytes: number;
-  readonly cpuPercent: number;
-  readonly memoryPercent: number;
-  readonly diskTotalBytes: number;
-  readonly diskUsedBytes: number;
   readonly searchPerSec: number;
   readonly indexingPerSec: number;
 }

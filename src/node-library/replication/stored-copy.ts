@@ -54,7 +54,6 @@ export class StoredCopy extends ControlledCopy {
     this.isReloaded = isReloaded;
   }
 
-  /** Returns undefined if the folder has no valid record. */
   static async recordIn(files: NodeFiles, folder: string): Promise<ShardRecord | undefined> {
     const stored = await readJsonFile(files, join(folder, recordFile)).catch((error: unknown) => {
       if (!(error instanceof SyntaxError)) throw error;
@@ -145,7 +144,6 @@ export class StoredCopy extends ControlledCopy {
     }
   }
 
-  /** Closes the copy because of an error. */
   fail(error: unknown): void {
     if (this.#log === undefined) return;
     this.#noteError(error);

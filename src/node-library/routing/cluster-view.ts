@@ -116,7 +116,6 @@ export class ClusterView implements Routing {
     };
   }
 
-  /** Applies all changes of one version. */
   apply(changes: readonly Change[], isSnapshot: boolean): void {
     if (isSnapshot) {
       for (const map of [this.#indices, this.#shards, this.#aliases, this.#nodes]) map.clear();

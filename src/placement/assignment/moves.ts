@@ -6,6 +6,7 @@
  * is no free recovery slot.
  */
 import { assert } from "../../base/assert.js";
+import { versionedRefOf } from "../../state/indices/shard-copies.js";
 import { hasCapability, type NodeRecord, type ShardCopy } from "../../state/model/model.js";
 import { shardKey } from "../view/cluster-view.js";
 import { decideBalance, decideNode, decideRebalance, decideRemain } from "../rules/decider.js";
@@ -299,14 +300,7 @@ export class DesiredMoves {
       reason: "primaries spread evenly",
       plan: this.#planId,
       key,
-      assignment: {
-        action: "swapPrimary",
-        indexName: index.name,
-        indexUuid: index.uuid,
-        shard: shard.number,
-        expectedShardVersion: shard.version,
-        slot: copy.slot,
-      },
+      assignment: { action: "swapPrimary", ...versionedRefOf({ index, shard }), slot: copy.slot },
     };
   }
 
@@ -375,10 +369,7 @@ function relocate(
     key,
     assignment: {
       action: "relocate",
-      indexName: index.name,
-      indexUuid: index.uuid,
-      shard: shard.number,
-      expectedShardVersion: shard.version,
+      ...versionedRefOf({ index, shard }),
       slot,
       nodeId: toNode,
       allocationId: newId(),

@@ -6,6 +6,7 @@
  * role and may leave the choice of the node to the master.
  */
 import { counted } from "../../base/counted.js";
+import { versionedRefOf } from "../../state/indices/shard-copies.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import { allAnswers, decideCopy, decideNode } from "../rules/decider.js";
 import { decidePrimaryOn } from "../rules/coordination.js";
@@ -52,7 +53,6 @@ export type OperatorRequest = {
 
 export interface RequestResult {
   readonly request: OperatorRequest;
-  /** Undefined if the request is rejected. */
   readonly assignment: Assignment | undefined;
   /** Reason for the rejection or, for an accepted request, a warning or an empty string. */
   readonly text: string;
@@ -145,7 +145,7 @@ export class OperatorRequestChecker {
     const allocationId = this.#newId();
     const move = { slot: copy.slot, nodeId: toNode, allocationId };
     return {
-      ...accepted(request, { ...refOf(context), action: "relocate", ...move }, decision),
+      ...accepted(request, { ...versionedRefOf(context), action: "relocate", ...move }, decision),
       answers,
       fromNode,
       toNode,
@@ -173,7 +173,7 @@ export class OperatorRequestChecker {
     if (decision.verdict === "no") return refused(request, decision.text, answers);
     this.#loads.place({ nodeId, indexName: index.name, key, primary: false, empty: false });
     const target = { slot: copy.slot, nodeId, allocationId: this.#newId() };
-    const assignment = { ...refOf(context), action: "assign" as const, ...target };
+    const assignment = { ...versionedRefOf(context), action: "assign" as const, ...target };
     const result = accepted(request, { ...assignment, source: "peer" }, decision);
     return { ...result, answers, toNode: nodeId };
   }
@@ -211,7 +211,7 @@ export class OperatorRequestChecker {
     if (rejection !== undefined) return refused(request, rejection.text, answers);
     this.#loads.place({ nodeId, indexName: index.name, key, primary: true, empty: true });
     const target = { slot: copy.slot, nodeId, allocationId: this.#newId(), acceptDataLoss };
-    const assignment = { ...refOf(context), ...target };
+    const assignment = { ...versionedRefOf(context), ...target };
     const result = accepted(
       request,
       replacesActive
@@ -263,7 +263,7 @@ function cancel(context: RequestContext, nodeId: string): RequestResult {
   }
   const slot = copy.state === "RELOCATING" ? copy.targetSlot : copy.slot;
   const target = shard.copies.find((one) => one.slot === slot);
-  const result = accepted(request, { ...refOf(context), action: "cancel", slot });
+  const result = accepted(request, { ...versionedRefOf(context), action: "cancel", slot });
   return { ...result, fromNode: target?.nodeId ?? nodeId };
 }
 
@@ -292,24 +292,10 @@ function swapPrimary(
   }
   const result = accepted(
     request,
-    { ...refOf(context), action: "swapPrimary", slot: copy.slot },
+    { ...versionedRefOf(context), action: "swapPrimary", slot: copy.slot },
     decidePrimaryOn(leaderStats, copy.nodeId),
   );
   return { ...result, fromNode: primary.nodeId, toNode: copy.nodeId };
-}
-
-function refOf({ index, shard }: RequestContext): {
-  readonly indexName: string;
-  readonly indexUuid: string;
-  readonly shard: number;
-  readonly expectedShardVersion: number;
-} {
-  return {
-    indexName: index.name,
-    indexUuid: index.uuid,
-    shard: shard.number,
-    expectedShardVersion: shard.version,
-  };
 }
 
 function refused(
@@ -412,10 +398,7 @@ function placeOrMove(
     if (decision.verdict === "no") return { kind: "refused", decision };
   }
   const base = {
-    indexName: index.name,
-    indexUuid: index.uuid,
-    shard: shard.number,
-    expectedShardVersion: shard.version,
+    ...versionedRefOf({ index, shard }),
     slot: copy.slot,
     nodeId,
     allocationId: newId(),

@@ -9,6 +9,7 @@ import { assertDefined } from "../../base/assert.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
 import type { NoPlaceItem } from "../../state/commands/shard-reports.js";
 import type { ClusterView } from "../view/cluster-view.js";
+import { addToList } from "../view/intent-index.js";
 import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 import { Loads } from "../view/loads.js";
@@ -72,12 +73,7 @@ function keysOf(decided: readonly PlannedAssignment[]): Set<string> {
 
 function batchesOf(decided: readonly PlannedAssignment[]): PlannedBatch[] {
   const groups = new Map<string, PlannedAssignment[]>();
-  for (const one of decided) {
-    const key = `${one.plan} ${one.reason}`;
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [one]);
-    else group.push(one);
-  }
+  for (const one of decided) addToList(groups, `${one.plan} ${one.reason}`, one);
   const batches: PlannedBatch[] = [];
   for (const group of groups.values()) {
     const { reason, plan } = assertDefined(group[0], "a group has a first member");

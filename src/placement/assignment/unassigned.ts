@@ -5,6 +5,11 @@
  * also chooses nodes for an index that is being created, and flags new shards for which no node is
  * allowed.
  */
+import {
+  initializingReplicas,
+  newShard,
+  versionedRefOf,
+} from "../../state/indices/shard-copies.js";
 import { allocationSettings } from "../../state/settings/allocation-settings.js";
 import type { Assignment, NewCopyPlace } from "../../state/commands/shard-assign.js";
 import type { IndexCreate } from "../../state/commands/indices.js";
@@ -14,7 +19,6 @@ import {
   type IndexRecord,
   primaryOf,
   type ShardCopy,
-  type ShardRecord,
   type UnassignedCopy,
 } from "../../state/model/model.js";
 import { isEnabled } from "../../state/versions.js";
@@ -28,7 +32,6 @@ import type { LeaderStats } from "../view/leader-stats.js";
 import { limits } from "../limits.js";
 import { Loads, type Placement } from "../view/loads.js";
 import { anyRecovery, anyCapacity, type Parking } from "../view/pending-shards.js";
-import { initializingReplicas, newShard } from "../../state/indices/shard-copies.js";
 
 export interface PlanScope {
   readonly view: ClusterView;
@@ -187,10 +190,7 @@ function cancelEmptyReplica({
   if (replica === undefined) return undefined;
   const assignment: Assignment = {
     action: "cancel",
-    indexName: index.name,
-    indexUuid: index.uuid,
-    shard: shard.number,
-    expectedShardVersion: shard.version,
+    ...versionedRefOf({ index, shard }),
     slot: replica.slot,
   };
   return { reason: "its primary needs a node", plan: "", key, assignment };
@@ -287,13 +287,7 @@ function assignTo(
   const { nodeId } = found.node;
   const primary = copy.role === "primary";
   const empty = primary || !shard.everStarted;
-  const base = {
-    indexName: index.name,
-    indexUuid: index.uuid,
-    shard: shard.number,
-    expectedShardVersion: shard.version,
-    slot: copy.slot,
-  };
+  const base = { ...versionedRefOf({ index, shard }), slot: copy.slot };
   scope.loads.unreserve({ key, slot: copy.slot });
   scope.loads.place({ nodeId, indexName: index.name, key, primary, empty });
   if (found.kind === "resume") {
@@ -403,7 +397,7 @@ function noPlaceUpdate(
   const hasPlace = verdict !== "no" || isBrief === true;
   if (hasPlace === (copy.noPlace === undefined)) return undefined;
   if (!hasPlace && !haveAllReported(question)) return undefined;
-  return itemOf(index, shard, hasPlace);
+  return { ...versionedRefOf({ index, shard }), hasPlace };
 }
 
 /**
@@ -422,19 +416,9 @@ export function shardsWithoutNodes(view: ClusterView): readonly NoPlaceItem[] {
     if (place === undefined || primary?.state !== "UNASSIGNED") continue;
     const { index, shard } = place;
     const isRed = shard.everStarted || primary.failedAttempts > 0 || primary.noPlace === true;
-    if (!isRed) items.push(itemOf(index, shard, false));
+    if (!isRed) items.push({ ...versionedRefOf({ index, shard }), hasPlace: false });
   }
   return items;
-}
-
-function itemOf(index: IndexRecord, shard: ShardRecord, hasPlace: boolean): NoPlaceItem {
-  return {
-    indexName: index.name,
-    indexUuid: index.uuid,
-    shard: shard.number,
-    expectedShardVersion: shard.version,
-    hasPlace,
-  };
 }
 
 function haveAllReported({ view, leaderStats }: CopyQuestion): boolean {

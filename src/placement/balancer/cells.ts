@@ -14,6 +14,7 @@ import {
   type ShardCopy,
   type ShardRecord,
 } from "../../state/model/model.js";
+import { willBePrimary } from "../view/cluster-view.js";
 import type { FeedItem } from "./planner-port.js";
 
 /**
@@ -114,7 +115,7 @@ function isReturning(copy: Extract<ShardCopy, { state: "UNASSIGNED" }>): boolean
 
 function flagsOf(shard: ShardRecord, copy: ShardCopy): number {
   let flags: number = stateFlags[copy.state];
-  if (isPrimary(shard, copy)) flags |= cellBits.primary;
+  if (willBePrimary(shard, copy)) flags |= cellBits.primary;
   if (copy.allocationId !== "" && shard.inSync.includes(copy.allocationId)) {
     flags |= cellBits.inSync;
   }
@@ -130,15 +131,6 @@ const stateFlags = {
   STARTED: cellStates.started,
   RELOCATING: cellStates.none,
 } as const;
-
-/** True for a primary, and for the target of a moving primary. */
-function isPrimary(shard: ShardRecord, copy: ShardCopy): boolean {
-  if (copy.role === "primary") return true;
-  if (copy.state !== "INITIALIZING" || copy.relocatesSlot < 0) return false;
-  return shard.copies.some(
-    (other) => other.slot === copy.relocatesSlot && other.role === "primary",
-  );
-}
 
 /**
  * `int`, `num` and `bits` read an array element without a bounds assertion, which would take longer

@@ -237,7 +237,7 @@ function stubRecordOf({ name, uuid, settings, engineKind }: IndexColumns): Index
   };
 }
 
-function numberIn(numbers: Map<string, number>, key: string): number {
+export function numberIn(numbers: Map<string, number>, key: string): number {
   const number = numbers.get(key) ?? numbers.size;
   numbers.set(key, number);
   return number;

@@ -391,30 +391,20 @@ class NodeColumns {
   }
 
   #grow(capacity: number): void {
-    this.copies = grownInts(this.copies, capacity);
-    this.staying = grownInts(this.staying, capacity);
-    this.held = grownInts(this.held, capacity);
-    this.primaries = grownInts(this.primaries, capacity);
-    this.bytes = grownNumbers(this.bytes, capacity);
-    this.workloads = grownNumbers(this.workloads, capacity);
-    this.arrivingBytes = grownNumbers(this.arrivingBytes, capacity);
-    this.leavingBytes = grownNumbers(this.leavingBytes, capacity);
+    this.copies = copiedTo(new Int32Array(capacity), this.copies);
+    this.staying = copiedTo(new Int32Array(capacity), this.staying);
+    this.held = copiedTo(new Int32Array(capacity), this.held);
+    this.primaries = copiedTo(new Int32Array(capacity), this.primaries);
+    this.bytes = copiedTo(new Float64Array(capacity), this.bytes);
+    this.workloads = copiedTo(new Float64Array(capacity), this.workloads);
+    this.arrivingBytes = copiedTo(new Float64Array(capacity), this.arrivingBytes);
+    this.leavingBytes = copiedTo(new Float64Array(capacity), this.leavingBytes);
   }
 }
 
 const firstCapacity = 64;
 
-function grownInts(column: Int32Array<ArrayBuffer>, capacity: number): Int32Array<ArrayBuffer> {
-  const grown = new Int32Array(capacity);
-  grown.set(column);
-  return grown;
-}
-
-function grownNumbers(
-  column: Float64Array<ArrayBuffer>,
-  capacity: number,
-): Float64Array<ArrayBuffer> {
-  const grown = new Float64Array(capacity);
-  grown.set(column);
-  return grown;
+function copiedTo<Column extends Int32Array | Float64Array>(to: Column, from: Column): Column {
+  to.set(from);
+  return to;
 }

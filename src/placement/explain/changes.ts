@@ -4,14 +4,9 @@
  */
 import { assertNever } from "../../base/assert.js";
 import type { Command } from "../../state/commands.js";
+import { shardRefOf } from "../../state/indices/shard-copies.js";
 import { engineKindField, engineText } from "../../state/nodes/engine-kind.js";
-import type {
-  ClusterState,
-  IndexRecord,
-  NodeIntentKind,
-  NodeRecord,
-  ShardRecord,
-} from "../../state/model/model.js";
+import type { ClusterState, NodeIntentKind, NodeRecord } from "../../state/model/model.js";
 import { bytesText } from "../rules/capacity.js";
 import type { Simulation } from "./simulation.js";
 
@@ -82,7 +77,7 @@ export function commandOf(
   if (index === undefined || shard === undefined) return undefined;
   switch (change.kind) {
     case "retry":
-      return { kind: "shard.retry", shards: [refOf(index, shard)] };
+      return { kind: "shard.retry", shards: [shardRefOf(index, shard)] };
     case "clear_intent": {
       const { nodeId, intent } = change;
       return { kind: "node.intentClear", nodeId, intent, onlyExpired: false, epoch: 0 };
@@ -107,7 +102,7 @@ export function commandOf(
         origin: "operator",
         assignments: [
           {
-            ...refOf(index, shard),
+            ...shardRefOf(index, shard),
             action: change.action,
             expectedShardVersion: shard.version,
             slot: change.slot,
@@ -244,13 +239,6 @@ function describeNodes(change: Extract<Change, { kind: "add_node" }>): string {
     ...(change.version === "" ? [] : [`of version ${change.version} or newer`]),
   ];
   return parts.join(" ");
-}
-
-function refOf(
-  index: IndexRecord,
-  shard: ShardRecord,
-): { readonly indexName: string; readonly indexUuid: string; readonly shard: number } {
-  return { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
 }
 
 export function changeKey(change: Change): string {

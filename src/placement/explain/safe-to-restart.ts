@@ -29,7 +29,6 @@ export interface ShardAtRisk {
     "last_in_sync_copy" | "no_replicas" | "already_down";
 }
 
-/** Result for one node that restarts alone. */
 export interface NodeRestart {
   readonly nodeId: string;
   readonly isSafe: boolean;

@@ -3,7 +3,7 @@
  * the steps of shard copies that would follow.
  */
 import type { CopyRole } from "../../state/model/model.js";
-import type { Decision } from "../rules/decision.js";
+import type { CopyRef, Decision } from "../rules/decision.js";
 import type { FeedItem, PlanRequest, PlanResult } from "../balancer/planner-port.js";
 
 /** Empty lists and objects mean no change. */
@@ -25,14 +25,11 @@ export interface Hypothetical {
 }
 
 /** A move, role change or assignment of a copy. Steps of the same `round` run at the same time. */
-export interface WhatIfStep {
+export interface WhatIfStep extends CopyRef {
   readonly round: number;
   readonly kind: "relocate" | "swap" | "place";
   readonly cause: "must_leave" | "balance" | "place";
-  readonly indexName: string;
   readonly indexUuid: string;
-  readonly shard: number;
-  readonly slot: number;
   readonly role: CopyRole;
   /** Empty for an unassigned copy. */
   readonly fromNode: string;
@@ -68,10 +65,7 @@ export interface WhatIfNode {
   readonly diskTotalBytes: number;
 }
 
-export interface WhatIfUnassigned {
-  readonly indexName: string;
-  readonly shard: number;
-  readonly slot: number;
+export interface WhatIfUnassigned extends CopyRef {
   readonly role: CopyRole;
   readonly why: Decision;
 }

@@ -9,6 +9,8 @@ import { sortedStrings } from "../../base/sorted.js";
 import type { Assignment } from "../../state/commands/shard-assign.js";
 import { type Command, dryRun } from "../../state/commands.js";
 import type { ClusterState, NodeRecord } from "../../state/model/model.js";
+import type { PlannedBatch } from "../assignment/plan.js";
+import { addToList } from "../view/intent-index.js";
 import { freeNodeId, hypotheticalNode } from "./changes.js";
 import { lostWithout } from "./last-copies.js";
 import { ClusterView, shardKey } from "../view/cluster-view.js";
@@ -39,11 +41,7 @@ export type PlanApplication =
        * Assignments by round, where each batch must wait until the copies of the previous batch
        * have arrived.
        */
-      readonly batches: readonly {
-        readonly reason: string;
-        readonly plan: string;
-        readonly assignments: readonly Assignment[];
-      }[];
+      readonly batches: readonly PlannedBatch[];
     }
   | {
       readonly ok: false;
@@ -231,11 +229,7 @@ function batchesOf(
   newId: () => string,
 ): Extract<PlanApplication, { ok: true }>["batches"] {
   const rounds = new Map<number, Assignment[]>();
-  for (const step of steps) {
-    const batch = rounds.get(step.round) ?? [];
-    rounds.set(step.round, batch);
-    batch.push(assignmentOf(step, newId));
-  }
+  for (const step of steps) addToList(rounds, step.round, assignmentOf(step, newId));
   const reason = `plan ${plan} applied`;
   return [...rounds.values()].map((assignments) => ({ reason, plan, assignments }));
 }

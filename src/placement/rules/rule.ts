@@ -52,7 +52,6 @@ type PlannedChecks =
 export type Rule<Code extends string> = PlannedChecks & {
   /** Settings that control the rule, except those whose names contain a node attribute. */
   readonly settings: readonly OwnedSetting[];
-  /** Undefined if OpenSearch has no such decider. */
   readonly openSearchName: OpenSearchName | undefined;
   readonly reasons: Readonly<Record<Code, Reason>>;
 };

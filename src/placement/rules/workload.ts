@@ -106,7 +106,6 @@ export function overloadFor(question: CopyQuestion): Overload | undefined {
 }
 
 interface Sums {
-  /** Mean workload of the nodes that report one. */
   readonly mean: number;
   /**
    * Number of copies of new shards that the nodes got recently, without those that the current

@@ -6,6 +6,7 @@
  */
 import { assert, assertDefined } from "../../base/assert.js";
 import type { Steps } from "../../base/steps.js";
+import { numberIn } from "../balancer/compiled-rules.js";
 import type { DesiredMove, PlanRequest, PlanResult } from "../balancer/planner-port.js";
 import type { PackedItem } from "../balancer/cells.js";
 import type { NumberedResult } from "../balancer/planner.js";
@@ -82,12 +83,6 @@ export function moveOf({ indexNames, nodeIds, moves }: PlannerReport, number: nu
     kind: assertDefined(kinds[field(5)], "the kind is known"),
     cause: assertDefined(causes[field(6)], "the cause is known"),
   };
-}
-
-function numberIn(table: Map<string, number>, text: string): number {
-  const number = table.get(text) ?? table.size;
-  table.set(text, number);
-  return number;
 }
 
 interface NodeStats {

@@ -245,7 +245,6 @@ export class ClusterView {
     return this.#intents().byNode.get(nodeId) ?? none;
   }
 
-  /** Returns the `replace` intents that name this node as the replacement of another node. */
   intentsWithReplacement(nodeId: string): readonly NodeIntent[] {
     return this.#intents().byReplacement.get(nodeId) ?? none;
   }
@@ -627,7 +626,7 @@ const oneReplica: IndexLoad = { copies: 1, primaries: 0, held: 1 };
 const onePrimary: IndexLoad = { copies: 1, primaries: 1, held: 1 };
 
 /** True for a primary, and for the target of a moving primary. */
-function willBePrimary(shard: ShardRecord, copy: ShardCopy): boolean {
+export function willBePrimary(shard: ShardRecord, copy: ShardCopy): boolean {
   if (copy.role === "primary") return true;
   if (copy.state !== "INITIALIZING" || copy.relocatesSlot < 0) return false;
   return shard.copies.find((other) => other.slot === copy.relocatesSlot)?.role === "primary";

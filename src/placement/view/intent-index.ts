@@ -20,7 +20,7 @@ export function indexIntents(intents: Iterable<NodeIntent>): IntentIndex {
   return { byNode, byReplacement };
 }
 
-function addToList<V>(lists: Map<string, V[]>, key: string, value: V): void {
+export function addToList<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
   const list = lists.get(key);
   if (list === undefined) lists.set(key, [value]);
   else list.push(value);

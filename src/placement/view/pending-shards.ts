@@ -62,10 +62,6 @@ export class PendingShards {
   #round = 1;
   #releasesCount = 0;
 
-  get size(): number {
-    return this.#entries.size;
-  }
-
   /** Returns some of the most urgent shards, ready or not. */
   mostUrgent(countMax: number): readonly string[] {
     for (const all of this.#all) if (all.size > 0) return all.firstFew(countMax);
@@ -224,10 +220,6 @@ class KeyQueue {
 
   get size(): number {
     return this.#keys.size;
-  }
-
-  has(key: string): boolean {
-    return this.#keys.has(key);
   }
 
   first(): string | undefined {

@@ -45,7 +45,6 @@ export class Mapping {
     );
   }
 
-  /** Returns the treatment of a field in a source. */
   sourceField(name: string): Field {
     const mapped = this.#fields.get(name);
     if (mapped !== undefined) return mapped;

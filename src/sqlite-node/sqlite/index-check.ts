@@ -16,7 +16,6 @@ interface Pass {
   /** The unique key of the first b-tree. */
   readonly key: readonly string[];
   readonly columns: readonly string[];
-  /** The condition of a partial index. */
   readonly condition: string;
   /** The same, or true for a table: a step must not skip any number of rows. */
   readonly filter: string;

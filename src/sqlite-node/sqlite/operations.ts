@@ -1,6 +1,5 @@
 /** The operations that a worker thread runs on the database at a path. */
-import { DamagedStoreError } from "../../node-library/engine.js";
-import type { StoreBatch, StoreSizes } from "../../node-library/engine.js";
+import { DamagedStoreError, type StoreBatch, type StoreSizes } from "../../node-library/engine.js";
 import { checkStep } from "./checking.js";
 import { Connection } from "./connection.js";
 import { createIfMissing, diskBytesOf } from "./files.js";

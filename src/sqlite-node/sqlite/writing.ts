@@ -2,15 +2,25 @@
  * Applies a batch in one transaction. Indexing costs less for many documents together, so a few new
  * documents can stay unindexed until a later batch or a search. They are always the last rows.
  */
-import { DamagedStoreError } from "../../node-library/engine.js";
-import type { StoreBatch, StoredDocument } from "../../node-library/engine.js";
+import {
+  DamagedStoreError,
+  type StoreBatch,
+  type StoredDocument,
+} from "../../node-library/engine.js";
 import { fieldValuesOfBody } from "../documents/body.js";
 import { lastIndexedNumber, storedValueOf } from "../queries/sql.js";
 import type { Connection } from "./connection.js";
 import { FieldNumbers } from "./field-numbers.js";
 import { documentWithId, readState, requireMissing, selectById } from "./reading.js";
-import { documentChecksum, documentColumns, documentNumberOf, documentOf } from "./rows.js";
-import { logChecksum, type State, stateChecksum } from "./rows.js";
+import {
+  documentChecksum,
+  documentColumns,
+  documentNumberOf,
+  documentOf,
+  logChecksum,
+  type State,
+  stateChecksum,
+} from "./rows.js";
 
 /** SQLite reuses free pages. The file shrinks only if more than a quarter of it is free. */
 const freePagesMin = 256;
@@ -19,7 +29,6 @@ const shrinkPagesMax = 2048;
 const unindexedCountMax = 64;
 const unindexedBodyBytesMax = 16_384;
 
-/** Returns the state after the batch. */
 export function applyBatch(connection: Connection, batch: StoreBatch): State {
   return connection.transaction("IMMEDIATE", () => {
     const before = readState(connection);

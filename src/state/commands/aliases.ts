@@ -341,7 +341,6 @@ interface AliasUse {
   readonly options: AliasOptions;
 }
 
-/** For each of `names`, the indices of the plan that have this alias. */
 function plannedUses(
   plan: Plan,
   names: Iterable<string>,

@@ -17,16 +17,12 @@ import { firstOf, invalid, naturalProblem, nodeIdProblem, textProblem } from "..
 import type { CommandTable } from "./definition.js";
 
 /** Sets an intent, or replaces the node's intent of the same kind. */
-export interface NodeIntentSet {
+export interface NodeIntentSet extends Pick<
+  NodeIntent,
+  "nodeId" | "replacementId" | "owner" | "reason" | "expiresAtMs"
+> {
   readonly kind: "node.intent";
-  readonly nodeId: string;
   readonly intent: NodeIntentKind;
-  /** Node that receives the copies of a `replace`, or empty. */
-  readonly replacementId: string;
-  readonly owner: string;
-  readonly reason: string;
-  /** Wall-clock time at which the intent expires, or 0 if it lasts until an operator clears it. */
-  readonly expiresAtMs: number;
 }
 
 export interface NodeIntentClear {

@@ -18,7 +18,6 @@ import {
   type DanglingShard,
   type NodeRecord,
   type NodeStatus,
-  type NodeType,
 } from "../model/model.js";
 import { nodeAttributesCodec, type NodeAttributes } from "../nodes/node-facts.js";
 import {
@@ -50,13 +49,11 @@ import { endAbsence, forgetNode, leave, loseCopiesOfOtherKinds, markRemoved } fr
 export const unregisteredDetail = "the node unregistered";
 
 /** Adds a node, or replaces its earlier registration. */
-export interface NodeRegister {
+export interface NodeRegister extends Pick<
+  NodeRecord,
+  "nodeId" | "nodeType" | "bindAddr" | "grpcPort" | "attributes"
+> {
   readonly kind: "node.register";
-  readonly nodeId: string;
-  readonly nodeType: NodeType;
-  readonly bindAddr: string;
-  readonly grpcPort: number;
-  readonly attributes: NodeAttributes;
   readonly capabilities: readonly Capability[];
   /** Distinguishes processes with the same node ID. Empty if the node sends none. */
   readonly processUuid: string;

@@ -1,7 +1,6 @@
 /** Commands that create, rotate and revoke access tokens. */
 import { counted } from "../../base/counted.js";
 import { accessRoleCodec, isCurrent, type AccessToken } from "../model/access-token.js";
-import type { AccessRole } from "../../base/access-role.js";
 import { natural, string } from "../encoding/codec.js";
 import type { Draft } from "../draft.js";
 import { limits } from "../limits.js";
@@ -11,15 +10,10 @@ import { introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
 /** Creates a token, or replaces the secret of the token with this name. */
-export interface TokenSet {
+export interface TokenSet extends Pick<AccessToken, "name" | "role" | "expiresAtMs" | "createdBy"> {
   readonly kind: "token.set";
-  readonly name: string;
-  readonly role: AccessRole;
   /** SHA-256 of the new secret, which itself is never stored. */
   readonly hash: string;
-  /** Wall-clock time at which the token expires, or 0 if it never expires. */
-  readonly expiresAtMs: number;
-  readonly createdBy: string;
   /**
    * Time until which the former (replaced) secret is also valid. 0 = it becomes invalid
    * immediately.

@@ -5,7 +5,6 @@
 import type { Steps } from "../../base/steps.js";
 import { type IndexRecord, shardCodec, type Tombstone, tombstoneCodec } from "../model/model.js";
 
-/** Returns the value of an item. */
 export interface ValueText {
   (): string;
   /** Set only for a long value. Yields the same text in short pieces. */

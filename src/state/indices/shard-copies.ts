@@ -16,15 +16,17 @@ import { assert, assertDefined } from "../../base/assert.js";
 import { sortedStrings } from "../../base/sorted.js";
 import { limits } from "../limits.js";
 import {
+  type FormerPrimary,
+  type IndexRecord,
+  type InitializingCopy,
   isActive,
   isRelocationTarget,
-  primaryOf,
-  type FormerPrimary,
-  type InitializingCopy,
   type MoveEvent,
   type MoveRecord,
+  primaryOf,
   type ShardCopy,
   type ShardRecord,
+  type ShardRef,
   type StartedCopy,
   type SupersededCopy,
   type UnassignedCopy,
@@ -520,4 +522,18 @@ function unassignedFrom(copy: ShardCopy, loss: Loss): UnassignedCopy {
     failedAttempts: attempts + failed,
     detail: loss.detail.slice(0, limits.detailLengthMax),
   };
+}
+
+export function shardRefOf(index: IndexRecord, shard: ShardRecord): ShardRef {
+  return { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
+}
+
+/** A command with this reference is rejected if the shard has changed in the meantime. */
+export function versionedRefOf(place: {
+  readonly index: IndexRecord;
+  readonly shard: ShardRecord;
+}): ShardRef & { readonly expectedShardVersion: number } {
+  const { index, shard } = place;
+  const { name: indexName, uuid: indexUuid } = index;
+  return { indexName, indexUuid, shard: shard.number, expectedShardVersion: shard.version };
 }

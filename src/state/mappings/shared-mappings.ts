@@ -52,7 +52,6 @@ export class MappingPool {
     return undefined;
   }
 
-  /** The bytes that one more use of `mappings` adds. */
   addedBytes(mappings: Mappings): number {
     return countedBytes(mappings, this.find(mappings) !== undefined);
   }

@@ -4,7 +4,6 @@
 import { list, natural, object, withText, type TextCodec } from "../encoding/codec.js";
 
 export interface BackupRecord {
-  /** Version of the state in the backup. */
   readonly version: number;
   /** Wall-clock time at which the completed backup was recorded in the state. */
   readonly atMs: number;

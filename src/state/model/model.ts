@@ -40,8 +40,8 @@ import { limits } from "../limits.js";
 import type { PurgeRecord } from "./purge-record.js";
 import { type RolloverRecord, rolloverRecordCodec } from "./rollover-record.js";
 import { noSettingsHistory, type SettingsHistory } from "../settings/settings-history.js";
+import { type DanglingShard, type ShardRef, shardRefCodec } from "./shard-ref.js";
 import type { Template } from "./template.js";
-import { type DanglingShard, shardRefCodec } from "./shard-ref.js";
 
 /** The backend that stores the replicated log: the Raft members, or the Kubernetes API. */
 export type Backend = "raft" | "kubernetes";
@@ -492,7 +492,7 @@ export interface NodeIntent {
   readonly owner: string;
   readonly reason: string;
   readonly sinceMs: number;
-  /** Time at which the intent expires, or 0 if it lasts until an operator clears it. */
+  /** Wall-clock time at which the intent expires, or 0 if it lasts until an operator clears it. */
   readonly expiresAtMs: number;
   /**
    * Copies and bytes on the node when the intent began. Both are -1 until the leader has set them.
@@ -534,15 +534,12 @@ export type MoveEvent = (typeof moveEvents)[number];
  * Any event in the history of a shard copy, not only a move. The newest
  * `limits.moveRecordsCountMax` are kept.
  */
-export interface MoveRecord {
+export interface MoveRecord extends ShardRef {
   /** Sequence number in the cluster, from 1. */
   readonly seq: number;
   /** Cluster version after the event. */
   readonly version: number;
   readonly atMs: number;
-  readonly indexName: string;
-  readonly indexUuid: string;
-  readonly shard: number;
   readonly slot: number;
   /** Empty if the copy was never on a node. */
   readonly allocationId: string;

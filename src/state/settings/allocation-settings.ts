@@ -61,7 +61,6 @@ export interface IndexAllocationSettings {
   readonly filters: NodeFilters;
   /** Allowed tiers, the preferred one first, or empty if all tiers are allowed. */
   readonly tiers: readonly string[];
-  /** Name of the setting from which `tiers` comes. */
   readonly tiersSetting: string;
   /** True while a full disk blocks writes. */
   readonly readOnlyAllowDelete: boolean;

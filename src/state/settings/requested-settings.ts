@@ -28,7 +28,7 @@ import type { ClusterState, IndexRecord, IndexSettings } from "../model/model.js
 import { knownSetting } from "../opensearch/known-settings.js";
 import { isProtectiveKey } from "./protections.js";
 import { replicaRangeOf, replicasFor, startsExpanding } from "../indices/replica-expansion.js";
-import { plainAmount } from "./setting-values.js";
+import { plainAmount, settingError } from "./setting-values.js";
 import {
   familyProblem,
   isInOwnedNamespace,
@@ -191,10 +191,6 @@ function withoutEffectYet(
   if (!isProtectiveKey(row.key) && row !== indexSettings.autoExpandReplicas) return undefined;
   const warning = "has no effect until you set it again after `quidditch-admin upgrade finish`";
   return { hasEffect: false, row: { ...row, warning } };
-}
-
-function settingError(text: string, setting: string): MasterError {
-  return new MasterError("invalid_argument", text, { setting });
 }
 
 const onlyNode = "applies only to requests on the HTTP port of quidditch-node";

@@ -280,6 +280,6 @@ function valueForMessage(value: unknown): string {
   return `[${jsonStart(value, 200)}]`;
 }
 
-function settingError(text: string, setting: string): MasterError {
+export function settingError(text: string, setting: string): MasterError {
   return new MasterError("invalid_argument", text, { setting });
 }

@@ -17,7 +17,7 @@ const snapshotFormatVersion = 1;
 const magic = "QDTSNAPS";
 const footerMagic = 0x544f4f46;
 const at = { version: 8, logIndex: 16, term: 24, clusterBytes: 32, metaBytes: 36 } as const;
-const fixedHeaderBytes = 40;
+export const fixedHeaderBytes = 40;
 const crcBytes = 4;
 const clusterUuidBytesMax = 256;
 /** Length and checksum before each chunk. The footer follows a chunk header with length 0. */
@@ -69,8 +69,6 @@ function encodeSnapshotHeader(header: SnapshotHeader): Uint8Array {
   view.setUint32(end, checksum(bytes.subarray(0, end), 0), true);
   return bytes;
 }
-
-export const headerPrefixBytes: number = fixedHeaderBytes;
 
 export function snapshotHeaderBytes(prefix: Uint8Array): number | FormatProblem {
   assertSize(prefix, fixedHeaderBytes);

@@ -15,7 +15,7 @@ import {
   footerBytes,
   footerProblem,
   type FormatProblem,
-  headerPrefixBytes,
+  fixedHeaderBytes,
   type SnapshotHeader,
   snapshotHeaderBytes,
 } from "./format.js";
@@ -72,7 +72,7 @@ class VerifyingSource {
 
   async readHeader(): Promise<SnapshotHeader> {
     assert(this.#offset === 0, "the header is read first");
-    const prefix = await this.#peek(headerPrefixBytes);
+    const prefix = await this.#peek(fixedHeaderBytes);
     const length = snapshotHeaderBytes(prefix);
     if (typeof length !== "number") throw this.#corrupt(length);
     const bytes = await this.#peek(length);

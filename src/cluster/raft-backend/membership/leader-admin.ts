@@ -17,7 +17,7 @@ import type {
   Transport,
 } from "../../../net/peers/types.js";
 import { replaceLostMastersAfterMs } from "../../../state/settings/allocation-settings.js";
-import { emptyDiskReason } from "../../member.js";
+import { emptyDiskReason, type MembersView, type WaitingMaster } from "../../member.js";
 import { Budget, isExpired } from "../../machine/budget.js";
 import {
   memberCheckIntervalMs,
@@ -28,7 +28,6 @@ import {
   successorWaitMs,
   staleContactMs,
 } from "../../limits.js";
-import type { MembersView, WaitingMaster } from "../../member.js";
 import { EmptyDisks, emptyDiskText } from "./empty-disks.js";
 import type { Replica } from "../replica/replica.js";
 import { MemberWatch } from "./member-watch.js";

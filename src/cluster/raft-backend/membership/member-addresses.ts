@@ -124,17 +124,14 @@ export class MemberFinder {
   }
 }
 
-interface AddressUpdaterDeps {
-  readonly selfId: MemberId;
-  readonly clusterUuid: string;
-  readonly peers: readonly string[];
+interface AddressUpdaterDeps extends Omit<
+  MemberFinderDeps,
+  "formerAddresses" | "known" | "transport"
+> {
   readonly transport: Pick<Transport, "connectedAt" | "factsOf">;
-  readonly probe: Pick<AddressProbe, "probe">;
-  readonly clock: Clock;
   /** Returns the members if this member is the leader, and undefined otherwise. */
   readonly led: () => Directory | undefined;
   readonly change: (request: MemberRequest) => Promise<AdministerResult>;
-  readonly onFatal: (error: unknown) => void;
 }
 
 /**

@@ -26,7 +26,6 @@ export class RemovalCheck {
   readonly #deps: RemovalCheckDeps;
   /** Members that have rejected this one because it was removed. */
   readonly #refusers = new Set<MemberId>();
-  /** Members with a running probe. */
   readonly #probing = new Set<MemberId>();
 
   constructor(deps: RemovalCheckDeps) {

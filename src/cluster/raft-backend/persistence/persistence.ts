@@ -9,6 +9,7 @@ import type { Entry, SnapshotMeta } from "../../../raft/types.js";
 import { itemsOf } from "../../../state/encoding/items.js";
 import { stateBytes } from "../../../state/encoding/state-size.js";
 import { isDiskFullError } from "../../../storage/disk.js";
+import type { AppliedState } from "../../../storage/sealed-items.js";
 import type { SnapshotStore } from "../../../storage/snapshot/snapshot-store.js";
 import type { StateStore } from "../../../storage/state-store.js";
 import type { Wal } from "../../../storage/wal/wal.js";
@@ -24,7 +25,7 @@ import {
 import { afterHashing, hashed, type Machine, type MachineState } from "../../machine/machine.js";
 import { encodeMeta, type MachineMeta, metaOf } from "../../machine/machine-codec.js";
 import { openSnapshotFile, writeSnapshot } from "./snapshots.js";
-import { type AppliedMark, StoreWriter } from "./store-writer.js";
+import { StoreWriter } from "./store-writer.js";
 
 export interface PersistenceDeps {
   readonly clusterUuid: string;
@@ -67,7 +68,7 @@ export class Persistence {
    */
   #nextTryMs = Number.NEGATIVE_INFINITY;
   #snapshotJob: Promise<void> | undefined;
-  #installed: { readonly state: MachineState; readonly mark: AppliedMark } | undefined;
+  #installed: { readonly state: MachineState; readonly mark: AppliedState } | undefined;
 
   constructor(deps: PersistenceDeps, lastSnapshot: SnapshotSize, applied: readonly Entry[]) {
     this.#deps = deps;
@@ -232,7 +233,7 @@ export class Persistence {
   }
 }
 
-function markOf(state: MachineState, meta: MachineMeta): AppliedMark {
+function markOf(state: MachineState, meta: MachineMeta): AppliedState {
   const { logIndex, term, hash } = state;
   return { logIndex, term, hash, meta: encodeMeta(meta) };
 }

@@ -1,16 +1,9 @@
 /** Collects the changed items of the state, and writes them to the state store in batches. */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
+import type { AppliedState } from "../../../storage/sealed-items.js";
 import type { StateChange } from "../../../storage/state-store.js";
 import { storeFlushDelayMs } from "../../limits.js";
 import type { ItemsToStore } from "../../machine/rolling-hash.js";
-
-export interface AppliedMark {
-  readonly logIndex: number;
-  readonly term: number;
-  readonly hash: string;
-  /** Encoded `MachineMeta`, which the store does not read. */
-  readonly meta: string;
-}
 
 export interface ItemStore {
   write(batch: StateChange, options: { readonly sync: boolean }): Promise<void>;
@@ -20,11 +13,11 @@ export interface ItemStore {
  * Calls `use` with the position that is applied now, at once or later. At that call,
  * {@link StoreWriter.onItems} must have received exactly the changes up to that position.
  */
-type WithMark = (use: (mark: AppliedMark) => void) => void;
+type WithMark = (use: (mark: AppliedState) => void) => void;
 
 /**
  * Writes applied changes to the state store with a short delay. Each batch contains all items
- * (key-value pairs) changed since the last one, and an {@link AppliedMark}: the applied position
+ * (key-value pairs) changed since the last one, and an {@link AppliedState}: the applied position
  * and the state hash. Batches are written one at a time. A crash may lose the last
  * batches; they are restored from the log.
  */

@@ -56,10 +56,7 @@ const bootsKind: SmallFileKind = {
 
 export class BootLedger {
   readonly own: PeerBoot;
-  readonly #disk: Disk;
-  readonly #clock: Clock;
-  readonly #path: string;
-  readonly #onError: (error: unknown) => void;
+  readonly #deps: LedgerDeps & { readonly path: string };
   /** Ordered by the time of the last change, oldest first. */
   readonly #peers = new Map<MemberId, KnownBoot>();
   /** A full disk delays the write of a position, but ends the process for the write of a start. */
@@ -76,10 +73,7 @@ export class BootLedger {
     assert(own.count > 0, "the count includes this start");
     this.own = own;
     for (const peer of peers) this.#peers.set(peer.memberId, peer);
-    this.#disk = deps.disk;
-    this.#clock = deps.clock;
-    this.#path = deps.path;
-    this.#onError = deps.onError;
+    this.#deps = deps;
   }
 
   /**
@@ -159,7 +153,7 @@ export class BootLedger {
     const position = laterPosition(known.position, proven);
     if (position === known.position) return;
     this.#peers.set(memberId, { memberId, count: known.count, nonce: known.nonce, position });
-    this.#saveTimer ??= this.#clock.after(positionsSaveDelayMs, () => {
+    this.#saveTimer ??= this.#deps.clock.after(positionsSaveDelayMs, () => {
       this.#saveTimer = undefined;
       this.#savePositions();
     });
@@ -194,11 +188,13 @@ export class BootLedger {
       this.#unsaved = "nothing";
       const value = { ...this.own, peers: [...this.#peers.values()] };
       try {
-        await replaceSmallFile(this.#disk, this.#path, bootsKind, value);
+        await replaceSmallFile(this.#deps.disk, this.#deps.path, bootsKind, value);
       } catch (thrown) {
         if (!isRequired && isShortage(thrown)) continue;
-        const text = `${this.#path} cannot be written: check the disk and its free space, then restart`;
-        this.#onError(new FatalError(exitCode.temporary, text, { file: this.#path }, thrown));
+        const text = `${this.#deps.path} cannot be written: check the disk and its free space, then restart`;
+        this.#deps.onError(
+          new FatalError(exitCode.temporary, text, { file: this.#deps.path }, thrown),
+        );
         return;
       }
     }

@@ -525,17 +525,12 @@ async function nextStep(
   return { ...step, leaderId: leader.response.nodeId };
 }
 
-interface FindingDeps extends Pick<BootstrapDeps, "whyNotFound"> {
+interface FindingDeps extends Omit<BootstrapDeps, "transport" | "log"> {
   readonly disk: Disk;
-  readonly clock: Clock;
   readonly logger: Logger;
-  readonly newClusterUuid: () => string;
   readonly transport: Pick<Transport, "probe" | "administer">;
   readonly nonce: number;
   readonly featureVersion: number;
-  readonly existing: BootstrapDeps["existing"];
-  readonly onWait: BootstrapDeps["onWait"];
-  readonly signal: AbortSignal;
 }
 
 export function waitsToBeAdded({ join }: MemberOptions, { replaces }: Identity): boolean {

@@ -27,11 +27,11 @@ import {
 import { isDamage } from "../../../storage/small-file.js";
 import type { MemberId, RaftView } from "../../../raft/types.js";
 import type { PeerAddress, PeerBoot, Transport } from "../../../net/peers/types.js";
+import type { MemberOptions, OpenDeps } from "../member-options.js";
 import { BootLedger } from "./boot-ledger.js";
 import { announceCluster } from "./existing-cluster.js";
 import { awaitLeader, type HealingDeps } from "./healing.js";
 import { probeAll, type ProbedAddress } from "./probe-peers.js";
-import type { MemberOptions } from "../member-options.js";
 import { comparableAddress } from "../../../base/host-port.js";
 import { copyText } from "../../machine/member-directory.js";
 import { handOverWaitMs, stepDownCheckMs } from "../../limits.js";
@@ -45,13 +45,7 @@ export interface OpenedDirectory {
   readonly suspicion: Suspicion | undefined;
 }
 
-export interface DataDirectoryDeps {
-  readonly disk: Disk;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly newId: () => number;
-  readonly onFatal: (error: unknown) => void;
-}
+export type DataDirectoryDeps = Pick<OpenDeps, "disk" | "clock" | "logger" | "newId" | "onFatal">;
 
 /**
  * Opens the locked directory: finishes an interrupted replacement of the identity, reads or creates
@@ -228,7 +222,8 @@ export async function refuseCopy(
 ): Promise<void> {
   const { memberId, nonce, peerAddress } = self;
   const recorded = members.find((member) => member.memberId === memberId)?.address;
-  if (recorded === undefined || isSame(recorded, peerAddress)) return;
+  if (recorded === undefined || comparableAddress(recorded) === comparableAddress(peerAddress))
+    return;
   const atRecorded = await probeAll([recorded], { transport });
   if (atRecorded.some(({ response }) => response?.nonce === nonce)) return;
   // The other members may know a newer address than the copy does.
@@ -253,10 +248,6 @@ function throwIfRunsElsewhere(
 
 function addressesOf(members: readonly PeerAddress[]): readonly string[] {
   return [...new Set(members.map(({ address }) => address))];
-}
-
-function isSame(address: string, other: string): boolean {
-  return comparableAddress(address) === comparableAddress(other);
 }
 
 export interface QuarantinedMember {

@@ -5,17 +5,15 @@
  * entries. Until there is such a leader, it changes nothing.
  */
 import { pause } from "../../../host/pause.js";
-import type { Clock } from "../../../base/clock.js";
 import { exitCode, FatalError, MasterError } from "../../../base/errors.js";
-import type { Logger } from "../../../base/log.js";
 import { sortedStrings } from "../../../base/sorted.js";
 import type { MemberId } from "../../../raft/types.js";
 import type { PreviousIdentity } from "../../../storage/data-directory.js";
 import type { Suspicion } from "../../../storage/set-aside.js";
-import type { PeerProbeResponse, Transport } from "../../../net/peers/types.js";
+import type { PeerProbeResponse } from "../../../net/peers/types.js";
 import { healingProbeIntervalMs, healingReminderMs } from "../../limits.js";
 import { followsRestart, isPlaceholderId } from "../../member.js";
-import { requestAdmission } from "./admission.js";
+import { type AdmissionDeps, requestAdmission } from "./admission.js";
 import type { IncarnationWatch } from "./incarnation-watch.js";
 import {
   type DependentMember,
@@ -105,12 +103,7 @@ function placeOf(
   )?.memberId;
 }
 
-export interface HealingDeps {
-  readonly transport: Pick<Transport, "probe" | "administer">;
-  readonly clock: Clock;
-  readonly log: Logger;
-  /** Aborted when the process stops, or when the member has joined. */
-  readonly signal: AbortSignal;
+export interface HealingDeps extends AdmissionDeps {
   /** Called with a message for operators after each round without a leader. */
   readonly onWait?: (why: string) => void;
   readonly incarnations?: Pick<IncarnationWatch, "newer">;

@@ -10,7 +10,6 @@
  */
 import { join } from "node:path";
 
-import type { Clock } from "../../../base/clock.js";
 import { pause } from "../../../host/pause.js";
 import { exitCode, FatalError, MasterError } from "../../../base/errors.js";
 import type { Logger } from "../../../base/log.js";
@@ -76,13 +75,11 @@ import { SnapshotStore } from "../../../storage/snapshot/snapshot-store.js";
 import { openLog } from "../../../storage/wal/recovery.js";
 import { writeSnapshot } from "../persistence/snapshots.js";
 
-export interface RevivalDeps {
-  readonly disk: Disk;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface RevivalDeps extends Pick<
+  OpenDeps,
+  "disk" | "clock" | "logger" | "soon" | "newId"
+> {
   readonly openKeyValue: OpenKeyValue;
-  readonly soon: (callback: () => void) => void;
-  readonly newId: () => number;
   readonly transport: Pick<Transport, "probe">;
   readonly incarnations: Pick<IncarnationWatch, "learn" | "newer">;
   readonly compareWithDataNodes?: OpenDeps["compareWithDataNodes"];

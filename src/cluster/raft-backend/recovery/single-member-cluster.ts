@@ -10,16 +10,14 @@
  * meantime. The new identity stores the addresses of the other founders, so that the member does
  * not found a cluster alone again.
  */
-import type { Clock } from "../../../base/clock.js";
 import type { Logger } from "../../../base/log.js";
 import type { Entry, MemberId } from "../../../raft/types.js";
-import type { Disk } from "../../../storage/disk.js";
 import type { Identity } from "../../../storage/data-directory.js";
 import { replaceIdentity } from "../../../storage/set-aside.js";
 import type { Transport } from "../../../net/peers/types.js";
 import { Machine, type MachineState } from "../../machine/machine.js";
 import { hashText } from "../../machine/machine-codec.js";
-import type { MemberOptions } from "../member-options.js";
+import type { MemberOptions, OpenDeps } from "../member-options.js";
 import { decideBootstrap, type FormingMember } from "./cluster-bootstrap.js";
 import { probeAll } from "./probe-peers.js";
 
@@ -118,12 +116,7 @@ export class FounderInvitations {
 export function leaveOwnCluster(
   { dataDir, nodeId, peers }: MemberOptions,
   identity: Identity,
-  deps: {
-    readonly disk: Disk;
-    readonly clock: Clock;
-    readonly logger: Logger;
-    readonly newId: () => number;
-  },
+  deps: Pick<OpenDeps, "disk" | "clock" | "logger" | "newId">,
 ): void {
   const nowMs = deps.clock.wallMs();
   const next = { memberId: deps.newId(), nodeId, createdMs: nowMs, founders: peers };

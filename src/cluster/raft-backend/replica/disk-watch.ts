@@ -337,6 +337,14 @@ export interface WatchedMember {
   handOver(waitMs: number): Promise<void>;
 }
 
+interface WatchdogDeps {
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly electionTimeoutMs: number;
+  readonly dataDir: string;
+  readonly onFatal: (error: FatalError) => void;
+}
+
 /**
  * Watches the latency of the log's disk. A slow sync causes a warning. A sync that takes longer
  * than an election timeout makes this member transfer its leadership. After 10 s, the process ends,
@@ -345,13 +353,7 @@ export interface WatchedMember {
  */
 export class WalWatchdog {
   readonly #member: WatchedMember;
-  readonly #deps: {
-    readonly clock: Clock;
-    readonly log: Logger;
-    readonly electionTimeoutMs: number;
-    readonly dataDir: string;
-    readonly onFatal: (error: FatalError) => void;
-  };
+  readonly #deps: WatchdogDeps;
   #timer: TimerHandle | undefined;
   #warned = false;
   #handing = false;
@@ -359,16 +361,7 @@ export class WalWatchdog {
   /** Monotonic time at which the process last continued after a pause. */
   #resumedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(
-    member: WatchedMember,
-    deps: {
-      readonly clock: Clock;
-      readonly log: Logger;
-      readonly electionTimeoutMs: number;
-      readonly dataDir: string;
-      readonly onFatal: (error: FatalError) => void;
-    },
-  ) {
+  constructor(member: WatchedMember, deps: WatchdogDeps) {
     this.#member = member;
     this.#deps = deps;
     this.#lastCheckMs = deps.clock.monotonicMs();

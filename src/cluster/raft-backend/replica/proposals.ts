@@ -26,7 +26,7 @@ import type {
   ProposalTag,
   Transport,
 } from "../../../net/peers/types.js";
-import { Budget, isExpired } from "../../machine/budget.js";
+import { Budget, isExpired, unknownOutcome } from "../../machine/budget.js";
 import {
   type ClusterTime,
   encodeLeader,
@@ -53,14 +53,7 @@ export interface KnownLeader {
   readonly isSelf: boolean;
 }
 
-export interface TaggedProposal {
-  /** Epoch of the leader that receives it. */
-  readonly epoch: number;
-  readonly command: Uint8Array;
-  /** Identifies the proposal in retries and in the log. */
-  readonly tag: ProposalTag;
-  readonly origin: string;
-}
+export type TaggedProposal = Omit<ForwardRequest, "from">;
 
 export type ProposalRoute = Pick<LeaderRoute, "leader" | "tagOf" | "append" | "forward">;
 
@@ -333,11 +326,6 @@ function throwUnlessTransient({ code, message }: Rejection, { epoch }: ProposeOp
 
 function notLeading(epoch: number): MasterError {
   return new MasterError("not_leader", `this member no longer leads in epoch ${String(epoch)}`);
-}
-
-function unknownOutcome(): MasterError {
-  const text = "the outcome was not known in time; read the state before you repeat the request";
-  return new MasterError("leader_lost", text);
 }
 
 export interface MemberIdentity {

@@ -3,14 +3,12 @@
  * tracks the peers ({@link Roster}) and starts fast elections ({@link Failover}).
  */
 import type { Clock, TimerHandle } from "../../../base/clock.js";
-import type { Logger } from "../../../base/log.js";
 import type { Random } from "../../../base/random.js";
 import {
   type Entry,
   type MemberId,
   type Message,
   noMember,
-  type RaftNodeApi,
   type RaftView,
   type ReadState,
   type SnapshotMessage,
@@ -23,7 +21,6 @@ import {
   type AppliedEntry,
   ClusterTime,
   type EpochLeader,
-  type Machine,
   type MachineState,
   movedTo,
 } from "../../machine/machine.js";
@@ -34,8 +31,8 @@ import type { MemberPosition } from "../member-options.js";
 import type { DiskWatch } from "./disk-watch.js";
 import {
   Driver,
+  type DriverDeps,
   type DriverEvents,
-  type DriverLog,
   type LogContradiction,
   type LogEnd,
 } from "./driver.js";
@@ -53,17 +50,13 @@ import {
 } from "../../limits.js";
 
 /** Callbacks through which {@link Replica} synchronously notifies other parts of the member. */
-export interface ReplicaEvents {
+export interface ReplicaEvents extends Omit<
+  DriverEvents,
+  "onSoftState" | "onMembershipDurable" | "onReadState" | "onVoteGranted"
+> {
   onLeaderChange(): void;
-  onApplied(entry: Entry, applied: AppliedEntry): void;
-  onBatchApplied(state: MachineState): void;
-  onInstalled(state: MachineState): void;
-  onInstallDurable(): void;
-  onSnapshotOffered(message: SnapshotMessage): void;
   /** Called once the log has durably recorded a membership change. */
   onMembersChanged(directory: Directory): void;
-  onLogContradicted(reason: LogContradiction): void;
-  onFatal(error: unknown): void;
 }
 
 /**
@@ -75,22 +68,18 @@ export interface SettledDirectory {
   readonly directory: Directory;
 }
 
-export interface ReplicaDeps {
-  readonly node: RaftNodeApi;
-  readonly machine: Machine;
-  readonly log: DriverLog;
+export interface ReplicaDeps extends Omit<
+  DriverDeps,
+  "send" | "beforeReady" | "events" | "writeTimer"
+> {
   /** Last entry of the log at the start. The default is an empty log. */
   readonly logEnd?: LogEnd;
   readonly transport: Transport;
   readonly hub: WatchHub;
   readonly proposals: Proposals;
   readonly reads: Reads;
-  readonly clock: Clock;
   readonly random: Random;
-  readonly soon: (callback: () => void) => void;
-  readonly logger: Logger;
   readonly newUuid: () => string;
-  readonly tickMs: number;
   readonly disk: Pick<DiskWatch, "drops" | "refusal" | "fallsBehind">;
   readonly refuseUpgrade: RouteDeps["refuseUpgrade"];
   readonly onWriteStage: OnWriteStage;

@@ -65,10 +65,6 @@ export class DirectConnection {
     });
   }
 
-  get isOver(): boolean {
-    return this.#isClosed;
-  }
-
   get isFull(): boolean {
     return this.#socket.writableLength + this.#recordsBytes > outboxBytesMax;
   }
