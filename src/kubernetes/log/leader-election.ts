@@ -186,7 +186,8 @@ export class Lease {
   #renewedMs = Number.NEGATIVE_INFINITY;
   #timer: TimerHandle | undefined;
   #isStopped = false;
-  #trouble: string | undefined;
+  /** True if the last request has failed. */
+  #hasFailed = false;
 
   constructor(deps: LeaseDeps, options: LeaseOptions) {
     this.#deps = deps;
@@ -233,11 +234,11 @@ export class Lease {
     this.#renewOrAcquire()
       .then(
         () => {
-          this.#trouble = undefined;
+          this.#hasFailed = false;
           return 0;
         },
         (thrown: unknown) => {
-          this.#trouble = thrown instanceof Error ? thrown.message : String(thrown);
+          this.#hasFailed = true;
           return retryAfterMsOf(thrown);
         },
       )
@@ -247,7 +248,7 @@ export class Lease {
         // If `Retry-After` is shorter than the usual interval, the next attempt starts that early.
         const { retryMs } = this.#options.times;
         // A request that timed out has used up the interval.
-        const usedMs = this.#trouble === undefined ? 0 : Math.min(this.#sinceMs(startMs), retryMs);
+        const usedMs = this.#hasFailed ? Math.min(this.#sinceMs(startMs), retryMs) : 0;
         const delayMs = retryAfterMs > 0 ? Math.min(retryAfterMs, retryMs) : retryMs - usedMs;
         this.#timer = this.#deps.clock.after(delayMs, () => {
           this.start();
@@ -310,7 +311,7 @@ export class Lease {
     const isFree = !isTaken || this.#isExpired;
     if (isFree && !this.#isStopped && this.#deps.mayHold()) await this.#renew();
     // After an outage, other masters wait only briefly for the position of this one.
-    if (this.#trouble !== undefined && this.#isAhead) await this.recordPosition();
+    if (this.#hasFailed && this.#isAhead) await this.recordPosition();
     return undefined;
   }
 
