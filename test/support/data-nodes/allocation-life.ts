@@ -1,6 +1,7 @@
 /**
- * Runs shard allocation on a cluster with one view, one set of desired moves, and a clock. Tests
- * cause events and end recoveries. Plans are applied as by a leader, and each step is recorded.
+ * Runs the leader's shard allocation synchronously on a {@link StateFixture}, without nodes or
+ * timers. Tests apply commands, run the planner, and complete recoveries. Each decision is recorded
+ * in `steps`.
  */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
@@ -25,7 +26,15 @@ export interface Step {
   readonly reason: string;
   /** Previous node of the copy. Empty if it was unassigned. */
   readonly from: string;
+  /** The view's counter of topology changes at the time of the decision. */
   readonly topologyNo: number;
+}
+
+interface CopyRef {
+  /** Name of the index. */
+  readonly name: string;
+  readonly shard: number;
+  readonly slot: number;
 }
 
 export class AllocationLife {
@@ -34,22 +43,22 @@ export class AllocationLife {
   readonly moves: DesiredMoves = new DesiredMoves();
   readonly steps: Step[] = [];
   nowMs = 1_000;
-  #known: Partial<LeaderStats>;
+  #stats: Partial<LeaderStats>;
   #planNo = 0;
 
-  constructor(cluster: StateFixture, known: Partial<LeaderStats> = {}) {
+  constructor(cluster: StateFixture, stats: Partial<LeaderStats> = {}) {
     this.cluster = cluster;
     this.view = new ClusterView(cluster.state, this.nowMs);
-    this.#known = known;
+    this.#stats = stats;
   }
 
   get leaderStats(): LeaderStats {
-    return { ...noLeaderStats, ...this.#known, nowMs: this.nowMs };
+    return { ...noLeaderStats, ...this.#stats, nowMs: this.nowMs };
   }
 
-  /** Updates the data in the leader's memory. */
-  know(more: Partial<LeaderStats>): void {
-    this.#known = { ...this.#known, ...more };
+  /** Overrides some of the leader's statistics, such as disk usage. */
+  know(overrides: Partial<LeaderStats>): void {
+    this.#stats = { ...this.#stats, ...overrides };
   }
 
   /** Applies a command to the state and to the view. */
@@ -77,7 +86,7 @@ export class AllocationLife {
     this.moves.adopt(result, `p1-${String(this.#planNo)}`, { topologyNo, indicesNo });
   }
 
-  /** Runs the planner with all current data, as a leader would. */
+  /** Runs the balancer to its end, and adopts its result as the desired moves. */
   replan(): PlanResult {
     const planner = new Planner();
     const { leaderStats, view } = this;
@@ -95,7 +104,7 @@ export class AllocationLife {
     return result;
   }
 
-  /** Plans once, without applying. */
+  /** Computes the next decisions without applying them. */
   plan(): Plan {
     return nextDecisions(this.view, {
       leaderStats: this.leaderStats,
@@ -111,51 +120,51 @@ export class AllocationLife {
 
   /** Applies a plan, and returns its decisions. */
   applyPlan({ batches }: Plan): readonly Step[] {
-    const taken: Step[] = [];
+    const steps: Step[] = [];
     const { topologyNo } = this.view;
     for (const { reason, plan, assignments } of batches) {
       for (const assignment of assignments) {
         const { indexName, shard, slot } = assignment;
         const copies = this.view.place(`${indexName}/${String(shard)}`)?.shard.copies;
         const from = copies?.find((copy) => copy.slot === slot)?.nodeId ?? "";
-        taken.push({ assignment, plan, reason, from, topologyNo });
+        steps.push({ assignment, plan, reason, from, topologyNo });
       }
       const { epoch } = this.cluster;
       this.apply({ kind: "shard.assign", epoch, reason, plan, origin: "planner", assignments });
     }
-    this.steps.push(...taken);
-    return taken;
+    this.steps.push(...steps);
+    return steps;
   }
 
   /** Plans and applies until further decisions need a new event. */
   actAll(): readonly Step[] {
     const all: Step[] = [];
     for (let round = 0; round < 1_000; round += 1) {
-      const taken = this.act();
-      all.push(...taken);
-      if (taken.length === 0 && !this.view.pending.hasReady && !this.moves.hasMore) return all;
+      const steps = this.act();
+      all.push(...steps);
+      if (steps.length === 0 && !this.view.pending.hasReady && !this.moves.hasMore) return all;
     }
     throw new Error("planning does not come to rest");
   }
 
   /** Returns the initializing copies that can finish, because their primary is available. */
-  underWay(): { readonly name: string; readonly shard: number; readonly slot: number }[] {
-    const found: { name: string; shard: number; slot: number }[] = [];
+  underWay(): CopyRef[] {
+    const refs: CopyRef[] = [];
     for (const index of this.view.state.indices.sortedValues()) {
       for (const shard of index.shards) {
         const { number, copies } = shard;
         const hasSource = primaryOf(shard)?.state !== "UNASSIGNED";
         for (const { state, slot } of copies) {
           if (state === "INITIALIZING" && hasSource)
-            found.push({ name: index.name, shard: number, slot });
+            refs.push({ name: index.name, shard: number, slot });
         }
       }
     }
-    return found;
+    return refs;
   }
 
   /** Reports an initializing copy as started. */
-  start(copy: { readonly name: string; readonly shard: number; readonly slot: number }): void {
+  start(copy: CopyRef): void {
     const { allocationId } = this.cluster.copy(copy.name, copy.slot, copy.shard);
     const { primaryTerm } = this.cluster.shard(copy.name, copy.shard);
     const item = { ...this.cluster.ref(copy.name, copy.shard), allocationId, primaryTerm };
@@ -172,8 +181,7 @@ export class AllocationLife {
       this.settle();
       const { moves } = this.replan();
       if (this.actAll().length > 0) continue;
-      const { moves: again } = this;
-      if (again.isDone && moves.every((move) => move.kind === "place")) return;
+      if (this.moves.isDone && moves.every((move) => move.kind === "place")) return;
     }
     throw new Error("plans do not converge");
   }

@@ -14,22 +14,22 @@ const meanBytes = 10 * 2 ** 30;
 
 export class BusyCluster {
   readonly harness: LeaderFixture;
-  readonly random: Random;
-  /** True milliseconds per second of one copy, by shard key. */
+  /** True workload of one copy, in milliseconds of work per second, by shard key. */
   readonly workloads: Map<string, number> = new Map<string, number>();
-  /** Workload of a replica, relative to that value. */
-  replicaRatio = 1;
   /** Maximum relative error of a report. */
   noiseRatio = 0.4;
   /** Time to copy a shard of the mean size. */
   recoveryMs = 50;
+  readonly #random: Random;
+  /** Size of one copy, by shard key. */
   readonly #bytes = new Map<string, number>();
   readonly #nodeIds: string[] = [];
+  /** Moves up to this sequence number are ignored. */
   #sinceSeq = 0;
 
   private constructor(harness: LeaderFixture, seed: number) {
     this.harness = harness;
-    this.random = createRandom(seed);
+    this.#random = createRandom(seed);
   }
 
   static async withNodes(count: number, seed = 1): Promise<BusyCluster> {
@@ -58,7 +58,7 @@ export class BusyCluster {
       };
       if (isMeasuring) {
         node.workloadOf = (shard) =>
-          this.#trueWorkload(keyOf(shard), shard.isPrimary) * this.around(1, this.noiseRatio);
+          this.#trueWorkload(keyOf(shard)) * this.#randomNear(1, this.noiseRatio);
       }
       await harness.join(node);
     }
@@ -69,7 +69,7 @@ export class BusyCluster {
   async createIndex(name: string, shards: number, replicas = 1, hasData = true): Promise<string[]> {
     const keys = Array.from({ length: shards }, (_, shard) => shardKey(name, shard));
     for (const key of hasData ? keys : []) {
-      this.#bytes.set(key, Math.round(this.around(meanBytes, 0.5)));
+      this.#bytes.set(key, Math.round(this.#randomNear(meanBytes, 0.5)));
     }
     await this.harness.createIndex(name, { numberOfShards: shards, numberOfReplicas: replicas });
     return keys;
@@ -82,25 +82,31 @@ export class BusyCluster {
     this.#sinceSeq = this.harness.plane.cluster.state.lastMoveSeq;
   }
 
-  /** Gives 80 % of the total to 5 % of the shards. Shards of each kind differ by up to ±50 %. */
-  skew(keys: readonly string[], meanOfNode: number): void {
+  /**
+   * Sets workloads so that 5 % of the shards have 80 % of the total. Within the hot and the cold
+   * group, shards differ by up to ±50 %.
+   */
+  skew(keys: readonly string[], meanWorkloadPerNode: number): void {
     const cold = [...keys];
     const hot = Array.from({ length: keys.length / 20 }, () =>
-      cold.splice(this.random.below(cold.length), 1),
+      cold.splice(this.#random.below(cold.length), 1),
     ).flat();
-    const total = (meanOfNode * this.#nodeIds.length) / (1 + this.replicaRatio);
-    for (const [some, part] of [
-      [hot, 0.8],
-      [cold, 0.2],
-    ] as const) {
-      const weights = some.map(() => this.around(1, 0.5));
-      const sum = weights.reduce((one, other) => one + other);
-      some.forEach((key, at) => this.workloads.set(key, (total * part * (weights[at] ?? 0)) / sum));
-    }
+    // Each shard has two copies.
+    const total = (meanWorkloadPerNode * this.#nodeIds.length) / 2;
+    this.#distribute(hot, total * 0.8);
+    this.#distribute(cold, total * 0.2);
   }
 
-  around(value: number, ratio: number): number {
-    return value * (1 + ratio * (this.random.below(2_001) / 1_000 - 1));
+  #distribute(keys: readonly string[], workload: number): void {
+    const weights = keys.map(() => this.#randomNear(1, 0.5));
+    const sum = weights.reduce((one, other) => one + other);
+    keys.forEach((key, at) => this.workloads.set(key, (workload * (weights[at] ?? 0)) / sum));
+  }
+
+  /** Returns a random number that differs from `value` by at most `ratio` times `value`. */
+  #randomNear(value: number, ratio: number): number {
+    const deviation = this.#random.below(2_001) / 1_000 - 1;
+    return value * (1 + ratio * deviation);
   }
 
   pass(ms: number): Promise<void> {
@@ -120,11 +126,11 @@ export class BusyCluster {
 
   /** Returns the true workload of each node. A copy counts on its source until it has moved. */
   perNode(): number[] {
-    return this.#sums((key, isPrimary) => this.#trueWorkload(key, isPrimary));
+    return this.#sumPerNode((key) => this.#trueWorkload(key));
   }
 
   copiesPerNode(prefix = ""): number[] {
-    return this.#sums((key) => Number(key.startsWith(prefix)));
+    return this.#sumPerNode((key) => Number(key.startsWith(prefix)));
   }
 
   /** Returns the workload of the busiest node, relative to the mean. */
@@ -133,10 +139,10 @@ export class BusyCluster {
     return (Math.max(...sums) * sums.length) / sums.reduce((one, other) => one + other);
   }
 
-  /** Returns the starts of moves since {@link age}, oldest first. */
-  moves(event: MoveRecord["event"] = "relocating"): MoveRecord[] {
+  /** Returns the starts of moves since {@link ageTwoHours}, oldest first. */
+  moves(): MoveRecord[] {
     return [...this.harness.plane.cluster.state.moves.values()]
-      .filter((move) => move.event === event && move.seq > this.#sinceSeq)
+      .filter((move) => move.event === "relocating" && move.seq > this.#sinceSeq)
       .sort((one, other) => one.seq - other.seq);
   }
 
@@ -157,22 +163,21 @@ export class BusyCluster {
     return this.moves().flatMap((move) => {
       const key = keyOf(move);
       arrivedMs.set(`${key}@${move.toNode}`, move.atMs);
-      return move.atMs - (arrivedMs.get(`${key}@${move.fromNode}`) ?? -Infinity) < hourMs
-        ? [key]
-        : [];
+      const stayedMs = move.atMs - (arrivedMs.get(`${key}@${move.fromNode}`) ?? -Infinity);
+      return stayedMs < hourMs ? [key] : [];
     });
   }
 
-  #trueWorkload(key: string, isPrimary: boolean): number {
-    return (this.workloads.get(key) ?? 0) * (isPrimary ? 1 : this.replicaRatio);
+  #trueWorkload(key: string): number {
+    return this.workloads.get(key) ?? 0;
   }
 
-  #sums(valueOf: (key: string, isPrimary: boolean) => number): number[] {
+  #sumPerNode(valueOf: (key: string) => number): number[] {
     const sums = new Map(this.#nodeIds.map((nodeId) => [nodeId, 0]));
     for (const { name, shards } of this.harness.plane.cluster.state.indices.values()) {
       for (const { number, copies } of shards) {
-        for (const { nodeId, role } of copies.filter(isActive)) {
-          const value = valueOf(shardKey(name, number), role === "primary");
+        for (const { nodeId } of copies.filter(isActive)) {
+          const value = valueOf(shardKey(name, number));
           sums.set(nodeId, (sums.get(nodeId) ?? 0) + value);
         }
       }

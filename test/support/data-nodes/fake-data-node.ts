@@ -1,8 +1,10 @@
 /**
- * A fake data node without sockets. It imitates either the Go node or a node with all capabilities.
- * Its disk outlives its process. A test can kill, silence, restart and wipe it.
+ * A fake data node without sockets, for tests of the controller. It imitates either the Go data
+ * node, which has no capabilities, or a node with all capabilities. Its disk outlives its process.
+ * A test can kill, silence, restart and wipe it.
  */
 import type { DiskStats, NodeCpuLoad } from "../../../src/placement/view/leader-stats.js";
+import { shardKey } from "../../../src/placement/view/cluster-view.js";
 import { grpcStatus } from "../../../src/base/errors.js";
 import {
   emptyReport,
@@ -19,12 +21,16 @@ import type {
   DataNodeClient,
 } from "../../../src/data-nodes/requests/data-node-calls.js";
 
-/** Determines the node's reaction to a call. */
+/**
+ * Reaction to a call: "up" responds, "dead" refuses the connection, "silent" causes a timeout
+ * immediately, and "hung" causes a timeout at the deadline of the call.
+ */
 export type NodeCondition = "up" | "dead" | "silent" | "hung";
 
 export class FakeDataNode {
   readonly nodeId: string;
   readonly port: number;
+  /** True for a node with all capabilities, false for the Go data node. */
   readonly capable: boolean;
   condition: NodeCondition = "up";
   /** Delay of each response. */
@@ -49,15 +55,18 @@ export class FakeDataNode {
   lostOrdersCount = 0;
   /** Received shard requests, such as `create logs/0`. */
   readonly orders: string[] = [];
+  /** The same requests in full. */
   readonly received: (ShardRequest & ShardRequestAuthority)[] = [];
+  /** Cluster and newest leader epoch that the node has accepted. */
   clusterUuid = "";
   epoch = 0;
   /** Calls of GetNodeStats so far. */
   probesCount = 0;
   /** Callbacks of connected clients, called when the process ends. */
   readonly #onDisconnect = new Set<() => void>();
-  readonly #disk = new Map<string, ReportedShard>();
-  readonly #loaded = new Map<string, ReportedShard>();
+  /** Shards on the disk, and shards that the process has open, by `index/shard`. */
+  readonly #storedShards = new Map<string, ReportedShard>();
+  readonly #loadedShards = new Map<string, ReportedShard>();
   /** Waits on the test's clock. A hung node uses it to block its callers. */
   wait: (ms: number) => Promise<void> = () => Promise.resolve();
   /** If true, the node accepts every recovery and then discards it. */
@@ -74,97 +83,92 @@ export class FakeDataNode {
 
   /** Keys of loaded shards, sorted. */
   get shards(): string[] {
-    return [...this.#loaded.keys()].sort();
+    return [...this.#loadedShards.keys()].sort();
   }
 
   /** Reports of the loaded shards. */
   get reportedShards(): readonly ReportedShard[] {
-    return [...this.#loaded.values()];
+    return [...this.#loadedShards.values()];
   }
 
   /** Adds a shard that no master requested. */
   plant(indexName: string, shard: number): void {
-    const planted = entryOf({ indexName, shard });
-    this.#disk.set(keyOf(planted), planted);
-    this.#loaded.set(keyOf(planted), planted);
+    this.#store(basicReportOf({ indexName, shard }));
   }
 
   /** Kills the process. */
   kill(): void {
     this.condition = "dead";
-    this.#loaded.clear();
-    for (const tell of this.#onDisconnect) tell();
+    this.#loadedShards.clear();
+    for (const notify of this.#onDisconnect) notify();
     this.#onDisconnect.clear();
   }
 
   /** Starts a new process, which opens the shards on the disk. */
   restart(): void {
     this.condition = "up";
-    this.#loaded.clear();
-    for (const [key, shard] of this.#disk) this.#loaded.set(key, { ...shard, shardVersion: 0 });
+    this.#loadedShards.clear();
+    for (const [key, shard] of this.#storedShards)
+      this.#loadedShards.set(key, { ...shard, shardVersion: 0 });
   }
 
   wipe(): void {
-    this.#disk.clear();
+    this.#storedShards.clear();
     this.clusterUuid = "";
     this.epoch = 0;
   }
 
   /** Completes the recovery of a copy. */
   complete(key: string): void {
-    const shard = this.#loaded.get(key);
+    const shard = this.#loadedShards.get(key);
     if (shard !== undefined) this.#store({ ...shard, phase: "started" });
   }
 
+  /** Returns the client through which the controller calls this node. */
   client(onDisconnect?: () => void): DataNodeClient {
     return {
       getNodeStats: ({ includeShards, includeWorkloads = false, leader }, limits) => {
         this.probesCount += 1;
         if (onDisconnect !== undefined) this.#onDisconnect.add(onDisconnect);
-        return this.#answer(limits, () => {
+        return this.#respond(limits, () => {
           if (this.capable) this.epoch = Math.max(this.epoch, leader?.epoch ?? 0);
           return this.#stats(includeShards, includeWorkloads);
         });
       },
       getShardPhase: ({ indexName, shard }, limits) =>
-        this.#answer(limits, () => {
-          const found = this.#loaded.get(`${indexName}/${String(shard)}`);
+        this.#respond(limits, () => {
+          const found = this.#loadedShards.get(shardKey(indexName, shard));
           return found === undefined
-            ? failed(grpcStatus.notFound, "shard not found")
+            ? errorResponse(grpcStatus.notFound, "shard not found")
             : { ok: true, value: this.capable ? found.phase : "started" };
         }),
-      send: (order, authority, limits) => {
+      send: (request, authority, limits) => {
         if (this.lostOrdersCount === 0) {
-          return this.#answer(limits, () => this.#obey(order, authority));
+          return this.#respond(limits, () => this.#execute(request, authority));
         }
         this.lostOrdersCount -= 1;
-        const timeout = failure("timeout", grpcStatus.deadlineExceeded, "no answer in time");
-        return this.wait(limits.deadlineMs).then(() => timeout);
+        return this.wait(limits.deadlineMs).then(timeout);
       },
       close: () => undefined,
     };
   }
 
-  async #answer<T>(limits: CallLimits, act: () => CallResult<T>): Promise<CallResult<T>> {
+  async #respond<T>(limits: CallLimits, handle: () => CallResult<T>): Promise<CallResult<T>> {
     await Promise.resolve();
     if (this.condition === "hung") {
       await this.wait(limits.deadlineMs);
-      return failure("timeout", grpcStatus.deadlineExceeded, "no answer in time");
+      return timeout();
     }
     if (this.answerMs > 0) await this.wait(Math.min(this.answerMs, limits.deadlineMs));
-    if (this.answerMs > limits.deadlineMs) {
-      return failure("timeout", grpcStatus.deadlineExceeded, "no answer in time");
-    }
+    if (this.answerMs > limits.deadlineMs) return timeout();
     if (this.condition === "dead") return failure("unreachable", grpcStatus.unavailable, "refused");
-    if (this.condition === "silent") {
-      return failure("timeout", grpcStatus.deadlineExceeded, "no answer in time");
-    }
-    return act();
+    if (this.condition === "silent") return timeout();
+    return handle();
   }
 
   #stats(includeShards: boolean, includeWorkloads: boolean): CallResult<NodeResponse> {
-    const shards = [...this.#loaded.values()].map((shard) =>
-      this.capable ? shard : entryOf(shard),
+    const shards = [...this.#loadedShards.values()].map((shard) =>
+      this.capable ? shard : basicReportOf(shard),
     );
     const value: NodeResponse = {
       nodeId: this.answersAs,
@@ -200,116 +204,123 @@ export class FakeDataNode {
       .map((shard) => ({ ...shard, searchMsPerSec: workloadOf(shard), writeMsPerSec: 0 }));
   }
 
-  #obey(order: ShardRequest, authority: ShardRequestAuthority): CallResult<void> {
-    this.orders.push(`${order.kind} ${order.indexName}/${String(order.shard)}`);
-    this.received.push({ ...order, ...authority });
-    const planned = this.failures.shift();
-    if (planned !== undefined) return failed(grpcStatus.internal, planned);
-    return this.capable ? this.#obeyCapable(order, authority) : this.#obeyGo(order);
+  #execute(request: ShardRequest, authority: ShardRequestAuthority): CallResult<void> {
+    this.orders.push(`${request.kind} ${keyOf(request)}`);
+    this.received.push({ ...request, ...authority });
+    const injectedError = this.failures.shift();
+    if (injectedError !== undefined) return errorResponse(grpcStatus.internal, injectedError);
+    return this.capable ? this.#executeAsCapable(request, authority) : this.#executeAsGo(request);
   }
 
-  #obeyCapable(order: ShardRequest, authority: ShardRequestAuthority): CallResult<void> {
+  #executeAsCapable(request: ShardRequest, authority: ShardRequestAuthority): CallResult<void> {
     if (this.clusterUuid !== "" && this.clusterUuid !== authority.clusterUuid) {
-      return failed(grpcStatus.failedPrecondition, "another cluster");
+      return errorResponse(grpcStatus.failedPrecondition, "another cluster");
     }
     if (authority.processUuid !== this.processUuid) {
-      return failed(grpcStatus.failedPrecondition, "for another process");
+      return errorResponse(grpcStatus.failedPrecondition, "for another process");
     }
-    if (authority.epoch < this.epoch) return failed(grpcStatus.failedPrecondition, "old epoch");
+    if (authority.epoch < this.epoch)
+      return errorResponse(grpcStatus.failedPrecondition, "old epoch");
     this.clusterUuid = authority.clusterUuid;
     this.epoch = authority.epoch;
-    const key = `${order.indexName}/${String(order.shard)}`;
-    const known = this.#loaded.get(key);
-    switch (order.kind) {
+    const key = keyOf(request);
+    const existing = this.#loadedShards.get(key);
+    switch (request.kind) {
       case "create":
-        return this.#create(order, known);
+        return this.#create(request, existing);
       case "update":
-        if (known?.allocationId !== order.allocationId) {
-          return failed(grpcStatus.notFound, "copy not found");
+        if (existing?.allocationId !== request.allocationId) {
+          return errorResponse(grpcStatus.notFound, "copy not found");
         }
-        if (order.shardVersion >= known.shardVersion) {
-          const { primaryTerm, shardVersion, primary: isPrimary, writeBlocked } = order;
-          this.#store({ ...known, primaryTerm, shardVersion, isPrimary, writeBlocked });
+        if (request.shardVersion >= existing.shardVersion) {
+          const { primaryTerm, shardVersion, primary: isPrimary, writeBlocked } = request;
+          this.#store({ ...existing, primaryTerm, shardVersion, isPrimary, writeBlocked });
         }
-        return done;
+        return success;
       case "delete":
-        if (known?.allocationId === order.allocationId) this.#drop(key);
-        return done;
+        if (existing?.allocationId === request.allocationId) this.#drop(key);
+        return success;
     }
   }
 
-  #create(order: CreateCopyRequest, known: ReportedShard | undefined): CallResult<void> {
-    if (known?.allocationId === order.allocationId && known.phase === "started") return done;
-    const phase = order.source === "empty" ? "started" : "initializing";
-    if (phase === "initializing" && this.forgetsRecoveries) return done;
-    const { indexUuid, allocationId, primaryTerm, primary: isPrimary } = order;
+  #create(request: CreateCopyRequest, existing: ReportedShard | undefined): CallResult<void> {
+    if (existing?.allocationId === request.allocationId && existing.phase === "started")
+      return success;
+    const phase = request.source === "empty" ? "started" : "initializing";
+    if (phase === "initializing" && this.forgetsRecoveries) return success;
+    const { indexUuid, allocationId, primaryTerm, primary: isPrimary } = request;
     const ids = { indexUuid, allocationId, primaryTerm, isPrimary };
-    const made: ReportedShard = { ...entryOf(order), ...ids, phase, shardVersion: 0 };
-    this.#store(made);
-    if (phase === "initializing") this.onRecovery(made);
-    return done;
+    const created: ReportedShard = { ...basicReportOf(request), ...ids, phase, shardVersion: 0 };
+    this.#store(created);
+    if (phase === "initializing") this.onRecovery(created);
+    return success;
   }
 
-  #obeyGo(order: ShardRequest): CallResult<void> {
-    const name = `${order.indexName}:${String(order.shard)}`;
-    const key = `${order.indexName}/${String(order.shard)}`;
-    switch (order.kind) {
+  #executeAsGo(request: ShardRequest): CallResult<void> {
+    const name = `${request.indexName}:${String(request.shard)}`;
+    const key = keyOf(request);
+    switch (request.kind) {
       case "create":
-        if (this.#loaded.has(key)) {
-          return failed(
+        if (this.#loadedShards.has(key)) {
+          return errorResponse(
             grpcStatus.internal,
             `failed to create shard: shard ${name} already exists`,
           );
         }
-        if (this.maxShards > 0 && this.#loaded.size >= this.maxShards) {
-          return failed(grpcStatus.internal, "max shards limit reached");
+        if (this.maxShards > 0 && this.#loadedShards.size >= this.maxShards) {
+          return errorResponse(grpcStatus.internal, "max shards limit reached");
         }
-        if (this.#disk.has(key)) {
+        if (this.#storedShards.has(key)) {
           const text = "failed to create Diagon shard: shard at path /x already exists";
-          return failed(grpcStatus.internal, text);
+          return errorResponse(grpcStatus.internal, text);
         }
-        this.#store(entryOf(order));
-        return done;
+        this.#store(basicReportOf(request));
+        return success;
       case "update":
         return failure("unimplemented", grpcStatus.internal, "unknown method UpdateShard");
       case "delete":
-        if (!this.#loaded.delete(key)) {
-          return failed(grpcStatus.internal, `shard ${name} not found`);
+        if (!this.#loadedShards.delete(key)) {
+          return errorResponse(grpcStatus.internal, `shard ${name} not found`);
         }
-        return done;
+        return success;
     }
   }
 
   #store(shard: ReportedShard): void {
-    this.#disk.set(keyOf(shard), shard);
-    this.#loaded.set(keyOf(shard), shard);
+    this.#storedShards.set(keyOf(shard), shard);
+    this.#loadedShards.set(keyOf(shard), shard);
   }
 
   #drop(key: string): void {
-    this.#disk.delete(key);
-    this.#loaded.delete(key);
+    this.#storedShards.delete(key);
+    this.#loadedShards.delete(key);
   }
 }
 
-const done: CallResult<void> = { ok: true, value: undefined };
+type FailedCall = Extract<CallResult<unknown>, { ok: false }>;
 
-function failed(code: number, message: string): { ok: false; failure: CallFailure } {
+const success: CallResult<void> = { ok: true, value: undefined };
+
+function timeout(): FailedCall {
+  return failure("timeout", grpcStatus.deadlineExceeded, "no answer in time");
+}
+
+function errorResponse(code: number, message: string): FailedCall {
   return failure("answered", code, message);
 }
 
-function failure(
-  kind: CallFailure["kind"],
-  code: number,
-  message: string,
-): { ok: false; failure: CallFailure } {
+function failure(kind: CallFailure["kind"], code: number, message: string): FailedCall {
   return { ok: false, failure: { kind, code, message } };
 }
 
 /** Returns the report of a shard from a node without allocation IDs. */
-function entryOf({ indexName, shard }: Pick<ReportedShard, "indexName" | "shard">): ReportedShard {
+function basicReportOf({
+  indexName,
+  shard,
+}: Pick<ReportedShard, "indexName" | "shard">): ReportedShard {
   return { ...emptyReport, indexName, shard };
 }
 
 function keyOf(shard: { readonly indexName: string; readonly shard: number }): string {
-  return `${shard.indexName}/${String(shard.shard)}`;
+  return shardKey(shard.indexName, shard.shard);
 }

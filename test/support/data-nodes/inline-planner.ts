@@ -23,6 +23,7 @@ export class InlinePlanner implements PlannerPort {
   #requestNo = 0;
   #onResult: ((result: PlanResult) => void) | undefined;
   #slicesCount = 0;
+  /** Number of slices after which the next interim result is delivered. */
   #interimAtCount = 0;
   #isDeferred = false;
   #isClosed = false;
@@ -32,20 +33,20 @@ export class InlinePlanner implements PlannerPort {
   }
 
   feed(items: Iterable<FeedItem>): void {
-    assert(!this.#isClosed, "nothing is told after the end");
+    assert(!this.#isClosed, "a closed planner is not fed");
     for (const item of items) {
       for (const packed of this.#packer.pack(item)) this.#runner.apply(packed);
     }
   }
 
-  request(asked: PlanRequest, onResult: (result: PlanResult) => void): PlanHandle {
-    assert(!this.#isClosed, "nothing is asked after the end");
+  request(request: PlanRequest, onResult: (result: PlanResult) => void): PlanHandle {
+    assert(!this.#isClosed, "a closed planner gets no request");
     this.#requestNo += 1;
     this.#onResult = onResult;
     this.#slicesCount = 0;
     this.#interimAtCount = limits.interimAfterSlicesCount;
     const requestNo = this.#requestNo;
-    this.#runner.request(requestNo, asked);
+    this.#runner.request(requestNo, request);
     this.#sliceSoon();
     return {
       cancel: () => {
@@ -70,13 +71,13 @@ export class InlinePlanner implements PlannerPort {
 
   #slice(): void {
     this.#slicesCount += 1;
-    let given: NumberedResult | undefined = this.#runner.slice(limits.unitsPerSliceCount);
+    let numbered: NumberedResult | undefined = this.#runner.slice(limits.unitsPerSliceCount);
     if (this.#runner.hasWork) {
       this.#sliceSoon();
       if (this.#slicesCount < this.#interimAtCount) return;
       this.#interimAtCount = this.#slicesCount * limits.interimGrowthRatio;
-      given = this.#runner.interim();
+      numbered = this.#runner.interim();
     }
-    if (given?.requestNo === this.#requestNo) this.#onResult?.(given.result);
+    if (numbered?.requestNo === this.#requestNo) this.#onResult?.(numbered.result);
   }
 }

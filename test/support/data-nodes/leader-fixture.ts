@@ -6,6 +6,7 @@ import { createRandom } from "../../../src/base/random.js";
 import { createController, type Controller } from "../../../src/data-nodes/controller.js";
 import { InlinePlanner } from "./inline-planner.js";
 import type { LogFields, Logger } from "../../../src/base/log.js";
+import { pause } from "../../../src/host/pause.js";
 import { limits } from "../../../src/data-nodes/limits.js";
 import type { ControllerOptions } from "../../../src/data-nodes/session.js";
 import type { PlannerPort } from "../../../src/placement/balancer/planner-port.js";
@@ -35,11 +36,11 @@ export class LeaderFixture {
   lateReplicasCount = 0;
   /** Duration of a recovery. */
   recoveryMs = 50;
-  /** If true, work that is not urgent is postponed. */
+  /** If true, the leader postpones its probes, as during a major garbage collection. */
   isBadMoment = false;
   /** Log events of the controller, oldest first. */
   readonly logged: LogFields[] = [];
-  #ids = 0;
+  #idsCount = 0;
 
   constructor(startPlanner?: () => PlannerPort, options: Partial<ControllerOptions> = {}) {
     const log: Logger = {
@@ -62,14 +63,12 @@ export class LeaderFixture {
           this.lateReplicasCount += count;
         },
         newId: () => {
-          this.#ids += 1;
-          return `id${String(this.#ids)}`.padEnd(22, "-");
+          this.#idsCount += 1;
+          return `id${String(this.#idsCount)}`.padEnd(22, "-");
         },
         dialDataNode: (address, _tlsName, onDisconnect) => {
-          const node = [...this.#nodes.values()].find((one) =>
-            address.endsWith(`:${String(one.port)}`),
-          );
-          if (node === undefined) throw new Error(`nobody at ${address}`);
+          const node = [...this.#nodes.values()].find(({ port }) => address.endsWith(`:${port}`));
+          if (node === undefined) throw new Error(`no node at ${address}`);
           return node.client(onDisconnect);
         },
         startPlanner: startPlanner ?? (() => new InlinePlanner(this.clock.defer)),
@@ -79,39 +78,39 @@ export class LeaderFixture {
     );
   }
 
-  /** Starts a leader with the registered and probed nodes n1, n2, … */
+  /** Starts a leader with registered and probed nodes. */
   static async start(options: {
+    /** Number of nodes with all capabilities: n1, n2, … */
     readonly capable?: number;
+    /** Number of imitations of the Go data node: g1, g2, … */
     readonly go?: number;
-    /** All members run this version, and capable nodes create empty replicas. */
+    /** If true, the cluster has the newest feature version. */
     readonly isUpgraded?: boolean;
     readonly startPlanner?: () => PlannerPort;
     readonly requestsQueuedCountMax?: number;
   }): Promise<LeaderFixture> {
     const { startPlanner, requestsQueuedCountMax = limits.requestsQueuedCountMax } = options;
-    const harness = new LeaderFixture(startPlanner, { requestsQueuedCountMax });
-    await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
+    const fixture = new LeaderFixture(startPlanner, { requestsQueuedCountMax });
+    await fixture.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     if (options.isUpgraded === true) {
-      await harness.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+      await fixture.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     }
-    harness.plane.lead(true);
+    fixture.plane.lead(true);
     for (let n = 1; n <= (options.capable ?? 0); n += 1) {
-      await harness.join(harness.addNode(`n${String(n)}`, true));
+      await fixture.join(fixture.addNode(`n${String(n)}`, true));
     }
     for (let n = 1; n <= (options.go ?? 0); n += 1) {
-      await harness.join(harness.addNode(`g${String(n)}`, false));
+      await fixture.join(fixture.addNode(`g${String(n)}`, false));
     }
-    await harness.clock.advance(200);
-    return harness;
+    await fixture.clock.advance(200);
+    return fixture;
   }
 
+  /** Creates a node without registering it. */
   addNode(nodeId: string, capable: boolean): FakeDataNode {
     const node = new FakeDataNode(nodeId, 9_400 + this.#nodes.size, capable);
     this.#nodes.set(nodeId, node);
-    node.wait = (ms) =>
-      new Promise((resolve) => {
-        this.clock.after(ms, resolve);
-      });
+    node.wait = (ms) => pause(this.clock, ms);
     node.onRecovery = ({ indexName, shard, allocationId }) => {
       this.clock.after(this.recoveryMs, () => {
         const key = `${indexName}/${String(shard)}`;
@@ -169,30 +168,30 @@ export class LeaderFixture {
 
   /** Started copies of the index by node, sorted by node id. */
   perNode(name: string): number[] {
-    return this.#count(this.copies(name));
+    return this.#countStartedPerNode(this.copies(name));
   }
 
   /** Started primaries of the index by node, sorted by node id. */
   primariesPerNode(name: string): number[] {
     const shards = this.plane.cluster.index(name).shards;
-    return this.#count(shards.map(primaryOf).filter((copy) => copy !== undefined));
+    return this.#countStartedPerNode(shards.map(primaryOf).filter((copy) => copy !== undefined));
   }
 
   /** Returns the shard requests that all nodes received, such as `n1 create logs/0`. */
   orders(): string[] {
     return [...this.#nodes.values()].flatMap((node) =>
-      node.orders.map((order) => `${node.nodeId} ${order}`),
+      node.orders.map((request) => `${node.nodeId} ${request}`),
     );
   }
 
   #capabilities(): readonly Capability[] {
-    const known = ["peer_recovery", "fencing"] as const;
+    const basic = ["peer_recovery", "fencing"] as const;
     return isEnabled(this.plane.cluster.state, "emptyReplicas")
-      ? [...known, "empty_replicas"]
-      : known;
+      ? [...basic, "empty_replicas"]
+      : basic;
   }
 
-  #count(copies: readonly ShardCopy[]): number[] {
+  #countStartedPerNode(copies: readonly ShardCopy[]): number[] {
     const ids = [...this.#nodes.keys()].sort();
     const started = copies.filter((copy) => copy.state === "STARTED");
     return ids.map((id) => started.filter((copy) => copy.nodeId === id).length);

@@ -1,11 +1,10 @@
 /**
- * The part of a leader that follows the state and checks shards, without timers. A test decides
- * when reports are requested, when they arrive, and when marked shards are checked.
+ * The part of a leader that compares the reports of nodes with the state, without timers. Each
+ * change marks the shards that it affects for a check. A test decides when reports are requested,
+ * when they arrive, and when marked shards are checked.
  */
 import { nextDecisions } from "../../../src/placement/assignment/plan.js";
-import type { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { assertDefined } from "../../../src/base/assert.js";
-import type { LogFields, Logger } from "../../../src/base/log.js";
 import type { Random } from "../../../src/base/random.js";
 import {
   NodeAgenda,
@@ -37,15 +36,13 @@ export interface ManualLeaderDeps {
   readonly dialDataNode: (address: string) => DataNodeClient;
 }
 
-/** It is the leader until it is closed. */
+/** Becomes the leader of `plane` when it is created. */
 export class ManualLeader {
   readonly #deps: ManualLeaderDeps;
   readonly #abort = new AbortController();
   readonly #session: Session;
   readonly #driver: ShardRequestDriver;
   readonly #events: ShardEvents;
-  /** Warnings so far. */
-  readonly warned: LogFields[] = [];
 
   constructor(deps: ManualLeaderDeps) {
     const { clock, plane, random, dialDataNode } = deps;
@@ -54,22 +51,15 @@ export class ManualLeader {
     const scan = new InitialScan(plane.cluster.state, clock.nowMs);
     let scanned = scan.scanSome();
     while (scanned === undefined) scanned = scan.scanSome();
-    const { view, unfencedDelays, maybeRequested: begun } = scanned;
+    const { view, unfencedDelays, maybeRequested } = scanned;
     const { epoch } = plane.cluster;
     const { signal } = this.#abort;
     const trackers = new Map<string, NodeTracker>();
     const sizes = new ShardSizes(view, trackers);
-    const log: Logger = {
-      ...silentLogger,
-      warn: (fields) => {
-        this.warned.push(fields);
-      },
-      child: () => log,
-    };
     const markOpen = (): void => {
       for (const tracker of trackers.values()) tracker.markOpen();
     };
-    const shared = { controlPlane: plane, clock, epoch, signal, log };
+    const shared = { controlPlane: plane, clock, epoch, signal, log: silentLogger };
     const workloads = new WorkloadTracker(view, plane);
     this.#session = {
       ...shared,
@@ -95,7 +85,7 @@ export class ManualLeader {
       wake: () => undefined,
     };
     this.#events = new ShardEvents({ proposer: this.#session.proposer, epoch, onLost: markOpen });
-    this.#driver = new ShardRequestDriver(this.#session, this.#events, begun, {
+    this.#driver = new ShardRequestDriver(this.#session, this.#events, maybeRequested, {
       electionTimeoutMs: 1_000,
     });
     const roster = new NodeRoster({ ...this.#session, dialDataNode });
@@ -115,10 +105,6 @@ export class ManualLeader {
     });
   }
 
-  get view(): ClusterView {
-    return this.#session.view;
-  }
-
   get trackers(): readonly NodeTracker[] {
     return [...this.#session.trackers.values()];
   }
@@ -134,16 +120,16 @@ export class ManualLeader {
     const tracker = assertDefined(trackers.get(nodeId), "a node of the state");
     const { version: requestedAtVersion, clusterUuid } = view.state;
     tracker.awaitReport();
-    const answer = await tracker.client.getNodeStats(
+    const response = await tracker.client.getNodeStats(
       { includeShards: true, leader: { clusterUuid, epoch } },
       { deadlineMs: 1_000, signal: this.#abort.signal },
     );
     return () => {
-      if (!answer.ok || trackers.get(nodeId) !== tracker) return;
-      const isBinding = hasCapability(tracker.record, "fencing") && answer.value.epoch >= epoch;
-      const report = { shards: answer.value.shards, requestedAtVersion, isBinding };
+      if (!response.ok || trackers.get(nodeId) !== tracker) return;
+      const isBinding = hasCapability(tracker.record, "fencing") && response.value.epoch >= epoch;
+      const report = { shards: response.value.shards, requestedAtVersion, isBinding };
       tracker.liveness = { ...tracker.liveness, reachable: true };
-      tracker.applyReport(report, answer.value.epoch, this.#deps.clock.nowMs);
+      tracker.applyReport(report, response.value.epoch, this.#deps.clock.nowMs);
     };
   }
 
@@ -159,7 +145,7 @@ export class ManualLeader {
       await clock.settle();
       if (agenda.marked.size === 0) return;
     }
-    throw new Error("looks at shards do not come to rest");
+    throw new Error("checks of shards do not end");
   }
 
   /** Places unassigned copies. */
@@ -169,11 +155,6 @@ export class ManualLeader {
     for (const batch of nextDecisions(view, { leaderStats: stats, newId }).batches) {
       await proposer.propose({ kind: "shard.assign", epoch, origin: "planner", ...batch });
     }
-  }
-
-  /** Requests a review of every node at its next report. */
-  requestReviews(): void {
-    for (const tracker of this.trackers) tracker.requestReview(this.#deps.clock.nowMs);
   }
 
   /** Returns the shards that need action but are not marked for a check, as `node shard`. */

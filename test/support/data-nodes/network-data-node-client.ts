@@ -31,8 +31,9 @@ export function createNetworkDataNodeClient(
         const value = await limitedCall(deps.clock, limits, (signal) =>
           deps.network.callNode({ to: address, method, request, deadlineMs, signal }),
         );
-        const read = method === "GetNodeStats" ? answerOf(value as DataNodeStats__Output) : value;
-        return { ok: true, value: read as DataNodeExchanges[M]["response"] };
+        const response =
+          method === "GetNodeStats" ? answerOf(value as DataNodeStats__Output) : value;
+        return { ok: true, value: response as DataNodeExchanges[M]["response"] };
       } catch (thrown) {
         return { ok: false, failure: failureOf(statusOf(thrown), textOf(thrown)) };
       }

@@ -9,7 +9,7 @@ import type { IndexSettings } from "../../../src/state/model/model.js";
 import { indexCreate, nodeRegister } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";
 
-/** A cluster of nodes without any capability: g1, g2, … */
+/** A cluster of Go data nodes, which have no capabilities: g1, g2, … */
 export function goCluster(count: number): StateFixture {
   const cluster = new StateFixture();
   for (let n = 1; n <= count; n += 1) {
@@ -43,13 +43,11 @@ export function planOnce(cluster: StateFixture, leaderStats: Partial<LeaderStats
 }
 
 /** Repeatedly plans, applies the plan and starts its copies, until a plan is empty. */
-export function runPlans(cluster: StateFixture, leaderStats: Partial<LeaderStats> = {}): number {
-  let rounds = 0;
-  for (;;) {
+export function runPlans(cluster: StateFixture, leaderStats: Partial<LeaderStats> = {}): void {
+  for (let round = 1; ; round += 1) {
     const plan = planOnce(cluster, { nowMs: 1_000, ...leaderStats });
-    if (plan.batches.length === 0) return rounds;
-    rounds += 1;
-    if (rounds > 200) throw new Error("planning does not come to rest");
+    if (plan.batches.length === 0) return;
+    if (round > 200) throw new Error("planning does not come to rest");
     for (const { reason, assignments } of plan.batches) {
       cluster.ok({
         kind: "shard.assign",
@@ -97,9 +95,9 @@ export function spread(
 export function reported(
   indexName: string,
   shard: number,
-  more: Partial<ReportedShard> = {},
+  overrides: Partial<ReportedShard> = {},
 ): ReportedShard {
-  return { ...emptyReport, indexName, shard, ...more };
+  return { ...emptyReport, indexName, shard, ...overrides };
 }
 
 /** Builds the report of a healthy copy in a slot. */
@@ -107,7 +105,7 @@ export function reportedCopy(
   cluster: StateFixture,
   name: string,
   slot: number,
-  more: Partial<ReportedShard> = {},
+  overrides: Partial<ReportedShard> = {},
 ): ReportedShard {
   const copy = cluster.copy(name, slot);
   const shard = cluster.shard(name);
@@ -118,43 +116,43 @@ export function reportedCopy(
     isPrimary: copy.role === "primary",
     phase: copy.state === "INITIALIZING" ? "initializing" : "started",
     shardVersion: shard.version,
-    ...more,
+    ...overrides,
   });
 }
 
-/** Returns the shards of a node according to a single report. */
-function heldOf(shards: readonly ReportedShard[], requestedAtVersion: number): HeldShards {
-  const held = new HeldShards();
-  held.applyReport({ shards, requestedAtVersion, isBinding: false });
-  return held;
-}
-
-/** Builds a node whose report was requested now, or `behind` versions ago. */
+/** Builds the leader's knowledge of a node from one report of its shards. */
 export function pictureOf(
   cluster: StateFixture,
   nodeId: string,
   shards: readonly ReportedShard[],
-  more: {
+  options: {
+    /** Age of the report, in state versions. */
     readonly behind?: number;
+    /** Allocation IDs that the leader may have requested from the node. Default: all. */
     readonly ordered?: readonly string[];
+    /** Allocation IDs whose recovery makes no progress. */
     readonly idle?: readonly string[];
+    /** True if the report would show remaining files of deleted indices. */
     readonly showsFiles?: boolean;
   } = {},
 ): NodeContext {
   const { state } = cluster;
   const node = state.nodes.get(nodeId);
   if (node === undefined) throw new Error(`no node ${nodeId}`);
+  const held = new HeldShards();
+  const requestedAtVersion = state.version - (options.behind ?? 0);
+  held.applyReport({ shards, requestedAtVersion, isBinding: false });
   return {
     state,
     node,
-    held: heldOf(shards, state.version - (more.behind ?? 0)),
+    held,
     tombstonesOf: (name) =>
       state.tombstones
         .sortedValues()
         .filter(({ indexName, holders }) => indexName === name && Object.hasOwn(holders, nodeId)),
-    maybeRequested: (allocationId) => more.ordered?.includes(allocationId) ?? true,
-    showsFilesOf: () => more.showsFiles ?? false,
-    isIdle: (allocationId) => more.idle?.includes(allocationId) === true,
+    maybeRequested: (allocationId) => options.ordered?.includes(allocationId) ?? true,
+    showsFilesOf: () => options.showsFiles ?? false,
+    isIdle: (allocationId) => options.idle?.includes(allocationId) === true,
     isFullOfDeleted: () => false,
     wasAbandoned: () => false,
   };

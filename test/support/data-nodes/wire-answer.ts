@@ -11,10 +11,10 @@ const phases = new Map<string | undefined, ReportedShard["phase"]>([
 ]);
 
 export function answerOf(stats: DataNodeStats__Output): NodeResponse {
-  return responseWith(stats, stats.shards.map(reportedOf));
+  return responseWith(stats, stats.shards.map(reportedShardOf));
 }
 
-function reportedOf(stats: ShardStats__Output): ReportedShard {
+function reportedShardOf(stats: ShardStats__Output): ReportedShard {
   return {
     indexName: stats.index_name,
     shard: stats.shard_id,

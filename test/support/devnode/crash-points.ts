@@ -3,25 +3,26 @@ import type { NodeFiles, OpenFile } from "../../../src/node-library/files.js";
 import { createDeferred } from "../../../src/node-library/async.js";
 import type { CrashKind, MemoryFiles } from "./memory-files.js";
 
-export interface CrashPoint {
+interface CrashPoint {
+  /** Number of the call, counted from 1. Only calls that change the disk count. */
+  readonly at: number;
+  readonly kind: CrashKind;
+  /** True to crash after the call has taken effect, false to crash before it. */
+  readonly isAfter: boolean;
+}
+
+interface CrashResult {
   /** False if the work ended before the chosen call. */
   readonly hasCrashed: boolean;
 }
 
-/**
- * Runs `work` on the files until call number `at`, counted from 1. The crash comes after the effect
- * of that call if `isAfter` is true, and otherwise before it. The work does not continue.
- */
+/** Runs `work` on the disk until the crash point. After the crash, `work` does not continue. */
 export async function crashAtCall(
   disk: MemoryFiles,
-  {
-    at,
-    kind,
-    isAfter,
-  }: { readonly at: number; readonly kind: CrashKind; readonly isAfter: boolean },
+  { at, kind, isAfter }: CrashPoint,
   work: (files: NodeFiles) => Promise<void>,
-): Promise<CrashPoint> {
-  const crashed = createDeferred<CrashPoint>();
+): Promise<CrashResult> {
+  const crashed = createDeferred<CrashResult>();
   let callsCount = 0;
   const counted = async <T>(call: () => Promise<T>): Promise<T> => {
     callsCount += 1;

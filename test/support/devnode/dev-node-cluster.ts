@@ -1,8 +1,8 @@
 /**
- * Data nodes and their leader in virtual time: real reference nodes, the real controller and the
- * real MasterService. A test controls the delays, losses and partitions of the network. Consensus
- * is replaced by one state in memory, whose leader can change. A client writes documents and
- * records which of them were acknowledged.
+ * Data nodes and their leader in virtual time: real reference nodes (src/devnode), the real
+ * controller and the real MasterService. A test controls the delays, losses and partitions of the
+ * network. Consensus is replaced by one state in memory, whose leader can change. A client writes
+ * documents and records which of them were acknowledged.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -16,7 +16,8 @@ import {
 import { revivalPatienceMs } from "../../../src/cluster/limits.js";
 import { InlinePlanner } from "../data-nodes/inline-planner.js";
 import { CallError } from "../../../src/node-library/call-error.js";
-import type { Logger } from "../../../src/base/log.js";
+import { pause } from "../../../src/host/pause.js";
+import type { Command } from "../../../src/state/commands.js";
 import { engineKindField } from "../../../src/state/nodes/engine-kind.js";
 import {
   isActive,
@@ -54,12 +55,14 @@ export interface Acknowledged {
   readonly body: string;
 }
 
-/** Network faults that apply to every message. */
+/** Delay and loss that apply to every message. */
 export interface Weather {
   readonly delayMsMax: number;
   /** Lost messages per 1000. */
   readonly lostOf1000: number;
 }
+
+export const healthyNetwork: Weather = { delayMsMax: 2, lostOf1000: 0 };
 
 /** Initial counters of a restored cluster. */
 export interface Beginning {
@@ -73,51 +76,47 @@ export class DevNodeCluster {
   readonly plane: FakeControlPlane = FakeControlPlane.checked();
   readonly controller: Controller;
   readonly nodes: Map<string, SimulatedNode> = new Map<string, SimulatedNode>();
-  /** Nodes of another kind, which the network reaches, too. */
+  /** Nodes that are not reference nodes, such as `LibraryNode`. The network reaches them, too. */
   readonly otherNodes: ReachableNode[] = [];
+  /** The disk of each node, by node ID. */
   readonly files: Map<string, MemoryFiles> = new Map<string, MemoryFiles>();
   /** Newest acknowledged version of each document, by a key of shard and id. */
   readonly acknowledged: Map<string, Acknowledged> = new Map<string, Acknowledged>();
-  /** Bodies written after the acknowledged one, with an unknown outcome. */
-  readonly unknown: Map<string, Set<string>> = new Map<string, Set<string>>();
+  /** Bodies written after the acknowledged one, with an unknown outcome. Same keys. */
+  readonly #uncertainBodies = new Map<string, Set<string>>();
   /** Blocked directions, as "from to". The leader's name is "master". */
   readonly cuts: Set<string> = new Set<string>();
   /** Reasons for which restores have waited, as `status` shows them. */
   readonly restoreWaits: string[] = [];
-  weather: Weather = { delayMsMax: 2, lostOf1000: 0 };
+  weather: Weather = healthyNetwork;
   writesUnderWay = 0;
-  readonly #logger: Logger;
   readonly #service: DirectCall;
-  readonly #ids: { count: number } = { count: 0 };
+  #idsCount = 0;
 
-  /** The logger receives the events of the leader and the nodes, for debugging. */
-  constructor(seed: number, logger: Logger = silentLogger) {
-    this.#logger = logger;
+  private constructor(seed: number) {
     this.random = createRandom(seed);
     const newId = (): string => {
-      this.#ids.count += 1;
-      return `id${String(this.#ids.count)}`.padEnd(22, "-");
+      this.#idsCount += 1;
+      return `id${String(this.#idsCount)}`.padEnd(22, "-");
     };
     const network = this.networkOf("master");
     const leaderClock = this.clock.pausable;
+    const defer = (callback: () => void): void => {
+      leaderClock.after(0, callback);
+    };
     this.controller = createController(
       { electionTimeoutMs: 1_000 },
       {
         controlPlane: this.plane,
         clock: leaderClock,
         random: createRandom(seed + 1),
-        log: logger,
+        log: silentLogger,
         onShardRequestFinished: () => undefined,
         newId,
         dialDataNode: (address) =>
           createNetworkDataNodeClient(address, { network, clock: leaderClock }),
-        startPlanner: () =>
-          new InlinePlanner((callback) => {
-            leaderClock.after(0, callback);
-          }),
-        defer: (callback) => {
-          leaderClock.after(0, callback);
-        },
+        startPlanner: () => new InlinePlanner(defer),
+        defer,
       },
     );
     this.#service = createDirectService({
@@ -129,7 +128,7 @@ export class DevNodeCluster {
       metrics: unreadMetrics,
       newId,
       memberStatus: () => {
-        throw new Error("nobody asks for figures");
+        throw new Error("this cluster has no member status");
       },
       advertiseHost: "10.0.0.1",
       passOn: () => new Promise<object>(() => undefined),
@@ -137,14 +136,10 @@ export class DevNodeCluster {
   }
 
   /** A cluster with a leader and nodes n1, n2, ... that have registered. */
-  static async withNodes(
-    seed: number,
-    count: number,
-    logger: Logger = silentLogger,
-  ): Promise<DevNodeCluster> {
-    const cluster = new DevNodeCluster(seed, logger);
+  static async withNodes(seed: number, count: number): Promise<DevNodeCluster> {
+    const cluster = new DevNodeCluster(seed);
     const uuid = "cluster-uuid-----------";
-    await cluster.#propose({ kind: "cluster.init", clusterUuid: uuid, clusterName: "test" });
+    await cluster.propose({ kind: "cluster.init", clusterUuid: uuid, clusterName: "test" });
     cluster.plane.lead(true);
     const starts: Promise<void>[] = [];
     for (let n = 1; n <= count; n += 1) starts.push(cluster.addNode(`n${String(n)}`).start());
@@ -167,7 +162,6 @@ export class DevNodeCluster {
       random: createRandom(number),
       files,
       network: this.networkOf(nodeId),
-      logger: this.#logger.child({ node: nodeId }),
       ...machine,
     });
     this.nodes.set(nodeId, node);
@@ -179,14 +173,13 @@ export class DevNodeCluster {
     return assertDefined(this.nodes.get(nodeId), `there is a node ${nodeId}`);
   }
 
-  /** A shard as the state has it. */
+  /** Returns the record of a shard in the cluster state. */
   shard(indexName: string, shard = 0): ShardRecord {
-    const index = assertDefined(this.plane.cluster.state.indices.get(indexName), "the index is");
-    return assertDefined(index.shards[shard], "the shard is");
+    return this.plane.cluster.shard(indexName, shard);
   }
 
   async createIndex(name: string, shards: number, replicas: number): Promise<void> {
-    await this.#propose(
+    await this.propose(
       indexCreate(name, {
         numberOfShards: shards,
         numberOfReplicas: replicas,
@@ -198,24 +191,19 @@ export class DevNodeCluster {
 
   /** Applies an operator's decision to the current version of a shard. */
   async decide(indexName: string, decision: Decision, shard = 0): Promise<void> {
-    const { cluster } = this.plane;
-    const command = cluster.decide(indexName, decision, shard);
-    const answer = await this.plane.propose(
-      { ...command, epoch: 0 },
-      { deadlineMs: undefined, origin: "test" },
-    );
-    const { result } = answer;
+    const command = { ...this.plane.cluster.decide(indexName, decision, shard), epoch: 0 };
+    const { result } = await this.plane.propose(command, { deadlineMs: undefined, origin: "test" });
     const item = result.ok ? result.items[0] : result;
     if (item?.ok === false) throw new Error(item.message);
   }
 
   /** Sets custom settings of an index. */
   async setCustom(name: string, custom: Readonly<Record<string, string>>): Promise<void> {
-    await this.#propose({ kind: "index.settings", name, patch: { custom } });
+    await this.propose({ kind: "index.settings", name, patch: { custom } });
   }
 
   async setReplicas(name: string, numberOfReplicas: number): Promise<void> {
-    await this.#propose({ kind: "index.settings", name, patch: { numberOfReplicas } });
+    await this.propose({ kind: "index.settings", name, patch: { numberOfReplicas } });
   }
 
   /**
@@ -226,34 +214,34 @@ export class DevNodeCluster {
     const { plane, clock } = this;
     plane.lose();
     // A restore requires that the old cluster has been silent for this long.
-    await new Promise<void>((resolve) => clock.after(revivalPatienceMs, resolve));
+    await pause(clock, revivalPatienceMs);
     const { epoch, state } = plane.cluster;
-    const begins = from ?? { epoch: epoch + 1_000, version: state.version + 1_000_000 };
+    const counters = from ?? { epoch: epoch + 1_000, version: state.version + 1_000_000 };
     const network = this.networkOf("master");
     const restored = await reconcileRestoredCluster(
-      { ...backup, version: begins.version },
-      { clusterUuid: backup.clusterUuid, epoch: begins.epoch },
-      { onWait: (why) => this.restoreWaits.push(why), signal: new AbortController().signal },
+      { ...backup, version: counters.version },
+      { clusterUuid: backup.clusterUuid, epoch: counters.epoch },
+      { onWait: (reason) => this.restoreWaits.push(reason), signal: new AbortController().signal },
       {
         clock,
-        log: this.#logger,
-        arrivals: { all: () => this.#arrived() },
+        log: silentLogger,
+        arrivals: { all: () => this.#arrivedNodes() },
         dialDataNode: (address) => createNetworkDataNodeClient(address, { network, clock }),
       },
     );
     plane.cluster.epoch = restored.epoch;
     plane.replace(restored.cluster);
     plane.lead(true);
-    return begins;
+    return counters;
   }
 
-  /** The timers of the controller wait, and the leader receives no message. */
-  pauseLeader(lastsMs: number): void {
-    this.clock.pause(lastsMs);
+  /** Freezes the leader: its timers and its incoming messages are delayed until the pause ends. */
+  pauseLeader(durationMs: number): void {
+    this.clock.pause(durationMs);
   }
 
-  /** All running nodes try to register with the restored master. */
-  #arrived(): ArrivedNode[] {
+  /** Lists all nodes as having tried to register with the restored master. */
+  #arrivedNodes(): ArrivedNode[] {
     const capabilities = ["fencing", "peer_recovery"] as const;
     return [...this.nodes.values()].map((node) => {
       const { nodeId, address } = node;
@@ -265,20 +253,15 @@ export class DevNodeCluster {
 
   /** Returns true if every copy of the index is started. */
   isComplete(name: string): boolean {
-    const index = this.plane.cluster.state.indices.get(name);
-    return (
-      index?.shards.every((shard) => shard.copies.every((copy) => copy.state === "STARTED")) ??
-      false
-    );
+    const shards = this.plane.cluster.state.indices.get(name)?.shards;
+    return shards?.every(({ copies }) => copies.every(({ state }) => state === "STARTED")) ?? false;
   }
 
   /** Lets time pass until every copy of the index is started and its primary takes writes. */
   untilComplete(name: string, atMostMs = 60_000): Promise<boolean> {
     return this.clock.advanceUntil(() => {
-      const index = this.plane.cluster.state.indices.get(name);
-      return (
-        this.isComplete(name) && (index?.shards.every((one) => this.takesWrites(one)) ?? false)
-      );
+      if (!this.isComplete(name)) return false;
+      return this.plane.cluster.index(name).shards.every((shard) => this.takesWrites(shard));
     }, atMostMs);
   }
 
@@ -306,8 +289,8 @@ export class DevNodeCluster {
     }
     const { id, body } = document;
     const key = `${index.uuid}/${String(shard)}/${id}`;
-    const doubtful = this.unknown.get(key) ?? new Set<string>();
-    this.unknown.set(key, doubtful.add(body));
+    const uncertain = this.#uncertainBodies.get(key) ?? new Set<string>();
+    this.#uncertainBodies.set(key, uncertain.add(body));
     const request: PutDocumentRequest = {
       index_name: indexName,
       index_uuid: index.uuid,
@@ -317,15 +300,15 @@ export class DevNodeCluster {
     };
     this.writesUnderWay += 1;
     try {
+      const call = {
+        to: node.address,
+        method: "PutDocument",
+        request,
+        deadlineMs: writeDeadlineMs,
+      };
       const limits = { deadlineMs: writeDeadlineMs, signal: new AbortController().signal };
       await limitedCall(this.clock, limits, (signal) =>
-        this.networkOf("client").callNode({
-          to: node.address,
-          method: "PutDocument",
-          request,
-          deadlineMs: writeDeadlineMs,
-          signal,
-        }),
+        this.networkOf("client").callNode({ ...call, signal }),
       );
     } catch {
       return false;
@@ -333,26 +316,21 @@ export class DevNodeCluster {
       this.writesUnderWay -= 1;
     }
     this.acknowledged.set(key, { indexUuid: index.uuid, shard, id, body });
-    this.unknown.delete(key);
+    this.#uncertainBodies.delete(key);
     return true;
   }
 
   /** Lists the acknowledged writes that are missing or wrong on a started copy. */
   losses(indexName: string): string[] {
-    const index = assertDefined(this.plane.cluster.state.indices.get(indexName), "the index is");
+    const index = this.plane.cluster.index(indexName);
     const lost: string[] = [];
-    for (const [key, { indexUuid, shard, id, body }] of this.acknowledged) {
-      if (indexUuid !== index.uuid) continue;
-      for (const copy of index.shards[shard]?.copies ?? []) {
+    for (const [key, write] of this.acknowledged) {
+      if (write.indexUuid !== index.uuid) continue;
+      for (const copy of index.shards[write.shard]?.copies ?? []) {
         if (!isActive(copy)) continue;
-        const found = this.node(copy.nodeId)
-          .documents(indexUuid, shard)
-          .find((document) => document.id === id);
-        const text = found?.body.toString();
-        if (text === body || (text !== undefined && this.unknown.get(key)?.has(text) === true)) {
-          continue;
-        }
-        lost.push(`${copy.nodeId} (${copy.role}) has ${key} as ${String(text)}, not ${body}`);
+        const body = bodyOn(this.node(copy.nodeId), write);
+        if (this.#isCurrent(key, body)) continue;
+        lost.push(`${copy.nodeId} (${copy.role}) has ${key} as ${String(body)}, not ${write.body}`);
       }
     }
     return lost;
@@ -360,37 +338,39 @@ export class DevNodeCluster {
 
   /** Lists the acknowledged writes that no node has. */
   missing(indexName: string): string[] {
-    const { uuid } = assertDefined(this.plane.cluster.state.indices.get(indexName), "the index is");
-    const gone: string[] = [];
-    for (const [key, { indexUuid, shard, id, body }] of this.acknowledged) {
-      if (indexUuid !== uuid) continue;
-      const texts = [...this.nodes.values()].map((node) =>
-        node
-          .documents(indexUuid, shard)
-          .find((document) => document.id === id)
-          ?.body.toString(),
+    const { uuid } = this.plane.cluster.index(indexName);
+    const missing: string[] = [];
+    for (const [key, write] of this.acknowledged) {
+      if (write.indexUuid !== uuid) continue;
+      const isHeld = [...this.nodes.values()].some((node) =>
+        this.#isCurrent(key, bodyOn(node, write)),
       );
-      const isHeld = (text: string | undefined): boolean =>
-        text !== undefined && (text === body || this.unknown.get(key)?.has(text) === true);
-      if (!texts.some(isHeld)) gone.push(`no node has ${key} as ${body}`);
+      if (!isHeld) missing.push(`no node has ${key} as ${write.body}`);
     }
-    return gone;
+    return missing;
+  }
+
+  /** Returns true if `body` is that of the acknowledged write, or of a later uncertain one. */
+  #isCurrent(key: string, body: string | undefined): boolean {
+    if (body === undefined) return false;
+    if (body === this.acknowledged.get(key)?.body) return true;
+    return this.#uncertainBodies.get(key)?.has(body) === true;
   }
 
   /** Lists shards with two acting primaries in one term. The list must be empty. */
   rivals(): string[] {
     const acting = new Map<string, string>();
-    const found: string[] = [];
+    const violations: string[] = [];
     for (const node of this.nodes.values()) {
       for (const held of node.heldShards()) {
         if (held.actingTerm === undefined) continue;
         const key = `${held.indexUuid}/${String(held.shard)} in term ${String(held.actingTerm)}`;
         const other = acting.get(key);
-        if (other !== undefined) found.push(`${key}: ${other} and ${held.allocationId}`);
+        if (other !== undefined) violations.push(`${key}: ${other} and ${held.allocationId}`);
         acting.set(key, held.allocationId);
       }
     }
-    return found;
+    return violations;
   }
 
   /** Returns true if the shard's primary accepts writes in the current term. */
@@ -398,14 +378,16 @@ export class DevNodeCluster {
     const primary = primaryOf(shard);
     const held = this.nodes.get(primary?.nodeId ?? "")?.heldShards() ?? [];
     return held.some(
-      (one) => one.allocationId === primary?.allocationId && one.actingTerm === shard.primaryTerm,
+      (copy) =>
+        copy.allocationId === primary?.allocationId && copy.actingTerm === shard.primaryTerm,
     );
   }
 
+  /** Returns the network for one sender: a node ID, "master" or "client". */
   networkOf(from: string): NodeNetwork {
     return {
       callMaster: (call) =>
-        this.#carry({ from, to: "master" }, () =>
+        this.#roundTrip({ from, to: "master" }, () =>
           this.#service(call.method, call.request, {
             peerAddress: `${from}:1`,
             signal: call.signal,
@@ -413,7 +395,7 @@ export class DevNodeCluster {
           }),
         ),
       callNode: (call) =>
-        this.#carry({ from, to: this.#nameOf(call) }, () => routeTo(this.#reachable(), call)),
+        this.#roundTrip({ from, to: this.#nameOf(call) }, () => routeTo(this.#reachable(), call)),
     };
   }
 
@@ -422,45 +404,48 @@ export class DevNodeCluster {
   }
 
   #nameOf(call: NetworkCall): string {
-    const node = this.#reachable().find((one) => one.address === call.to);
-    return node?.nodeId ?? "nobody";
+    const node = this.#reachable().find(({ address }) => address === call.to);
+    return node?.nodeId ?? "unknown";
   }
 
-  /**
-   * Delivers a request and its response. Delays, losses and partitions apply to each separately.
-   */
-  async #carry<T>(
-    way: { readonly from: string; readonly to: string },
+  /** Delivers a request and its response. Delays, losses and cuts apply to each separately. */
+  async #roundTrip<T>(
+    { from, to }: { readonly from: string; readonly to: string },
     deliver: () => Promise<T>,
   ): Promise<T> {
-    await this.#travel(`${way.from} ${way.to}`);
-    let answer: T | undefined;
+    await this.#transmit(`${from} ${to}`);
+    let response: T | undefined;
     let failure: unknown;
     try {
-      answer = await deliver();
+      response = await deliver();
     } catch (thrown) {
       failure = thrown;
     }
-    await this.#travel(`${way.to} ${way.from}`);
-    if (answer === undefined) {
+    await this.#transmit(`${to} ${from}`);
+    if (response === undefined) {
       throw failure instanceof Error ? failure : new CallError(status.UNKNOWN, "no answer");
     }
-    return answer;
+    return response;
   }
 
-  async #travel(way: string): Promise<void> {
+  /** Waits for the delay of one message. Never resolves if the message is lost. */
+  async #transmit(direction: string): Promise<void> {
     const { delayMsMax, lostOf1000 } = this.weather;
     const delayMs = 0.05 + this.random.below(delayMsMax * 100) / 100;
-    await new Promise<void>((resolve) => {
-      this.clock.after(delayMs, resolve);
-    });
+    await pause(this.clock, delayMs);
     const isLost = this.random.below(1000) < lostOf1000;
-    if (isLost || this.cuts.has(way)) await new Promise<never>(() => undefined);
-    if (this.clock.isPaused && way.endsWith(" master")) await this.clock.untilResumed();
+    if (isLost || this.cuts.has(direction)) await new Promise<never>(() => undefined);
+    if (this.clock.isPaused && direction.endsWith(" master")) await this.clock.untilResumed();
   }
 
-  async #propose(command: Parameters<FakeControlPlane["propose"]>[0]): Promise<void> {
+  /** Commits a command. Throws if the state machine rejects it. */
+  async propose(command: Command): Promise<void> {
     const { result } = await this.plane.propose(command, { deadlineMs: undefined, origin: "test" });
     if (!result.ok) throw new Error(result.message);
   }
+}
+
+function bodyOn(node: SimulatedNode, { indexUuid, shard, id }: Acknowledged): string | undefined {
+  const documents = node.documents(indexUuid, shard);
+  return documents.find((document) => document.id === id)?.body.toString();
 }

@@ -9,7 +9,7 @@ import {
   ServerCredentials,
   type status,
   type UntypedServiceImplementation,
-  type sendUnaryData,
+  type handleUnaryCall,
 } from "@grpc/grpc-js";
 
 import type { NodeHeartbeatRequest__Output } from "../../../src/generated/quidditch/master/NodeHeartbeatRequest.js";
@@ -21,14 +21,11 @@ import type { UnregisterNodeRequest__Output } from "../../../src/generated/quidd
 import { wire } from "../../../src/net/protocol/load.js";
 
 /** Response of a method: OK, "not acknowledged", or a gRPC status. */
-export type Verdict = "ok" | "not-acknowledged" | status;
-
-interface Call<Req> {
-  readonly request: Req;
-}
+export type FakeResponse = "ok" | "not-acknowledged" | status;
 
 export class FakeMaster {
   readonly registrations: RegisterNodeRequest__Output[] = [];
+  /** Node ID of each heartbeat. */
   readonly heartbeats: string[] = [];
   /** Statistics of each heartbeat. */
   readonly heartbeatStats: (NodeStats__Output | null)[] = [];
@@ -37,10 +34,10 @@ export class FakeMaster {
   readonly failed: ReportShardFailedRequest__Output[] = [];
   /** Current response of each method. */
   verdicts = {
-    register: "ok" as Verdict,
-    heartbeat: "ok" as Verdict,
-    started: "ok" as Verdict,
-    failed: "ok" as Verdict,
+    register: "ok" as FakeResponse,
+    heartbeat: "ok" as FakeResponse,
+    started: "ok" as FakeResponse,
+    failed: "ok" as FakeResponse,
   };
   readonly #events = new EventEmitter();
   #server: Server | undefined;
@@ -72,13 +69,14 @@ export class FakeMaster {
     this.#server = undefined;
   }
 
+  /** IDs of the nodes that have unregistered. */
   get unregistered(): string[] {
-    return this.goodbyes.map((one) => one.node_id);
+    return this.goodbyes.map((request) => request.node_id);
   }
 
-  /** The process that registered last as this node. */
+  /** Returns the UUID of the process that registered last as this node. */
   processOf(nodeId: string): string | undefined {
-    return this.registrations.findLast((one) => one.node_id === nodeId)?.process_uuid;
+    return this.registrations.findLast((request) => request.node_id === nodeId)?.process_uuid;
   }
 
   /** Resolves when `condition` holds. Checks it after each call. */
@@ -87,40 +85,33 @@ export class FakeMaster {
   }
 
   #handlers(): UntypedServiceImplementation {
+    const { registrations, goodbyes, started, failed } = this;
     return {
-      RegisterNode: (call: Call<RegisterNodeRequest__Output>, reply: sendUnaryData<object>) => {
-        this.registrations.push(call.request);
-        this.#answer(this.verdicts.register, reply);
-      },
-      NodeHeartbeat: (call: Call<NodeHeartbeatRequest__Output>, reply: sendUnaryData<object>) => {
-        this.heartbeats.push(call.request.node_id);
-        this.heartbeatStats.push(call.request.stats);
-        this.#answer(this.verdicts.heartbeat, reply);
-      },
-      UnregisterNode: (call: Call<UnregisterNodeRequest__Output>, reply: sendUnaryData<object>) => {
-        this.goodbyes.push(call.request);
-        this.#answer("ok", reply);
-      },
-      ReportShardStarted: (
-        call: Call<ReportShardStartedRequest__Output>,
-        reply: sendUnaryData<object>,
-      ) => {
-        this.started.push(call.request);
-        this.#answer(this.verdicts.started, reply);
-      },
-      ReportShardFailed: (
-        call: Call<ReportShardFailedRequest__Output>,
-        reply: sendUnaryData<object>,
-      ) => {
-        this.failed.push(call.request);
-        this.#answer(this.verdicts.failed, reply);
-      },
+      RegisterNode: this.#handler("register", registrations.push.bind(registrations)),
+      NodeHeartbeat: this.#handler(
+        "heartbeat",
+        ({ node_id, stats }: NodeHeartbeatRequest__Output) => {
+          this.heartbeats.push(node_id);
+          this.heartbeatStats.push(stats);
+        },
+      ),
+      UnregisterNode: this.#handler(undefined, goodbyes.push.bind(goodbyes)),
+      ReportShardStarted: this.#handler("started", started.push.bind(started)),
+      ReportShardFailed: this.#handler("failed", failed.push.bind(failed)),
     };
   }
 
-  #answer(verdict: Verdict, reply: sendUnaryData<object>): void {
-    if (typeof verdict === "number") reply({ code: verdict, details: "as the test says" });
-    else reply(null, { acknowledged: verdict === "ok", cluster_version: 1 });
-    this.#events.emit("call");
+  /** Passes each request to `record`, and sends the response named `key`, or else "ok". */
+  #handler<Request>(
+    key: keyof FakeMaster["verdicts"] | undefined,
+    record: (request: Request) => void,
+  ): handleUnaryCall<Request, object> {
+    return ({ request }, reply) => {
+      record(request);
+      const response = key === undefined ? "ok" : this.verdicts[key];
+      if (typeof response === "number") reply({ code: response, details: "as the test says" });
+      else reply(null, { acknowledged: response === "ok", cluster_version: 1 });
+      this.#events.emit("call");
+    };
   }
 }

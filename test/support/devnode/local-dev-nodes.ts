@@ -1,4 +1,7 @@
-/** Runs data nodes in this process, and sends them shard requests and documents. */
+/**
+ * Runs reference data nodes (src/devnode) in this process, with real sockets, real files and a fake
+ * master. Tests use the clients and request builders here to act as the leader.
+ */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -36,6 +39,8 @@ import { FakeMaster } from "./fake-master.js";
 /** Default index and cluster of shard requests. */
 export const indexUuid = "AAAAAAAAAAAAAAAAAAAAAA";
 const clusterUuid = "cluster-one";
+/** The shard to which documents and shard requests go. */
+const testShard = { index_name: "books", shard_id: 0 };
 
 const deadlineMs = 15_000;
 
@@ -48,13 +53,10 @@ export class NodeClient {
 
   constructor(address: string) {
     this.address = address;
-    this.#data = new wire.DataService(address, credentials.createInsecure(), clientOptions);
-    this.#documents = new wire.DocumentService(
-      address,
-      credentials.createInsecure(),
-      clientOptions,
-    );
-    this.#faults = new wire.FaultService(address, credentials.createInsecure(), clientOptions);
+    const insecure = credentials.createInsecure();
+    this.#data = new wire.DataService(address, insecure, clientOptions);
+    this.#documents = new wire.DocumentService(address, insecure, clientOptions);
+    this.#faults = new wire.FaultService(address, insecure, clientOptions);
   }
 
   create(request: CreateShardRequest): Promise<CreateShardResponse__Output> {
@@ -69,8 +71,8 @@ export class NodeClient {
     return call((options, reply) => this.#data.DeleteShard(request, options, reply));
   }
 
-  info(indexName: string, shard = 0): Promise<ShardInfo__Output> {
-    const request = { index_name: indexName, shard_id: shard };
+  info(indexName: string): Promise<ShardInfo__Output> {
+    const request = { index_name: indexName, shard_id: 0 };
     return call((options, reply) => this.#data.GetShardInfo(request, options, reply));
   }
 
@@ -89,31 +91,25 @@ export class NodeClient {
     return shards[0];
   }
 
-  put(id: string, body: string, indexName = "books"): Promise<PutDocumentResponse__Output> {
-    const request = {
-      index_name: indexName,
-      shard_id: 0,
-      document_id: id,
-      body: Buffer.from(body),
-    };
+  put(id: string, body: string): Promise<PutDocumentResponse__Output> {
+    const request = { ...testShard, document_id: id, body: Buffer.from(body) };
     return call((options, reply) => this.#documents.PutDocument(request, options, reply));
   }
 
   /** The body, or undefined when the document is not there. */
-  async get(id: string, indexName = "books"): Promise<string | undefined> {
-    const request = { index_name: indexName, shard_id: 0, document_id: id };
-    const found = await call<GetDocumentResponse__Output>((options, reply) =>
+  async get(id: string): Promise<string | undefined> {
+    const request = { ...testShard, document_id: id };
+    const response = await call<GetDocumentResponse__Output>((options, reply) =>
       this.#documents.GetDocument(request, options, reply),
     );
-    return found.found ? found.body.toString() : undefined;
+    return response.found ? response.body.toString() : undefined;
   }
 
-  async list(indexName = "books"): Promise<string[]> {
-    const request = { index_name: indexName, shard_id: 0 };
-    const found = await call<ListDocumentsResponse__Output>((options, reply) =>
-      this.#documents.ListDocuments(request, options, reply),
+  async list(): Promise<string[]> {
+    const response = await call<ListDocumentsResponse__Output>((options, reply) =>
+      this.#documents.ListDocuments(testShard, options, reply),
     );
-    return found.document_ids.sort();
+    return response.document_ids.sort();
   }
 
   replicate(request: ReplicateDocumentRequest): Promise<ReplicateDocumentResponse__Output> {
@@ -138,11 +134,11 @@ function call<Res>(
   }, deadlineMs);
 }
 
-type NodeChanges = Partial<Omit<DevNodeOptions, "equipment">> & {
+type NodeOverrides = Partial<Omit<DevNodeOptions, "equipment">> & {
   readonly equipment?: Partial<SimulatedHardware>;
 };
 
-/** A master, nodes and a folder. {@link LocalDevNodes.close} removes them all. */
+/** A fake master, data nodes and their temporary folder. `close` removes them all. */
 export class LocalDevNodes {
   readonly master: FakeMaster = new FakeMaster();
   readonly directory: string = mkdtempSync(join(tmpdir(), "devnode-"));
@@ -150,17 +146,17 @@ export class LocalDevNodes {
   readonly #clients: NodeClient[] = [];
 
   static async open(): Promise<LocalDevNodes> {
-    const harness = new LocalDevNodes();
-    await harness.master.start();
-    return harness;
+    const nodes = new LocalDevNodes();
+    await nodes.master.start();
+    return nodes;
   }
 
   dataDir(nodeId: string): string {
     return join(this.directory, nodeId);
   }
 
-  /** Starts a node on a free port, with its own folder of that name. */
-  async node(nodeId: string, options: NodeChanges = {}): Promise<DevNodeHandle> {
+  /** Starts a node on a free port. Its data directory is {@link dataDir}. */
+  async node(nodeId: string, options: NodeOverrides = {}): Promise<DevNodeHandle> {
     const handle = await startDevNode(
       {
         nodeId,
@@ -205,28 +201,27 @@ export class LocalDevNodes {
   }
 }
 
-/** Builds a shard request for the test index. */
-export function order(allocationId: string, changes: Partial<ShardOrder> = {}): ShardOrder {
+/** Builds the part of a shard request that identifies the leader and the copy. */
+export function order(allocationId: string, overrides: Partial<ShardOrder> = {}): ShardOrder {
   return {
     cluster_uuid: clusterUuid,
     epoch: 1,
     index_uuid: indexUuid,
     allocation_id: allocationId,
     primary_term: 1,
-    ...changes,
+    ...overrides,
   };
 }
 
 /** Builds the request for an empty primary. */
 export function createEmpty(
   allocationId: string,
-  changes: Partial<ShardOrder> = {},
+  overrides: Partial<ShardOrder> = {},
 ): CreateShardRequest {
   return {
-    index_name: "books",
-    shard_id: 0,
+    ...testShard,
     is_primary: true,
-    order: order(allocationId, changes),
+    order: order(allocationId, overrides),
     source: "RECOVERY_SOURCE_EMPTY",
   };
 }
@@ -234,22 +229,21 @@ export function createEmpty(
 /** Builds the request for a primary from existing files. */
 export function createStale(
   allocationId: string,
-  changes: Partial<ShardOrder> = {},
+  overrides: Partial<ShardOrder> = {},
 ): CreateShardRequest {
-  return { ...createEmpty(allocationId, changes), source: "RECOVERY_SOURCE_STALE" };
+  return { ...createEmpty(allocationId, overrides), source: "RECOVERY_SOURCE_STALE" };
 }
 
 /** Builds the request for a replica that recovers from `primary`. */
 export function createReplica(
   allocationId: string,
   primary: DevNodeHandle,
-  changes: Partial<ShardOrder> = {},
+  overrides: Partial<ShardOrder> = {},
 ): CreateShardRequest {
   return {
-    index_name: "books",
-    shard_id: 0,
+    ...testShard,
     is_primary: false,
-    order: order(allocationId, changes),
+    order: order(allocationId, overrides),
     source: "RECOVERY_SOURCE_PEER",
     primary: { node_id: primary.nodeId, address: primary.address },
   };
@@ -260,19 +254,18 @@ export function update(
   allocationId: string,
   shardVersion: number,
   peers: readonly PeerCopy[],
-  changes: Partial<ShardOrder> = {},
+  overrides: Partial<ShardOrder> = {},
 ): UpdateShardRequest {
   return {
-    index_name: "books",
-    shard_id: 0,
+    ...testShard,
     is_primary: true,
-    order: order(allocationId, changes),
+    order: order(allocationId, overrides),
     peers: [...peers],
     shard_version: shardVersion,
   };
 }
 
-/** Describes a copy on `node` for {@link update}. */
+/** Describes a copy on `node` for {@link updateRequest}. */
 export function peer(allocationId: string, node: DevNodeHandle, inSync: boolean): PeerCopy {
   return {
     node_id: node.nodeId,

@@ -35,18 +35,22 @@ export interface NodeNetwork {
   callNode(call: NetworkCall): Promise<object>;
 }
 
-/** One part of a recovery stream, with the stream's number and documents. */
+/** One part of a recovery stream. The simulated network carries each part as a separate call. */
 export interface StreamPart {
+  /** ID of the stream at its sender. */
   readonly stream: number;
   /** Counted from 0, so that a repeated request does not skip a part. */
   readonly part: number;
-  /** The last part carries none. */
+  /** Undefined in the last part. */
   readonly chunk: RecoverChunk__Output | undefined;
 }
 
-/** The next part of a stream that `Recover` began. */
+/**
+ * Method that requests the next part of a stream that `Recover` began. Only simulations have it.
+ */
 export const nextPartMethod = "RecoverNext";
 
+/** The connection of a simulated data node to one master. */
 export class NetworkMasterLink implements MasterLink {
   readonly #address: string;
   readonly #network: NodeNetwork;
@@ -70,7 +74,7 @@ export class NetworkMasterLink implements MasterLink {
     });
   }
 
-  /** A connection always opens, and a cut shows only in the calls. */
+  /** Always true. A partition makes only the calls fail. */
   reachable(): Promise<boolean> {
     return Promise.resolve(true);
   }
@@ -95,8 +99,8 @@ export class NetworkPeerLinks implements PeerLinks {
     request: ReplicateDocumentRequest,
     limits: CallLimits,
   ): Promise<ReplicateDocumentResponse__Output> {
-    const answer = await this.#call(address, { method: "ReplicateDocument", request }, limits);
-    return answer as ReplicateDocumentResponse__Output;
+    const response = await this.#call(address, "ReplicateDocument", request, limits);
+    return response as ReplicateDocumentResponse__Output;
   }
 
   async *recover(
@@ -105,15 +109,11 @@ export class NetworkPeerLinks implements PeerLinks {
     signal: AbortSignal,
   ): AsyncIterable<RecoverChunk__Output> {
     const limits = { deadlineMs: Infinity, signal };
-    const begin = { method: "Recover", request };
-    let part = (await this.#call(address, begin, limits)) as StreamPart;
+    let part = (await this.#call(address, "Recover", request, limits)) as StreamPart;
     while (part.chunk !== undefined) {
       yield part.chunk;
-      const next = {
-        method: nextPartMethod,
-        request: { stream: part.stream, part: part.part + 1 },
-      };
-      part = (await this.#call(address, next, limits)) as StreamPart;
+      const next = { stream: part.stream, part: part.part + 1 };
+      part = (await this.#call(address, nextPartMethod, next, limits)) as StreamPart;
     }
   }
 
@@ -121,14 +121,10 @@ export class NetworkPeerLinks implements PeerLinks {
     // There is no connection to close.
   }
 
-  #call(
-    to: string,
-    message: { readonly method: string; readonly request: object },
-    limits: CallLimits,
-  ): Promise<object> {
+  #call(to: string, method: string, request: object, limits: CallLimits): Promise<object> {
     const { deadlineMs } = limits;
     return limitedCall(this.#clock, limits, (signal) =>
-      this.#network.callNode({ to, ...message, deadlineMs, signal }),
+      this.#network.callNode({ to, method, request, deadlineMs, signal }),
     );
   }
 }

@@ -1,7 +1,11 @@
-/** Imitates a data node that opens its copies slowly. The reference node opens them before it registers. */
+/**
+ * Imitates a data node that opens its copies slowly. The reference node (src/devnode) cannot show
+ * this, because it opens them before it registers.
+ */
 import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import type { SimulatedNode } from "./simulated-node.js";
 
+/** Makes the node report all its copies as initializing while `isOpening` returns true. */
 export function reportAsOpening(node: SimulatedNode, isOpening: () => boolean): void {
   const handle = node.handle.bind(node);
   node.handle = async (method, request) => {

@@ -1,4 +1,7 @@
-/** A simulated cluster at the newest feature version, and the calls of its operator. */
+/**
+ * A {@link DevNodeCluster} at the newest feature version, with the actions of an operator. Most
+ * methods advance the virtual time until the action has ended.
+ */
 import type { FindingsReport } from "../../../src/api/findings-report.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { ClusterState, NodeIntent } from "../../../src/state/model/model.js";
@@ -27,7 +30,7 @@ export class OperatedCluster {
   ): Promise<OperatedCluster> {
     const cluster = await DevNodeCluster.withNodes(seed, 0);
     const operated = new OperatedCluster(cluster);
-    // Times in the state are whole numbers.
+    // The state stores whole milliseconds, but network delays have fractions.
     cluster.clock.wallMs = () => 1_700_000_000_000 + Math.floor(cluster.clock.monotonicMs());
     cluster.plane.useClock(cluster.clock);
     await operated.propose({ kind: "cluster.upgrade", featureVersion });
@@ -47,7 +50,7 @@ export class OperatedCluster {
     return this.cluster.plane.cluster.state;
   }
 
-  /** The node reports its copies as initializing for `openingMs`. */
+  /** Starts a stopped node. It reports its copies as initializing for `openingMs`. */
   async startNode(nodeId: string, openingMs = 0): Promise<void> {
     const { clock } = this.cluster;
     const node = this.cluster.node(nodeId);
@@ -62,27 +65,28 @@ export class OperatedCluster {
   }
 
   async write(indexName: string, id: string, shard = 0): Promise<void> {
-    const isDone = await this.finish(this.cluster.write(indexName, shard, { id, body: id }));
-    if (!isDone) throw new Error(`${id} was not acknowledged`);
+    const isAcknowledged = await this.finish(
+      this.cluster.write(indexName, shard, { id, body: id }),
+    );
+    if (!isAcknowledged) throw new Error(`${id} was not acknowledged`);
   }
 
-  /** Also waits until the nodes have reported their shards. */
+  /** Restores the masters from a backup, and waits until the nodes have reported their shards. */
   async restore(backup: ClusterState): Promise<void> {
     await this.finish(this.cluster.restore(backup), 400_000);
     await this.cluster.clock.advance(15_000);
   }
 
+  /** Runs quidditch-admin with these arguments. */
   admin(line: string): ReturnType<typeof runSimulatedAdmin> {
     return this.finish(runSimulatedAdmin(this.cluster, line));
   }
 
-  async propose(command: Command): Promise<void> {
-    const options = { deadlineMs: undefined, origin: "test" };
-    const { result } = await this.cluster.plane.propose(command, options);
-    if (!result.ok) throw new Error(result.message);
+  propose(command: Command): Promise<void> {
+    return this.cluster.propose(command);
   }
 
-  /** Does not wait for the copies. */
+  /** Creates an index without waiting for its copies. */
   requestIndex(name: string, numberOfShards: number, numberOfReplicas: number): Promise<void> {
     const tiering = { defaultTier: "", tierRules: {} };
     return this.propose(indexCreate(name, { numberOfShards, numberOfReplicas, tiering }));
@@ -104,6 +108,7 @@ export class OperatedCluster {
     return this.finish(serviceOf(this.cluster)(method, request, caller) as Promise<Response>);
   }
 
+  /** Returns the current findings of the cluster. */
   async report(): Promise<FindingsReport> {
     const monitor = monitorOf(this.cluster);
     try {
@@ -120,8 +125,8 @@ export class OperatedCluster {
       hasEnded = true;
     };
     work.then(end, end);
-    if (!(await this.cluster.clock.advanceUntil(() => hasEnded, atMostMs)))
-      throw new Error("no end");
+    const isInTime = await this.cluster.clock.advanceUntil(() => hasEnded, atMostMs);
+    if (!isInTime) throw new Error(`the work did not end within ${atMostMs} ms`);
     return work;
   }
 }

@@ -1,4 +1,4 @@
-/** The findings of a simulated cluster, computed by the monitor of its leader. */
+/** Creates the monitor that computes the findings (diagnosed problems) of a simulated cluster. */
 import { FindingsMonitor } from "../../../src/api/findings/monitor.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
 import { silentMembers, testDeps } from "../api/grpc-harness.js";

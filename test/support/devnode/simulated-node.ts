@@ -9,7 +9,7 @@ import { assert, assertDefined } from "../../../src/base/assert.js";
 import type { Clock } from "../../../src/base/clock.js";
 import type { Logger } from "../../../src/base/log.js";
 import type { Random } from "../../../src/base/random.js";
-import type { DevNodeBehaviour, DocumentCalls } from "../../../src/devnode/document-calls.js";
+import type { DevNodeBehaviour } from "../../../src/devnode/document-calls.js";
 import type { StoredDocument } from "../../../src/devnode/document-log.js";
 import { plainEquipment, type SimulatedHardware } from "../../../src/devnode/simulated-hardware.js";
 import { FaultGate, type Faults, noFaults } from "../../../src/devnode/faults.js";
@@ -27,7 +27,7 @@ import type {
   ControlledCopy,
   ShardRecord,
 } from "../../../src/node-library/copies/controlled-copy.js";
-import type { DataCalls, UnaryCall } from "../../../src/node-library/network/calls.js";
+import type { UnaryCall } from "../../../src/node-library/network/calls.js";
 import { Masters } from "../../../src/node-library/network/masters.js";
 import {
   keepMembership,
@@ -37,7 +37,7 @@ import {
 } from "../../../src/node-library/network/membership.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { receivedRequest, receivedResponse } from "../wire-messages.js";
-import { Life } from "./life.js";
+import { ProcessLifetime } from "./process-lifetime.js";
 import type { CrashKind, MemoryFiles } from "./memory-files.js";
 import {
   type NetworkCall,
@@ -50,9 +50,10 @@ import {
 
 const streamsCountMax = 64;
 const documentsPerPartMax = 8;
+/** Maximum time that a stopping node waits for its unregistration. */
 export const goodbyeMs = 700;
 
-/** A machine with nothing to do and a disk that is never full. */
+/** Load of an idle machine with an empty disk of 1 TiB. */
 export const idleMachine: HostLoad = {
   cpuPercent: 0,
   memoryPercent: 0,
@@ -60,6 +61,7 @@ export const idleMachine: HostLoad = {
   diskUsedBytes: 0,
 };
 
+/** Options of a simulated node. */
 export interface SimulatedMachine {
   /** True for the imitation of the Go data node, for which `heldShards` lists nothing. */
   readonly isGo?: boolean;
@@ -70,7 +72,7 @@ export interface SimulatedMachine {
   readonly version?: string;
   /** 0 = no limit. */
   readonly maxShards?: number;
-  /** Simulated disk and recovery time. Omitted values come from the machine. */
+  /** Simulated disk and recovery time. Omitted values come from `plainEquipment`. */
   readonly equipment?: Partial<SimulatedHardware>;
 }
 
@@ -88,8 +90,10 @@ export interface SimulatedNodeDeps extends SimulatedMachine {
   readonly logger?: Logger;
 }
 
+/** A recovery stream that this node sends. */
 interface OpenStream {
   readonly parts: Iterator<RecoverChunk>;
+  /** The part that was sent last. */
   readonly last: StreamPart | undefined;
 }
 
@@ -145,41 +149,35 @@ export const dataDirectory = "/data";
 
 /** Creates a node without starting it. */
 export function createSimulatedNode(deps: SimulatedNodeDeps): SimulatedNode {
-  return new Node(deps);
+  return new SimulatedDevNode(deps);
 }
 
-interface Process {
-  readonly life: Life;
+interface RunningProcess {
+  readonly lifetime: ProcessLifetime;
   readonly node: DevNodeBehaviour;
-  readonly data: DataCalls;
-  readonly documents: DocumentCalls;
+  /** Applies the faults of `setFaults` to incoming calls. */
   readonly gate: FaultGate;
   readonly masters: Masters;
-  readonly ending: AbortController;
+  readonly stopping: AbortController;
+  /** The loop that registers the node and sends heartbeats. It ends when `stopping` aborts. */
   readonly membership: Promise<unknown>;
   readonly streams: Map<number, OpenStream>;
-  registered: boolean;
+  isRegistered: boolean;
 }
 
-class Node implements SimulatedNode {
+class SimulatedDevNode implements SimulatedNode {
+  readonly nodeId: string;
+  readonly address: string;
   readonly #deps: SimulatedNodeDeps;
-  readonly #network: NodeNetwork;
-  #life: Life | undefined;
-  #process: Process | undefined;
-  #streams = 0;
-  #starts = 0;
+  #lifetime: ProcessLifetime | undefined;
+  #process: RunningProcess | undefined;
+  #lastStreamId = 0;
+  #startsCount = 0;
 
   constructor(deps: SimulatedNodeDeps) {
+    this.nodeId = deps.nodeId;
+    this.address = deps.address;
     this.#deps = deps;
-    this.#network = deps.network;
-  }
-
-  get nodeId(): string {
-    return this.#deps.nodeId;
-  }
-
-  get address(): string {
-    return this.#deps.address;
   }
 
   get isUp(): boolean {
@@ -187,21 +185,21 @@ class Node implements SimulatedNode {
   }
 
   get isStarting(): boolean {
-    return this.#life !== undefined && this.#process === undefined;
+    return this.#lifetime !== undefined && this.#process === undefined;
   }
 
   async start(): Promise<void> {
-    assert(this.#life === undefined, "a node that starts is down");
-    const life = new Life(this.#deps.clock);
-    this.#life = life;
-    const node = await this.#open(life);
-    if (!life.over) this.#process = node;
+    assert(this.#lifetime === undefined, "a node that starts is down");
+    const lifetime = new ProcessLifetime(this.#deps.clock);
+    this.#lifetime = lifetime;
+    const process = await this.#open(lifetime);
+    if (!lifetime.hasEnded) this.#process = process;
   }
 
   crash(kind: CrashKind = "process"): void {
     this.#process = undefined;
-    this.#life?.end();
-    this.#life = undefined;
+    this.#lifetime?.end();
+    this.#lifetime = undefined;
     this.#deps.files.crash(kind);
   }
 
@@ -212,22 +210,22 @@ class Node implements SimulatedNode {
 
   async stop(): Promise<void> {
     const process = assertDefined(this.#process, "a node that stops is up");
-    process.ending.abort();
+    process.stopping.abort();
     await process.membership;
-    if (process.registered) {
+    if (process.isRegistered) {
       // Unregistering must not delay the stop if no master responds.
-      const registered = this.#registration(process.node);
-      await unregister(process.masters, registered, goodbyeMs).catch(() => undefined);
+      const request = this.#registration(process.node);
+      await unregister(process.masters, request, goodbyeMs).catch(() => undefined);
     }
     await process.node.prepareStop();
     await process.node.close();
-    if (!process.life.over) this.crash();
+    if (!process.lifetime.hasEnded) this.crash();
   }
 
   async handle(method: string, request: object): Promise<object> {
     const process = this.#process;
     if (process === undefined) throw new CallError(status.UNAVAILABLE, "connection refused");
-    return process.life.serves(this.#answer(process, method, request));
+    return process.lifetime.rejectOnEnd(this.#serve(process, method, request));
   }
 
   heldShards(): readonly HeldShard[] {
@@ -243,7 +241,7 @@ class Node implements SimulatedNode {
 
   documentIds(): readonly string[] {
     const process = this.#process;
-    if (process !== undefined && this.#deps.isGo === true) return goDocumentIds(process);
+    if (process !== undefined && this.#deps.isGo === true) return goDocumentIds(process.node);
     return this.#copies().flatMap((copy) =>
       copy.readable ? copy.documents.all().map(({ id }) => id) : [],
     );
@@ -259,13 +257,13 @@ class Node implements SimulatedNode {
     return node instanceof ReferenceNode ? node.copies() : [];
   }
 
-  async #open(life: Life): Promise<Process> {
+  async #open(lifetime: ProcessLifetime): Promise<RunningProcess> {
     const { nodeId, address, files, isGo = false, hidesDisk = false } = this.#deps;
-    const { clock } = life;
+    const { clock } = lifetime;
     const logger = this.#deps.logger ?? silentLogger;
     const network: NodeNetwork = {
-      callMaster: (call) => life.awaits(this.#network.callMaster(call)),
-      callNode: (call) => life.awaits(this.#network.callNode(call)),
+      callMaster: (call) => lifetime.whileAlive(this.#deps.network.callMaster(call)),
+      callNode: (call) => lifetime.whileAlive(this.#deps.network.callNode(call)),
     };
     const links = this.#deps.masters.map((to) => new NetworkMasterLink(to, network, clock));
     const masters = new Masters(links, clock);
@@ -275,10 +273,10 @@ class Node implements SimulatedNode {
     });
     const maxShards = this.#deps.maxShards ?? 0;
     const equipment = { ...plainEquipment, ...this.#deps.equipment };
-    this.#starts += 1;
+    this.#startsCount += 1;
     const node = await (isGo ? openGoNode : openReferenceNode)({
       options: { nodeId, dataDir: dataDirectory, maxShards, equipment },
-      processUuid: `${nodeId}-process-${String(this.#starts)}`,
+      processUuid: `${nodeId}-process-${String(this.#startsCount)}`,
       clock,
       files: files.mount(),
       masters,
@@ -290,8 +288,16 @@ class Node implements SimulatedNode {
       hostLoad: () =>
         Promise.resolve(hidesDisk ? { ...idleMachine, diskTotalBytes: 0 } : idleMachine),
     });
-    const ending = new AbortController();
-    const process = { life, node, gate, masters, ending, streams: new Map(), registered: false };
+    const stopping = new AbortController();
+    const process = {
+      lifetime,
+      node,
+      gate,
+      masters,
+      stopping,
+      streams: new Map(),
+      isRegistered: false,
+    };
     const deps = {
       masters,
       clock,
@@ -300,12 +306,12 @@ class Node implements SimulatedNode {
       request: () => this.#registration(node),
       stats: () => node.heartbeatStats(),
       onRegistered: () => {
-        process.registered = true;
+        process.isRegistered = true;
         node.onRegistered();
       },
     };
-    const membership = (isGo ? registerLikeGo : keepMembership)(deps, ending.signal);
-    return Object.assign(process, { membership, data: node.data, documents: node.documents });
+    const membership = (isGo ? registerLikeGo : keepMembership)(deps, stopping.signal);
+    return Object.assign(process, { membership });
   }
 
   #registration(node: DevNodeBehaviour): ReturnType<typeof registration> {
@@ -317,39 +323,39 @@ class Node implements SimulatedNode {
     return registration(options, Number(address.slice(colon + 1)), node);
   }
 
-  async #answer(process: Process, method: string, request: object): Promise<object> {
+  async #serve(process: RunningProcess, method: string, request: object): Promise<object> {
     if (method === nextPartMethod) return this.#nextPart(process, request as StreamPart);
     await process.gate.pass();
     if (method === "Recover") return this.#recover(process, request);
-    const isOfData = Object.hasOwn(process.data, method);
-    const service = isOfData ? wire.DataService : wire.DocumentService;
-    const calls = (isOfData ? process.data : process.documents) as unknown as Readonly<
-      Record<string, UnaryCall<object, object>>
-    >;
+    const isDataService = Object.hasOwn(process.node.data, method);
+    const service = isDataService ? wire.DataService : wire.DocumentService;
+    const calls = (isDataService
+      ? process.node.data
+      : process.node.documents) as unknown as Readonly<Record<string, UnaryCall<object, object>>>;
     const call = assertDefined(calls[method], `a node answers ${method}`);
     const response = await call(receivedRequest(service.service, method, request));
     return receivedResponse(service.service, method, response);
   }
 
-  #recover(process: Process, request: object): StreamPart {
+  #recover(process: RunningProcess, request: object): StreamPart {
     const received = receivedRequest(wire.DocumentService.service, "Recover", request);
-    const chunks = process.documents.Recover(received as RecoverRequest__Output);
+    const chunks = process.node.documents.Recover(received as RecoverRequest__Output);
     const { streams } = process;
-    const oldest = streams.size >= streamsCountMax ? streams.keys().next() : undefined;
-    if (oldest?.done === false) streams.delete(oldest.value);
-    this.#streams += 1;
-    streams.set(this.#streams, { parts: this.#parts(chunks), last: undefined });
-    return this.#nextPart(process, { stream: this.#streams, part: 0 });
+    const [oldestId] = streams.keys();
+    if (oldestId !== undefined && streams.size >= streamsCountMax) streams.delete(oldestId);
+    this.#lastStreamId += 1;
+    streams.set(this.#lastStreamId, { parts: this.#splitIntoParts(chunks), last: undefined });
+    return this.#nextPart(process, { stream: this.#lastStreamId, part: 0 });
   }
 
   /** Returns the next part, or the previous one again for a repeated request. */
-  #nextPart(process: Process, request: Pick<StreamPart, "stream" | "part">): StreamPart {
+  #nextPart(process: RunningProcess, request: Pick<StreamPart, "stream" | "part">): StreamPart {
     const { stream, part } = request;
     const open = process.streams.get(stream);
     const lastPart = open?.last?.part ?? -1;
     if (open?.last !== undefined && part === lastPart) return open.last;
     if (open === undefined || part !== lastPart + 1) {
-      throw new CallError(status.UNAVAILABLE, "the stream is no more");
+      throw new CallError(status.UNAVAILABLE, "the stream has ended");
     }
     const next = open.parts.next();
     const chunk =
@@ -362,7 +368,7 @@ class Node implements SimulatedNode {
   }
 
   /** Parts are small, so that many events can occur during one stream. */
-  *#parts(chunks: Iterable<RecoverChunk>): Generator<RecoverChunk, undefined> {
+  *#splitIntoParts(chunks: Iterable<RecoverChunk>): Generator<RecoverChunk, undefined> {
     for (const { documents = [], total_bytes: totalBytes = 0 } of chunks) {
       for (let from = 0; from < documents.length;) {
         const to = from + 1 + this.#deps.random.below(documentsPerPartMax);
@@ -389,7 +395,7 @@ export function heldShardOf(copy: ControlledCopy): HeldShard {
 }
 
 /** The imitation of the Go node responds to both calls synchronously. */
-function goDocumentIds({ data, documents }: Process): string[] {
+function goDocumentIds({ data, documents }: DevNodeBehaviour): string[] {
   const stats = data.GetNodeStats({ include_shards: true }) as DataNodeStats;
   return (stats.shards ?? []).flatMap(
     (shard) =>

@@ -1,4 +1,7 @@
-/** A machine in a simulated cluster that runs the library with an engine in memory. */
+/**
+ * A data node in a {@link DevNodeCluster} that runs the real src/node-library with a storage engine
+ * in memory. Tests can crash it, fill its disk, and inspect its copies.
+ */
 import { join } from "node:path";
 
 import { status } from "@grpc/grpc-js";
@@ -25,7 +28,7 @@ import { replicationService } from "../../../src/node-library/replication/messag
 import { ReplicatingNode } from "../../../src/node-library/replication/replicating-node.js";
 import type { StoredCopy } from "../../../src/node-library/replication/stored-copy.js";
 import { silentLogger } from "../cluster/silent-logger.js";
-import { Life } from "../devnode/life.js";
+import { ProcessLifetime } from "../devnode/process-lifetime.js";
 import { type CrashKind, MemoryFiles } from "../devnode/memory-files.js";
 import { NetworkMasterLink, type NodeNetwork } from "../devnode/node-network.js";
 import { masterAddress, type DevNodeCluster } from "../devnode/dev-node-cluster.js";
@@ -34,7 +37,7 @@ import { receivedRequest, receivedResponse } from "../wire-messages.js";
 import { createMemoryEngine, type MemoryStore, storeFile } from "./memory-engine.js";
 import { linksOver } from "./simulated-links.js";
 
-/** The pretended disk and network of a machine. */
+/** The simulated disk and network of a machine. */
 export interface Hardware {
   load(): HostLoad;
   /** Size of a copy in addition to its documents. */
@@ -48,6 +51,7 @@ export interface LibraryNodeOptions {
   readonly labels?: Readonly<Record<string, string>>;
   readonly hardware?: Hardware;
   readonly tuning: Tuning;
+  /** Maximum duration of a disk operation. */
   readonly diskMsMax: number;
   readonly logger?: Logger;
   /** Receives each call to which the node has responded. */
@@ -66,18 +70,19 @@ export class LibraryNode {
   readonly stores: MemoryStore[] = [];
   isDiskFull = false;
   diskMsMax: number;
-  /** Called once, when the next batch is durable, but the library does not know that yet. */
+  /** Called once, after the next batch is durable and before the engine confirms it. */
   onApplied: (() => void) | undefined;
   readonly #cluster: DevNodeCluster;
   readonly #options: LibraryNodeOptions;
   readonly #host: string;
   readonly #random: Random;
-  #life: Life | undefined;
+  #lifetime: ProcessLifetime | undefined;
   #node: ReplicatingNode | undefined;
   #stop: (() => Promise<void>) | undefined;
   #startsCount = 0;
 
   constructor(cluster: DevNodeCluster, options: LibraryNodeOptions) {
+    // The node adds itself to the network, and is numbered from 1.
     const number = cluster.otherNodes.push(this);
     this.#cluster = cluster;
     this.#options = options;
@@ -100,29 +105,31 @@ export class LibraryNode {
   }
 
   get isStarting(): boolean {
-    return this.#life !== undefined && this.#node === undefined;
+    return this.#lifetime !== undefined && this.#node === undefined;
   }
 
   /** The data of a copy on the disk, even if the copy has failed. */
   storeOf(copy: StoredCopy): MemoryStore | undefined {
-    return this.stores[Number(this.files.peek(join(copy.folder, "store", storeFile))?.toString())];
+    const storeNumber = this.files.peek(join(copy.folder, "store", storeFile))?.toString();
+    return this.stores[Number(storeNumber)];
   }
 
-  /** Does nothing if the process runs. Rejects if the library throws. */
+  /** Runs the process. Does nothing if it already runs. Rejects if the library throws. */
   async start(): Promise<void> {
-    if (this.#life !== undefined) return;
-    const life = new Life(this.#cluster.clock);
-    this.#life = life;
+    if (this.#lifetime !== undefined) return;
+    const lifetime = new ProcessLifetime(this.#cluster.clock);
+    this.#lifetime = lifetime;
     this.#startsCount += 1;
-    const { clock } = life;
+    const { clock } = lifetime;
     const { nodeId } = this;
     const { tuning, hardware, labels = {}, logger = silentLogger } = this.#options;
-    const outer = this.#cluster.networkOf(nodeId);
+    const clusterNetwork = this.#cluster.networkOf(nodeId);
     const network: NodeNetwork = {
-      callMaster: (call) => life.awaits(outer.callMaster(call)),
+      callMaster: (call) => lifetime.whileAlive(clusterNetwork.callMaster(call)),
       callNode: async (call) => {
-        if (hardware !== undefined) await life.awaits(hardware.beforeCall(call.method, clock));
-        return life.awaits(outer.callNode(call));
+        if (hardware !== undefined)
+          await lifetime.whileAlive(hardware.beforeCall(call.method, clock));
+        return lifetime.whileAlive(clusterNetwork.callNode(call));
       },
     };
     const masters = new Masters([new NetworkMasterLink(masterAddress, network, clock)], clock);
@@ -131,9 +138,9 @@ export class LibraryNode {
       this.isDiskFull ? Promise.reject(fullDiskError()) : mounted.open(path);
     const files = { ...mounted, open };
     await files.makeDirectory(dataDirectory);
-    const wait = (step: string): Promise<void> => this.#wait(life, step);
+    const wait = (step: string): Promise<void> => this.#waitForDisk(lifetime, step);
     const extraBytes = (folder: string): number => {
-      const copy = this.copies.find((one) => folder === `${one.folder}/store`);
+      const copy = this.copies.find((held) => folder === `${held.folder}/store`);
       return (copy && hardware?.extraBytes(copy)) ?? 0;
     };
     const options = { nodeId, dataDir: dataDirectory, maxShards: 0 };
@@ -150,31 +157,31 @@ export class LibraryNode {
       problems: { all: [] },
       hostLoad: () => Promise.resolve(hardware?.load() ?? idleMachine),
     });
-    if (life.over) return;
+    if (lifetime.hasEnded) return;
     this.#node = node;
-    const described = { ...options, bindAddr: this.#host, tier: "", labels, version: "1" };
+    const identity = { ...options, bindAddr: this.#host, tier: "", labels, version: "1" };
     const membership = {
       masters,
       clock,
       logger: silentLogger,
       times: membershipTimes,
-      request: () => registration(described, 9303, node),
+      request: () => registration(identity, 9303, node),
       stats: () => node.heartbeatStats(),
       onRegistered: () => {
         node.onRegistered();
       },
     };
-    const ending = new AbortController();
-    const kept = keepMembership(membership, ending.signal);
+    const stopping = new AbortController();
+    const membershipLoop = keepMembership(membership, stopping.signal);
     this.#stop = async () => {
-      ending.abort();
-      await kept;
+      stopping.abort();
+      await membershipLoop;
       await unregister(masters, membership.request(), goodbyeMs).catch(() => undefined);
       await node.prepareStop();
       await node.close();
-      if (!life.over) this.crash("process");
+      if (!lifetime.hasEnded) this.crash("process");
     };
-    await kept;
+    await membershipLoop;
   }
 
   /** Unregisters the node, closes its copies, and ends the process. */
@@ -183,8 +190,8 @@ export class LibraryNode {
   }
 
   crash(kind: CrashKind): void {
-    this.#life?.end();
-    this.#life = undefined;
+    this.#lifetime?.end();
+    this.#lifetime = undefined;
     this.#node = undefined;
     this.#stop = undefined;
     this.onApplied = undefined;
@@ -192,29 +199,31 @@ export class LibraryNode {
   }
 
   async handle(method: string, request: object): Promise<object> {
-    const [life, node] = [this.#life, this.#node];
-    if (life === undefined || node === undefined) {
+    const lifetime = this.#lifetime;
+    const node = this.#node;
+    if (lifetime === undefined || node === undefined) {
       throw new CallError(status.UNAVAILABLE, "connection refused");
     }
-    const isOfMasters = !("target" in request);
-    const { service } = isOfMasters ? wire.DataService : replicationService;
-    const calls: unknown = isOfMasters ? node.data : node.replication;
+    // Only requests of the replication service have a target.
+    const isDataService = !("target" in request);
+    const { service } = isDataService ? wire.DataService : replicationService;
+    const calls: unknown = isDataService ? node.data : node.replication;
     const call = (calls as Record<string, UnaryCall<object, object>>)[method];
     const received = receivedRequest(service, method, request);
-    const answer = async (): Promise<object> =>
+    const respond = async (): Promise<object> =>
       assertDefined(call, `a node has ${method}`)(received);
-    const response = receivedResponse(service, method, await life.serves(answer()));
+    const response = receivedResponse(service, method, await lifetime.rejectOnEnd(respond()));
     this.#options.onAnswer?.(this, method, received, response);
     return response;
   }
 
-  async #wait(life: Life, step: string): Promise<void> {
+  async #waitForDisk(lifetime: ProcessLifetime, step: string): Promise<void> {
     if (step === "applied" && this.onApplied !== undefined) {
       const { onApplied } = this;
       this.onApplied = undefined;
       onApplied();
     }
-    await pause(life.clock, step === "read" ? this.#diskMs() / 8 : this.#diskMs());
+    await pause(lifetime.clock, step === "read" ? this.#diskMs() / 8 : this.#diskMs());
     if (step === "apply" && this.isDiskFull) throw fullDiskError();
   }
 
@@ -223,7 +232,7 @@ export class LibraryNode {
   }
 }
 
-/** Like the errors of some databases, it has a number that is also a gRPC status. */
+/** Its `code` is also a valid gRPC status, as with some databases. */
 function fullDiskError(): Error {
   return Object.assign(new Error("no space left on device"), { code: 10 });
 }

@@ -1,4 +1,4 @@
-/** Saves the programs of docs/data-node-library.md in a project that has installed the package. */
+/** Extracts the two example programs of docs/data-node-library.md, so that tests can run them. */
 import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,7 +13,7 @@ export function manualPrograms(): { readonly engine: string; readonly node: stri
   return { engine: assertDefined(engine, "an engine"), node: assertDefined(node, "a node") };
 }
 
-/** Returns a new folder with `engine.mjs` and `node.mjs`. */
+/** Returns a new folder with `engine.mjs`, `node.mjs`, and this package in `node_modules`. */
 export function createManualProject(): string {
   const folder = mkdtempSync(join(tmpdir(), "library-"));
   mkdirSync(join(folder, "node_modules"));

@@ -1,6 +1,7 @@
 /**
- * A storage engine whose stores are in memory and outlive a simulated process. A file in the folder
- * of a copy names its store, so the store moves and vanishes with that folder.
+ * A storage engine for src/node-library whose stores are in memory and outlive a simulated process.
+ * A file in the folder of a copy holds the number of its store, so renaming or deleting that folder
+ * has the same effect as with a real engine.
  */
 import { join } from "node:path";
 
@@ -30,7 +31,7 @@ export interface MemoryEngineDeps {
   readonly stores: MemoryStore[];
   /** Awaited before and after the effect of each call. It can throw, or never resolve. */
   readonly wait?: (step: "read" | "apply" | "applied") => Promise<void>;
-  /** Pretended size of the store in this folder, in addition to its documents. */
+  /** Simulated size of the store in this folder, in addition to its documents. */
   readonly extraBytes?: (folder: string) => number;
 }
 
@@ -49,8 +50,8 @@ export function createMemoryEngine(deps: MemoryEngineDeps): Engine {
     preparerOf: () => Promise.resolve(prepare),
     open: async (folder) => {
       const path = join(folder, storeFile);
-      const known = stores[Number(await readJsonFile(files, path))];
-      if (known !== undefined) return storeOf(known, folder, deps);
+      const existing = stores[Number(await readJsonFile(files, path))];
+      if (existing !== undefined) return storeOf(existing, folder, deps);
       const created = { documents: new Map(), log: [], progress: "", isDamaged: false };
       await writeJsonFile(files, path, stores.push(created) - 1);
       return storeOf(created, folder, deps);
@@ -58,7 +59,7 @@ export function createMemoryEngine(deps: MemoryEngineDeps): Engine {
   };
 }
 
-/** The documents without markers, as text in the order of their IDs. */
+/** Returns one line for each document that is not deleted, sorted by ID. */
 export function contentOf(documents: Iterable<StoredDocument>): string[] {
   return [...documents]
     .flatMap(({ id, term, sequence, version, body }) =>
@@ -102,22 +103,22 @@ function storeOf(state: MemoryStore, folder: string, deps: MemoryEngineDeps): Sh
     read: (ids, bytesTarget) =>
       read(() => {
         const found = ids.map((id) => state.documents.get(id));
-        return first(found, bytesTarget, (one) => one?.body?.length ?? 0);
+        return takeBytes(found, bytesTarget, (document) => document?.body?.length ?? 0);
       }),
     scan: (afterId, bytesTarget) =>
       read(() => {
         const later = [...state.documents.values()].filter(({ id }) => compareIds(id, afterId) > 0);
         later.sort((a, b) => compareIds(a.id, b.id));
-        return first(
+        return takeBytes(
           later,
           bytesTarget,
-          (one) => Buffer.byteLength(one.id) + (one.body?.length ?? 0),
+          ({ id, body }) => Buffer.byteLength(id) + (body?.length ?? 0),
         );
       }),
     readLog: (after, bytesTarget) =>
       read(() => {
         const later = state.log.filter(({ position }) => position > after);
-        return first(later, bytesTarget, ({ bytes }) => bytes.length);
+        return takeBytes(later, bytesTarget, ({ bytes }) => bytes.length);
       }),
     findRequests: (ids) => read(() => state.log.filter(({ requestId }) => ids.includes(requestId))),
     search: (query) =>
@@ -132,13 +133,13 @@ function storeOf(state: MemoryStore, folder: string, deps: MemoryEngineDeps): Sh
 function apply(state: MemoryStore, batch: StoreBatch): void {
   const { dropLogAfter = Infinity, dropLogThrough = -1, dropMarkersThrough = -1 } = batch;
   state.log = state.log.filter(
-    (one) => one.position <= dropLogAfter && one.position > dropLogThrough,
+    ({ position }) => position <= dropLogAfter && position > dropLogThrough,
   );
   for (const record of batch.log) {
     const last = state.log.at(-1);
     assert(last === undefined || record.position === last.position + 1, "the log has no gaps");
     assert(
-      state.log.every((one) => one.requestId !== record.requestId),
+      state.log.every(({ requestId }) => requestId !== record.requestId),
       "a request is logged once",
     );
     state.log.push(record);
@@ -151,7 +152,12 @@ function apply(state: MemoryStore, batch: StoreBatch): void {
   state.progress = batch.progress;
 }
 
-function first<Item>(items: Item[], bytesTarget: number, bytesOf: (item: Item) => number): Item[] {
+/** Returns the first items, up to and including the one that reaches `bytesTarget`. */
+function takeBytes<Item>(
+  items: Item[],
+  bytesTarget: number,
+  bytesOf: (item: Item) => number,
+): Item[] {
   let bytes = 0;
   const last = items.findIndex((item) => (bytes += bytesOf(item)) >= bytesTarget);
   return last < 0 ? items : items.slice(0, last + 1);

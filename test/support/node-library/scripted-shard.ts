@@ -1,5 +1,6 @@
 /**
- * One shard on simulated nodes of the library, for tests that cause an exact sequence of events.
+ * One shard with a copy on each of several {@link LibraryNode}s, and a client that writes to it.
+ * For tests of src/node-library that cause an exact sequence of events.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import type { Documents, Operation, Outcome } from "../../../src/node-library/documents.js";
@@ -58,27 +59,25 @@ export class ScriptedShard {
 
   get primary(): LibraryNode {
     const nodeId = primaryOf(this.cluster.shard("books"))?.nodeId;
-    return assertDefined(
-      this.nodes.find((node) => node.nodeId === nodeId),
-      "there is a primary",
-    );
+    const primary = this.nodes.find((node) => node.nodeId === nodeId);
+    return assertDefined(primary, "there is a primary");
   }
 
   get replica(): LibraryNode {
-    return assertDefined(
-      this.nodes.find((node) => node !== this.primary),
-      "there is a replica",
-    );
+    const replica = this.nodes.find((node) => node !== this.primary);
+    return assertDefined(replica, "there is a replica");
   }
 
+  /** Starts a node in the background. A failure becomes an unhandled rejection. */
   start(node: LibraryNode): void {
     node.start().catch((error: unknown) => {
       throw error;
     });
   }
 
-  async until(holds: () => boolean): Promise<void> {
-    assert(await this.cluster.clock.advanceUntil(holds, 300_000), `in time: ${String(holds)}`);
+  async until(condition: () => boolean): Promise<void> {
+    const isInTime = await this.cluster.clock.advanceUntil(condition, 300_000);
+    assert(isInTime, `in time: ${String(condition)}`);
   }
 
   untilComplete(): Promise<void> {

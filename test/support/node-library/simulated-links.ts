@@ -1,4 +1,4 @@
-/** Connects the library to the network and the state of a simulated cluster. */
+/** Connects src/node-library to the network and the state of a simulated cluster. */
 import type { Clock } from "../../../src/base/clock.js";
 import type { ReplicationLinks } from "../../../src/node-library/replication/messages.js";
 import type { Routing } from "../../../src/node-library/routing/routing.js";
@@ -9,28 +9,26 @@ import { limitedCall } from "../limited-call.js";
 
 export function linksOver(network: NodeNetwork, clock: Clock): ReplicationLinks {
   return {
-    call: (to, method, request, limits) =>
-      limitedCall(clock, limits, (signal) =>
-        network.callNode({
-          to,
-          method,
-          request: request as object,
-          deadlineMs: limits.deadlineMs,
-          signal,
-        }),
-      ) as Promise<never>,
+    call: (to, method, request, limits) => {
+      const call = { to, method, request: request as object, deadlineMs: limits.deadlineMs };
+      const response = limitedCall(clock, limits, (signal) =>
+        network.callNode({ ...call, signal }),
+      );
+      return response as Promise<never>;
+    },
     close: () => undefined,
   };
 }
 
-/** With `onlyUuid`, it finds no other index. */
+/** Routes by the current state. With `onlyUuid`, indices with another UUID count as missing. */
 export function routingIn(stateOf: () => ClusterState, onlyUuid?: string): Routing {
   return {
     isKnown: true,
     find: (name) => {
       const { indices, nodes } = stateOf();
       const index = indices.get(name);
-      if (index === undefined || index.uuid !== (onlyUuid ?? index.uuid)) return undefined;
+      if (index === undefined) return undefined;
+      if (onlyUuid !== undefined && index.uuid !== onlyUuid) return undefined;
       return {
         uuid: index.uuid,
         shardsCount: index.shards.length,

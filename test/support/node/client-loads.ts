@@ -18,9 +18,10 @@ export interface LoadPlan {
   readonly word: string;
 }
 
+/** A load that is running. */
 export interface Load {
   acknowledgedCount(): number;
-  /** IDs of the hits. Rejects if the client gave up a document. */
+  /** IDs of the hits of the final search. Rejects if the client failed to write a document. */
   readonly found: Promise<readonly string[]>;
 }
 
@@ -33,7 +34,7 @@ export function loadWithPython({ urls, index, documents, word }: LoadPlan): Load
     if (found === undefined) count += 1;
     else hits = found;
   });
-  const lines = Readable.from(documents).map((one) => `${JSON.stringify(one)}\n`);
+  const lines = Readable.from(documents).map((document) => `${JSON.stringify(document)}\n`);
   // If the script ends early, its exit status reports that.
   pipeline(lines, child.stdin).catch(() => undefined);
   const found = Promise.all([text(child.stderr), once(child, "close")]).then(([errors]) => {

@@ -1,4 +1,7 @@
-/** Replaces all documents in the folder of the first argument, and prints each finished round. */
+/**
+ * A program that writes to a SQLite store until a test kills it. Its argument is the folder of the
+ * store. Each round replaces all 50 documents, and then prints the number of the round.
+ */
 import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
 
 const engine = createSqliteEngine({ mappingOf: async () => ({}) });

@@ -21,6 +21,8 @@ export interface StartedNode {
 }
 
 /**
+ * Sends an HTTP request, and parses the response if it is JSON.
+ *
  * @param line Method and path, such as `GET /books/_count`.
  * @param body A string or bytes are sent as they are, and other values as JSON.
  */
@@ -56,9 +58,9 @@ export class NodeCluster {
     const cluster = new NodeCluster(await ProcessCluster.create(mastersCount));
     try {
       cluster.masters.startAll();
-      const names = Array.from({ length: nodesCount }, (_, at) => `n${at + 1}`);
+      const names = Array.from({ length: nodesCount }, (_, position) => `n${position + 1}`);
       for (const nodeId of names) await cluster.launch(nodeId);
-      // Whatever else fills the disk of this machine must not affect the placement.
+      // The disk usage of the test machine must not affect the placement.
       const persistent = { "cluster.routing.allocation.disk.threshold_enabled": false };
       await eventually("the cluster has a leader", async () => {
         const { status } = await send(cluster.master(), "PUT /_cluster/settings", { persistent });
@@ -77,17 +79,17 @@ export class NodeCluster {
     masters.nodeProgram = nodeProgram;
   }
 
-  master(at = 0): Pick<StartedNode, "url"> {
-    return { url: `http://127.0.0.1:${this.masters.place(at).httpPort}` };
+  master(position = 0): Pick<StartedNode, "url"> {
+    return { url: `http://127.0.0.1:${this.masters.place(position).httpPort}` };
   }
 
-  node(at = 0): StartedNode {
-    const node = this.nodes[at];
-    if (node === undefined) throw new Error(`there is no node ${at}`);
+  node(position = 0): StartedNode {
+    const node = this.nodes[position];
+    if (node === undefined) throw new Error(`there is no node ${position}`);
     return node;
   }
 
-  /** Does not wait until the node is ready. */
+  /** Starts a node without waiting until it is ready. */
   async launch(nodeId: string, flags: readonly string[] = []): Promise<StartedNode> {
     const [grpcPort = 0, httpPort = 0] = await freePorts(2);
     const node = {

@@ -1,9 +1,10 @@
-/** Steps that the tests of faults and sizes perform on a cluster of quidditch-node. */
+/** Helpers for end-to-end tests on a {@link NodeCluster}: find copies, write, and read metrics. */
 import { readFileSync } from "node:fs";
 
 import { eventually } from "../processes.js";
 import { jsonLines, type NodeCluster, send, type StartedNode } from "./node-cluster.js";
 
+/** A row of `_cat/shards`. */
 export interface CopyRow {
   readonly index: string;
   readonly prirep: "p" | "r";
@@ -15,6 +16,7 @@ export async function copiesOf(cluster: NodeCluster, index: string): Promise<Cop
   return (await send<CopyRow[]>(cluster.master(), `GET /_cat/shards/${index}?format=json`)).body;
 }
 
+/** Returns the node with the first primary ("p") or replica ("r") of the index. */
 export async function holderOf(
   cluster: NodeCluster,
   index: string,
@@ -51,6 +53,7 @@ export async function bulk(
   if (body.errors !== false) throw new Error(JSON.stringify(body).slice(0, 1000));
 }
 
+/** Returns consecutive document IDs that sort in numeric order. */
 export function idsFrom(first: number, count: number): string[] {
   return Array.from({ length: count }, (_, at) => `d${String(first + at).padStart(7, "0")}`);
 }

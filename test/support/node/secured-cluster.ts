@@ -27,12 +27,14 @@ export interface TestClient {
   readonly headers: Readonly<Record<string, string>>;
 }
 
+/** The master's setting `tls.mode`. */
 export type Mode = "off" | "optional" | "required";
 
 export class SecuredCluster {
   readonly cluster: NodeCluster;
   readonly auditFile: string;
   readonly #folder: string;
+  /** The secret of the token of each role. */
   readonly #secrets = new Map<Role, string>();
 
   /** @param settings Further keys of the master's configuration file. */
@@ -46,10 +48,10 @@ export class SecuredCluster {
     writeFileSync(file, JSON.stringify({ ...config, ...settings }));
     masters.startAll(["--config", file]);
     const admin = secured.issue("admin", "setup");
-    const files = mode === "off" ? [] : ["--ca", ca, "--cert", admin.cert, "--key", admin.key];
+    const tlsFlags = mode === "off" ? [] : ["--ca", ca, "--cert", admin.cert, "--key", admin.key];
     const run = (...words: string[]): Promise<string | undefined> =>
-      runAdmin(...words, "--endpoint", masters.grpcAddress(0), ...files).then(({ code, stdout }) =>
-        code === 0 ? stdout : undefined,
+      runAdmin(...words, "--endpoint", masters.grpcAddress(0), ...tlsFlags).then(
+        ({ code, stdout }) => (code === 0 ? stdout : undefined),
       );
     const setting = "cluster.routing.allocation.disk.threshold_enabled=false";
     await eventually("the master has a cluster", () => run("settings", "set", setting));
@@ -68,16 +70,16 @@ export class SecuredCluster {
     CertificateAuthority.create(this.#folder, "quidditch-cluster", Date.now);
   }
 
-  /** Returns the paths of the files. */
+  /** Issues a certificate, and returns the paths of its files. */
   issue(role: Role, name: string): Record<"ca" | "cert" | "key" | "revoked", string> {
     const request = { role, name, hosts: ["127.0.0.1", "localhost"], days: 40 };
     CertificateAuthority.open(this.#folder, Date.now).issue(request);
-    const own = (file: string): string => join(this.#folder, name, file);
+    const pathOf = (file: string): string => join(this.#folder, name, file);
     const { authority, certificate, key, revoked } = fileNames;
     return {
-      ca: own(authority),
-      cert: own(certificate),
-      key: own(key),
+      ca: pathOf(authority),
+      cert: pathOf(certificate),
+      key: pathOf(key),
       revoked: join(this.#folder, revoked),
     };
   }
@@ -92,8 +94,8 @@ export class SecuredCluster {
     flags: readonly string[] = [],
   ): Promise<StartedNode> {
     const { ca, cert, key } = this.issue("node", nodeId);
-    const files = hasTls ? ["--ca", ca, "--cert", cert, "--key", key] : [];
-    const node = await this.cluster.launch(nodeId, [...files, ...flags]);
+    const tlsFlags = hasTls ? ["--ca", ca, "--cert", cert, "--key", key] : [];
+    const node = await this.cluster.launch(nodeId, [...tlsFlags, ...flags]);
     const client = this.client("probe", hasTls);
     await eventually(`${nodeId} is ready`, async () => {
       return (await ask(client, node, "GET /ready")).status === 200 || undefined;
@@ -101,15 +103,16 @@ export class SecuredCluster {
     return node;
   }
 
-  /** With `role`, the client has a certificate. */
+  /** Creates a client. With `role`, it presents a certificate of that role. */
   client(name: string, hasTls: boolean, role?: Role): TestClient {
-    const plain = { name, role, hasCertificate: role !== undefined, headers: {} };
-    if (!hasTls) return { ...plain, agent: undefined, channel: credentials.createInsecure() };
+    const common = { name, role, hasCertificate: role !== undefined, headers: {} };
+    if (!hasTls) return { ...common, agent: undefined, channel: credentials.createInsecure() };
+    // A client without a role uses only the CA file, so the role here does not matter.
     const paths = this.issue(role ?? "metrics", name);
     const ca = readFileSync(paths.ca);
-    const own = role && { cert: readFileSync(paths.cert), key: readFileSync(paths.key) };
-    const agent = new Agent({ ca, ...own, keepAlive: true });
-    return { ...plain, agent, channel: credentials.createSsl(ca, own?.key, own?.cert) };
+    const identity = role && { cert: readFileSync(paths.cert), key: readFileSync(paths.key) };
+    const agent = new Agent({ ca, ...identity, keepAlive: true });
+    return { ...common, agent, channel: credentials.createSsl(ca, identity?.key, identity?.cert) };
   }
 
   /** One client for each token, and one with an unknown token. */
@@ -123,7 +126,7 @@ export class SecuredCluster {
   }
 }
 
-/** The client decides if it uses TLS. */
+/** Sends a request such as `GET /ready`. It uses TLS if the client has an agent. */
 export async function ask(
   client: Pick<TestClient, "agent" | "headers">,
   { url }: Pick<StartedNode, "url">,

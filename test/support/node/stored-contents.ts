@@ -1,4 +1,6 @@
-/** Reads the copies of a stopped quidditch-node with its engine. */
+/**
+ * Reads the shard copies on the disk of a stopped quidditch-node, so that tests can compare them.
+ */
 import { createHash } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -18,7 +20,7 @@ export interface StoredContent {
   readonly hash: string;
 }
 
-/** Returns the folders of the copies with a valid record. */
+/** Lists the copies in a data directory. Skips folders without a valid copy record. */
 export async function copiesIn(
   dataDir: string,
 ): Promise<Pick<StoredContent, "dataDir" | "folder" | "index" | "shard">[]> {
@@ -35,14 +37,14 @@ export async function copiesIn(
 /** @throws DamagedStoreError if a copy fails the check of the engine. */
 export async function storedContents(
   dataDirs: readonly string[],
-  isWanted: (index: string) => boolean,
+  includesIndex: (index: string) => boolean,
 ): Promise<StoredContent[]> {
   const mappingOf = (): Promise<Record<string, never>> => Promise.resolve({});
   const engine = createSqliteEngine({ mappingOf, writeThreadsCount: 1 });
   const contents: StoredContent[] = [];
   try {
     for (const copy of (await Promise.all(dataDirs.map(copiesIn))).flat()) {
-      if (!isWanted(copy.index)) continue;
+      if (!includesIndex(copy.index)) continue;
       const store = await engine.open(join(copy.folder, "store"));
       try {
         await store.check();

@@ -1,4 +1,4 @@
-/** A copy in the SQLite engine that takes JSON, as a primary would give it to the engine. */
+/** One shard copy in the SQLite engine, without a node. Tests write and search JSON documents. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
 import type { SqliteEngine, SqliteEngineOptions } from "../../../src/sqlite-node/sqlite/engine.js";
 import type { SqliteStore } from "../../../src/sqlite-node/sqlite/store.js";
 
-/** Searches of a {@link TestShard} pass its mapping in place of a UUID. */
+/** {@link TestShard.search} passes its mapping as JSON in place of the index UUID. */
 function mappingOf({ uuid }: IndexIdentity): Promise<JsonObject> {
   return Promise.resolve(uuid.startsWith("{") ? (parseJson(uuid) as JsonObject) : {});
 }
@@ -31,6 +31,9 @@ export function testFolder(): string {
   });
   return folder;
 }
+
+/** The markers of deleted documents are kept for this many operations. */
+const markerAgeMax = 100;
 
 export class TestShard {
   readonly store: SqliteStore;
@@ -61,11 +64,13 @@ export class TestShard {
     await this.putBodies(bodies);
   }
 
-  /** Also drops old markers. */
+  /** Writes bodies in the format of the engine, and drops old markers of deleted documents. */
   async putBodies(bodies: readonly Pick<StoredDocument, "id" | "body">[]): Promise<void> {
-    const drop = this.#sequence >= 100 && { dropMarkersThrough: this.#sequence - 100 };
-    const documents = bodies.map((one) => ({
-      ...one,
+    const drop = this.#sequence >= markerAgeMax && {
+      dropMarkersThrough: this.#sequence - markerAgeMax,
+    };
+    const documents = bodies.map((document) => ({
+      ...document,
       sequence: this.#sequence++,
       term: 1,
       version: 1,

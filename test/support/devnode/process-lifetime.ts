@@ -7,11 +7,12 @@ import { status } from "@grpc/grpc-js";
 import type { Clock, TimerHandle } from "../../../src/base/clock.js";
 import { CallError } from "../../../src/node-library/call-error.js";
 
-export class Life {
+export class ProcessLifetime {
+  /** The clock for the code of the process. */
   readonly clock: Clock;
   readonly #timers = new Set<TimerHandle>();
-  readonly #callers = new Set<(error: Error) => void>();
-  #over = false;
+  readonly #rejectCallers = new Set<(error: Error) => void>();
+  #hasEnded = false;
 
   constructor(clock: Clock) {
     this.clock = {
@@ -21,35 +22,35 @@ export class Life {
     };
   }
 
-  get over(): boolean {
-    return this.#over;
+  get hasEnded(): boolean {
+    return this.#hasEnded;
   }
 
   /** Wraps a promise that the process awaits. It never settles after the process has ended. */
-  awaits<T>(promise: Promise<T>): Promise<T> {
+  whileAlive<T>(promise: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       promise.then(
         (value) => {
-          if (!this.#over) resolve(value);
+          if (!this.#hasEnded) resolve(value);
         },
         (error: unknown) => {
-          if (!this.#over) reject(errorOf(error));
+          if (!this.#hasEnded) reject(errorOf(error));
         },
       );
     });
   }
 
   /** Wraps work that a remote caller awaits. Like a connection, it fails when the process ends. */
-  serves<T>(work: Promise<T>): Promise<T> {
+  rejectOnEnd<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      this.#callers.add(reject);
+      this.#rejectCallers.add(reject);
       work.then(
         (value) => {
-          this.#callers.delete(reject);
+          this.#rejectCallers.delete(reject);
           resolve(value);
         },
         (error: unknown) => {
-          this.#callers.delete(reject);
+          this.#rejectCallers.delete(reject);
           reject(errorOf(error));
         },
       );
@@ -57,17 +58,17 @@ export class Life {
   }
 
   end(): void {
-    this.#over = true;
+    this.#hasEnded = true;
     for (const timer of this.#timers) timer.cancel();
     this.#timers.clear();
-    for (const fail of this.#callers) {
-      fail(new CallError(status.UNAVAILABLE, "the connection was reset"));
+    for (const reject of this.#rejectCallers) {
+      reject(new CallError(status.UNAVAILABLE, "the connection was reset"));
     }
-    this.#callers.clear();
+    this.#rejectCallers.clear();
   }
 
   #after(clock: Clock, delayMs: number, callback: () => void): TimerHandle {
-    if (this.#over) return { cancel: () => undefined };
+    if (this.#hasEnded) return { cancel: () => undefined };
     const timer = clock.after(delayMs, () => {
       this.#timers.delete(handle);
       callback();
