@@ -62,12 +62,12 @@ free_port() {
   return 1
 }
 
-keep_port() { # keep_port FILE: the same port after a restart, so that clients find it again
+keep_port() { # keep_port FILE: prints the port in DIR/FILE, which stays the same after a restart
   [ -s "$dir/$1" ] || free_port > "$dir/$1"
   cat "$dir/$1"
 }
 
-launch() { # launch NAME COMMAND...: in the background, its id in DIR/NAME.pid
+launch() { # launch NAME COMMAND...: starts it in the background; its ID is in DIR/NAME.pid
   local name=$1
   shift
   (
@@ -81,7 +81,7 @@ launch() { # launch NAME COMMAND...: in the background, its id in DIR/NAME.pid
   echo $! > "$dir/$name.pid"
 }
 
-is_running() { # is_running NAME: the process that was started here, not another one with its id
+is_running() { # is_running NAME: false if an unrelated process has reused the ID
   local pid
   pid=$(cat "$dir/$1.pid" 2> /dev/null) || return 1
   tr '\0' ' ' < "/proc/$pid/cmdline" 2> /dev/null | grep -qF -- "$dir/"
@@ -192,7 +192,7 @@ stop() { # stop SIGNAL
   if [ "$part" != api ]; then end etcd "$1"; fi
 }
 
-guard() { # ends both and removes their files when the process $part has ended
+guard() { # waits for the process with the ID $part to exit, then ends both and removes DIR
   while kill -0 "$part" 2> /dev/null; do sleep 1; done
   end api KILL
   end etcd KILL

@@ -315,7 +315,7 @@ volumes() { # a default StorageClass with volumes that are each used once
   done
 }
 
-first_process() { # its ID on the machine, if it still is ours
+first_process() { # prints the host's ID of the cluster's process 1, if that still runs
   local parent
   parent=$(cat "$state/unshare.pid" 2> /dev/null) &&
     grep -qzxF "$dir" "/proc/$parent/cmdline" 2> /dev/null &&

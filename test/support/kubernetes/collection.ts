@@ -1,4 +1,4 @@
-/** One collection in the model of the API server: its objects, their history, and paged lists. */
+/** The objects of one kind and namespace in `ModelServer`, with their history and paged lists. */
 import type { KubeBody, KubeMetadata } from "../../../src/kubernetes/client/types.js";
 
 export interface StoredObject extends KubeBody {
@@ -9,8 +9,8 @@ export interface StoredObject extends KubeBody {
   };
 }
 
-/** An error response, with its status and retry delay. */
-export class Refusal extends Error {
+/** Thrown inside the model. `ModelServer` converts it to an error response. */
+export class StatusError extends Error {
   readonly status: number;
   readonly retryAfterMs: number;
 
@@ -29,8 +29,8 @@ export interface ObjectEvent {
   readonly object: StoredObject;
 }
 
-/** The rest of a list that was not read to its end. */
-interface Rest {
+/** The items of a paged list that the client has not read yet. */
+interface Remainder {
   readonly version: number;
   readonly limit: number;
   readonly items: readonly StoredObject[];
@@ -41,10 +41,11 @@ export class Collection {
   readonly namespace: string;
   readonly objects: Map<string, StoredObject> = new Map<string, StoredObject>();
   /** Each object before its last change. */
-  readonly #former = new Map<string, StoredObject>();
-  readonly #rests = new Map<string, Rest>();
+  readonly #previous = new Map<string, StoredObject>();
+  /** Keyed by `continue` token. */
+  readonly #remainders = new Map<string, Remainder>();
   #events: ObjectEvent[] = [];
-  #pages = 0;
+  #tokensCount = 0;
 
   constructor(path: string, namespace: string) {
     this.path = path;
@@ -54,15 +55,15 @@ export class Collection {
   apply(event: ObjectEvent): void {
     const { name } = event.object.metadata;
     const old = this.objects.get(name);
-    if (old !== undefined) this.#former.set(name, old);
+    if (old !== undefined) this.#previous.set(name, old);
     if (event.type === "DELETED") this.objects.delete(name);
     else this.objects.set(name, event.object);
     this.#events.push(event);
   }
 
   /** Returns the object as in a cache that is one change behind. */
-  former(name: string): StoredObject | undefined {
-    return this.#former.get(name);
+  previousVersion(name: string): StoredObject | undefined {
+    return this.#previous.get(name);
   }
 
   eventsAfter(version: number): readonly ObjectEvent[] {
@@ -77,8 +78,8 @@ export class Collection {
   replace(objects: ReadonlyMap<string, StoredObject>): void {
     this.objects.clear();
     for (const [name, object] of objects) this.objects.set(name, object);
-    this.#former.clear();
-    this.#rests.clear();
+    this.#previous.clear();
+    this.#remainders.clear();
     this.#events = [];
   }
 
@@ -92,32 +93,33 @@ export class Collection {
 
   /** Returns the page for a token. Throws status 410 if the list's version was compacted. */
   nextPage(token: string, compactedVersion: number): KubeBody {
-    const rest = this.#rests.get(token);
-    if (rest === undefined) throw new Refusal(400, "invalid continue token");
-    if (rest.version < compactedVersion) {
-      throw new Refusal(410, "The provided continue parameter is too old");
+    const remainder = this.#remainders.get(token);
+    if (remainder === undefined) throw new StatusError(400, "invalid continue token");
+    if (remainder.version < compactedVersion) {
+      throw new StatusError(410, "The provided continue parameter is too old");
     }
-    return this.#page(rest);
+    return this.#page(remainder);
   }
 
-  #page({ version, limit, items }: Rest): KubeBody {
+  #page({ version, limit, items }: Remainder): KubeBody {
     const metadata = { resourceVersion: String(version) };
     if (limit === 0 || items.length <= limit) return { items, metadata };
-    this.#pages += 1;
-    const token = `page+${String(this.#pages)}`;
-    this.#rests.set(token, { version, limit, items: items.slice(limit) });
+    this.#tokensCount += 1;
+    const token = `page+${String(this.#tokensCount)}`;
+    this.#remainders.set(token, { version, limit, items: items.slice(limit) });
     return { items: items.slice(0, limit), metadata: { ...metadata, continue: token } };
   }
 }
 
+/** Supports only equality selectors. A field selector always refers to `metadata.name`. */
 function isSelected({ metadata }: StoredObject, query: URLSearchParams): boolean {
-  const pairs = (name: string): string[][] =>
+  const selectorTerms = (name: string): string[][] =>
     (query.get(name) ?? "")
       .split(",")
-      .filter((one) => one !== "")
-      .map((one) => one.split(/==?/));
+      .filter((term) => term !== "")
+      .map((term) => term.split(/==?/));
   return (
-    pairs("labelSelector").every(([key = "", value]) => metadata.labels?.[key] === value) &&
-    pairs("fieldSelector").every(([, value]) => metadata.name === value)
+    selectorTerms("labelSelector").every(([key = "", value]) => metadata.labels?.[key] === value) &&
+    selectorTerms("fieldSelector").every(([, value]) => metadata.name === value)
   );
 }

@@ -1,6 +1,6 @@
 /**
- * A leader with data nodes that reconciles custom resources on the model of the API server, and
- * methods that imitate kubectl. Events occur and time passes only when a test calls a method.
+ * Fixture for tests of custom resources. A leader reconciles them on `ModelServer`, and methods
+ * imitate kubectl. Time passes only when a test calls a method.
  */
 import type { Capacity } from "../../../src/api/deps.js";
 import { MemoryGuard } from "../../../src/api/memory-guard.js";
@@ -16,21 +16,22 @@ import { ModelClient } from "./model-client.js";
 import { ModelServer } from "./model-server.js";
 
 const namespace = "search";
-const group = `/apis/quidditch.io/v1/namespaces/${namespace}`;
+const basePath = `/apis/quidditch.io/v1/namespaces/${namespace}`;
 
-/** The collections that are meant for users. */
+/** Plural names of the custom resources that users work with. */
 export type Plural = "quidditchindices" | "quidditchnodes" | "quidditchclusters";
 
 export class KubectlHarness {
+  /** Memory that the master has for the cluster state. */
   capacityBytes: number = Infinity;
   readonly leader: LeaderFixture;
   readonly server: ModelServer;
   readonly client: ModelClient;
   /** Every write of the masters, as `PATCH quidditchindices/logs/status`, with its time. */
   readonly writes: { readonly what: string; readonly atMs: number }[] = [];
-  /** Lets a test replace responses of the server. */
+  /** If this returns a response, the master receives it instead of the server's. */
   answerFor: (method: KubeMethod, path: string) => KubeResponse | undefined = () => undefined;
-  #resources: { readonly close: () => void };
+  #reconciler: { readonly close: () => void };
 
   private constructor(leader: LeaderFixture) {
     this.leader = leader;
@@ -40,7 +41,7 @@ export class KubectlHarness {
       clock: leader.clock,
       random: createRandom(1),
     });
-    this.#resources = this.#start();
+    this.#reconciler = this.#startReconciler();
   }
 
   /** Starts a leader with this number of data nodes. */
@@ -53,8 +54,8 @@ export class KubectlHarness {
   /** Starts a new leader, which has only the state and the objects. */
   async changeLeader(): Promise<void> {
     this.leader.plane.lead(false);
-    this.#resources.close();
-    this.#resources = this.#start();
+    this.#reconciler.close();
+    this.#reconciler = this.#startReconciler();
     this.leader.plane.lead(true);
     await this.pass(100);
   }
@@ -71,20 +72,20 @@ export class KubectlHarness {
       metadata: { name },
       spec,
     };
-    return this.#ask("POST", "/quidditchindices", body);
+    return this.#request("POST", "/quidditchindices", body);
   }
 
   /** `kubectl patch` or `edit`. */
   patch(name: string, patch: object, plural: Plural = "quidditchindices"): KubeResponse {
-    return this.#ask("PATCH", `/${plural}/${name}`, patch);
+    return this.#request("PATCH", `/${plural}/${name}`, patch);
   }
 
   delete(name: string, plural: Plural = "quidditchindices"): KubeResponse {
-    return this.#ask("DELETE", `/${plural}/${name}`);
+    return this.#request("DELETE", `/${plural}/${name}`);
   }
 
   get(name: string, plural: Plural): KubeObject | undefined {
-    const { status, body } = this.#ask("GET", `/${plural}/${name}`);
+    const { status, body } = this.#request("GET", `/${plural}/${name}`);
     return status === 200 ? toKubeObject(body) : undefined;
   }
 
@@ -99,7 +100,7 @@ export class KubectlHarness {
   }
 
   names(plural: Plural = "quidditchindices"): string[] {
-    const { items = [] } = this.#ask("GET", `/${plural}`).body;
+    const { items = [] } = this.#request("GET", `/${plural}`).body;
     return items.map((item) => toKubeObject(item).name);
   }
 
@@ -117,18 +118,18 @@ export class KubectlHarness {
       .map(({ type, reason, message }) => `${type} ${reason}: ${message}`);
   }
 
-  /** A condition as `True InForce`. */
+  /** Returns the status and reason of an index's condition, such as `True InForce`. */
   condition(name: string, type: string): string | undefined {
-    const found = this.status(name).conditions?.find((one) => one.type === type);
+    const found = this.status(name).conditions?.find((condition) => condition.type === type);
     return found && `${found.status} ${found.reason}`;
   }
 
-  #ask(method: KubeMethod, path: string, body?: object): KubeResponse {
+  #request(method: KubeMethod, path: string, body?: object): KubeResponse {
     const query = method === "GET" ? "" : "?fieldManager=kubectl";
-    return this.server.answer(method, group + path + query, body && JSON.stringify(body));
+    return this.server.answer(method, basePath + path + query, body && JSON.stringify(body));
   }
 
-  #start(): { readonly close: () => void } {
+  #startReconciler(): { readonly close: () => void } {
     const { clock, plane } = this.leader;
     const capacities = (): Promise<Capacity[]> =>
       Promise.resolve([{ nodeId: "m1", bytes: this.capacityBytes }]);
@@ -140,7 +141,7 @@ export class KubectlHarness {
       defer: clock.defer,
       log: silentLogger,
       namespace,
-      kube: this.#recorded(),
+      kube: this.#recordingClient(),
       clusterName: "quidditch",
       nodeId: "m1",
       copiesOn: (nodeId) => this.leader.controller.leader().view()?.load(nodeId).held.size,
@@ -152,11 +153,11 @@ export class KubectlHarness {
     });
   }
 
-  #recorded(): KubeApi {
+  #recordingClient(): KubeApi {
     return {
       call: async (method, path, options) => {
         if (method !== "GET") {
-          const what = `${method} ${path.replace(`${group}/`, "").replace(/\?.*/, "")}`;
+          const what = `${method} ${path.replace(`${basePath}/`, "").replace(/\?.*/, "")}`;
           this.writes.push({ what, atMs: this.leader.clock.monotonicMs() });
         }
         return this.answerFor(method, path) ?? (await this.client.call(method, path, options));

@@ -1,6 +1,7 @@
 /**
- * A cluster of real masters in Kubernetes mode in this process, with fault injection. A
- * `KubernetesWorld` provides the API server and the clock.
+ * Runs real masters in Kubernetes mode in the test's process, and injects faults. A
+ * `KubernetesEnvironment` provides the API server and the clock. A master is identified by its
+ * place: 0, 1, 2, and so on.
  */
 import { randomBytes } from "node:crypto";
 import { assertDefined } from "../../../src/base/assert.js";
@@ -13,6 +14,7 @@ import {
 } from "../../../src/kubernetes/log/kubernetes-member.js";
 import type { Proposed } from "../../../src/cluster/control-plane.js";
 import type { Command } from "../../../src/state/commands.js";
+import { drawText } from "../../sim/seeded.js";
 import { budgetedPlane, type BudgetedPlane } from "../cluster/budgeted.js";
 import { ProcessLoop } from "../cluster/process-loop.js";
 import { mustMakeLine } from "../log-lines.js";
@@ -22,13 +24,12 @@ export interface KubernetesClusterOptions {
   readonly size: number;
   /** Number of slots in the log. A small number causes frequent snapshots. */
   readonly ringSize?: number;
-  readonly seed?: number;
 }
 
-interface Running {
+interface MasterProcess {
   readonly member: KubernetesMember;
-  readonly lane: ProcessLoop;
-  readonly way: Way;
+  readonly loop: ProcessLoop;
+  readonly connection: Way;
   /** Called when the process is killed. */
   readonly onKilled: Set<() => void>;
 }
@@ -42,113 +43,110 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
   readonly fatal: unknown[] = [];
   /** Fields of all log lines, with the place of the master that wrote them, oldest first. */
   readonly events: LogFields[] = [];
-  /** Error of the wall clock, by place. */
+  /** Offset of each master's wall clock, by place. */
   readonly wallOffsetMs: Map<number, number> = new Map<number, number>();
+  /** Prefix of the cluster's object names. Random, because clusters may share a real server. */
+  readonly name: string = `t${randomBytes(4).toString("hex")}`;
   readonly #options: KubernetesClusterOptions;
-  readonly #random: Random;
-  readonly #name: string;
-  readonly #running: (Running | undefined)[] = [];
+  readonly #random: Random = createRandom(1);
+  readonly #running: (MasterProcess | undefined)[] = [];
 
   private constructor(world: W, options: KubernetesClusterOptions) {
     this.world = world;
     this.#options = options;
-    this.#random = createRandom(options.seed ?? 1);
-    // Several clusters may follow each other on one real server.
-    this.#name = `t${randomBytes(4).toString("hex")}`;
   }
 
-  /** Starts all members and waits for nothing. */
+  /** Starts all members without waiting for a leader. */
   static async start<W extends KubernetesWorld>(
     world: W,
     options: KubernetesClusterOptions,
   ): Promise<KubernetesCluster<W>> {
     const cluster = new KubernetesCluster(world, options);
-    for (const at of cluster.places) await cluster.restart(at);
+    for (const place of cluster.places) await cluster.restart(place);
     return cluster;
   }
 
   get places(): number[] {
-    return Array.from({ length: this.#options.size }, (_, at) => at);
+    return Array.from({ length: this.#options.size }, (_, place) => place);
   }
 
-  /** Prefix of the names of the cluster's objects. */
-  get name(): string {
-    return this.#name;
+  isRunning(place: number): boolean {
+    return this.#running[place] !== undefined;
   }
 
-  isRunning(at: number): boolean {
-    return this.#running[at] !== undefined;
+  member(place: number): KubernetesMember {
+    return this.#process(place).member;
   }
 
-  member(at: number): KubernetesMember {
-    return this.#at(at).member;
+  plane(place: number): BudgetedPlane {
+    return budgetedPlane(this.member(place).controlPlane, this.world.clock);
   }
 
-  plane(at: number): BudgetedPlane {
-    return budgetedPlane(this.member(at).controlPlane, this.world.clock);
+  status(place: number): KubernetesStatus {
+    return assertDefined(this.member(place).status(), "the member has joined");
   }
 
-  status(at: number): KubernetesStatus {
-    return assertDefined(this.member(at).status(), "the member takes part");
+  /** Waits for a leader among `candidates` and returns its place. */
+  async leader(candidates: readonly number[] = this.places): Promise<number> {
+    const isLeader = (place: number): boolean =>
+      this.#running[place]?.member.controlPlane.leader().isSelf === true;
+    await this.world.until("there is a leader", () => candidates.some(isLeader));
+    return candidates.find(isLeader) ?? -1;
   }
 
-  /** Waits for a leader among `those` and returns its place. */
-  async leader(those: readonly number[] = this.places): Promise<number> {
-    const find = (): number =>
-      those.find((at) => this.#running[at]?.member.controlPlane.leader().isSelf === true) ?? -1;
-    await this.world.until("there is a leader", () => find() >= 0);
-    return find();
+  others(place: number): number[] {
+    return this.places.filter((other) => other !== place);
   }
 
-  others(at: number): number[] {
-    return this.places.filter((other) => other !== at);
-  }
-
+  /** Lets time pass until `call` is settled. */
   settle<T>(call: Promise<T>): Promise<T> {
     return settle(this.world, call);
   }
 
   /** Cuts a master off from the API server. */
-  cut(at: number): void {
-    this.#at(at).way.cut();
+  cut(place: number): void {
+    this.#process(place).connection.cut();
   }
 
   heal(): void {
-    for (const running of this.#running) running?.way.heal();
+    for (const running of this.#running) running?.connection.heal();
   }
 
   /** Pauses the whole process. */
-  pause(at: number): void {
-    this.#at(at).lane.pause();
+  pause(place: number): void {
+    this.#process(place).loop.pause();
   }
 
-  resume(at: number): void {
-    this.#at(at).lane.resume();
+  resume(place: number): void {
+    this.#process(place).loop.resume();
   }
 
   /** Kills the process. Requests that it has sent may still arrive. */
-  kill(at: number): void {
-    const { lane, way, onKilled } = this.#at(at);
-    lane.end();
-    way.api.close();
-    this.#running[at] = undefined;
-    for (const tell of onKilled) tell();
+  kill(place: number): void {
+    const { loop, connection, onKilled } = this.#process(place);
+    loop.end();
+    connection.api.close();
+    this.#running[place] = undefined;
+    for (const listener of onKilled) listener();
   }
 
   /** Runs a call on a master. Returns undefined if the master is killed before it responds. */
-  async served<T>(at: number, call: (plane: BudgetedPlane) => Promise<T>): Promise<T | undefined> {
-    const { onKilled } = this.#at(at);
-    let tell = (): void => undefined;
+  async #callUnlessKilled<T>(
+    place: number,
+    call: (plane: BudgetedPlane) => Promise<T>,
+  ): Promise<T | undefined> {
+    const { onKilled } = this.#process(place);
+    let listener = (): void => undefined;
     const killed = new Promise<undefined>((resolve) => {
-      tell = () => {
+      listener = () => {
         resolve(undefined);
       };
     });
-    onKilled.add(tell);
+    onKilled.add(listener);
     try {
-      return await Promise.race([call(this.plane(at)), killed]);
+      return await Promise.race([call(this.plane(place)), killed]);
     } finally {
-      onKilled.delete(tell);
+      onKilled.delete(listener);
     }
   }
 
@@ -156,126 +154,120 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
    * Proposes on a master, and forwards to the leader if necessary, as the API does. Returns
    * undefined if the master is killed before it responds.
    */
-  async propose(at: number, command: Command): Promise<Proposed | undefined> {
+  async propose(place: number, command: Command): Promise<Proposed | undefined> {
     const deadlineMs = this.world.clock.monotonicMs() + budgetMs;
-    const ask = (place: number): Promise<Proposed | undefined> => {
+    const proposeOn = (target: number): Promise<Proposed | undefined> => {
       const options = { budgetMs: deadlineMs - this.world.clock.monotonicMs(), origin: "test" };
-      return this.served(place, (plane) => plane.propose(command, options));
+      return this.#callUnlessKilled(target, (plane) => plane.propose(command, options));
     };
     try {
-      return await ask(at);
+      return await proposeOn(place);
     } catch (thrown) {
-      const { nodeId } = this.member(at).controlPlane.leader();
-      const leader = this.places.find((place) => nodeIdOf(place) === nodeId);
-      const isLeft = MasterError.from(thrown).code === "falling_behind";
-      if (!isLeft || leader === undefined || !this.isRunning(leader)) throw thrown;
-      return await ask(leader);
+      const { nodeId } = this.member(place).controlPlane.leader();
+      const leader = this.places.find((other) => nodeIdOf(other) === nodeId);
+      const mustForward = MasterError.from(thrown).code === "falling_behind";
+      if (!mustForward || leader === undefined || !this.isRunning(leader)) throw thrown;
+      return await proposeOn(leader);
     }
   }
 
   /** Stops a master gracefully. */
-  async stop(at: number): Promise<void> {
-    const { member } = this.#at(at);
+  async stop(place: number): Promise<void> {
+    const { member } = this.#process(place);
     await this.settle(member.close());
-    this.#running[at] = undefined;
+    this.#running[place] = undefined;
   }
 
   /** Starts a master's process, with only the data on the API server. */
-  async restart(at: number): Promise<void> {
+  async restart(place: number): Promise<void> {
     const { clock } = this.world;
-    const offsetMs = (): number => this.wallOffsetMs.get(at) ?? 0;
-    const lane = new ProcessLoop({
+    const offsetMs = (): number => this.wallOffsetMs.get(place) ?? 0;
+    const loop = new ProcessLoop({
       wallMs: () => Math.floor(clock.wallMs()) + offsetMs(),
       monotonicMs: () => clock.monotonicMs(),
       after: (delayMs, callback) => clock.after(delayMs, callback),
     });
-    const way = await this.world.connect(lane);
-    const logger = this.#logger(at);
-    const text = (length: number): string => this.#text(length);
+    const connection = await this.world.connect(loop);
     const member = new KubernetesMember(
       {
         namespace: "default",
-        cluster: this.#name,
-        nodeId: nodeIdOf(at),
+        cluster: this.name,
+        nodeId: nodeIdOf(place),
         release: "test",
-        grpcAddress: `10.0.0.${String(at + 1)}:9301`,
+        grpcAddress: `10.0.0.${String(place + 1)}:9301`,
         clusterUuid: undefined,
-        httpAddress: `10.0.0.${String(at + 1)}:9302`,
+        httpAddress: `10.0.0.${String(place + 1)}:9302`,
         ...(this.#options.ringSize !== undefined && { ringSize: this.#options.ringSize }),
       },
       {
-        kube: way.api,
-        clock: lane.clock,
+        kube: connection.api,
+        clock: loop.clock,
         random: this.#random,
-        logger,
+        logger: this.#logger(place),
         soon: (callback) => {
-          lane.clock.after(0, callback);
+          loop.clock.after(0, callback);
         },
+        // A random positive ID of about 42 bits.
         newId: () => this.#random.uint32() * 1024 + this.#random.below(1024) + 1,
-        newUuid: () => text(22),
-        newClusterUuid: () => `cluster-${text(8)}`,
+        newUuid: () => drawText(this.#random, 22),
+        newClusterUuid: () => `cluster-${drawText(this.#random, 8)}`,
         onFatal: (error) => {
           this.fatal.push(error);
         },
       },
     );
-    this.#running[at] = { member, lane, way, onKilled: new Set() };
+    this.#running[place] = { member, loop, connection, onKilled: new Set() };
     await member.listen();
     member.join().catch((thrown: unknown) => {
-      if (this.#running[at]?.member === member) this.fatal.push(thrown);
+      if (this.#running[place]?.member === member) this.fatal.push(thrown);
     });
   }
 
-  /** Waits until all running masters have applied the same, and compares their states. */
+  /** Waits until all running masters have applied the same log position, and compares hashes. */
   async agreement(): Promise<void> {
-    const running = this.places.filter((at) => this.isRunning(at));
-    const all = (): (KubernetesStatus | undefined)[] =>
-      running.map((at) => this.member(at).status());
+    const running = this.places.filter((place) => this.isRunning(place));
+    const statuses = (): (KubernetesStatus | undefined)[] =>
+      running.map((place) => this.member(place).status());
     await this.world.until("all have applied the same", () => {
-      const positions = all().map((one) => one?.position);
+      const positions = statuses().map((status) => status?.position);
       return !positions.includes(undefined) && new Set(positions).size === 1;
     });
-    const hashes = new Set(all().map((one) => one?.stateHash));
+    const hashes = new Set(statuses().map((status) => status?.stateHash));
     if (hashes.size !== 1) throw new Error(`hashes differ: ${[...hashes].join(" ")}`);
   }
 
   async close(): Promise<void> {
     this.heal();
-    for (const at of this.places) {
-      if (!this.isRunning(at)) continue;
-      this.resume(at);
-      await this.stop(at);
+    for (const place of this.places) {
+      if (!this.isRunning(place)) continue;
+      this.resume(place);
+      await this.stop(place);
     }
     if (this.fatal.length > 0) {
       throw new Error("a master's process would have ended", { cause: this.fatal[0] });
     }
   }
 
-  #at(at: number): Running {
-    return assertDefined(this.#running[at], "the member runs");
+  #process(place: number): MasterProcess {
+    return assertDefined(this.#running[place], "the member runs");
   }
 
-  #logger(at: number): Logger {
-    const note = (fields: LogFields, text: string): void => {
+  #logger(place: number): Logger {
+    const record = (fields: LogFields, text: string): void => {
       mustMakeLine(fields, text);
-      this.events.push({ ...fields, at });
+      this.events.push({ ...fields, at: place });
     };
     const logger: Logger = {
-      error: note,
-      warn: note,
-      info: note,
+      error: record,
+      warn: record,
+      info: record,
       debug: mustMakeLine,
       child: () => logger,
     };
     return logger;
   }
-
-  #text(length: number): string {
-    const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
-    return Array.from({ length }, () => letters.charAt(this.#random.below(64))).join("");
-  }
 }
 
-function nodeIdOf(at: number): string {
-  return `m${String(at)}`;
+function nodeIdOf(place: number): string {
+  return `m${String(place)}`;
 }

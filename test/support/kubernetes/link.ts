@@ -1,6 +1,6 @@
 /**
  * A TCP proxy to a local port that can silently stop forwarding. Connections stay open, and the
- * delayed data arrives when the link is healed.
+ * delayed data arrives when the proxy is healed.
  */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
@@ -10,20 +10,20 @@ export class Link {
   #isCut = false;
 
   private constructor(targetPort: number) {
-    this.#server = createServer((near) => {
-      const far = connect(targetPort, "127.0.0.1");
-      this.#join(near, far);
-      this.#join(far, near);
+    this.#server = createServer((client) => {
+      const target = connect(targetPort, "127.0.0.1");
+      this.#forward(client, target);
+      this.#forward(target, client);
     });
   }
 
-  /** Opens a port that leads to `targetPort`. */
+  /** Listens on a free port, and forwards connections to `targetPort`. */
   static async open(targetPort: number): Promise<Link> {
-    const link = new Link(targetPort);
+    const proxy = new Link(targetPort);
     await new Promise<void>((resolve) => {
-      link.#server.listen(0, "127.0.0.1", resolve);
+      proxy.#server.listen(0, "127.0.0.1", resolve);
     });
-    return link;
+    return proxy;
   }
 
   get port(): number {
@@ -46,7 +46,7 @@ export class Link {
   }
 
   /** Forwards the data and the end of one socket to the other. */
-  #join(from: Socket, to: Socket): void {
+  #forward(from: Socket, to: Socket): void {
     this.#sockets.add(from);
     from.on("data", (bytes) => to.write(bytes));
     from.on("end", () => to.end());

@@ -1,4 +1,4 @@
-/** Models `metadata.managedFields`, which lists the clients that wrote an object's spec. */
+/** Models `metadata.managedFields` for `ModelServer`: the clients that wrote an object's spec. */
 
 export interface FieldManager {
   readonly manager: string;
@@ -10,7 +10,7 @@ export interface FieldManager {
 export function withManager(before: unknown, query: URLSearchParams): readonly FieldManager[] {
   const manager = query.get("fieldManager") ?? "somebody";
   const others = ((before ?? []) as readonly FieldManager[]).filter(
-    (one) => one.manager !== manager,
+    (entry) => entry.manager !== manager,
   );
   return [...others, { manager, operation: "Update", fieldsV1: { "f:spec": {} } }];
 }

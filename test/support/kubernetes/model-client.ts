@@ -4,7 +4,7 @@
  * it is healed, even after the caller's timeout.
  */
 import { MasterError } from "../../../src/base/errors.js";
-import type { Clock } from "../../../src/base/clock.js";
+import type { Clock, TimerHandle } from "../../../src/base/clock.js";
 import type { Random } from "../../../src/base/random.js";
 import type {
   KubeResponse,
@@ -13,12 +13,14 @@ import type {
   KubeMethod,
   KubeWatchSink,
 } from "../../../src/kubernetes/client/types.js";
+import { chance, exponential } from "../../sim/seeded.js";
 import type { ObjectEvent } from "./collection.js";
 import type { ModelServer } from "./model-server.js";
 
-/** Tests can change these values while the connection is in use. */
+/** Rates are probabilities from 0 to 1. Tests can change all values at any time. */
 export interface ConnectionFaults {
   latencyMinMs: number;
+  /** Mean of the random latency that is added to the minimum. */
   latencyMeanMs: number;
   /** Requests that never arrive. */
   requestLossRate: number;
@@ -37,7 +39,6 @@ export interface RequestFault {
   readonly losesAnswer?: boolean;
 }
 
-/** A connection on which nothing goes wrong. */
 export const calm: ConnectionFaults = {
   latencyMinMs: 1,
   latencyMeanMs: 0,
@@ -53,12 +54,12 @@ export interface ModelClientDeps {
   /** Clock of the client's process, which runs its callbacks. */
   readonly clock: Clock;
   readonly random: Random;
-  /** Runs a callback of the client that does not come from its clock. */
+  /** Delivers responses and events to the client's process, which may be paused or killed. */
   readonly run?: (callback: () => void) => void;
   /** Clock of the network. Faults of the client do not affect it. */
   readonly wire?: Pick<Clock, "after" | "monotonicMs">;
   /** Called for each injected fault. */
-  readonly onFault?: (what: string) => void;
+  readonly onFault?: (faultName: string) => void;
 }
 
 /** A watch ends after this time without an event, as in the real client. */
@@ -70,18 +71,19 @@ interface OpenWatch {
 }
 
 export class ModelClient implements KubeApi {
-  /** The client is also its connection to the server. */
+  /** Lets the client serve as an `ApiConnection`, together with `cut` and `heal`. */
   readonly api: KubeApi = this;
   readonly faults: ConnectionFaults = { ...calm };
   readonly #server: ModelServer;
   readonly #clock: Clock;
   readonly #random: Random;
-  readonly #wire: Pick<Clock, "after" | "monotonicMs">;
+  readonly #networkClock: Pick<Clock, "after" | "monotonicMs">;
   readonly #run: (callback: () => void) => void;
-  readonly #onFault: (what: string) => void;
-  readonly #calls = new Set<(why: string) => void>();
+  readonly #onFault: (faultName: string) => void;
+  /** For each pending call, the function that fails it. */
+  readonly #pendingCalls = new Set<(why: string) => void>();
   readonly #watches = new Set<OpenWatch>();
-  readonly #forget: () => void;
+  readonly #unsubscribe: () => void;
   /** Deliveries that a cut has delayed. Undefined while the connection works. */
   #held: (() => void)[] | undefined;
   #lastEventMs = 0;
@@ -91,14 +93,14 @@ export class ModelClient implements KubeApi {
     this.#server = server;
     this.#clock = clock;
     this.#random = random;
-    this.#wire = wire;
+    this.#networkClock = wire;
     this.#run =
       run ??
       ((callback) => {
         callback();
       });
     this.#onFault = onFault ?? (() => undefined);
-    this.#forget = server.onReset(() => {
+    this.#unsubscribe = server.onReset(() => {
       this.reset("the connection was reset");
     });
   }
@@ -109,28 +111,28 @@ export class ModelClient implements KubeApi {
     const { lateMs = 0, losesAnswer = false } = this.#nextFault;
     this.#nextFault = {};
     const createsLogObject = method === "POST" && path.endsWith("/quidditchlogs");
-    const sentMs = this.#wire.monotonicMs();
+    const sentMs = this.#networkClock.monotonicMs();
     return new Promise((resolve, reject) => {
       const fail = (why: string): void => {
-        if (!this.#calls.delete(fail)) return;
+        if (!this.#pendingCalls.delete(fail)) return;
         timer.cancel();
         reject(new MasterError("no_leader", `the Kubernetes API did not answer: ${why}`));
       };
-      this.#calls.add(fail);
+      this.#pendingCalls.add(fail);
       const timer = this.#clock.after(options.timeoutMs, () => {
         fail(`no response to ${method} ${path} in ${String(options.timeoutMs)} ms`);
       });
-      const give = (answer: KubeResponse): void => {
-        if (losesAnswer || this.#happens("answerLossRate", "answer lost")) return;
-        this.#carry(() => {
+      const sendResponse = (response: KubeResponse): void => {
+        if (losesAnswer || this.#drawFault("answerLossRate", "answer lost")) return;
+        this.#transmit(() => {
           this.#run(() => {
-            if (!this.#calls.delete(fail)) return;
+            if (!this.#pendingCalls.delete(fail)) return;
             timer.cancel();
-            resolve(options.metadataOf === undefined ? answer : briefly(answer));
+            resolve(options.metadataOf === undefined ? response : metadataOnly(response));
           });
         });
       };
-      this.#send(lateMs, (isHeard) => {
+      this.#send(lateMs, (sendsResponse) => {
         if (this.#server.isDown) {
           this.#run(() => {
             fail("connection refused");
@@ -140,57 +142,57 @@ export class ModelClient implements KubeApi {
         this.#server.serve(() => {
           if (createsLogObject && sentMs <= this.#server.losesCreatesBeforeMs) return;
           this.#server.sentMs = sentMs;
-          const answer = this.#server.answer(method, path, text);
-          if (isHeard) give(answer);
+          const response = this.#server.answer(method, path, text);
+          if (sendsResponse) sendResponse(response);
         });
       });
     });
   }
 
   watch(path: string, resourceVersion: string, sink: KubeWatchSink): () => void {
-    let stopFollowing = (): void => undefined;
-    let idle = this.#clock.after(watchIdleMs, () => {
-      end("no data received in time");
-    });
+    let stopServerWatch = (): void => undefined;
+    const startIdleTimer = (): TimerHandle =>
+      this.#clock.after(watchIdleMs, () => {
+        end("no data received in time");
+      });
+    let idleTimer = startIdleTimer();
     const end = (why: number | string, retryAfterMs = 0): void => {
       if (!this.#watches.delete(watch)) return;
-      idle.cancel();
-      stopFollowing();
+      idleTimer.cancel();
+      stopServerWatch();
       sink.onEnd(why, retryAfterMs);
     };
     const watch: OpenWatch = { end, isSilent: false };
     this.#watches.add(watch);
-    const tell = (what: () => void): void => {
+    const deliver = (callback: () => void): void => {
       if (watch.isSilent) return;
       // Events of one watch never overtake each other.
-      const nowMs = this.#wire.monotonicMs();
+      const nowMs = this.#networkClock.monotonicMs();
       this.#lastEventMs = Math.max(this.#lastEventMs + 0.001, nowMs + this.#latencyMs());
-      this.#wire.after(this.#lastEventMs - nowMs, () => {
-        this.#orHold(() => {
+      this.#networkClock.after(this.#lastEventMs - nowMs, () => {
+        this.#deliverOrHold(() => {
           this.#run(() => {
-            if (this.#watches.has(watch) && !watch.isSilent) what();
+            if (this.#watches.has(watch) && !watch.isSilent) callback();
           });
         });
       });
     };
     const onEvent = ({ type, object }: ObjectEvent): void => {
-      tell(() => {
-        idle.cancel();
-        idle = this.#clock.after(watchIdleMs, () => {
-          end("no data received in time");
-        });
+      deliver(() => {
+        idleTimer.cancel();
+        idleTimer = startIdleTimer();
         sink.onObject(object, type === "DELETED");
       });
     };
     const onEnd = (why: number | string, retryAfterMs?: number): void => {
-      tell(() => {
+      deliver(() => {
         end(why, retryAfterMs);
       });
     };
-    this.#carry(() => {
+    this.#transmit(() => {
       if (!this.#watches.has(watch)) return;
       if (this.#server.isDown) onEnd("connection refused");
-      else stopFollowing = this.#server.watch(path, resourceVersion, { onEvent, onEnd });
+      else stopServerWatch = this.#server.watch(path, resourceVersion, { onEvent, onEnd });
     });
     return () => {
       end("stopped");
@@ -199,7 +201,7 @@ export class ModelClient implements KubeApi {
 
   close(): void {
     this.reset("stopped");
-    this.#forget();
+    this.#unsubscribe();
   }
 
   /** Applies the fault to the next call only. */
@@ -220,7 +222,7 @@ export class ModelClient implements KubeApi {
 
   /** Ends all calls and watches. Requests in flight may still arrive. */
   reset(why: string): void {
-    for (const fail of [...this.#calls]) fail(why);
+    for (const fail of [...this.#pendingCalls]) fail(why);
     for (const { end } of [...this.#watches]) end(why);
   }
 
@@ -229,55 +231,55 @@ export class ModelClient implements KubeApi {
     for (const watch of this.#watches) watch.isSilent = true;
   }
 
-  /** A request arrives once, late, twice or never. */
-  #send(delayMs: number, arrive: (isHeard: boolean) => void): void {
+  /** A request arrives once, twice or never. The client gets at most one of the responses. */
+  #send(delayMs: number, arrive: (sendsResponse: boolean) => void): void {
     const { lateMaxMs } = this.faults;
-    if (this.#happens("requestLossRate", "request lost")) return;
-    const isLate = this.#happens("lateRate", "request late");
+    if (this.#drawFault("requestLossRate", "request lost")) return;
+    const isLate = this.#drawFault("lateRate", "request late");
     const lateMs = delayMs + (isLate ? (this.#random.below(1000) / 1000) * lateMaxMs : 0);
-    if (!this.#happens("repeatRate", "request repeated")) {
-      this.#carry(() => {
+    if (!this.#drawFault("repeatRate", "request repeated")) {
+      this.#transmit(() => {
         arrive(true);
       }, lateMs);
       return;
     }
-    const heard = this.#random.below(2);
-    for (const time of [0, 1]) {
-      this.#carry(() => {
-        arrive(time === heard);
-      }, lateMs + time);
+    const respondingCopy = this.#random.below(2);
+    for (const copy of [0, 1]) {
+      this.#transmit(() => {
+        arrive(copy === respondingCopy);
+      }, lateMs + copy);
     }
   }
 
-  #carry(arrive: () => void, lateMs = 0): void {
-    this.#wire.after(this.#latencyMs() + lateMs, () => {
-      this.#orHold(arrive);
+  #transmit(arrive: () => void, lateMs = 0): void {
+    this.#networkClock.after(this.#latencyMs() + lateMs, () => {
+      this.#deliverOrHold(arrive);
     });
   }
 
-  #orHold(arrive: () => void): void {
+  #deliverOrHold(arrive: () => void): void {
     if (this.#held === undefined) arrive();
     else this.#held.push(arrive);
   }
 
   #latencyMs(): number {
     const { latencyMinMs, latencyMeanMs } = this.faults;
-    return latencyMinMs - Math.log(1 - this.#random.uint32() / 2 ** 32) * latencyMeanMs;
+    return latencyMinMs + exponential(this.#random, latencyMeanMs);
   }
 
-  #happens(rate: keyof ConnectionFaults, what: string): boolean {
+  #drawFault(rate: keyof ConnectionFaults, faultName: string): boolean {
     if (this.faults[rate] === 0) return false;
-    const does = this.#random.uint32() < this.faults[rate] * 2 ** 32;
-    if (does) this.#onFault(what);
-    return does;
+    const occurs = chance(this.#random, this.faults[rate]);
+    if (occurs) this.#onFault(faultName);
+    return occurs;
   }
 }
 
 /** Reduces a response to its metadata. */
-function briefly({ body, ...answer }: KubeResponse): KubeResponse {
-  if (answer.status !== 200) return { ...answer, body };
+function metadataOnly({ body, ...response }: KubeResponse): KubeResponse {
+  if (response.status !== 200) return { ...response, body };
   const { metadata = {}, items } = body;
-  if (items === undefined) return { ...answer, body: { metadata } };
-  const brief = items.map((one) => ({ metadata: one.metadata ?? {} }));
-  return { ...answer, body: { metadata, items: brief } };
+  if (items === undefined) return { ...response, body: { metadata } };
+  const reduced = items.map((item) => ({ metadata: item.metadata ?? {} }));
+  return { ...response, body: { metadata, items: reduced } };
 }

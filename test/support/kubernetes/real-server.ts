@@ -7,6 +7,7 @@ import { execFile } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { parse } from "yaml";
@@ -23,16 +24,17 @@ const { QUIDDITCH_API_SERVER: program = "" } = globalThis.process.env;
 export const noApiServer: string | undefined =
   program === "" ? "skipped: no API server (QUIDDITCH_API_SERVER names none)" : undefined;
 
-/** One of the two processes. */
 export type ServerPart = "etcd" | "api";
 
 /** The fields of etcd's responses that are used here. */
-interface EtcdAnswer {
+interface EtcdResponse {
   readonly header: { readonly revision: string };
   readonly alarms?: readonly object[];
 }
 
-const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+const definitionsPath = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+const timeoutMs = 10_000;
+const pollMs = 50;
 
 export class RealServer {
   readonly #folder = mkdtempSync(join(tmpdir(), "quidditch-apiserver-"));
@@ -40,8 +42,8 @@ export class RealServer {
   /** Starts a server with the project's CustomResourceDefinitions. */
   static async start(): Promise<RealServer> {
     const server = new RealServer();
-    await server.#script("start");
-    await server.define();
+    await server.#runScript("start");
+    await server.#installDefinitions();
     return server;
   }
 
@@ -56,22 +58,22 @@ export class RealServer {
     };
   }
 
-  /** For kubectl. */
+  /** Path of a configuration file for kubectl. */
   get kubeconfig(): string {
     return join(this.#folder, "kubeconfig");
   }
 
   /** Installs the missing CustomResourceDefinitions. Resolves when they are served. */
-  async define(): Promise<void> {
+  async #installDefinitions(): Promise<void> {
     const api = new KubeClient(this.access, systemClock);
     try {
       for (const text of crdTexts()) {
         const body = parse(text) as { readonly metadata: { readonly name: string } };
-        const { status, body: answer } = await api.call("POST", definitions, {
+        const { status, body: response } = await api.call("POST", definitionsPath, {
           body,
-          timeoutMs: 10_000,
+          timeoutMs,
         });
-        if (status !== 201 && status !== 409) throw new Error(answer.message);
+        if (status !== 201 && status !== 409) throw new Error(response.message);
         await this.#untilServed(api, body.metadata.name);
       }
     } finally {
@@ -83,24 +85,22 @@ export class RealServer {
     const [plural = "", ...group] = name.split(".");
     const path = `/apis/${group.join(".")}/v1/namespaces/default/${plural}?limit=1`;
     for (let tries = 0; tries < 200; tries += 1) {
-      const { status } = await api.call("GET", path, { timeoutMs: 10_000 });
+      const { status } = await api.call("GET", path, { timeoutMs });
       if (status === 200) return;
-      await new Promise((resolve) => setTimeout(resolve, 50));
+      await sleep(pollMs);
     }
     throw new Error(`${name} is never served`);
   }
 
-  /** Kills a process. */
   async kill(part: ServerPart): Promise<void> {
-    await this.#script("kill", part);
+    await this.#runScript("kill", part);
   }
 
   /** Restarts a process on its old port. Resolves when it responds. */
   async restart(part: ServerPart, flags: readonly string[] = []): Promise<void> {
-    await this.#script("start", part, flags);
+    await this.#runScript("start", part, flags);
   }
 
-  /** Pauses a process. */
   pause(part: ServerPart): void {
     process.kill(this.pid(part), "SIGSTOP");
   }
@@ -112,20 +112,18 @@ export class RealServer {
   /** Discards all versions in etcd except the last one. */
   async compact(): Promise<void> {
     const key = Buffer.from("none").toString("base64");
-    const { header } = await this.#etcd("kv/range", { key });
-    await this.#etcd("kv/compaction", { revision: header.revision, physical: true });
+    const { header } = await this.#callEtcd("kv/range", { key });
+    await this.#callEtcd("kv/compaction", { revision: header.revision, physical: true });
   }
 
-  /**
-   * Deletes a CustomResourceDefinition with all its objects. Resolves when it is no longer served.
-   */
+  /** Deletes a CustomResourceDefinition with all its objects, and waits until it is gone. */
   async removeDefinition(name: string): Promise<void> {
     const api = new KubeClient(this.access, systemClock);
     try {
-      const options = { timeoutMs: 10_000 };
-      await api.call("DELETE", `${definitions}/${name}`, options);
-      while ((await api.call("GET", `${definitions}/${name}`, options)).status !== 404) {
-        await new Promise((resolve) => setTimeout(resolve, 50));
+      const path = `${definitionsPath}/${name}`;
+      await api.call("DELETE", path, { timeoutMs });
+      while ((await api.call("GET", path, { timeoutMs })).status !== 404) {
+        await sleep(pollMs);
       }
     } finally {
       api.close();
@@ -136,17 +134,18 @@ export class RealServer {
   async fill(): Promise<void> {
     await this.kill("etcd");
     await this.restart("etcd", ["--quota-backend-bytes=1"]);
+    // The first write raises etcd's NOSPACE alarm.
     const entry = { key: Buffer.from("none").toString("base64"), value: "" };
-    await this.#etcd("kv/put", entry).catch(() => undefined);
+    await this.#callEtcd("kv/put", entry).catch(() => undefined);
   }
 
-  /** Reverts {@link fill}. */
+  /** Reverts {@link exceedQuota}. */
   async makeRoom(): Promise<void> {
     await this.kill("etcd");
     await this.restart("etcd");
-    const { alarms = [] } = await this.#etcd("maintenance/alarm", { action: "GET" });
+    const { alarms = [] } = await this.#callEtcd("maintenance/alarm", { action: "GET" });
     for (const alarm of alarms) {
-      await this.#etcd("maintenance/alarm", { action: "DEACTIVATE", ...alarm });
+      await this.#callEtcd("maintenance/alarm", { action: "DEACTIVATE", ...alarm });
     }
   }
 
@@ -162,7 +161,7 @@ export class RealServer {
 
   /** Ends both processes and removes their files. */
   async close(): Promise<void> {
-    await this.#script("kill");
+    await this.#runScript("kill");
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
@@ -171,28 +170,28 @@ export class RealServer {
     cpSync(join(this.#folder, from), join(this.#folder, to), { recursive: true });
   }
 
-  /** The process that was started last. */
+  /** Returns the process ID since the last start. */
   pid(part: ServerPart): number {
     return Number(readFileSync(join(this.#folder, `${part}.pid`), "utf8"));
   }
 
-  async #etcd(call: string, request: object): Promise<EtcdAnswer> {
+  async #callEtcd(call: string, request: object): Promise<EtcdResponse> {
     const port = readFileSync(join(this.#folder, "etcd.port"), "utf8").trim();
     const url = `http://127.0.0.1:${port}/v3/${call}`;
-    const answer = await fetch(url, { method: "POST", body: JSON.stringify(request) });
-    if (!answer.ok) throw new Error(await answer.text());
-    return (await answer.json()) as EtcdAnswer;
+    const response = await fetch(url, { method: "POST", body: JSON.stringify(request) });
+    if (!response.ok) throw new Error(await response.text());
+    return (await response.json()) as EtcdResponse;
   }
 
-  async #script(verb: string, part?: ServerPart, flags: readonly string[] = []): Promise<void> {
-    const flagsOf = part === "etcd" ? "ETCD_FLAGS" : "API_FLAGS";
+  async #runScript(verb: string, part?: ServerPart, flags: readonly string[] = []): Promise<void> {
+    const flagsVariable = part === "etcd" ? "ETCD_FLAGS" : "API_FLAGS";
     await run(script, [verb, this.#folder, ...(part === undefined ? [] : [part])], {
       env: {
         PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
         QUIDDITCH_API_SERVER: program,
         OWNER: String(process.pid),
         HOME: this.#folder,
-        [flagsOf]: flags.join(" "),
+        [flagsVariable]: flags.join(" "),
       },
     });
   }

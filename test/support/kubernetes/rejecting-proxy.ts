@@ -72,18 +72,18 @@ export class RejectingProxy {
     const { server, tokenFile } = this.#access;
     const authorization = `Bearer ${readFileSync(tokenFile, "utf8").trim()}`;
     const { method, url = "", headers } = request;
-    const sentHeaders = { ...headers, host: new URL(server).host, authorization };
-    const options = { method, agent: this.#agent, headers: sentHeaders };
-    const sent = sendRequest(server + url, options, (answer) => {
-      response.writeHead(answer.statusCode ?? 502, answer.headers);
-      // A watch without events has a head and no body yet.
+    const upstreamHeaders = { ...headers, host: new URL(server).host, authorization };
+    const options = { method, agent: this.#agent, headers: upstreamHeaders };
+    const upstreamRequest = sendRequest(server + url, options, (upstreamResponse) => {
+      response.writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.headers);
+      // A watch needs its headers before the first event.
       response.flushHeaders();
-      answer.on("error", () => response.destroy());
-      answer.pipe(response);
+      upstreamResponse.on("error", () => response.destroy());
+      upstreamResponse.pipe(response);
     });
-    sent.on("error", () => response.destroy());
-    response.on("close", () => sent.destroy());
-    request.pipe(sent);
+    upstreamRequest.on("error", () => response.destroy());
+    response.on("close", () => upstreamRequest.destroy());
+    request.pipe(upstreamRequest);
   }
 }
 

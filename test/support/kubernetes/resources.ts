@@ -1,7 +1,6 @@
 /**
- * The collections that the model of the API server has: those of the project's own
- * CustomResourceDefinitions, read from config/kubernetes/crds, and the few built-in ones that
- * masters use.
+ * The resource types that `ModelServer` serves: the CustomResourceDefinitions in
+ * config/kubernetes/crds, and the built-in types that masters use.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { parse } from "yaml";
@@ -12,7 +11,7 @@ export interface Resource {
   readonly group: string;
   readonly plural: string;
   readonly kind: string;
-  /** Undefined for built-in kinds, which are stored as they come. */
+  /** Undefined for built-in kinds, which are stored without validation. */
   readonly schema: Schema | undefined;
   /** True if the status is a subresource. */
   readonly hasStatus: boolean;
@@ -38,7 +37,7 @@ export function crdTexts(): readonly string[] {
   return files.sort().map((name) => readFileSync(new URL(name, crdFolder), "utf8"));
 }
 
-function custom(text: string): Resource[] {
+function customResources(text: string): Resource[] {
   const { group, names, versions } = (parse(text) as Definition).spec;
   return versions.map(({ name, subresources, schema }) => ({
     group: `apis/${group}/${name}`,
@@ -54,7 +53,7 @@ function builtIn(group: string, plural: string, kind: string): Resource {
 }
 
 export const resources: readonly Resource[] = [
-  ...crdTexts().flatMap(custom),
+  ...crdTexts().flatMap(customResources),
   builtIn("apis/coordination.k8s.io/v1", "leases", "Lease"),
   builtIn("apis/events.k8s.io/v1", "events", "Event"),
   builtIn("api/v1", "events", "Event"),

@@ -1,10 +1,10 @@
 /**
- * Applies the schema of a custom resource as the API server does: drops unknown fields, fills in
+ * Applies the schema of a custom resource for `ModelServer`: drops unknown fields, fills in
  * defaults, and rejects invalid values. An unknown keyword is an error, so that a schema cannot use
  * features that the model lacks.
  */
-
 import { isDeepStrictEqual } from "node:util";
+import { isJsonObject, type JsonObject } from "../../../src/base/canonical-json.js";
 
 /** A schema in a CustomResourceDefinition. */
 export interface Schema {
@@ -15,14 +15,13 @@ export interface Schema {
   readonly required?: readonly string[];
   readonly default?: unknown;
   readonly enum?: readonly unknown[];
-  readonly [word: string]: unknown;
+  readonly [keyword: string]: unknown;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
 type Check = (limit: unknown, value: unknown) => boolean;
 
 /** Checks of a value against a limit, by keyword. */
-const limits: Readonly<Record<string, Check>> = {
+const limitChecks: Readonly<Record<string, Check>> = {
   minimum: (limit, value) => (value as number) >= (limit as number),
   maximum: (limit, value) => (value as number) <= (limit as number),
   minLength: (limit, value) => (value as string).length >= (limit as number),
@@ -34,8 +33,8 @@ const limits: Readonly<Record<string, Check>> = {
   pattern: (limit, value) => new RegExp(limit as string, "u").test(value as string),
 };
 
-/** Rules that compare an object with its previous version. */
-const transitions: Readonly<Record<string, (self: Fields, old: Fields) => boolean>> = {
+/** The CEL transition rules of the project's CRDs, each with its equivalent in TypeScript. */
+const transitionRules: Readonly<Record<string, (self: JsonObject, old: JsonObject) => boolean>> = {
   "self == oldSelf || self.position > oldSelf.position || (self.position == oldSelf.position && self.data == '')":
     (self, old) =>
       isDeepStrictEqual(self, old) ||
@@ -50,8 +49,8 @@ const transitions: Readonly<Record<string, (self: Fields, old: Fields) => boolea
   ) => self["index"] === old["index"],
 };
 
-/** Keywords that do not affect the stored value. */
-const silent: ReadonlySet<string> = new Set([
+/** Keywords that are no limits. They are handled separately, or have no effect. */
+const otherKeywords: ReadonlySet<string> = new Set([
   "type",
   "properties",
   "items",
@@ -75,7 +74,7 @@ export function prune(schema: Schema, value: unknown): unknown {
     const { items } = schema;
     return items === undefined ? value : value.map((item) => prune(items, item));
   }
-  if (!isFields(value)) return value;
+  if (!isJsonObject(value)) return value;
   const { properties = {}, additionalProperties } = schema;
   const kept: Record<string, unknown> = {};
   for (const [name, field] of Object.entries(value)) {
@@ -94,31 +93,32 @@ export function problemOf(
   schema: Schema,
   value: unknown,
   old: unknown,
-  at = "",
+  path = "",
 ): string | undefined {
   if (schema.type !== undefined && !isOfType(schema.type, value)) {
-    return `${at}: Invalid value: ${at} in body must be of type ${schema.type}`;
+    return `${path}: Invalid value: ${path} in body must be of type ${schema.type}`;
   }
-  for (const [word, limit] of Object.entries(schema)) {
-    if (silent.has(word)) continue;
-    const check = limits[word];
-    if (check === undefined) throw new Error(`the model of the API server does not know ${word}`);
-    if (!check(limit, value)) return `${at}: Invalid value: ${at} in body: ${word}`;
+  for (const [keyword, limit] of Object.entries(schema)) {
+    if (otherKeywords.has(keyword)) continue;
+    const check = limitChecks[keyword];
+    if (check === undefined)
+      throw new Error(`the model of the API server does not know ${keyword}`);
+    if (!check(limit, value)) return `${path}: Invalid value: ${path} in body: ${keyword}`;
   }
   const inner = Array.isArray(value)
-    ? problemOfItems(schema, value, at)
-    : problemOfFields(schema, value, old, at);
-  return inner ?? brokenRule(schema, value, old, at);
+    ? problemOfItems(schema, value, path)
+    : problemOfFields(schema, value, old, path);
+  return inner ?? brokenRule(schema, value, old, path);
 }
 
 function problemOfItems(
   { items }: Schema,
   value: readonly unknown[],
-  at: string,
+  path: string,
 ): string | undefined {
   if (items === undefined) return undefined;
   return value
-    .map((item, no) => problemOf(items, item, undefined, `${at}[${String(no)}]`))
+    .map((item, index) => problemOf(items, item, undefined, `${path}[${String(index)}]`))
     .find((problem) => problem !== undefined);
 }
 
@@ -126,41 +126,42 @@ function problemOfFields(
   { required = [], properties = {} }: Schema,
   value: unknown,
   old: unknown,
-  at: string,
+  path: string,
 ): string | undefined {
-  if (!isFields(value)) return undefined;
-  const prefix = at === "" ? "" : `${at}.`;
+  if (!isJsonObject(value)) return undefined;
+  const prefix = path === "" ? "" : `${path}.`;
   const missing = required.find((name) => value[name] === undefined);
   if (missing !== undefined) return `${prefix}${missing}: Required value`;
   for (const [name, inner] of Object.entries(properties)) {
     if (value[name] === undefined) continue;
-    const before = isFields(old) ? old[name] : undefined;
+    const before = isJsonObject(old) ? old[name] : undefined;
     const problem = problemOf(inner, value[name], before, prefix + name);
     if (problem !== undefined) return problem;
   }
   return undefined;
 }
 
-function brokenRule(schema: Schema, value: unknown, old: unknown, at: string): string | undefined {
+function brokenRule(
+  schema: Schema,
+  value: unknown,
+  old: unknown,
+  path: string,
+): string | undefined {
   const rules = (schema["x-kubernetes-validations"] ?? []) as readonly {
     readonly rule: string;
     readonly message?: string;
   }[];
   for (const { rule, message = `failed rule: ${rule}` } of rules) {
-    const holds = transitions[rule];
+    const holds = transitionRules[rule];
     if (holds === undefined) throw new Error(`the model of the API server does not know ${rule}`);
-    if (!isFields(value) || !isFields(old) || holds(value, old)) continue;
-    return `${at}: Invalid value: ${message}`;
+    if (!isJsonObject(value) || !isJsonObject(old) || holds(value, old)) continue;
+    return `${path}: Invalid value: ${message}`;
   }
   return undefined;
-}
-
-function isFields(value: unknown): value is Fields {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function isOfType(type: string, value: unknown): boolean {
   if (type === "integer") return Number.isInteger(value);
   if (type === "array") return Array.isArray(value);
-  return type === "object" ? isFields(value) : typeof value === type;
+  return type === "object" ? isJsonObject(value) : typeof value === type;
 }

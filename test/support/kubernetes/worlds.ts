@@ -2,6 +2,7 @@
  * Environments for masters in Kubernetes mode: the model of the API server in virtual time, or a
  * real server in real time. In both, a test can cut a master's connection to the server.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Clock } from "../../../src/base/clock.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { KubeClient } from "../../../src/kubernetes/client/client.js";
@@ -25,56 +26,50 @@ export interface Way {
 
 export interface KubernetesWorld {
   readonly clock: Clock;
-  connect(lane: ProcessLoop): Promise<Way>;
+  connect(loop: ProcessLoop): Promise<Way>;
   /** Lets time pass until `probe` is true. */
-  until(what: string, probe: () => boolean): Promise<void>;
-  /** Waits for `ms`. */
+  until(description: string, probe: () => boolean): Promise<void>;
+  /** Lets this much time pass. */
   pass(ms: number): Promise<void>;
 }
 
 /** Lets time pass until `call` is settled. */
-export async function settle<T>(world: KubernetesWorld, call: Promise<T>): Promise<T> {
+export async function settle<T>(environment: KubernetesWorld, call: Promise<T>): Promise<T> {
   let isSettled = false;
-  const mark = (): void => {
+  const onSettled = (): void => {
     isSettled = true;
   };
-  call.then(mark, mark);
-  await world.until("the call is settled", () => isSettled);
+  call.then(onSettled, onSettled);
+  await environment.until("the call is settled", () => isSettled);
   return call;
 }
 
-/** Virtual time after which a wait counts as failed. */
-const patienceMs = 120_000;
+/** Timeout of `until`, in virtual time. */
+const untilTimeoutMs = 120_000;
 
 /** Uses the model of the API server. */
 export class ModelWorld implements KubernetesWorld {
   readonly clock: VirtualClock = VirtualClock.repeatable();
-  readonly server: ModelServer;
+  readonly server: ModelServer = new ModelServer(() => this.clock.wallMs());
   /** One for each process that was started, oldest first. */
   readonly clients: ModelClient[] = [];
-  readonly #random: Random;
+  readonly #random: Random = createRandom(1);
 
-  constructor(seed = 1) {
-    this.server = new ModelServer(() => this.clock.wallMs());
-    this.#random = createRandom(seed);
-  }
-
-  connect(lane: ProcessLoop): Promise<ModelClient & Way> {
+  connect(loop: ProcessLoop): Promise<ModelClient & Way> {
     const client = new ModelClient({
       server: this.server,
       random: this.#random,
-      clock: lane.clock,
+      clock: loop.clock,
       wire: this.clock,
-      run: (callback) => {
-        lane.run(callback);
-      },
+      run: loop.run.bind(loop),
     });
     this.clients.push(client);
     return Promise.resolve(client);
   }
 
-  async until(what: string, probe: () => boolean): Promise<void> {
-    if (!(await this.clock.advanceUntil(probe, patienceMs))) throw new Error(`never: ${what}`);
+  async until(description: string, probe: () => boolean): Promise<void> {
+    if (!(await this.clock.advanceUntil(probe, untilTimeoutMs)))
+      throw new Error(`never: ${description}`);
   }
 
   pass(ms: number): Promise<void> {
@@ -86,38 +81,30 @@ export class ModelWorld implements KubernetesWorld {
 export class RealWorld implements KubernetesWorld {
   readonly clock: Clock = systemClock;
   readonly #server: RealServer;
-  readonly #links: Link[] = [];
+  readonly #proxies: Link[] = [];
 
   constructor(server: RealServer) {
     this.#server = server;
   }
 
-  async connect(lane: ProcessLoop): Promise<Way> {
+  async connect(loop: ProcessLoop): Promise<Way> {
     const { server, ...access } = this.#server.access;
-    const link = await Link.open(Number(new URL(server).port));
-    this.#links.push(link);
-    const there = { ...access, server: `https://127.0.0.1:${String(link.port)}` };
-    const api = new KubeClient(there, lane.clock);
-    return {
-      api,
-      cut: () => {
-        link.cut();
-      },
-      heal: () => {
-        link.heal();
-      },
-    };
+    const proxy = await Link.open(Number(new URL(server).port));
+    this.#proxies.push(proxy);
+    const proxiedAccess = { ...access, server: `https://127.0.0.1:${String(proxy.port)}` };
+    const api = new KubeClient(proxiedAccess, loop.clock);
+    return { api, cut: proxy.cut.bind(proxy), heal: proxy.heal.bind(proxy) };
   }
 
-  until(what: string, probe: () => boolean): Promise<void> {
-    return realUntil(what, probe);
+  until(description: string, probe: () => boolean): Promise<void> {
+    return realUntil(description, probe);
   }
 
-  async pass(ms: number): Promise<void> {
-    await new Promise((resolve) => setTimeout(resolve, ms));
+  pass(ms: number): Promise<void> {
+    return sleep(ms);
   }
 
   close(): void {
-    for (const link of this.#links) link.close();
+    for (const proxy of this.#proxies) proxy.close();
   }
 }

@@ -4,24 +4,25 @@
  * reappear, which would happen if a creation were written twice.
  */
 import { MasterError, type ErrorCode } from "../../../src/base/errors.js";
+import { pause } from "../../../src/host/pause.js";
 import { indexCreate } from "../state/commands.js";
 import type { KubernetesCluster } from "./kubernetes-cluster.js";
 
 /** State of an index, as far as the clients know. */
-type Known = "there" | "gone" | "unsure";
+type IndexPresence = "present" | "absent" | "unknown";
 
 /** Errors with an unknown outcome. All others guarantee that nothing was proposed. */
-const unsure: ReadonlySet<ErrorCode> = new Set<ErrorCode>(["leader_lost", "deadline"]);
-const budgetMs = 8000;
+const unknownOutcomeCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>(["leader_lost", "deadline"]);
+const timeoutMs = 8000;
 const pauseMs = 250;
-const lanesCount = 2;
+const clientsPerMasterCount = 2;
 
 export class Writers {
   readonly #cluster: KubernetesCluster;
-  readonly #known = new Map<string, Known>();
-  readonly #lanes: Promise<void>[];
-  #isOver = false;
-  #lastMs: number;
+  readonly #expected = new Map<string, IndexPresence>();
+  readonly #clients: Promise<void>[];
+  #isStopped = false;
+  #lastAcknowledgedMs: number;
   /** Number of writes by outcome: `done`, or the error code. */
   readonly counts: Map<string, number> = new Map<string, number>();
   /** The longest time in which no write was acknowledged. */
@@ -29,9 +30,9 @@ export class Writers {
 
   private constructor(cluster: KubernetesCluster) {
     this.#cluster = cluster;
-    this.#lastMs = cluster.world.clock.monotonicMs();
-    this.#lanes = cluster.places.flatMap((at) =>
-      Array.from({ length: lanesCount }, (_, lane) => this.#write(at, lane)),
+    this.#lastAcknowledgedMs = cluster.world.clock.monotonicMs();
+    this.#clients = cluster.places.flatMap((place) =>
+      Array.from({ length: clientsPerMasterCount }, (_, client) => this.#write(place, client)),
     );
   }
 
@@ -46,70 +47,65 @@ export class Writers {
     await this.pause();
     const cluster = this.#cluster;
     await cluster.agreement();
-    const first = cluster.places.find((at) => cluster.isRunning(at)) ?? 0;
-    const read = cluster.plane(first).read("linearizable", { budgetMs });
+    const first = cluster.places.find((place) => cluster.isRunning(place)) ?? 0;
+    const read = cluster.plane(first).read("linearizable", { budgetMs: timeoutMs });
     const { indices } = (await cluster.settle(read)).state;
-    const wrong = [...this.#known].filter(
-      ([name, known]) => known !== "unsure" && indices.has(name) !== (known === "there"),
+    const wrong = [...this.#expected].filter(
+      ([name, expected]) =>
+        expected !== "unknown" && indices.has(name) !== (expected === "present"),
     );
     if (wrong.length === 0) return;
-    const texts = wrong.slice(0, 5).map(([name, known]) => `${name} should be ${known}`);
+    const texts = wrong.slice(0, 5).map(([name, expected]) => `${name} should be ${expected}`);
     throw new Error(`${String(wrong.length)} writes went wrong: ${texts.join(", ")}`);
   }
 
   /** Stops the writes, and waits for their responses. */
   async pause(): Promise<void> {
-    this.#isOver = true;
-    await this.#cluster.settle(Promise.all(this.#lanes));
+    this.#isStopped = true;
+    await this.#cluster.settle(Promise.all(this.#clients));
   }
 
-  /** Number of acknowledged writes. */
   get doneCount(): number {
     return this.counts.get("done") ?? 0;
   }
 
-  async #write(at: number, lane: number): Promise<void> {
-    for (let no = 0; !this.#isOver; no += 1) {
-      const name = `i-${String(at)}-${String(lane)}-${String(no)}`;
-      const created = await this.#propose(at, { name, wanted: "there" });
-      if (created && no % 3 === 0) await this.#propose(at, { name, wanted: "gone" });
-      await new Promise<void>((resolve) => {
-        this.#cluster.world.clock.after(pauseMs, resolve);
-      });
+  async #write(place: number, client: number): Promise<void> {
+    for (let sequence = 0; !this.#isStopped; sequence += 1) {
+      const name = `i-${String(place)}-${String(client)}-${String(sequence)}`;
+      const created = await this.#propose(place, name, "present");
+      if (created && sequence % 3 === 0) await this.#propose(place, name, "absent");
+      await pause(this.#cluster.world.clock, pauseMs);
     }
   }
 
   /** Returns true if the proposal was acknowledged. */
-  async #propose(
-    at: number,
-    { name, wanted }: { readonly name: string; readonly wanted: "there" | "gone" },
-  ): Promise<boolean> {
-    if (!this.#cluster.isRunning(at)) return false;
-    const before = this.#known.get(name) ?? "gone";
-    this.#known.set(name, "unsure");
+  async #propose(place: number, name: string, goal: "present" | "absent"): Promise<boolean> {
+    if (!this.#cluster.isRunning(place)) return false;
+    const before = this.#expected.get(name) ?? "absent";
+    this.#expected.set(name, "unknown");
     const command =
-      wanted === "there" ? indexCreate(name) : ({ kind: "index.delete", name } as const);
+      goal === "present" ? indexCreate(name) : ({ kind: "index.delete", name } as const);
     try {
-      const done = await this.#cluster.propose(at, command);
-      if (done === undefined) return false;
-      const { result } = done;
+      const proposed = await this.#cluster.propose(place, command);
+      if (proposed === undefined) return false;
+      const { result } = proposed;
       if (!result.ok) throw new Error(`${command.kind} ${name}: ${result.code}`);
     } catch (thrown) {
       const { code } = MasterError.from(thrown);
       if (code === "internal") throw thrown;
       this.#count(code);
-      if (!unsure.has(code)) this.#known.set(name, before);
+      if (!unknownOutcomeCodes.has(code)) this.#expected.set(name, before);
       return false;
     }
-    this.#known.set(name, wanted);
+    this.#expected.set(name, goal);
     this.#count("done");
     const nowMs = this.#cluster.world.clock.monotonicMs();
-    this.longestGapMs = Math.max(this.longestGapMs, nowMs - this.#lastMs);
-    this.#lastMs = nowMs;
+    this.longestGapMs = Math.max(this.longestGapMs, nowMs - this.#lastAcknowledgedMs);
+    this.#lastAcknowledgedMs = nowMs;
     return true;
   }
 
-  #count(how: string): void {
-    this.counts.set(how, (this.counts.get(how) ?? 0) + 1);
+  #count(outcome: string): void {
+    this.counts.set(outcome, (this.counts.get(outcome) ?? 0) + 1);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * A cluster whose disk usage follows its state, with shard sizes that a test sets. A real loss
- * runs through the state machine and the allocator, on a copy of it.
+ * A cluster for tests of the forecast of node losses. Its disk usage is the sum of the shard sizes
+ * that a test sets. `unassignedAfterLoss` simulates a loss, to compare it with the forecast.
  */
 import { type ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
 import type { DiskStats } from "../../../src/placement/view/leader-stats.js";
@@ -10,16 +10,18 @@ import { StateFixture } from "../state/state-fixture.js";
 import { type NodeTraits, register } from "./questions.js";
 
 export const gib: number = 2 ** 30;
+const dayMs = 86_400_000;
 
 export class FillingCluster {
+  /** Bytes by shard key (`index/shard`). */
   readonly sizes: Map<string, number> = new Map<string, number>();
-  readonly life: AllocationLife = this.#lifeOf(new StateFixture());
+  readonly life: AllocationLife = this.#allocatorOf(new StateFixture());
   /** Size of the other files on each disk. */
   otherBytes = 0;
-  readonly #totals = new Map<string, number>();
+  readonly #diskBytes = new Map<string, number>();
 
   addNode(nodeId: string, traits: NodeTraits = {}, totalBytes: number = 100 * gib): void {
-    this.#totals.set(nodeId, totalBytes);
+    this.#diskBytes.set(nodeId, totalBytes);
     this.life.apply(register(nodeId, traits));
   }
 
@@ -45,30 +47,30 @@ export class FillingCluster {
 
   /** Returns the number of shards that still lack a copy a day after the loss. */
   unassignedAfterLoss(nodeIds: readonly string[]): number {
-    const life = this.#lifeOf(StateFixture.from(this.life.view.state));
-    // The allocation IDs of the copy must be new.
+    const allocator = this.#allocatorOf(StateFixture.from(this.life.view.state));
+    // New allocation IDs must differ from those in the copied state.
     let count = 0;
-    life.cluster.freshId = () => `new${String((count += 1))}`.padEnd(22, "-");
-    for (const nodeId of nodeIds) life.apply(nodeOffline(nodeId));
-    life.nowMs += 86_400_000;
-    life.settle();
-    return life.view.unassigned.size;
+    allocator.cluster.freshId = () => `new${String((count += 1))}`.padEnd(22, "-");
+    for (const nodeId of nodeIds) allocator.apply(nodeOffline(nodeId));
+    allocator.nowMs += dayMs;
+    allocator.settle();
+    return allocator.view.unassigned.size;
   }
 
-  #lifeOf(cluster: StateFixture): AllocationLife {
+  #allocatorOf(cluster: StateFixture): AllocationLife {
     cluster.isThorough = false;
-    const life = new AllocationLife(cluster);
-    life.know({
+    const allocator = new AllocationLife(cluster);
+    allocator.know({
       shardBytes: (key) => this.sizes.get(key) ?? 0,
-      disk: (nodeId) => this.#diskOf(life.view, nodeId),
+      disk: (nodeId) => this.#diskOf(allocator.view, nodeId),
     });
-    return life;
+    return allocator;
   }
 
   #diskOf(view: ClusterView, nodeId: string): DiskStats {
     const { held, incoming } = view.load(nodeId);
     let usedBytes = this.otherBytes;
     for (const key of held) if (!incoming.has(key)) usedBytes += this.sizes.get(key) ?? 0;
-    return { totalBytes: this.#totals.get(nodeId) ?? 0, usedBytes };
+    return { totalBytes: this.#diskBytes.get(nodeId) ?? 0, usedBytes };
   }
 }

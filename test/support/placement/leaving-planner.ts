@@ -1,6 +1,6 @@
 /**
- * A simple planner for tests. It moves each copy that must leave to the permitted node with the
- * fewest copies. It does not balance, and is small enough to check by hand.
+ * A simple planner for what-if tests. It moves each copy that must leave its node to the permitted
+ * node with the fewest copies. It does not balance, and is small enough to check by hand.
  */
 import { bestOf } from "../../../src/placement/assignment/placement.js";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
@@ -21,7 +21,7 @@ export function leavingPlanner(): MovePlanner {
   let moves: DesiredMove[] = [];
   return {
     feed(items: readonly FeedItem[]): void {
-      for (const item of items) state = taught(state, item);
+      for (const item of items) state = withItem(state, item);
     },
     begin(): void {
       moves = leavingMoves(state);
@@ -39,7 +39,7 @@ export function leavingPlanner(): MovePlanner {
   };
 }
 
-function taught(state: ClusterState, item: FeedItem): ClusterState {
+function withItem(state: ClusterState, item: FeedItem): ClusterState {
   switch (item.kind) {
     case "version":
       return { ...state, version: item.version };
@@ -47,11 +47,8 @@ function taught(state: ClusterState, item: FeedItem): ClusterState {
       return { ...state, settings: item.settings };
     case "node": {
       const { nodeId, node } = item;
-      const { nodes } = state;
-      return {
-        ...state,
-        nodes: node === undefined ? nodes.delete(nodeId) : nodes.set(nodeId, node),
-      };
+      const nodes = node === undefined ? state.nodes.delete(nodeId) : state.nodes.set(nodeId, node);
+      return { ...state, nodes };
     }
     case "intent": {
       const { key, intent } = item;
@@ -78,14 +75,14 @@ function leavingMoves(state: ClusterState): DesiredMove[] {
         const key = `${index.name}/${String(shard.number)}`;
         const question = { view, loads, leaderStats, key, index, shard, copy };
         if (decideRemain({ ...question, node }).verdict !== "no") continue;
-        const found = bestOf(question);
-        if (found.kind !== "place") continue;
+        const best = bestOf(question);
+        if (best.kind !== "place") continue;
         moves.push({
           indexName: index.name,
           shard: shard.number,
           slot: copy.slot,
           fromNode: copy.nodeId,
-          toNode: found.node.nodeId,
+          toNode: best.node.nodeId,
           kind: "relocate",
           cause: "must_leave",
         });

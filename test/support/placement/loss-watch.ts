@@ -1,4 +1,4 @@
-/** The hourly checks of a leader, on a clock that a test moves. */
+/** Runs a leader's hourly check of whether the cluster survives node losses, in virtual time. */
 import { LossChecks, lossFindings } from "../../../src/api/findings/loss-risks.js";
 import type { WhatIfRunner } from "../../../src/api/deps.js";
 import type { Finding } from "../../../src/base/finding.js";
@@ -16,6 +16,7 @@ export class LossWatch {
   readonly checks: LossChecks;
   readonly errors: unknown[] = [];
   checksCount = 0;
+  /** Performs one check. Tests replace it to inject failures. */
   run: WhatIfRunner["losses"] = (question, signal) => inlineWhatIf.losses(question, signal);
 
   constructor(leaderQueries: Pick<LeaderQueries, "view" | "leaderStats">) {
@@ -30,7 +31,7 @@ export class LossWatch {
     this.checks.tick().catch((error: unknown) => this.errors.push(error));
   }
 
-  /** Returns the findings after this time. */
+  /** Advances the clock, runs a check if one is due, and returns the findings. */
   async after(byMs: number): Promise<Finding[]> {
     this.clock.stall(byMs);
     await this.checks.tick();

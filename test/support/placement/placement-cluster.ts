@@ -1,6 +1,6 @@
 /**
- * A cluster with a view that follows every command, and the leader's data about its nodes. A test
- * applies commands, runs the allocator, and carries out its advice.
+ * A cluster for tests of the allocator and its advice: a `StateFixture`, a `ClusterView` that
+ * follows every command, and the leader's statistics about the nodes.
  */
 import { type Change, commandOf, freeNodeId } from "../../../src/placement/explain/changes.js";
 import {
@@ -8,7 +8,7 @@ import {
   type LeaderStats,
   noLeaderStats,
 } from "../../../src/placement/view/leader-stats.js";
-import { ClusterView } from "../../../src/placement/view/cluster-view.js";
+import { ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
 import { nextDecisions } from "../../../src/placement/assignment/plan.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { NodeRegister } from "../../../src/state/commands/nodes.js";
@@ -17,12 +17,13 @@ import { nodeRegister } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";
 
 /** Longer than every delay and back-off. */
-const patienceMs = 10_000_000;
+const longWaitMs = 10_000_000;
 
 export class PlacementCluster {
   readonly cluster: StateFixture = new StateFixture();
   readonly view: ClusterView = new ClusterView(this.cluster.state, 0);
   readonly disks: Map<string, DiskStats> = new Map<string, DiskStats>();
+  /** Bytes by shard key (`index/shard`). */
   readonly sizes: Map<string, number> = new Map<string, number>();
   /** Nodes that reject every shard until they register again. */
   readonly refusing: Set<string> = new Set<string>();
@@ -65,7 +66,7 @@ export class PlacementCluster {
     if (!this.apply(command)) throw new Error(`refused: ${JSON.stringify(command)}`);
   }
 
-  /** Starts every initializing copy. */
+  /** Starts every initializing copy. A copy recovered from a peer adds to the disk usage. */
   startAll(): void {
     for (const index of this.cluster.state.indices.sortedValues()) {
       for (const { number } of index.shards) {
@@ -77,7 +78,7 @@ export class PlacementCluster {
           this.ok({ kind: "shard.started", items: [{ ...ref, allocationId, primaryTerm }] });
           if (copy.source !== "peer") continue;
           const disk = this.disks.get(copy.nodeId);
-          const bytes = this.sizes.get(`${index.name}/${String(number)}`) ?? 0;
+          const bytes = this.sizes.get(shardKey(index.name, number)) ?? 0;
           if (disk === undefined) continue;
           this.disks.set(copy.nodeId, { ...disk, usedBytes: disk.usedBytes + bytes });
         }
@@ -91,12 +92,12 @@ export class PlacementCluster {
       this.startAll();
       if (!this.placeOnce()) return;
     }
-    throw new Error("planning does not come to rest");
+    throw new Error("the allocator still has work after 100 rounds");
   }
 
   /** Carries out one plan after a long wait. Returns false if there was nothing to do. */
   placeOnce(): boolean {
-    this.nowMs += patienceMs;
+    this.nowMs += longWaitMs;
     const { leaderStats, view } = this;
     const newId = (): string => this.cluster.freshId();
     const { batches, more } = nextDecisions(view, { leaderStats, newId });
@@ -111,10 +112,10 @@ export class PlacementCluster {
   follow(change: Change, ref: { readonly indexName: string; readonly shard: number }): void {
     switch (change.kind) {
       case "raise_max_shards":
-        this.#register(change.nodeId, (attributes) => ({ ...attributes, maxShards: change.to }));
+        this.#register(change.nodeId, { maxShards: change.to });
         return;
       case "return_node":
-        this.#register(change.nodeId, (attributes) => attributes);
+        this.#register(change.nodeId);
         return;
       case "add_node":
         for (let number = 1; number <= change.count; number += 1) {
@@ -127,7 +128,7 @@ export class PlacementCluster {
         return;
       case "free_disk": {
         const disk = this.disks.get(change.nodeId);
-        if (disk === undefined) throw new Error("a disk that nobody knows is not freed");
+        if (disk === undefined) throw new Error("the node has no disk statistics");
         this.disks.set(change.nodeId, { ...disk, usedBytes: disk.usedBytes - change.bytes });
         this.view.touchAllUnassigned();
         return;
@@ -141,10 +142,8 @@ export class PlacementCluster {
     }
   }
 
-  #register(
-    nodeId: string,
-    change: (attributes: NodeRegister["attributes"]) => NodeRegister["attributes"],
-  ): void {
+  /** Registers a known node again. */
+  #register(nodeId: string, changes: Partial<NodeRegister["attributes"]> = {}): void {
     const node = this.cluster.state.nodes.get(nodeId);
     if (node === undefined) throw new Error(`no node ${nodeId}`);
     const { nodeType, bindAddr, grpcPort, attributes, capabilities } = node;
@@ -155,7 +154,7 @@ export class PlacementCluster {
         nodeType,
         bindAddr,
         grpcPort,
-        attributes: change(attributes),
+        attributes: { ...attributes, ...changes },
         capabilities,
         ...engineKindField(node),
       }),

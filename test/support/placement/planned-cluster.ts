@@ -1,6 +1,7 @@
 /**
  * A cluster for planner tests. It is built from records, so large ones need no commands. Moves take
- * effect immediately and are not validated. Tests check them with the deciders.
+ * effect immediately and are not validated. Methods that change the cluster return `FeedItem`s,
+ * which a test passes to the planner's `feed`.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Random } from "../../../src/base/random.js";
@@ -57,13 +58,15 @@ export class PlannedCluster {
   readonly intents: Map<string, NodeIntent> = new Map<string, NodeIntent>();
   readonly disks: Map<string, DiskStats> = new Map<string, DiskStats>();
   readonly cpuLoad: Map<string, NodeCpuLoad> = new Map<string, NodeCpuLoad>();
+  /** Bytes by shard key (`index/shard`). */
   readonly sizes: Map<string, number> = new Map<string, number>();
+  /** Nodes that have not reported their shards yet. */
   readonly silent: Set<string> = new Set<string>();
   /** Nodes that have rejected the first shard of the index i0. */
   readonly refusing: Set<string> = new Set<string>();
   settings: Readonly<Record<string, string>> = {};
   nowMs = 0;
-  #ids = 0;
+  #idsCount = 0;
   #version = 1;
 
   addNode(nodeId: string, traits: NodeTraits = {}): FeedItem[] {
@@ -89,10 +92,10 @@ export class PlannedCluster {
       ...engineKindField(traits),
     };
     this.nodes.set(nodeId, record);
-    return [...this.#versioned(), ...this.nodeItems(nodeId)];
+    return [...this.#nextVersion(), ...this.#nodeItems(nodeId)];
   }
 
-  /** Adds nodes n00, n01, … */
+  /** Adds nodes n000, n001, … */
   addNodes(count: number, traits: (i: number) => NodeTraits = () => ({})): void {
     for (let i = 0; i < count; i += 1) this.addNode(`n${String(i).padStart(3, "0")}`, traits(i));
   }
@@ -121,7 +124,7 @@ export class PlannedCluster {
       shards: Array.from({ length: shards }, (_, number) => newShard(number, replicas)),
     };
     this.indices.set(name, index);
-    return [...this.#versioned(), { kind: "index", index }];
+    return [...this.#nextVersion(), { kind: "index", index }];
   }
 
   setIntent(kind: NodeIntentKind, nodeId: string, replacementId = ""): FeedItem[] {
@@ -138,19 +141,19 @@ export class PlannedCluster {
       bytesAtStart: -1,
     };
     this.intents.set(key, intent);
-    return [...this.#versioned(), { kind: "intent", key, intent }];
+    return [...this.#nextVersion(), { kind: "intent", key, intent }];
   }
 
   clearIntent(kind: NodeIntentKind, nodeId: string): FeedItem[] {
     const key = intentKey(kind, nodeId);
     this.intents.delete(key);
-    return [...this.#versioned(), { kind: "intent", key, intent: undefined }];
+    return [...this.#nextVersion(), { kind: "intent", key, intent: undefined }];
   }
 
   setStatus(nodeId: string, status: NodeRecord["status"]): FeedItem[] {
     const node = assertDefined(this.nodes.get(nodeId), "the node is registered");
     this.nodes.set(nodeId, { ...node, status });
-    return [...this.#versioned(), ...this.nodeItems(nodeId)];
+    return [...this.#nextVersion(), ...this.#nodeItems(nodeId)];
   }
 
   /**
@@ -189,7 +192,7 @@ export class PlannedCluster {
   /** Carries out a move. Returns undefined if the move is obsolete. */
   execute(move: DesiredMove): FeedItem[] | undefined {
     const shard = this.shard(move.indexName, move.shard);
-    const copy = shard.copies.find((one) => one.slot === move.slot);
+    const copy = shard.copies.find((other) => other.slot === move.slot);
     if (copy === undefined) return undefined;
     if (move.kind === "swap") return this.#swap(move, shard);
     if (move.kind === "relocate") {
@@ -197,7 +200,7 @@ export class PlannedCluster {
       return this.#putCopy(move, { ...copy, nodeId: move.toNode });
     }
     if (copy.state !== "UNASSIGNED") return undefined;
-    const primary = shard.copies.find((one) => one.role === "primary");
+    const primary = shard.copies.find((other) => other.role === "primary");
     if (copy.role === "replica" && (primary === undefined || !isActive(primary))) return undefined;
     const { slot, role } = copy;
     const allocationId = this.#freshId();
@@ -209,7 +212,7 @@ export class PlannedCluster {
     const counts = new Int32Array(nodeIds.length);
     const draw = (taken: readonly number[]): number => {
       let best = -1;
-      for (let i = 0; i < drawsCount || best < 0; i += 1) {
+      for (let i = 0; i < candidatesCount || best < 0; i += 1) {
         const node = random.below(nodeIds.length);
         if (taken.includes(node)) continue;
         if (best < 0 || (counts[node] ?? 0) < (counts[best] ?? 0)) best = node;
@@ -225,7 +228,7 @@ export class PlannedCluster {
           const nodeId = assertDefined(nodeIds[taken.at(-1) ?? 0], "a node was drawn");
           return { slot, role, nodeId, allocationId: this.#freshId(), state: "STARTED" };
         });
-        return { ...shard, copies, everStarted: true, inSync: idsOf(copies) };
+        return { ...shard, copies, everStarted: true, inSync: startedIdsOf(copies) };
       });
       this.indices.set(name, { ...index, shards });
     }
@@ -242,14 +245,9 @@ export class PlannedCluster {
         const copies = shard.copies.map((copy): ShardCopy => {
           if (copy.role === "replica") return copy;
           const { slot, role } = copy;
-          const under = {
-            source: "empty",
-            relocatesSlot: -1,
-            sinceMs: 0,
-            failedAttempts: 0,
-          } as const;
-          const allocationId = this.#freshId();
-          return { slot, role, nodeId, allocationId, state: "INITIALIZING", ...under };
+          const recovery = { relocatesSlot: -1, sinceMs: 0, failedAttempts: 0 };
+          const placed = { slot, role, nodeId, allocationId: this.#freshId() };
+          return { ...placed, state: "INITIALIZING", source: "empty", ...recovery };
         });
         return { ...shard, copies };
       });
@@ -261,9 +259,9 @@ export class PlannedCluster {
     const index = assertDefined(this.indices.get(indexName), "the index exists");
     const version = this.#version + 1;
     const changed = { ...shard, version };
-    // The builder owns this list and never shares it.
+    // Changes the list in place, because a copy would be slow for large indices.
     (index.shards as ShardRecord[])[shard.number] = changed;
-    return [...this.#versioned(), { kind: "shard", indexName, shard: changed }];
+    return [...this.#nextVersion(), { kind: "shard", indexName, shard: changed }];
   }
 
   shard(indexName: string, shard: number): ShardRecord {
@@ -313,18 +311,19 @@ export class PlannedCluster {
 
   /** Returns the leader's in-memory data about a node. */
   knownOf(nodeId: string): FeedItem[] {
-    const [disk, cpuLoad] = [this.disks.get(nodeId), this.cpuLoad.get(nodeId)];
+    const disk = this.disks.get(nodeId);
+    const cpuLoad = this.cpuLoad.get(nodeId);
     return [
       { kind: "ready", nodeId, isReady: !this.silent.has(nodeId) },
       { kind: "stats", nodeId, disk, cpuLoad },
     ];
   }
 
-  nodeItems(nodeId: string): FeedItem[] {
+  #nodeItems(nodeId: string): FeedItem[] {
     return [{ kind: "node", nodeId, node: this.nodes.get(nodeId) }, ...this.knownOf(nodeId)];
   }
 
-  /** Started and unassigned copies per node, the latter under the empty id. */
+  /** Counts the copies on each node. Unassigned copies are counted under the key "". */
   copiesPerNode(): Map<string, number> {
     const counts = new Map<string, number>([...this.nodes.keys()].map((nodeId) => [nodeId, 0]));
     for (const index of this.indices.values()) {
@@ -340,47 +339,48 @@ export class PlannedCluster {
 
   #swap(move: DesiredMove, shard: ShardRecord): FeedItem[] | undefined {
     const primary = shard.copies.find((copy) => copy.role === "primary");
-    const heir = shard.copies.find((copy) => copy.slot === move.slot);
-    if (primary?.state !== "STARTED" || heir?.state !== "STARTED") return undefined;
-    if (primary.nodeId !== move.fromNode || heir.nodeId !== move.toNode) return undefined;
+    const successor = shard.copies.find((copy) => copy.slot === move.slot);
+    if (primary?.state !== "STARTED" || successor?.state !== "STARTED") return undefined;
+    if (primary.nodeId !== move.fromNode || successor.nodeId !== move.toNode) return undefined;
     const copies = shard.copies.map((copy): ShardCopy => {
       if (copy === primary) return { ...primary, role: "replica" };
-      return copy === heir ? { ...heir, role: "primary" } : copy;
+      return copy === successor ? { ...successor, role: "primary" } : copy;
     });
     return this.put(move.indexName, { ...shard, copies });
   }
 
   #putCopy(move: DesiredMove, copy: ShardCopy): FeedItem[] {
     const bytes = this.sizes.get(`${move.indexName}/${String(move.shard)}`) ?? 0;
-    const figures = [
-      ...(move.fromNode === "" ? [] : this.#fill(move.fromNode, -bytes)),
-      ...this.#fill(move.toNode, bytes),
+    const diskItems = [
+      ...(move.fromNode === "" ? [] : this.#addDiskUsage(move.fromNode, -bytes)),
+      ...this.#addDiskUsage(move.toNode, bytes),
     ];
     const shard = this.shard(move.indexName, move.shard);
-    const copies = shard.copies.map((one) => (one.slot === copy.slot ? copy : one));
-    const changed = { ...shard, copies, everStarted: true, inSync: idsOf(copies) };
-    return [...this.put(move.indexName, changed), ...figures];
+    const copies = shard.copies.map((other) => (other.slot === copy.slot ? copy : other));
+    const changed = { ...shard, copies, everStarted: true, inSync: startedIdsOf(copies) };
+    return [...this.put(move.indexName, changed), ...diskItems];
   }
 
-  #fill(nodeId: string, bytes: number): FeedItem[] {
+  #addDiskUsage(nodeId: string, bytes: number): FeedItem[] {
     const disk = this.disks.get(nodeId);
     if (disk === undefined || bytes === 0) return [];
     this.disks.set(nodeId, { ...disk, usedBytes: disk.usedBytes + bytes });
     return this.knownOf(nodeId);
   }
 
-  #versioned(): FeedItem[] {
+  #nextVersion(): FeedItem[] {
     this.#version += 1;
     return [{ kind: "version", version: this.#version, nowMs: this.nowMs }];
   }
 
   #freshId(): string {
-    this.#ids += 1;
-    return `a${String(this.#ids)}`;
+    this.#idsCount += 1;
+    return `a${String(this.#idsCount)}`;
   }
 }
 
-const drawsCount = 8;
+/** Number of random nodes among which `placeAll` chooses. */
+const candidatesCount = 8;
 
 function bytesItem(key: string, bytes: number): FeedItem {
   const slash = key.lastIndexOf("/");
@@ -388,7 +388,7 @@ function bytesItem(key: string, bytes: number): FeedItem {
   return { kind: "bytes", indexName, shard: Number(key.slice(slash + 1)), bytes };
 }
 
-function idsOf(copies: readonly ShardCopy[]): string[] {
+function startedIdsOf(copies: readonly ShardCopy[]): string[] {
   return copies.filter((copy) => copy.state === "STARTED").map((copy) => copy.allocationId);
 }
 
@@ -413,8 +413,8 @@ function unassigned(
   role: ShardCopy["role"],
   reason: UnassignedCopy["reason"],
 ): UnassignedCopy {
-  const lost = { nodeId: "", allocationId: "", sinceMs: 0, failedAttempts: 0, detail: "" };
-  return { slot, role, reason, state: "UNASSIGNED", ...lost };
+  const defaults = { nodeId: "", allocationId: "", sinceMs: 0, failedAttempts: 0, detail: "" };
+  return { slot, role, reason, state: "UNASSIGNED", ...defaults };
 }
 
 function withoutNode(shard: ShardRecord, nodeId: string): ShardRecord {
@@ -424,11 +424,11 @@ function withoutNode(shard: ShardRecord, nodeId: string): ShardRecord {
     const { slot, role, allocationId } = copy;
     return { ...unassigned(slot, role, "node_left"), nodeId, allocationId };
   });
-  const heir = copies.find((copy) => copy.state === "STARTED" && copy.role === "replica");
-  if (primary?.nodeId !== nodeId || heir === undefined) return { ...shard, copies };
+  const successor = copies.find((copy) => copy.state === "STARTED" && copy.role === "replica");
+  if (primary?.nodeId !== nodeId || successor === undefined) return { ...shard, copies };
   const promoted = copies.map((copy): ShardCopy => {
-    if (copy === heir) return { ...copy, role: "primary" };
+    if (copy === successor) return { ...copy, role: "primary" };
     return copy.role === "primary" ? { ...copy, role: "replica" } : copy;
   });
-  return { ...shard, copies: promoted, inSync: idsOf(promoted) };
+  return { ...shard, copies: promoted, inSync: startedIdsOf(promoted) };
 }

@@ -1,6 +1,4 @@
-/**
- * Evaluates placement rules on a cluster built from commands, and formats each result as a line.
- */
+/** Helpers for tests of placement rules: they build a rule's input and format its decision. */
 import { expect } from "vitest";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import type {
@@ -12,7 +10,7 @@ import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/lea
 import { Loads } from "../../../src/placement/view/loads.js";
 import type { NodeRegister } from "../../../src/state/commands/nodes.js";
 import type { NodeIntentKind } from "../../../src/state/model/model.js";
-import { nodeRegister } from "../state/commands.js";
+import { intentSet, nodeRegister } from "../state/commands.js";
 import type { StateFixture } from "../state/state-fixture.js";
 
 /** The copy to evaluate, and the leader's data outside the state. */
@@ -21,17 +19,17 @@ export interface Asked {
   readonly shard?: number;
   readonly slot?: number;
   readonly leaderStats?: Partial<LeaderStats>;
-  /** Decisions of the present plan. */
+  /** Adds the load of copies that the current plan has already placed. */
   readonly planned?: (loads: Loads) => void;
 }
 
 /** Defaults to the primary of shard 0 of the index `logs`, on a view at time 0. */
-export function askCopy(cluster: StateFixture, asked: Asked = {}): CopyQuestion {
-  const { name = "logs", slot = 0, shard = 0 } = asked;
+export function askCopy(cluster: StateFixture, options: Asked = {}): CopyQuestion {
+  const { name = "logs", slot = 0, shard = 0 } = options;
   const view = new ClusterView(cluster.state, 0);
-  const leaderStats = { ...noLeaderStats, ...asked.leaderStats };
+  const leaderStats = { ...noLeaderStats, ...options.leaderStats };
   const loads = new Loads(view, leaderStats);
-  asked.planned?.(loads);
+  options.planned?.(loads);
   return {
     view,
     loads,
@@ -43,11 +41,11 @@ export function askCopy(cluster: StateFixture, asked: Asked = {}): CopyQuestion 
   };
 }
 
-/** Like {@link askCopy}, but for one node. */
-export function askNode(cluster: StateFixture, nodeId: string, asked: Asked = {}): NodeQuestion {
+/** Like {@link copyQuestion}, but for one node. */
+export function askNode(cluster: StateFixture, nodeId: string, options: Asked = {}): NodeQuestion {
   const node = cluster.state.nodes.get(nodeId);
   if (node === undefined) throw new Error(`no node ${nodeId}`);
-  return { ...askCopy(cluster, asked), node };
+  return { ...askCopy(cluster, options), node };
 }
 
 /** Formats all visible fields of a decision: `verdict code: text (setting) @atMs`. */
@@ -58,8 +56,9 @@ export function said({ verdict, code, text, setting, atMs }: Decision): string {
   }
   // The text must name the responsible setting with its value.
   if (setting !== undefined) expect(text).toContain(`${setting}=`);
-  const governed = setting === undefined ? "" : ` (${setting})`;
-  return `${verdict} ${code}: ${text}${governed}${atMs === undefined ? "" : ` @${String(atMs)}`}`;
+  const settingText = setting === undefined ? "" : ` (${setting})`;
+  const timeText = atMs === undefined ? "" : ` @${String(atMs)}`;
+  return `${verdict} ${code}: ${text}${settingText}${timeText}`;
 }
 
 export interface NodeTraits {
@@ -70,7 +69,7 @@ export interface NodeTraits {
   readonly maxShards?: number;
 }
 
-/** Registers a data node with all capabilities, by default on a separate host. */
+/** Builds the registration of a data node with all capabilities, by default on a separate host. */
 export function register(nodeId: string, traits: NodeTraits = {}): NodeRegister {
   const { tier = "hot", labels = {}, version = "1.0.0", host = nodeId, maxShards = 0 } = traits;
   return nodeRegister(nodeId, {
@@ -92,9 +91,8 @@ export function intend(
   cluster: StateFixture,
   nodeId: string,
   intent: NodeIntentKind,
-  more: { readonly replacementId?: string; readonly reason?: string } = {},
+  overrides: { readonly replacementId?: string; readonly reason?: string } = {},
 ): void {
-  const { replacementId = "", reason = "kernel" } = more;
-  const asked = { nodeId, intent, replacementId, owner: "ops", reason, expiresAtMs: 0 };
-  cluster.ok({ kind: "node.intent", ...asked });
+  const { replacementId = "", reason = "kernel" } = overrides;
+  cluster.ok(intentSet(nodeId, { intent, replacementId, owner: "ops", reason }));
 }

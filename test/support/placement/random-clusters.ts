@@ -3,14 +3,12 @@
  * number of moves are exact. Others mix all placement rules.
  */
 import type { Random } from "../../../src/base/random.js";
-import { assertDefined } from "../../../src/base/assert.js";
 import type { ShardCopy, ShardRecord } from "../../../src/state/model/model.js";
-import type { DesiredMove } from "../../../src/placement/balancer/planner-port.js";
+import type { DesiredMove, PlanResult } from "../../../src/placement/balancer/planner-port.js";
 import type { Planner } from "../../../src/placement/balancer/planner.js";
-import type { PlanResult } from "../../../src/placement/balancer/planner-port.js";
+import { pick } from "../../sim/seeded.js";
 import { PlannedCluster, type IndexTraits, type NodeTraits } from "./planned-cluster.js";
 
-/** Plans to the end. */
 export function planned(planner: Planner, nowMs = 0): PlanResult {
   planner.begin({ nowMs });
   while (planner.step(1_000) === "more");
@@ -38,7 +36,7 @@ export function settle(cluster: PlannedCluster, planner: Planner): DesiredMove[]
     relocations.push(...moves.filter(({ kind }) => kind === "relocate"));
     carryOut(cluster, planner, moves);
   }
-  throw new Error(`no rest after ${String(roundsMax)} rounds`);
+  throw new Error(`the planner still has moves after ${String(roundsMax)} rounds`);
 }
 
 /** Equal nodes and equal shards, with only the default rules. */
@@ -54,13 +52,13 @@ export function uniformCluster(random: Random): PlannedCluster {
   return cluster;
 }
 
-type Kinds = readonly (string | undefined)[];
+type EngineKinds = readonly (string | undefined)[];
 
 /**
- * Nodes and indices with all rules, partly placed, some copies where they may not be. Nodes and
- * indices get the engine `kinds` in turn.
+ * A cluster that uses all placement rules. Some copies are unassigned, and some violate the rules.
+ * Nodes and indices get the engine `kinds` in rotation.
  */
-export function mixedCluster(random: Random, kinds: Kinds = [undefined]): PlannedCluster {
+export function mixedCluster(random: Random, kinds: EngineKinds = [undefined]): PlannedCluster {
   const cluster = new PlannedCluster();
   const withZones = random.below(3) > 0;
   const withTiers = random.below(3) === 0;
@@ -81,16 +79,16 @@ export function mixedCluster(random: Random, kinds: Kinds = [undefined]): Planne
       cluster.setSize(name, shard, random.below(20) * 1_000);
     }
   }
-  scatter(cluster, random, kinds.length > 1);
+  placeRandomly(cluster, random, { mustBind: kinds.length > 1 });
   const nodeIds = [...cluster.nodes.keys()];
-  if (withDisks) spreadDisks(cluster, random);
+  if (withDisks) addRandomDisks(cluster, random);
   for (const nodeId of nodeIds) {
     if (random.below(8) === 0) {
       const cpuLoad = { searchPerSec: 0, indexingPerSec: 0 };
       cluster.cpuLoad.set(nodeId, { cpuPercent: random.below(100), ...cpuLoad });
     }
     if (random.below(12) === 0) cluster.silent.add(nodeId);
-    const kind = (["drain", "exclude", "restart", "replace"] as const)[random.below(4)] ?? "drain";
+    const kind = pick(random, ["drain", "exclude", "restart", "replace"] as const);
     if (random.below(8) === 0) cluster.setIntent(kind, nodeId, pick(random, nodeIds));
   }
   if (random.below(3) === 0) cluster.lose(pick(random, nodeIds));
@@ -119,37 +117,44 @@ function nodeTraits(random: Random, i: number, { withTiers }: { withTiers: boole
 }
 
 function clusterSettings(random: Random, withZones: boolean): Readonly<Record<string, string>> {
-  const chance = (one: number): boolean => random.below(one) === 0;
+  const oneIn = (count: number): boolean => random.below(count) === 0;
   const routing = "cluster.routing";
   return {
     ...(withZones && { [`${routing}.allocation.awareness.attributes`]: "zone" }),
     ...(withZones &&
-      chance(3) && { [`${routing}.allocation.awareness.force.zone.values`]: "z0,z1,z2,z3" }),
-    ...(chance(6) && { [`${routing}.allocation.same_shard.host`]: "true" }),
-    ...(chance(6) && { [`${routing}.allocation.total_shards_per_node`]: "12" }),
-    ...(chance(6) && { [`${routing}.allocation.exclude.rack`]: "r0" }),
-    ...(chance(8) && { [`${routing}.allocation.allow_rebalance`]: "indices_primaries_active" }),
-    ...(chance(8) && { [`${routing}.allocation.enable`]: "new_primaries" }),
-    ...(chance(8) && { [`${routing}.rebalance.enable`]: "replicas" }),
+      oneIn(3) && { [`${routing}.allocation.awareness.force.zone.values`]: "z0,z1,z2,z3" }),
+    ...(oneIn(6) && { [`${routing}.allocation.same_shard.host`]: "true" }),
+    ...(oneIn(6) && { [`${routing}.allocation.total_shards_per_node`]: "12" }),
+    ...(oneIn(6) && { [`${routing}.allocation.exclude.rack`]: "r0" }),
+    ...(oneIn(8) && { [`${routing}.allocation.allow_rebalance`]: "indices_primaries_active" }),
+    ...(oneIn(8) && { [`${routing}.allocation.enable`]: "new_primaries" }),
+    ...(oneIn(8) && { [`${routing}.rebalance.enable`]: "replicas" }),
   };
 }
 
 function indexTraits(random: Random, { withTiers }: { withTiers: boolean }): IndexTraits {
-  const chance = (one: number): boolean => random.below(one) === 0;
+  const oneIn = (count: number): boolean => random.below(count) === 0;
   const routing = "index.routing";
   const custom = {
-    ...(chance(6) && { [`${routing}.allocation.include.rack`]: "r1,r2,r3" }),
-    ...(chance(8) && { [`${routing}.allocation.require._tier`]: "hot" }),
-    ...(chance(6) && { [`${routing}.allocation.total_shards_per_node`]: "2" }),
-    ...(chance(8) && { [`${routing}.rebalance.enable`]: "none" }),
-    ...(chance(10) && { [`${routing}.allocation.enable`]: "none" }),
+    ...(oneIn(6) && { [`${routing}.allocation.include.rack`]: "r1,r2,r3" }),
+    ...(oneIn(8) && { [`${routing}.allocation.require._tier`]: "hot" }),
+    ...(oneIn(6) && { [`${routing}.allocation.total_shards_per_node`]: "2" }),
+    ...(oneIn(8) && { [`${routing}.rebalance.enable`]: "none" }),
+    ...(oneIn(10) && { [`${routing}.allocation.enable`]: "none" }),
   };
-  const tier = withTiers ? (["hot", "cold", "cold,hot", ""][random.below(4)] ?? "") : "";
+  const tier = withTiers ? pick(random, ["hot", "cold", "cold,hot", ""]) : "";
   return { replicas: random.below(4), tier, custom, delayedTimeoutMs: 60_000 };
 }
 
-/** Assigns most copies to nodes regardless of the rules, but never two of a shard to one node. */
-function scatter(cluster: PlannedCluster, random: Random, mustBind: boolean): void {
+/**
+ * Assigns most copies to nodes regardless of the rules, but never two of a shard to one node. With
+ * `mustBind`, each index gets a placed shard, which fixes its engine kind.
+ */
+function placeRandomly(
+  cluster: PlannedCluster,
+  random: Random,
+  { mustBind }: { mustBind: boolean },
+): void {
   const healthy = [...cluster.nodes.values()].filter(({ status }) => status === "healthy");
   const isEmpty = random.below(4) === 0;
   for (const index of cluster.indices.values()) {
@@ -161,16 +166,20 @@ function scatter(cluster: PlannedCluster, random: Random, mustBind: boolean): vo
       continue;
     }
     for (const shard of index.shards) {
-      // The first shard binds the index to its kind.
       const binds = mustBind && shard.number === 0;
       if (!binds && (isEmpty || random.below(10) === 0)) continue;
-      const placed = scattered(shard, nodeIds, random);
-      cluster.put(index.name, random.below(8) === 0 ? underWay(placed, nodeIds, random) : placed);
+      const placed = withRandomNodes(shard, nodeIds, random);
+      const isRecovering = random.below(8) === 0;
+      cluster.put(index.name, isRecovering ? withRecovery(placed, nodeIds, random) : placed);
     }
   }
 }
 
-function scattered(shard: ShardRecord, nodeIds: readonly string[], random: Random): ShardRecord {
+function withRandomNodes(
+  shard: ShardRecord,
+  nodeIds: readonly string[],
+  random: Random,
+): ShardRecord {
   const taken = new Set<string>();
   const copies = shard.copies.map((copy): ShardCopy => {
     const nodeId = pick(random, nodeIds);
@@ -186,38 +195,39 @@ function scattered(shard: ShardRecord, nodeIds: readonly string[], random: Rando
   return { ...shard, copies, everStarted: inSync.length > 0, inSync };
 }
 
-/** Makes one copy of the shard relocate, or initialize on its first node. */
-function underWay(shard: ShardRecord, nodeIds: readonly string[], random: Random): ShardRecord {
-  const at = random.below(shard.copies.length);
-  const copy = shard.copies[at];
+/** Makes one started copy relocate, or makes a replica initialize again on its node. */
+function withRecovery(shard: ShardRecord, nodeIds: readonly string[], random: Random): ShardRecord {
+  const position = random.below(shard.copies.length);
+  const copy = shard.copies[position];
   if (copy?.state !== "STARTED") return shard;
   const { nodeId, role } = copy;
-  const since = { sinceMs: 0, failedAttempts: 0, source: "peer" } as const;
-  const free = nodeIds.filter((one) => shard.copies.every((other) => other.nodeId !== one));
+  const recovery = { sinceMs: 0, failedAttempts: 0, source: "peer" } as const;
+  const freeNodeIds = nodeIds.filter((id) => shard.copies.every((other) => other.nodeId !== id));
   if (role === "replica" && random.below(2) === 0) {
     const { slot, allocationId } = copy;
     const base = { slot, role, allocationId, nodeId, relocatesSlot: -1 };
-    const begun: ShardCopy = { ...base, ...since, state: "INITIALIZING" };
+    const initializing: ShardCopy = { ...base, ...recovery, state: "INITIALIZING" };
     const inSync = shard.inSync.filter((id) => id !== allocationId);
-    return { ...shard, copies: shard.copies.with(at, begun), inSync };
+    return { ...shard, copies: shard.copies.with(position, initializing), inSync };
   }
-  if (free.length === 0) return shard;
+  if (freeNodeIds.length === 0) return shard;
   const slot = shard.copies.length;
-  const left: ShardCopy = { ...copy, state: "RELOCATING", targetSlot: slot };
+  const relocating: ShardCopy = { ...copy, state: "RELOCATING", targetSlot: slot };
   const allocationId = `t${String(shard.number)}-${String(slot)}`;
-  const base = { slot, role: "replica", allocationId, nodeId: pick(random, free) } as const;
-  const target: ShardCopy = { ...base, ...since, relocatesSlot: copy.slot, state: "INITIALIZING" };
-  return { ...shard, copies: [...shard.copies.with(at, left), target] };
+  const base = { slot, role: "replica", allocationId, nodeId: pick(random, freeNodeIds) } as const;
+  const target: ShardCopy = {
+    ...base,
+    ...recovery,
+    relocatesSlot: copy.slot,
+    state: "INITIALIZING",
+  };
+  return { ...shard, copies: [...shard.copies.with(position, relocating), target] };
 }
 
-function spreadDisks(cluster: PlannedCluster, random: Random): void {
+function addRandomDisks(cluster: PlannedCluster, random: Random): void {
   for (const nodeId of cluster.nodes.keys()) {
     if (random.below(4) === 0) continue;
     const totalBytes = 200_000;
     cluster.disks.set(nodeId, { totalBytes, usedBytes: random.below(totalBytes) });
   }
-}
-
-function pick<T>(random: Random, from: readonly T[]): T {
-  return assertDefined(from[random.below(Math.max(1, from.length))], "there is something to pick");
 }

@@ -1,10 +1,17 @@
 /**
- * Seeded random situations in which copies cannot be placed, or appear so: different kinds of
- * nodes, conflicting settings, operator requests, lost nodes and files, and full disks.
+ * Seeded random clusters for tests of allocation explanations and advice. Their copies often cannot
+ * be placed, because of conflicting settings, node intents, lost nodes and files, or full disks.
  */
 import { createRandom, type Random } from "../../../src/base/random.js";
-import type { NodeIntentKind, NodeRecord } from "../../../src/state/model/model.js";
-import { indexCreate, nodeOffline, nodeRegister } from "../state/commands.js";
+import type { NodeIntentKind } from "../../../src/state/model/model.js";
+import { pick } from "../../sim/seeded.js";
+import {
+  failedItem,
+  indexCreate,
+  intentSet,
+  nodeOffline,
+  nodeRegister,
+} from "../state/commands.js";
 import { PlacementCluster } from "./placement-cluster.js";
 
 /** Name of the affected index. */
@@ -17,27 +24,23 @@ const indexPrefix = "index.routing.allocation";
 /** Returns a cluster after the faults of one seed and time to recover. */
 export function stuckWorld(seed: number): PlacementCluster {
   const random = createRandom(seed);
-  const world = new PlacementCluster();
-  addNodes(world, random);
-  addFill(world, random);
-  const trouble = random.below(3);
-  if (trouble === 0) troubles(world, random);
-  addIndex(world, random);
-  if (trouble !== 0) world.settle();
-  if (trouble !== 0) troubles(world, random);
-  accidents(world, random);
-  if (random.below(4) > 0) world.settle();
-  if (random.below(2) === 0) troubles(world, random);
-  return world;
+  const cluster = new PlacementCluster();
+  addNodes(cluster, random);
+  addOtherIndex(cluster, random);
+  const restrictsFirst = random.below(3) === 0;
+  if (restrictsFirst) addRestrictions(cluster, random);
+  addIndex(cluster, random);
+  if (!restrictsFirst) {
+    cluster.settle();
+    addRestrictions(cluster, random);
+  }
+  injectFaults(cluster, random);
+  if (random.below(4) > 0) cluster.settle();
+  if (random.below(2) === 0) addRestrictions(cluster, random);
+  return cluster;
 }
 
-function pick<T>(random: Random, of: readonly T[]): T {
-  const found = of[random.below(of.length)];
-  if (found === undefined) throw new Error("nothing to pick from");
-  return found;
-}
-
-function addNodes(world: PlacementCluster, random: Random): void {
+function addNodes(cluster: PlacementCluster, random: Random): void {
   const count = 1 + random.below(6);
   for (let n = 1; n <= count; n += 1) {
     const base = nodeRegister(`n${String(n)}`, {
@@ -45,7 +48,7 @@ function addNodes(world: PlacementCluster, random: Random): void {
       capabilities: random.below(8) === 0 ? [] : ["peer_recovery", "fencing"],
     });
     const zone = pick(random, ["a", "b", "b", ""]);
-    world.ok({
+    cluster.ok({
       ...base,
       attributes: {
         ...base.attributes,
@@ -57,25 +60,25 @@ function addNodes(world: PlacementCluster, random: Random): void {
     });
     if (random.below(3) === 0) {
       const usedBytes = pick(random, [10, 60, 84, 91, 97]) * gibibyte;
-      world.disks.set(`n${String(n)}`, { totalBytes: 100 * gibibyte, usedBytes });
+      cluster.disks.set(`n${String(n)}`, { totalBytes: 100 * gibibyte, usedBytes });
     }
   }
   for (let shard = 0; shard < 3; shard += 1) {
-    if (random.below(2) === 0) world.sizes.set(`${stuckIndex}/${String(shard)}`, 3 * gibibyte);
+    if (random.below(2) === 0) cluster.sizes.set(`${stuckIndex}/${String(shard)}`, 3 * gibibyte);
   }
 }
 
-/** Adds other copies that use capacity. */
-function addFill(world: PlacementCluster, random: Random): void {
+/** Adds another index, whose copies use capacity. */
+function addOtherIndex(cluster: PlacementCluster, random: Random): void {
   const tiering = { defaultTier: "", tierRules: {} };
   const numberOfShards = 1 + random.below(4);
-  world.ok(indexCreate("fill", { numberOfShards, tiering }));
-  world.settle();
+  cluster.ok(indexCreate("fill", { numberOfShards, tiering }));
+  cluster.settle();
 }
 
-function addIndex(world: PlacementCluster, random: Random): void {
+function addIndex(cluster: PlacementCluster, random: Random): void {
   const defaultTier = pick(random, ["", "", "hot", "warm", "warm,hot", "cold"]);
-  world.ok(
+  cluster.ok(
     indexCreate(stuckIndex, {
       numberOfShards: 1 + random.below(3),
       numberOfReplicas: random.below(4),
@@ -85,14 +88,14 @@ function addIndex(world: PlacementCluster, random: Random): void {
   );
 }
 
-function troubles(world: PlacementCluster, random: Random): void {
+function addRestrictions(cluster: PlacementCluster, random: Random): void {
   const count = random.below(4);
-  for (let i = 0; i < count; i += 1) trouble(world, random);
+  for (let i = 0; i < count; i += 1) addRestriction(cluster, random);
 }
 
-function trouble(world: PlacementCluster, random: Random): void {
+function addRestriction(cluster: PlacementCluster, random: Random): void {
   const set = (key: string, value: string): void => {
-    world.ok({ kind: "cluster.settings", changes: { [key]: value } });
+    cluster.ok({ kind: "cluster.settings", changes: { [key]: value } });
   };
   switch (random.below(9)) {
     case 0:
@@ -113,19 +116,19 @@ function trouble(world: PlacementCluster, random: Random): void {
       };
       const value = pick(random, values[attribute] ?? ["none"]);
       if (random.below(2) === 0) set(`${clusterPrefix}.${action}.${attribute}`, value);
-      else setOfIndex(world, `${indexPrefix}.${action}.${attribute}`, value);
+      else setIndexSetting(cluster, `${indexPrefix}.${action}.${attribute}`, value);
       return;
     }
     case 3:
       set(`${clusterPrefix}.total_shards_per_node`, String(1 + random.below(3)));
       return;
     case 4:
-      setOfIndex(world, `${indexPrefix}.total_shards_per_node`, "1");
+      setIndexSetting(cluster, `${indexPrefix}.total_shards_per_node`, "1");
       return;
     case 5: {
       const value = pick(random, ["none", "primaries", "new_primaries"]);
       if (random.below(2) === 0) set(`${clusterPrefix}.enable`, value);
-      else setOfIndex(world, `${indexPrefix}.enable`, value);
+      else setIndexSetting(cluster, `${indexPrefix}.enable`, value);
       return;
     }
     case 6:
@@ -135,91 +138,82 @@ function trouble(world: PlacementCluster, random: Random): void {
       set(`${clusterPrefix}.node_concurrent_recoveries`, "0");
       return;
     default:
-      addIntent(world, random);
+      addIntent(cluster, random);
   }
 }
 
-function setOfIndex(world: PlacementCluster, key: string, value: string): void {
-  if (!world.cluster.state.indices.has(stuckIndex)) return;
-  world.ok({ kind: "index.settings", name: stuckIndex, patch: { custom: { [key]: value } } });
+function setIndexSetting(cluster: PlacementCluster, key: string, value: string): void {
+  if (!cluster.cluster.state.indices.has(stuckIndex)) return;
+  cluster.ok({ kind: "index.settings", name: stuckIndex, patch: { custom: { [key]: value } } });
 }
 
-function addIntent(world: PlacementCluster, random: Random): void {
+function addIntent(cluster: PlacementCluster, random: Random): void {
   const intent = pick<NodeIntentKind>(random, ["drain", "exclude", "restart", "replace"]);
   const nodeId = `n${String(1 + random.below(6))}`;
   const other = nodeId === "n1" ? "n2" : "n1";
-  world.apply({
-    kind: "node.intent",
-    nodeId,
-    intent,
-    replacementId: intent === "replace" ? other : "",
-    owner: "ops",
-    reason: "",
-    expiresAtMs: 0,
-  });
+  const replacementId = intent === "replace" ? other : "";
+  cluster.apply(intentSet(nodeId, { intent, replacementId, owner: "ops", reason: "" }));
 }
 
-function nodesOf(world: PlacementCluster): readonly NodeRecord[] {
-  return world.cluster.state.nodes.sortedValues();
-}
-
-function accidents(world: PlacementCluster, random: Random): void {
+function injectFaults(cluster: PlacementCluster, random: Random): void {
   const count = random.below(4);
-  for (let i = 0; i < count; i += 1) accident(world, random);
+  for (let i = 0; i < count; i += 1) injectFault(cluster, random);
 }
 
-function accident(world: PlacementCluster, random: Random): void {
-  const nodes = nodesOf(world);
+function injectFault(cluster: PlacementCluster, random: Random): void {
+  const nodes = cluster.cluster.state.nodes.sortedValues();
   if (nodes.length === 0) return;
   const { nodeId, incarnation } = pick(random, nodes);
   switch (random.below(8)) {
     case 0:
-      world.ok(nodeOffline(nodeId, { incarnation }));
+      cluster.ok(nodeOffline(nodeId, { incarnation }));
       return;
     case 6:
-      world.ok(nodeOffline(nodeId, { incarnation }));
-      world.follow({ kind: "return_node", nodeId }, { indexName: stuckIndex, shard: 0 });
+      cluster.ok(nodeOffline(nodeId, { incarnation }));
+      cluster.follow({ kind: "return_node", nodeId }, { indexName: stuckIndex, shard: 0 });
       return;
     case 1:
-      world.ok(nodeOffline(nodeId, { incarnation, status: "unhealthy" }));
+      cluster.ok(nodeOffline(nodeId, { incarnation, status: "unhealthy" }));
       return;
     case 2:
-      world.ok({ kind: "node.unregister", nodeId });
+      cluster.ok({ kind: "node.unregister", nodeId });
       return;
     case 3:
-      loseFiles(world, random);
+      loseFiles(cluster, random);
       return;
     case 4:
-      failOften(world);
+      exhaustRetries(cluster);
       return;
     case 5:
-      world.refusing.add(nodeId);
+      cluster.refusing.add(nodeId);
       return;
     default:
-      world.silent.add(nodeId);
+      cluster.silent.add(nodeId);
   }
 }
 
 /** Makes a node report its copy as missing. */
-function loseFiles(world: PlacementCluster, random: Random): void {
-  const { copies } = world.cluster.shard(stuckIndex);
+function loseFiles(cluster: PlacementCluster, random: Random): void {
+  const { copies } = cluster.cluster.shard(stuckIndex);
   const copy = pick(random, copies);
   if (copy.allocationId === "" || copy.state === "INITIALIZING") return;
-  const item = { ...world.cluster.ref(stuckIndex), allocationId: copy.allocationId };
-  const lost = { ...item, reason: "copy_missing", detail: "no such directory" } as const;
-  world.apply({ kind: "shard.failed", epoch: 1, items: [lost] });
+  const cause = { reason: "copy_missing", detail: "no such directory" } as const;
+  const lost = failedItem(cluster.cluster.ref(stuckIndex), copy.allocationId, cause);
+  cluster.apply({ kind: "shard.failed", epoch: 1, items: [lost] });
 }
 
 /** Fails an initializing copy until the allocator reaches its retry limit. */
-function failOften(world: PlacementCluster): void {
+function exhaustRetries(cluster: PlacementCluster): void {
   for (let tries = 0; tries < 6; tries += 1) {
-    world.placeOnce();
-    const copy = world.cluster
+    cluster.placeOnce();
+    const copy = cluster.cluster
       .shard(stuckIndex)
-      .copies.find((one) => one.state === "INITIALIZING" && one.relocatesSlot < 0);
+      .copies.find(
+        (candidate) => candidate.state === "INITIALIZING" && candidate.relocatesSlot < 0,
+      );
     if (copy === undefined) return;
-    const item = { ...world.cluster.ref(stuckIndex), allocationId: copy.allocationId };
-    const failed = { ...item, reason: "allocation_failed", detail: "broken" } as const;
-    world.ok({ kind: "shard.failed", epoch: 1, items: [failed] });
+    const ref = cluster.cluster.ref(stuckIndex);
+    const failed = failedItem(ref, copy.allocationId, { detail: "broken" });
+    cluster.ok({ kind: "shard.failed", epoch: 1, items: [failed] });
   }
 }

@@ -1,4 +1,4 @@
-/** Synchronous versions of the placement queries that a leader runs in steps. */
+/** Runs the placement queries to their end in one call. A leader runs them in small steps. */
 import { type Advice, adviseInSteps } from "../../../src/placement/explain/advice.js";
 import {
   type ShardExplanation,
@@ -17,40 +17,31 @@ import {
 import type { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import type { LeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { sortedBy } from "../../../src/base/sorted.js";
+import { runToEnd } from "../../../src/base/steps.js";
 
-/** See {@link explainShardInSteps}. Includes all nodes, sorted by ID. */
+/** The explanation includes all nodes, sorted by ID. */
 export function explainShard(
   view: ClusterView,
   leaderStats: LeaderStats,
   query: ShardQuery,
   plan: UpcomingMoves = { upcoming: () => undefined },
 ): ShardExplanation | undefined {
-  const telling = { plan, nodesMax: Infinity };
-  const explanation = lastOf(explainShardInSteps(view, leaderStats, query, telling));
+  const options = { plan, nodesMax: Infinity };
+  const explanation = runToEnd(explainShardInSteps(view, leaderStats, query, options));
   const copies = explanation?.copies.map((copy) => {
     return { ...copy, nodes: sortedBy(copy.nodes, ({ nodeId }) => nodeId) };
   });
   return explanation && { ...explanation, copies: copies ?? [] };
 }
 
-/** See {@link adviseInSteps}. */
-export function adviseShard(...asked: Parameters<typeof adviseInSteps>): Advice | undefined {
-  return lastOf(adviseInSteps(...asked));
+export function adviseShard(...args: Parameters<typeof adviseInSteps>): Advice | undefined {
+  return runToEnd(adviseInSteps(...args));
 }
 
-/** See {@link checkDrainInSteps}. */
-export function drainProgress(...asked: Parameters<typeof checkDrainInSteps>): DrainProgress {
-  return lastOf(checkDrainInSteps(...asked));
+export function drainProgress(...args: Parameters<typeof checkDrainInSteps>): DrainProgress {
+  return runToEnd(checkDrainInSteps(...args));
 }
 
-/** See {@link checkRestartInSteps}. */
-export function safeToRestart(...asked: Parameters<typeof checkRestartInSteps>): RestartAdvice {
-  return lastOf(checkRestartInSteps(...asked));
-}
-
-function lastOf<T>(steps: Generator<unknown, T>): T {
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
+export function safeToRestart(...args: Parameters<typeof checkRestartInSteps>): RestartAdvice {
+  return runToEnd(checkRestartInSteps(...args));
 }

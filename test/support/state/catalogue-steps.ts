@@ -1,6 +1,6 @@
 /**
- * Generates commands for tokens, templates, aliases and mappings in random histories. Three numbers
- * select a command, which is often valid and often conflicts with the state.
+ * Generates commands for tokens, templates, aliases and mappings, for random-commands.slow.test.ts.
+ * The commands use few names, so many are valid and many conflict with the state.
  */
 import type { AliasAction } from "../../../src/state/commands/aliases.js";
 import type { Command } from "../../../src/state/commands.js";
@@ -8,6 +8,7 @@ import { indexAliases, tokenSet } from "./commands.js";
 
 export const catalogueSteps = ["alias", "mapping", "token", "template"] as const;
 
+/** `a`, `b` and `c` are random numbers from 0 to 7. They select variant, target and details. */
 export interface CatalogueStep {
   readonly kind: (typeof catalogueSteps)[number];
   readonly a: number;
@@ -15,10 +16,9 @@ export interface CatalogueStep {
   readonly c: number;
 }
 
-const types = ["text", "keyword", "object"] as const;
+const fieldTypes = ["text", "keyword", "object"] as const;
 const roles = ["reader", "admin"] as const;
 
-/** The command of a step. */
 export function catalogueCommand(
   { kind, a, b, c }: CatalogueStep,
   indexNames: readonly string[],
@@ -31,14 +31,15 @@ export function catalogueCommand(
       return indexAliases(first, aliasAction({ a: a + 3, b, c: c + 1 }, indexNames[c % 2] ?? ""));
     }
     case "mapping": {
-      const type = types[a % types.length] ?? "text";
+      const type = fieldTypes[a % fieldTypes.length] ?? "text";
       const mapping = JSON.stringify({ properties: { [`f${String(c)}`]: { type } } });
       return { kind: "index.mappings", name: indexName, mapping };
     }
     case "token": {
       const name = `t${String(b % 3)}`;
       if (a === 0) return { kind: "token.delete", name };
-      const [expiresAtMs, formerUntilMs] = [c < 4 ? 0 : nowMs + 20 * c, nowMs + 30 * (c % 4)];
+      const expiresAtMs = c < 4 ? 0 : nowMs + 20 * c;
+      const formerUntilMs = nowMs + 30 * (c % 4);
       const role = roles[c % 2] ?? "reader";
       return tokenSet(name, a.toString(16), { role, expiresAtMs, formerUntilMs });
     }
@@ -47,8 +48,8 @@ export function catalogueCommand(
       const template = isComponent ? "component" : "index";
       const name = "t";
       if (a < 3) return { kind: "template.delete", template, names: [name] };
-      const said = { composed_of: [a === 5 ? "none" : "t"], index_patterns: ["x"] };
-      const body = JSON.stringify(isComponent ? { template: {}, version: a } : said);
+      const indexTemplate = { composed_of: [a === 5 ? "none" : "t"], index_patterns: ["x"] };
+      const body = JSON.stringify(isComponent ? { template: {}, version: a } : indexTemplate);
       return { kind: "template.set", template, name, body, mustBeNew: a === 7 };
     }
   }

@@ -29,6 +29,7 @@ function fields<R extends object, O extends object>(
   return fc.tuple(fc.record(required), some).map(([all, more]) => ({ ...more, ...(all as R) }));
 }
 
+/** Generates only this value, with its literal type. */
 const is = <const T>(value: T): Arbitrary<T> => fc.constant(value);
 const precondition = { expectedVersion: count, expectedUuid: text };
 const ref = { indexName: text, indexUuid: text, shard: count };
@@ -82,21 +83,21 @@ const newIndex = {
   }),
 };
 
-const place = { ...ref, expectedShardVersion: count, slot: count };
-const copy = { ...place, nodeId: text, allocationId: text };
-const forced = { ...copy, acceptDataLoss: flag };
+const slotRef = { ...ref, expectedShardVersion: count, slot: count };
+const copy = { ...slotRef, nodeId: text, allocationId: text };
+const forcedCopy = { ...copy, acceptDataLoss: flag };
 const assignment: Arbitrary<Assignment> = fc.oneof(
   fc.record({
     action: is("assign"),
     ...copy,
     source: fc.constantFrom("empty", "peer", "stale"),
   }),
-  fc.record({ action: is("resume"), ...place }),
+  fc.record({ action: is("resume"), ...slotRef }),
   fc.record({ action: is("relocate"), ...copy }),
-  fc.record({ action: is("swapPrimary"), ...place }),
-  fc.record({ action: is("cancel"), ...place }),
-  fields({ action: is("stalePrimary"), ...forced }, { replacesActive: flag }),
-  fc.record({ action: is("emptyPrimary"), ...forced }),
+  fc.record({ action: is("swapPrimary"), ...slotRef }),
+  fc.record({ action: is("cancel"), ...slotRef }),
+  fields({ action: is("stalePrimary"), ...forcedCopy }, { replacesActive: flag }),
+  fc.record({ action: is("emptyPrimary"), ...forcedCopy }),
 );
 
 type CommandOf<K extends Command["kind"]> = Extract<Command, { readonly kind: K }>;

@@ -30,7 +30,7 @@ export function indexSettings(overrides: Partial<IndexSettings> = {}): IndexSett
 export function indexCreate(
   name: string,
   settings: Partial<IndexSettings> = {},
-  more: Partial<IndexCreate> = {},
+  overrides: Partial<IndexCreate> = {},
 ): IndexCreate {
   return {
     kind: "index.create",
@@ -38,7 +38,7 @@ export function indexCreate(
     settings: indexSettings(settings),
     mappings: {},
     aliases: {},
-    ...more,
+    ...overrides,
   };
 }
 
@@ -162,8 +162,10 @@ export function aliasRemove(
   return { action: "remove", indexName, alias, mustExist };
 }
 
-/** A mapping in gRPC's format. With six fields, it is large enough to be shared. */
+/** A mapping in gRPC's format. With six or more fields, indices share it in memory. */
 export function keywordFields(count: number): Record<string, FieldMapping> {
   const field = { type: "keyword", index: true, store: false, analyzer: "", properties: {} };
-  return Object.fromEntries(Array.from({ length: count }, (_, at) => [`k${String(at)}`, field]));
+  return Object.fromEntries(
+    Array.from({ length: count }, (_, index) => [`k${String(index)}`, field]),
+  );
 }

@@ -40,7 +40,7 @@ export function checkState(state: ClusterState, valid?: ClusterState): string[] 
   for (const [name, index] of state.indices.entries()) {
     problems.push(...checkIndex(state, name, index, earlier));
     const isChecked = state.nodes === earlier?.nodes && index === earlier.indices.get(name);
-    if (!isChecked) problems.push(...checkKinds(state, index));
+    if (!isChecked) problems.push(...checkEngineKinds(state, index));
   }
   for (const [uuid, tombstone] of state.tombstones.entries()) {
     const where = `tombstone ${uuid}`;
@@ -54,11 +54,15 @@ export function checkState(state: ClusterState, valid?: ClusterState): string[] 
   problems.push(...unless(tombstones.size <= limits.tombstonesCountMax, "tombstones", "exceed"));
   for (const [key, intent] of state.intents.entries()) problems.push(...checkIntent(key, intent));
   problems.push(...unless(state.intents.size <= limits.intentsCountMax, "intents", "exceed"));
-  problems.push(...checkBackups(state), ...checkMoves(state, earlier), ...checkCatalogue(state));
+  problems.push(
+    ...checkBackups(state),
+    ...checkMoveRecords(state, earlier),
+    ...checkCatalogue(state),
+  );
   return problems;
 }
 
-/** Returns the shards of the same index in another state. */
+/** Returns the index's shards in another state, or none if its UUID or settings differ there. */
 export function shardsIn(
   state: ClusterState | undefined,
   { name, uuid, settings }: IndexRecord,
@@ -68,7 +72,10 @@ export function shardsIn(
   return isSame ? other.shards : [];
 }
 
-function checkKinds({ nodes }: ClusterState, { name, engineKind, shards }: IndexRecord): string[] {
+function checkEngineKinds(
+  { nodes }: ClusterState,
+  { name, engineKind, shards }: IndexRecord,
+): string[] {
   const problems: string[] = [];
   for (const { copies } of shards) {
     for (const { state, nodeId } of copies) {
@@ -80,7 +87,7 @@ function checkKinds({ nodes }: ClusterState, { name, engineKind, shards }: Index
 }
 
 function checkBackups({ backups, version }: ClusterState): string[] {
-  const isSorted = backups.every(({ atMs }, at) => atMs >= (backups[at - 1]?.atMs ?? 0));
+  const isSorted = backups.every(({ atMs }, i) => atMs >= (backups[i - 1]?.atMs ?? 0));
   const isOlder = backups.every((backup) => backup.version < version);
   return [
     ...unless(backups.length <= limits.backupsCountMax, "backups", "exceed"),
@@ -124,10 +131,10 @@ export function checkDelta({ before, after, changes }: StateDelta): string[] {
       problems.push(`index ${name} got another engine kind`);
     }
     for (const [number, shard] of index.shards.entries()) {
-      const was = earlier.shards[number];
-      if (was === undefined) problems.push(`index ${name} got another shard`);
-      else if (was !== shard)
-        problems.push(...checkShardStep(`${name}/${String(number)}`, was, shard));
+      const shardKey = `${name}/${String(number)}`;
+      const old = earlier.shards[number];
+      if (old === undefined) problems.push(`index ${name} got another shard`);
+      else if (old !== shard) problems.push(...checkShardChange(shardKey, old, shard));
     }
   }
   return problems;
@@ -136,8 +143,8 @@ export function checkDelta({ before, after, changes }: StateDelta): string[] {
 function checkNode(key: string, node: NodeRecord): string[] {
   const where = `node ${key}`;
   const { dangling } = node;
-  const isSorted = dangling.every((item, at) => {
-    const previous = dangling[at - 1];
+  const isSorted = dangling.every((item, position) => {
+    const previous = dangling[position - 1];
     return previous === undefined || compareDangling(previous, item) < 0;
   });
   return [
@@ -161,21 +168,21 @@ function checkIndex(
     ...unless(index.shards.length === index.settings.numberOfShards, where, "lacks shards"),
     ...unless(!state.tombstones.has(index.uuid), where, "is deleted too"),
   ];
-  const expected = 1 + index.settings.numberOfReplicas;
+  const copiesCount = 1 + index.settings.numberOfReplicas;
   const validShards = shardsIn(valid, index);
   for (const [number, shard] of index.shards.entries()) {
     const isValid = shard === validShards[number];
     if (isValid && state.nodes === valid?.nodes) continue;
-    const at = `shard ${name}/${String(number)}`;
-    for (const copy of shard.copies) problems.push(...checkPlace(at, copy, state));
+    const label = `shard ${name}/${String(number)}`;
+    for (const copy of shard.copies) problems.push(...checkNodeOfCopy(label, copy, state));
     if (isValid) continue;
     const copies = shard.copies.filter((copy) => !isRelocationTarget(copy));
     problems.push(
-      ...unless(shard.number === number, at, "has another number"),
-      ...unless(shard.version <= state.version, at, "is newer than the state"),
-      ...unless(copies.length === expected, at, "has a wrong number of copies"),
-      ...checkCopies(at, shard),
-      ...checkInSync(at, shard),
+      ...unless(shard.number === number, label, "has another number"),
+      ...unless(shard.version <= state.version, label, "is newer than the state"),
+      ...unless(copies.length === copiesCount, label, "has a wrong number of copies"),
+      ...checkCopies(label, shard),
+      ...checkInSync(label, shard),
     );
   }
   return problems;
@@ -196,19 +203,19 @@ function checkCopies(where: string, shard: ShardRecord): string[] {
     ...unless(isUnique(ids), where, "has an allocation id twice"),
     ...unless(isUnique(placed), where, "has two copies on a node"),
     ...unless(superseded.length <= limits.supersededPerShardCountMax, where, "has much evidence"),
-    ...copies.flatMap((copy) => checkMove(where, shard, copy)),
+    ...copies.flatMap((copy) => checkRelocation(where, shard, copy)),
     ...copies.flatMap((copy) => checkSource(where, shard, copy)),
-    ...copies.flatMap((copy) => checkMark(where, shard, copy)),
+    ...copies.flatMap((copy) => checkNoPlaceFlag(where, shard, copy)),
   ];
 }
 
-function checkMark(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
+function checkNoPlaceFlag(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
   if (copy.state !== "UNASSIGNED" || copy.noPlace === undefined) return [];
   const isNew = copy.role === "primary" && !shard.everStarted;
   return unless(isNew, where, "lacks a place that only a new primary can lack");
 }
 
-function checkMove(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
+function checkRelocation(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
   const inSlot = (slot: number): ShardCopy | undefined =>
     shard.copies.find((other) => other.slot === slot);
   if (copy.state === "RELOCATING") {
@@ -232,26 +239,20 @@ function checkSource(where: string, shard: ShardRecord, copy: ShardCopy): string
   if (copy.state !== "INITIALIZING") return [];
   const { former, source, role } = copy;
   if (role === "replica") {
+    const hasValidSource = source === "peer" || (source === "empty" && !shard.everStarted);
     return [
-      ...unless(
-        source === "peer" || (source === "empty" && !shard.everStarted),
-        where,
-        "has a replica that copies from no peer",
-      ),
+      ...unless(hasValidSource, where, "has a replica that copies from no peer"),
       ...unless(former === undefined, where, "has a replica that was forced"),
     ];
   }
   const isForced = former !== undefined;
+  const isAlone = shard.copies.every((other) => other === copy || other.state === "UNASSIGNED");
   return [
     ...unless(source !== "peer", where, "has a primary that copies from a peer"),
     ...unless(isForced === shard.everStarted, where, "has a primary that forgot another"),
     ...unless(isForced || source === "empty", where, "has files before it was started"),
     ...unless(!isForced || shard.inSync.includes(former.allocationId), where, "gave up too early"),
-    ...unless(
-      !isForced || shard.copies.every((other) => other === copy || other.state === "UNASSIGNED"),
-      where,
-      "has a forced primary beside other copies",
-    ),
+    ...unless(!isForced || isAlone, where, "has a forced primary beside other copies"),
   ];
 }
 
@@ -259,28 +260,25 @@ function checkInSync(where: string, shard: ShardRecord): string[] {
   const { copies, inSync, everStarted } = shard;
   const primary = primaryOf(shard);
   const active = copies.filter(isActive);
-  const keepers = copies.filter((copy) => isActive(copy) || copy.state === "UNASSIGNED");
-  const known = new Set([...keepers, ...formerPrimaries(shard)].map((copy) => copy.allocationId));
+  const mayBeInSync = copies.filter((copy) => isActive(copy) || copy.state === "UNASSIGNED");
+  const known = new Set(
+    [...mayBeInSync, ...formerPrimaries(shard)].map((copy) => copy.allocationId),
+  );
   const isPrimaryActive = primary !== undefined && isActive(primary);
+  const areActiveInSync = active.every((copy) => inSync.includes(copy.allocationId));
+  const areInSyncKnown = inSync.every((id) => known.has(id));
+  const hasInSync = inSync.length > 0;
   return [
     ...unless(isAscending(inSync), where, "has an unsorted in-sync set"),
-    ...unless(inSync.length > 0 === everStarted, where, "is in-sync exactly when ever started"),
-    ...unless(
-      active.every((copy) => inSync.includes(copy.allocationId)),
-      where,
-      "has an active copy that is not in-sync",
-    ),
+    ...unless(hasInSync === everStarted, where, "is in-sync exactly when ever started"),
+    ...unless(areActiveInSync, where, "has an active copy that is not in-sync"),
     ...unless(active.length === 0 || isPrimaryActive, where, "is served without its primary"),
     ...unless(!isPrimaryActive || shard.primaryTerm > 0, where, "has a primary without a term"),
-    ...unless(
-      inSync.every((id) => known.has(id)),
-      where,
-      "counts a copy as in-sync that it does not have",
-    ),
+    ...unless(areInSyncKnown, where, "counts a copy as in-sync that it does not have"),
   ];
 }
 
-function checkPlace(where: string, copy: ShardCopy, state: ClusterState): string[] {
+function checkNodeOfCopy(where: string, copy: ShardCopy, state: ClusterState): string[] {
   if (copy.state === "UNASSIGNED") return [];
   const node = state.nodes.get(copy.nodeId);
   const what = `has a copy on ${copy.nodeId}, which is`;
@@ -294,20 +292,21 @@ function checkPlace(where: string, copy: ShardCopy, state: ClusterState): string
 function checkIntent(key: string, intent: NodeIntent): string[] {
   const where = `intent ${key}`;
   const { kind, nodeId, replacementId, copiesAtStart, bytesAtStart } = intent;
-  const isNoted = copiesAtStart >= 0 && bytesAtStart >= 0;
+  const hasStartCounts = copiesAtStart >= 0 && bytesAtStart >= 0;
   const isNew = copiesAtStart === -1 && bytesAtStart === -1;
   return [
     ...unless(key === intentKey(kind, nodeId), where, "is under another key"),
     ...unless((kind === "replace") === (replacementId !== ""), where, "has a wrong replacement"),
     ...unless(replacementId !== nodeId, where, "is replaced by itself"),
-    ...unless(isNoted || isNew, where, "is noted by half"),
+    ...unless(hasStartCounts || isNew, where, "is noted by half"),
   ];
 }
 
 /**
- * The ring holds the newest records, and each shard's chain reaches back as far as the ring does.
+ * `state.moves` is a ring buffer of the newest move records. Each record links to the previous one
+ * of its shard, and that chain must reach back as far as the ring does.
  */
-function checkMoves(state: ClusterState, valid: ClusterState | undefined): string[] {
+function checkMoveRecords(state: ClusterState, valid: ClusterState | undefined): string[] {
   const { moves, lastMoveSeq } = state;
   const size = Math.min(lastMoveSeq, limits.moveRecordsCountMax);
   const problems = unless(moves.size === size, "the ring of moves", "has a wrong size");
@@ -375,49 +374,38 @@ function checkRecorded(where: string, before: ShardRecord, after: ShardRecord): 
 }
 
 /** Terms never decrease, and only an in-sync copy becomes primary of a shard that was started. */
-function checkShardStep(where: string, before: ShardRecord, after: ShardRecord): string[] {
-  const was = activePrimaryId(before);
-  const is = activePrimaryId(after);
-  const isNewPrimary = is !== undefined && is !== was;
-  const wasInSync = is !== undefined && before.inSync.includes(is);
-  const moved = before.copies.find((copy) => copy.allocationId === is);
-  const isHandedOver = moved !== undefined && isRelocationTarget(moved) && was !== undefined;
-  const isForced = moved?.state === "INITIALIZING" && moved.former !== undefined;
-  const isAnother = isNewPrimary && before.everStarted && !isForced;
+function checkShardChange(where: string, before: ShardRecord, after: ShardRecord): string[] {
+  const oldPrimaryId = activePrimaryId(before);
+  const newPrimaryId = activePrimaryId(after);
+  const isNewPrimary = newPrimaryId !== undefined && newPrimaryId !== oldPrimaryId;
+  const wasInSync = newPrimaryId !== undefined && before.inSync.includes(newPrimaryId);
+  const promoted = before.copies.find((copy) => copy.allocationId === newPrimaryId);
+  const isHandedOver =
+    promoted !== undefined && isRelocationTarget(promoted) && oldPrimaryId !== undefined;
+  const isForced = promoted?.state === "INITIALIZING" && promoted.former !== undefined;
+  const isPromotion = isNewPrimary && before.everStarted && !isForced;
+  const hasNewTerm = after.primaryTerm > before.primaryTerm;
+  const wasEligible = wasInSync || isHandedOver;
   return [
     ...checkRecorded(where, before, after),
     ...checkForced(where, before, after),
     ...unless(after.primaryTerm >= before.primaryTerm, where, "went back to an earlier term"),
     ...unless(after.everStarted || !before.everStarted, where, "forgot that it was started"),
-    ...unless(
-      !isAnother || after.primaryTerm > before.primaryTerm,
-      where,
-      "got another primary in the same term",
-    ),
-    ...unless(
-      !isAnother || wasInSync || isHandedOver,
-      where,
-      "promoted a copy that was not in-sync",
-    ),
+    ...unless(!isPromotion || hasNewTerm, where, "got another primary in the same term"),
+    ...unless(!isPromotion || wasEligible, where, "promoted a copy that was not in-sync"),
   ];
 }
 
-/** A forced primary has a new term. When it starts, it is the only in-sync copy. */
+/** A primary that an operator forces has a new term. Once started, it alone is in-sync. */
 function checkForced(where: string, before: ShardRecord, after: ShardRecord): string[] {
-  const isOrdered = formerPrimaries(after).length > formerPrimaries(before).length;
+  const isNewlyForced = formerPrimaries(after).length > formerPrimaries(before).length;
   const forced = before.copies.find((copy) => "former" in copy);
   const isStarted = forced !== undefined && activePrimaryId(after) === forced.allocationId;
+  const hasNewTerm = after.primaryTerm > before.primaryTerm;
+  const isOnlyInSync = after.inSync.join() === forced?.allocationId;
   return [
-    ...unless(
-      !isOrdered || after.primaryTerm > before.primaryTerm,
-      where,
-      "was forced a primary in the same term",
-    ),
-    ...unless(
-      !isStarted || after.inSync.join() === forced.allocationId,
-      where,
-      "has others in-sync with a forced primary",
-    ),
+    ...unless(!isNewlyForced || hasNewTerm, where, "was forced a primary in the same term"),
+    ...unless(!isStarted || isOnlyInSync, where, "has others in-sync with a forced primary"),
   ];
 }
 
@@ -426,6 +414,7 @@ function activePrimaryId(shard: ShardRecord): string | undefined {
   return primary !== undefined && isActive(primary) ? primary.allocationId : undefined;
 }
 
+/** Returns the violation if the invariant does not hold. */
 function unless(holds: boolean, where: string, problem: string): string[] {
   return holds ? [] : [`${where} ${problem}`];
 }
@@ -435,8 +424,8 @@ function isUnique(values: readonly string[]): boolean {
 }
 
 function isAscending(values: readonly (string | number)[]): boolean {
-  return values.every((value, at) => {
-    const previous = values[at - 1];
+  return values.every((value, position) => {
+    const previous = values[position - 1];
     if (previous === undefined) return true;
     if (typeof value === "number" && typeof previous === "number") return previous < value;
     return compareStrings(String(previous), String(value)) < 0;
@@ -472,8 +461,8 @@ function checkTemplates({ templates }: ClusterState): string[] {
     const { kind, name } = template;
     if (templateKey(kind, name) !== key) problems.push(`template ${key} is under another key`);
     for (const component of outlineOf(template).composedOf) {
-      const isThere = templates.has(templateKey("component", component));
-      if (!isThere) problems.push(`template ${key} lacks its component ${component}`);
+      const exists = templates.has(templateKey("component", component));
+      if (!exists) problems.push(`template ${key} lacks its component ${component}`);
     }
   }
   return problems;

@@ -1,6 +1,6 @@
 /**
- * Lists the situations of a shard with two copies, and all events in them. Each outcome is one line
- * of text, for tables of the whole life cycle.
+ * Applies every possible event to a shard with two copies, in each of several situations.
+ * shard-life.test.ts compares the outcomes, one line of text each, with its tables.
  */
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";
@@ -17,6 +17,7 @@ import { failedItem, indexCreate, nodeOffline } from "./commands.js";
 import { StateFixture } from "./state-fixture.js";
 
 const name = "logs";
+const newCopy = { nodeId: "n4", allocationId: "new" };
 
 /** Setup of each situation, on the nodes n1 to n5. */
 export const situations: Readonly<Record<string, (cluster: StateFixture) => void>> = {
@@ -48,52 +49,46 @@ export const situations: Readonly<Record<string, (cluster: StateFixture) => void
     cluster.startedIndex(name, 1);
     cluster.ok(nodeOffline("n2"));
   },
-  "all lost": (cluster) => {
-    cluster.startedIndex(name, 1);
-    cluster.ok(nodeOffline("n1"));
-    cluster.ok(nodeOffline("n2"));
-  },
+  "all lost": loseBothCopies,
   "last copy missing": (cluster) => {
     cluster.startedIndex(name, 1);
     cluster.ok(nodeOffline("n1"));
-    cluster.ok(failed(cluster, 1, "copy_missing"));
+    cluster.ok(failedReport(cluster, 1, "copy_missing"));
   },
   "stale primary initializing": (cluster) => {
-    cluster.startedIndex(name, 1);
-    cluster.ok(nodeOffline("n1"));
-    cluster.ok(nodeOffline("n2"));
-    cluster.ok(forced(cluster, "stalePrimary"));
+    loseBothCopies(cluster);
+    cluster.ok(forcePrimary(cluster, "stalePrimary"));
   },
   "empty primary initializing": (cluster) => {
-    cluster.startedIndex(name, 1);
-    cluster.ok(nodeOffline("n1"));
-    cluster.ok(nodeOffline("n2"));
-    cluster.ok(forced(cluster, "emptyPrimary"));
+    loseBothCopies(cluster);
+    cluster.ok(forcePrimary(cluster, "emptyPrimary"));
   },
 };
 
 /** All events, including those for slots and nodes that do not exist. */
-const happenings: Readonly<Record<string, (cluster: StateFixture) => Command>> = {
+const events: Readonly<Record<string, (cluster: StateFixture) => Command>> = {
   "n1 is lost": () => nodeOffline("n1"),
   "n2 is lost": () => nodeOffline("n2"),
   "n3 is lost": () => nodeOffline("n3"),
   "n3 leaves": () => ({ kind: "node.unregister", nodeId: "n3" }),
   ...perSlot("assign", (cluster, slot) => {
     const source = cluster.shard(name).copies[slot]?.role === "primary" ? "empty" : "peer";
-    return decided(cluster, { action: "assign", slot, ...place(), source });
+    return cluster.decide(name, { action: "assign", slot, ...newCopy, source });
   }),
-  ...perSlot("start", started),
-  ...perSlot("cancel", (cluster, slot) => decided(cluster, { action: "cancel", slot })),
-  ...perSlot("resume", (cluster, slot) => decided(cluster, { action: "resume", slot })),
-  ...perSlot("move", (cluster, slot) => decided(cluster, { action: "relocate", slot, ...place() })),
-  ...perSlot("swap", (cluster, slot) => decided(cluster, { action: "swapPrimary", slot })),
-  ...perSlot("fail", (cluster, slot) => failed(cluster, slot, "allocation_failed")),
-  ...perSlot("miss", (cluster, slot) => failed(cluster, slot, "copy_missing")),
-  ...perSlot("write fails on", (cluster, slot) => failed(cluster, slot, "primary_failed")),
-  "stale primary": (cluster) => forced(cluster, "stalePrimary"),
-  "empty primary": (cluster) => forced(cluster, "emptyPrimary"),
-  "no replica": () => replicas(0),
-  "two replicas": () => replicas(2),
+  ...perSlot("start", startedReport),
+  ...perSlot("cancel", (cluster, slot) => cluster.decide(name, { action: "cancel", slot })),
+  ...perSlot("resume", (cluster, slot) => cluster.decide(name, { action: "resume", slot })),
+  ...perSlot("move", (cluster, slot) =>
+    cluster.decide(name, { action: "relocate", slot, ...newCopy }),
+  ),
+  ...perSlot("swap", (cluster, slot) => cluster.decide(name, { action: "swapPrimary", slot })),
+  ...perSlot("fail", (cluster, slot) => failedReport(cluster, slot, "allocation_failed")),
+  ...perSlot("miss", (cluster, slot) => failedReport(cluster, slot, "copy_missing")),
+  ...perSlot("write fails on", (cluster, slot) => failedReport(cluster, slot, "primary_failed")),
+  "stale primary": (cluster) => forcePrimary(cluster, "stalePrimary"),
+  "empty primary": (cluster) => forcePrimary(cluster, "emptyPrimary"),
+  "no replica": () => setReplicas(0),
+  "two replicas": () => setReplicas(2),
   close: () => ({ kind: "index.state", name, state: "closed" }),
   delete: () => ({ kind: "index.delete", name }),
 };
@@ -101,25 +96,26 @@ const happenings: Readonly<Record<string, (cluster: StateFixture) => Command>> =
 /** Describes all events in a situation: one line for each with an effect, and the rest together. */
 export function lifeIn(situation: string): string {
   const lines: string[] = [];
-  const rest = new Map<string, string[]>();
-  const cluster = inSituation(situation);
-  const still = shardText(cluster.shard(name));
-  for (const [what, make] of Object.entries(happenings)) {
-    const again = inSituation(situation);
-    const came = outcome(again, make(again));
-    const isStill = came === "=" || came === `${still} | no step`;
-    const group = isStill ? "nothing" : came.startsWith("!") ? came.slice(2) : undefined;
-    if (group === undefined) lines.push(`${what}: ${came}`);
-    else rest.set(group, [...(rest.get(group) ?? []), what]);
+  const eventsByGroup = new Map<string, string[]>();
+  const initialText = shardText(inSituation(situation).shard(name));
+  for (const [eventName, commandOf] of Object.entries(events)) {
+    const cluster = inSituation(situation);
+    const text = outcome(cluster, commandOf(cluster));
+    const isUnchanged = text === "=" || text === `${initialText} | no step`;
+    if (!isUnchanged && !text.startsWith("!")) {
+      lines.push(`${eventName}: ${text}`);
+      continue;
+    }
+    const group = isUnchanged ? "nothing" : text.slice("! ".length);
+    eventsByGroup.set(group, [...(eventsByGroup.get(group) ?? []), eventName]);
   }
   for (const group of ["nothing", "wrong_state", "shard_not_found"]) {
-    lines.push(`${group}: ${rest.get(group)?.join(", ") ?? "-"}`);
-    rest.delete(group);
+    lines.push(`${group}: ${eventsByGroup.get(group)?.join(", ") ?? "-"}`);
+    eventsByGroup.delete(group);
   }
-  return [`is: ${still}`, ...lines, ...rest.keys()].join("\n");
+  return [`is: ${initialText}`, ...lines, ...eventsByGroup.keys()].join("\n");
 }
 
-/** A cluster in one of the situations. */
 function inSituation(situation: string): StateFixture {
   const cluster = StateFixture.withNodes(5);
   situations[situation]?.(cluster);
@@ -128,7 +124,7 @@ function inSituation(situation: string): StateFixture {
 
 /**
  * Describes the shard after a command: copies, nodes of the in-sync set, term, superseded copies
- * and steps. Returns "=" if nothing changed, or the code of the rejection.
+ * and new move records. Returns "=" if nothing changed, and "! CODE" for a rejection.
  */
 function outcome(cluster: StateFixture, command: Command): string {
   const before = cluster.state;
@@ -136,26 +132,28 @@ function outcome(cluster: StateFixture, command: Command): string {
   const item = result.ok ? result.items[0] : result;
   if (item?.ok === false) return `! ${item.code}`;
   if (cluster.state === before) return "=";
-  const steps = stepsSince(before, cluster.state);
+  const steps = moveRecordsText(before, cluster.state);
   const index = cluster.state.indices.get(name);
   const shard = index?.shards[0];
   if (index === undefined || shard === undefined)
-    return `gone, ${graves(cluster.state)} | ${steps}`;
+    return `gone, ${tombstoneText(cluster.state)} | ${steps}`;
   return `${shardText(shard)} | ${steps}`;
 }
 
 function perSlot(
-  what: string,
-  make: (cluster: StateFixture, slot: number) => Command,
+  eventName: string,
+  commandOf: (cluster: StateFixture, slot: number) => Command,
 ): Record<string, (cluster: StateFixture) => Command> {
   const slots = [0, 1, 2];
   return Object.fromEntries(
-    slots.map((slot) => [`${what} ${String(slot)}`, (cluster) => make(cluster, slot)]),
+    slots.map((slot) => [`${eventName} ${String(slot)}`, (cluster) => commandOf(cluster, slot)]),
   );
 }
 
-function place(): { readonly nodeId: string; readonly allocationId: string } {
-  return { nodeId: "n4", allocationId: "new" };
+function loseBothCopies(cluster: StateFixture): void {
+  cluster.startedIndex(name, 1);
+  cluster.ok(nodeOffline("n1"));
+  cluster.ok(nodeOffline("n2"));
 }
 
 function move(cluster: StateFixture, slot: number): void {
@@ -163,11 +161,7 @@ function move(cluster: StateFixture, slot: number): void {
   cluster.ok(cluster.decide(name, { action: "relocate", slot, ...to }));
 }
 
-function decided(cluster: StateFixture, decision: Parameters<StateFixture["decide"]>[1]): Command {
-  return cluster.decide(name, decision);
-}
-
-function forced(
+function forcePrimary(
   cluster: StateFixture,
   action: Extract<Assignment["action"], "stalePrimary" | "emptyPrimary">,
 ): Command {
@@ -176,29 +170,33 @@ function forced(
   return cluster.decide(name, { action, slot: primary?.slot ?? 0, ...to, acceptDataLoss: true });
 }
 
-function idIn(cluster: StateFixture, slot: number): string {
-  const copy = cluster.shard(name).copies.find((one) => one.slot === slot);
+function allocationIdIn(cluster: StateFixture, slot: number): string {
+  const copy = cluster.shard(name).copies.find((other) => other.slot === slot);
   return copy === undefined || copy.allocationId === "" ? "none" : copy.allocationId;
 }
 
-function started(cluster: StateFixture, slot: number): Command {
+function startedReport(cluster: StateFixture, slot: number): Command {
   const { primaryTerm } = cluster.shard(name);
-  const item = { ...cluster.ref(name), allocationId: idIn(cluster, slot), primaryTerm };
+  const item = { ...cluster.ref(name), allocationId: allocationIdIn(cluster, slot), primaryTerm };
   return { kind: "shard.started", items: [item] };
 }
 
-function failed(cluster: StateFixture, slot: number, reason: ShardFailedItem["reason"]): Command {
+function failedReport(
+  cluster: StateFixture,
+  slot: number,
+  reason: ShardFailedItem["reason"],
+): Command {
   const shard = cluster.shard(name);
   const primary = shard.copies.find((copy) => copy.role === "primary");
-  const by = { allocationId: primary?.allocationId ?? "", primaryTerm: shard.primaryTerm };
-  const item = failedItem(cluster.ref(name), idIn(cluster, slot), {
+  const reporter = { allocationId: primary?.allocationId ?? "", primaryTerm: shard.primaryTerm };
+  const item = failedItem(cluster.ref(name), allocationIdIn(cluster, slot), {
     reason,
-    ...(reason === "primary_failed" ? { byPrimary: by } : {}),
+    ...(reason === "primary_failed" ? { byPrimary: reporter } : {}),
   });
   return { kind: "shard.failed", epoch: 0, items: [item] };
 }
 
-function replicas(numberOfReplicas: number): Command {
+function setReplicas(numberOfReplicas: number): Command {
   return { kind: "index.settings", name, patch: { numberOfReplicas } };
 }
 
@@ -216,12 +214,13 @@ function shardText(shard: ShardRecord): string {
   ].join(" | ");
 }
 
-/** `0P*n1` is a started primary; U unassigned, I initializing, T a target, R relocating. */
+/** Slot, role (P or r), state and node: `0P*n1` is a started primary in slot 0 on n1. */
 function copyText(copy: ShardCopy): string {
   const role = copy.role === "primary" ? "P" : "r";
   return `${String(copy.slot)}${role}${stateText(copy)}${copy.nodeId}`;
 }
 
+/** U is unassigned, I initializing, T a relocation target, * started, and R relocating. */
 function stateText(copy: ShardCopy): string {
   switch (copy.state) {
     case "UNASSIGNED":
@@ -235,20 +234,22 @@ function stateText(copy: ShardCopy): string {
   }
 }
 
-function stepsSince(before: ClusterState, after: ClusterState): string {
+function moveRecordsText(before: ClusterState, after: ClusterState): string {
   const count = after.lastMoveSeq - before.lastMoveSeq;
-  const records = Array.from({ length: count }, (_, at) =>
-    after.moves.get(moveKey(before.lastMoveSeq + 1 + at)),
+  const records = Array.from({ length: count }, (_, offset) =>
+    after.moves.get(moveKey(before.lastMoveSeq + 1 + offset)),
   );
-  const steps = records.map((record) => (record === undefined ? "?" : stepText(record)));
+  const steps = records.map((record) => (record === undefined ? "?" : moveRecordText(record)));
   return steps.join(", ") || "no step";
 }
 
-function stepText({ event, fromNode, toNode }: MoveRecord): string {
+function moveRecordText({ event, fromNode, toNode }: MoveRecord): string {
   return `${event} ${fromNode}>${toNode}`;
 }
 
-function graves(state: ClusterState): string {
-  const holders = state.tombstones.sortedValues().flatMap((one) => Object.keys(one.holders));
+function tombstoneText(state: ClusterState): string {
+  const holders = state.tombstones
+    .sortedValues()
+    .flatMap((tombstone) => Object.keys(tombstone.holders));
   return `holders ${holders.join(" ") || "none"}`;
 }

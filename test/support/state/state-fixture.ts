@@ -1,5 +1,5 @@
 /**
- * Applies commands to a state. After each one, it checks the invariants, that `apply` is
+ * A cluster state for unit tests. After each command, it checks the invariants, that `apply` is
  * deterministic, that the codec preserves the command, and that the incremental hash equals the
  * hash of the whole state.
  */
@@ -41,17 +41,17 @@ export class StateFixture {
   /** Backend of the leader that stamps the commands. */
   home: Backend = "raft";
   nowMs = 1_000;
-  /** If false, only the state is checked. That is several times faster, for long histories. */
+  /** If false, only the invariants are checked, on changed records. Use it for long histories. */
   isThorough = true;
   #hash: StateHash = hashState(initialState(), textHash);
-  #holdings = Holdings.of(initialState());
-  #ids = 0;
+  #shardsByNode = Holdings.of(initialState());
+  #idsCount = 0;
   /** The last state that has passed the checks. */
-  #valid: ClusterState | undefined;
+  #lastValidState: ClusterState | undefined;
   /** Allocation id of the active primary by index uuid, shard and term, over all history. */
   readonly #primaries = new Map<string, string>();
 
-  /** A cluster of capable data nodes n1, n2, … */
+  /** Returns a cluster with the data nodes n1, n2, …, which have all capabilities. */
   static withNodes(count: number): StateFixture {
     const cluster = new StateFixture();
     for (let n = 1; n <= count; n += 1) cluster.ok(nodeRegister(`n${String(n)}`));
@@ -62,10 +62,10 @@ export class StateFixture {
   static from(state: ClusterState, previous?: StateFixture): StateFixture {
     const cluster = new StateFixture();
     // A cluster that follows another one does not issue the same UUIDs again.
-    if (previous !== undefined) cluster.#ids = previous.#ids;
+    if (previous !== undefined) cluster.#idsCount = previous.#idsCount;
     cluster.state = state;
     cluster.#hash = hashState(state, textHash);
-    cluster.#holdings = Holdings.of(state);
+    cluster.#shardsByNode = Holdings.of(state);
     return cluster;
   }
 
@@ -80,17 +80,17 @@ export class StateFixture {
     this.nowMs += 10;
     const before = this.state;
     const context = this.#context();
-    const heldBy = (nodeId: string): readonly HeldShard[] => this.#holdings.heldBy(nodeId);
+    const heldBy = (nodeId: string): readonly HeldShard[] => this.#shardsByNode.heldBy(nodeId);
     const applied = apply(before, command, context, heldBy);
-    this.#holdings.follow(applied.changes);
+    this.#shardsByNode.follow(applied.changes);
     const delta = { before, after: applied.state, changes: applied.changes };
-    if (this.isThorough) this.#checkFollowers(command, { applied, delta, context });
-    const valid = this.isThorough ? undefined : this.#valid;
+    if (this.isThorough) this.#checkCodecAndDerivedData(command, { applied, delta, context });
+    const valid = this.isThorough ? undefined : this.#lastValidState;
     expect([...checkState(applied.state, valid), ...checkDelta(delta)]).toEqual([]);
     if (!applied.result.ok) expect(applied.state).toBe(before);
     this.state = applied.state;
     this.#checkPrimaries(valid);
-    this.#valid = applied.state;
+    this.#lastValidState = applied.state;
     return applied;
   }
 
@@ -150,7 +150,7 @@ export class StateFixture {
     this.ok({ kind: "shard.started", items: [item] });
   }
 
-  /** A command with one decision about the present version of a shard. */
+  /** Builds a `shard.assign` command for the current version of a shard. Does not apply it. */
   decide(name: string, decision: Decision, shard = 0): Command & { kind: "shard.assign" } {
     const assignment: Assignment = {
       ...this.ref(name, shard),
@@ -190,19 +190,19 @@ export class StateFixture {
   /** Describes each copy, sorted by slot: `0 primary STARTED n1`. */
   copies(name: string, shard = 0): string[] {
     return this.shard(name, shard).copies.map((copy) => {
-      const why = copy.state === "UNASSIGNED" ? ` ${copy.reason}` : "";
-      return `${String(copy.slot)} ${copy.role} ${copy.state} ${copy.nodeId}${why}`.trim();
+      const reason = copy.state === "UNASSIGNED" ? ` ${copy.reason}` : "";
+      return `${String(copy.slot)} ${copy.role} ${copy.state} ${copy.nodeId}${reason}`.trim();
     });
   }
 
   freshId(): string {
-    this.#ids += 1;
-    return `a${String(this.#ids)}`;
+    this.#idsCount += 1;
+    return `a${String(this.#idsCount)}`;
   }
 
   #context(): ApplyContext {
-    this.#ids += 1;
-    const uuid = `u${String(this.#ids)}`.padEnd(22, "_");
+    this.#idsCount += 1;
+    const uuid = `u${String(this.#idsCount)}`.padEnd(22, "_");
     return { nowMs: this.nowMs, uuid, epoch: this.epoch, ...backendField(this.home) };
   }
 
@@ -210,7 +210,7 @@ export class StateFixture {
    * Checks that the decoded command has the same effect, even without the index of copies by node.
    * The incremental hash and that index must equal those computed from the whole state.
    */
-  #checkFollowers(
+  #checkCodecAndDerivedData(
     command: Command,
     { applied, delta, context }: { applied: Applied; delta: StateDelta; context: ApplyContext },
   ): void {
@@ -220,7 +220,7 @@ export class StateFixture {
     expect(again.result).toEqual(applied.result);
     expect(hashState(again.state, textHash)).toBe(hashState(applied.state, textHash));
     for (const nodeId of applied.state.nodes.keys()) {
-      expect(this.#holdings.heldBy(nodeId)).toEqual(heldIn(applied.state)(nodeId));
+      expect(this.#shardsByNode.heldBy(nodeId)).toEqual(heldIn(applied.state)(nodeId));
     }
     this.#hash = updateHash(this.#hash, itemDelta(delta), textHash);
     expect(this.#hash).toBe(hashState(applied.state, textHash));

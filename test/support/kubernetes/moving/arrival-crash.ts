@@ -7,7 +7,7 @@ import type { KubeApi } from "../../../../src/kubernetes/client/types.js";
 import { createDisk, type Disk } from "../../../../src/storage/disk.js";
 import type { SimCluster } from "../../cluster/sim-cluster.js";
 
-/** The moment at which the process ends. */
+/** The state of the takeover at the moment of the crash, in chronological order. */
 export type ArrivalStep =
   | "the copy has no snapshot"
   | "the log is not taken over"
@@ -17,8 +17,8 @@ export type ArrivalStep =
 
 export class ArrivalCrash {
   readonly #step: ArrivalStep;
-  #end: () => void = () => undefined;
-  #hasEnded = false;
+  #crash: () => void = () => undefined;
+  #hasCrashed = false;
   /** Settles when the process runs again. */
   restarted: Promise<void> = Promise.resolve();
 
@@ -27,27 +27,29 @@ export class ArrivalCrash {
   }
 
   get hasEnded(): boolean {
-    return this.#hasEnded;
+    return this.#hasCrashed;
   }
 
-  prepare(masters: SimCluster, at: number, start: (dataDir: string) => Promise<void>): void {
-    const { directory } = masters.paths(at);
-    this.#end = () => {
-      const image = `${directory}-image`;
-      cpSync(directory, image, { recursive: true });
-      masters.abandon(at);
-      this.restarted = masters.pass(500).then(() => start(image));
+  /** Selects the master to crash. `start` restarts it from the copy of its data directory. */
+  prepare(masters: SimCluster, place: number, start: (dataDir: string) => Promise<void>): void {
+    const { directory } = masters.paths(place);
+    this.#crash = () => {
+      const copy = `${directory}-image`;
+      cpSync(directory, copy, { recursive: true });
+      masters.abandon(place);
+      this.restarted = masters.pass(500).then(() => start(copy));
     };
   }
 
+  /** Adds crash points before and after each write to the API server. */
   readonly around = (api: KubeApi): KubeApi => ({
     call: async (method, path, options) => {
       const never = new Promise<never>(() => undefined);
-      if (method !== "GET") this.#at("the log is not taken over");
-      if (this.#hasEnded) return never;
-      const answer = await api.call(method, path, options);
-      if (method !== "GET") this.#at("nobody told it that it has the log");
-      return this.hasEnded ? never : answer;
+      if (method !== "GET") this.#crashIfAt("the log is not taken over");
+      if (this.#hasCrashed) return never;
+      const response = await api.call(method, path, options);
+      if (method !== "GET") this.#crashIfAt("nobody told it that it has the log");
+      return this.hasEnded ? never : response;
     },
     watch: (path, from, sink) => api.watch(path, from, sink),
     close: () => {
@@ -55,6 +57,7 @@ export class ArrivalCrash {
     },
   });
 
+  /** A disk with crash points where the snapshot and the bootstrap record get their names. */
   get disk(): Disk {
     const disk = createDisk();
     return {
@@ -63,21 +66,21 @@ export class ArrivalCrash {
       background: {
         ...disk.background,
         rename: async (from, to) => {
-          if (to.endsWith(".snap")) this.#at("the copy has no snapshot");
+          if (to.endsWith(".snap")) this.#crashIfAt("the copy has no snapshot");
           await disk.background.rename(from, to);
         },
       },
       rename: (from, to) => {
-        if (to.endsWith("/formation")) this.#at("the cluster is not recorded");
+        if (to.endsWith("/formation")) this.#crashIfAt("the cluster is not recorded");
         disk.rename(from, to);
-        if (to.endsWith("/formation")) this.#at("it has not led");
+        if (to.endsWith("/formation")) this.#crashIfAt("it has not led");
       },
     };
   }
 
-  #at(step: ArrivalStep): void {
-    if (step !== this.#step || this.#hasEnded) return;
-    this.#hasEnded = true;
-    this.#end();
+  #crashIfAt(step: ArrivalStep): void {
+    if (step !== this.#step || this.#hasCrashed) return;
+    this.#hasCrashed = true;
+    this.#crash();
   }
 }

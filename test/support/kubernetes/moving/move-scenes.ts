@@ -1,4 +1,4 @@
-/** Situations and checks that several tests of moves need. */
+/** Steps and checks for tests that move a cluster between Raft and Kubernetes (`TwoBackends`). */
 import { assertDefined } from "../../../../src/base/assert.js";
 import { MasterError } from "../../../../src/base/errors.js";
 import type { Backend } from "../../../../src/state/model/model.js";
@@ -9,44 +9,45 @@ import type { HarnessMove, TwoBackends } from "./two-backends.js";
 
 export const noDeadline = { deadlineMs: undefined } as const;
 
-export async function leaderMove(homes: TwoBackends): Promise<HarnessMove> {
-  await homes.until("Raft has a leader", () => homes.leading() >= 0);
-  return assertDefined(homes.moves[homes.leading()], "each master has its move commands");
+export async function leaderMove(backends: TwoBackends): Promise<HarnessMove> {
+  await backends.until("Raft has a leader", () => backends.leading() >= 0);
+  return assertDefined(backends.moves[backends.leading()], "each master has its move commands");
 }
 
+/** Returns true if all Raft masters report that the cluster has moved away. */
 export function isClosed({ raft }: TwoBackends): boolean {
-  return raft.members.every((at) => raft.plane(at).leader().movedTo !== undefined);
+  return raft.members.every((place) => raft.plane(place).leader().movedTo !== undefined);
 }
 
 /** Closes Raft, and cuts the masters in Kubernetes mode off the API before they can lead. */
-export async function closeWithoutLeader(homes: TwoBackends): Promise<void> {
-  const { raft, kubernetes } = homes;
+export async function closeWithoutLeader(backends: TwoBackends): Promise<void> {
+  const { raft, kubernetes } = backends;
   const subscription = raft.plane(await raft.leader()).onLeaderChange(({ movedTo }) => {
-    if (movedTo !== undefined) for (const at of kubernetes.places) kubernetes.cut(at);
+    if (movedTo !== undefined) for (const place of kubernetes.places) kubernetes.cut(place);
   });
-  await (await leaderMove(homes)).move("kubernetes");
-  await homes.until("Raft is closed", () => isClosed(homes));
+  await (await leaderMove(backends)).move("kubernetes");
+  await backends.until("Raft is closed", () => isClosed(backends));
   subscription.close();
-  await homes.pass(500);
+  await backends.pass(500);
 }
 
-export async function transferLeadership(homes: TwoBackends): Promise<void> {
-  const { raft } = homes;
-  const from = homes.leading();
+export async function transferLeadership(backends: TwoBackends): Promise<void> {
+  const { raft } = backends;
+  const from = backends.leading();
   const [to = 0] = raft.others(from);
   const transfer = { kind: "transfer", memberId: raft.idOf(to) } as const;
   await raft.settle(raft.admin(from).administer(transfer, { budgetMs: 5000 }));
-  await homes.until("another master leads", () => homes.leading() === to);
+  await backends.until("another master leads", () => backends.leading() === to);
 }
 
 /** Returns true if the master acknowledged a new index with this name. */
 export async function acknowledges(
-  homes: TwoBackends,
+  backends: TwoBackends,
   plane: BudgetedPlane,
   name: string,
 ): Promise<boolean> {
   const proposing = plane.propose(indexCreate(name), { budgetMs: 3000, origin: "test" });
-  return homes.raft.settle(
+  return backends.raft.settle(
     proposing.then(
       ({ result }) => result.ok,
       () => false,
@@ -54,14 +55,14 @@ export async function acknowledges(
   );
 }
 
-/** Ends the network faults, and returns the sides that then acknowledge a write. */
-export async function writingSides(homes: TwoBackends): Promise<Backend[]> {
-  homes.interfere = undefined;
-  homes.kubernetes.heal();
-  await homes.pass(12_000);
-  const onRaft = await acknowledges(homes, homes.raft.plane(0), "on-raft");
-  const onApi = await acknowledges(homes, homes.kubernetes.plane(0), "on-kubernetes");
-  return [...(onRaft ? ["raft" as const] : []), ...(onApi ? ["kubernetes" as const] : [])];
+/** Ends the network faults, and returns the backends that then acknowledge a write. */
+export async function writingSides(backends: TwoBackends): Promise<Backend[]> {
+  backends.interfere = undefined;
+  backends.kubernetes.heal();
+  await backends.pass(12_000);
+  const onRaft = await acknowledges(backends, backends.raft.plane(0), "on-raft");
+  const onKubernetes = await acknowledges(backends, backends.kubernetes.plane(0), "on-kubernetes");
+  return [...(onRaft ? ["raft" as const] : []), ...(onKubernetes ? ["kubernetes" as const] : [])];
 }
 
 /** Resolves with the message of the error, or "done". */

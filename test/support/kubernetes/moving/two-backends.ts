@@ -27,6 +27,7 @@ import { Writer } from "./writer.js";
 
 const ringSize = 512;
 
+/** Returns a promise that delays the request, "fail", or undefined to let the request pass. */
 export type Interference = (
   method: KubeMethod,
   path: string,
@@ -40,21 +41,25 @@ export interface HarnessMove extends Pick<MoveToKubernetes, "cancel" | "close" |
 export class TwoBackends implements KubernetesWorld {
   readonly raft: SimCluster;
   readonly server: ModelServer;
-  /** Undefined until masters are started there. */
+  /** Set by `start`. */
   kubernetes!: KubernetesCluster<TwoBackends>;
-  /** By place. */
+  /** Indexed by the place (0, 1, 2, ...) of the Raft master. */
   readonly moves: HarnessMove[] = [];
   /**
    * Called before a Raft master writes to the API. If it returns true, the process is killed first,
    * and restarts a second later. It is not called for the new process.
    */
-  diesBefore: ((at: number) => boolean) | undefined;
-  /** Can delay a request of a Raft master, or fail it. A delayed request arrives after its timeout. */
+  diesBefore: ((place: number) => boolean) | undefined;
+  /** Applies to requests of Raft masters. A delayed request arrives even after its timeout. */
   interfere: Interference | undefined;
   /** Settles when the killed master runs again. */
   revived: Promise<void> = Promise.resolve();
   readonly #random: Random = createRandom(7);
   readonly #writers: Writer[] = [];
+
+  readonly #onFatal = (error: unknown): void => {
+    this.raft.fatal.push(error);
+  };
 
   private constructor(raft: SimCluster) {
     this.raft = raft;
@@ -63,72 +68,67 @@ export class TwoBackends implements KubernetesWorld {
 
   /** Starts a named cluster of Raft masters, and masters in Kubernetes mode without any data. */
   static async start(featureVersion: number = featureVersionMax): Promise<TwoBackends> {
-    const homes = new TwoBackends(await SimCluster.formed({ size: 3 }));
-    homes.kubernetes = await KubernetesCluster.start(homes, { size: 2, ringSize });
-    for (const at of homes.raft.members) homes.openMove(at);
-    const uuid = { clusterUuid: "moving", clusterName: "c", featureVersion };
-    await homes.change(await homes.raftPlane(), { kind: "cluster.init", ...uuid });
-    return homes;
+    const backends = new TwoBackends(await SimCluster.formed({ size: 3 }));
+    backends.kubernetes = await KubernetesCluster.start(backends, { size: 2, ringSize });
+    for (const place of backends.raft.members) backends.openMove(place);
+    const identity = { clusterUuid: "moving", clusterName: "c", featureVersion };
+    await backends.change(await backends.raftPlane(), { kind: "cluster.init", ...identity });
+    return backends;
   }
 
   get clock(): SimCluster["clock"] {
     return this.raft.clock;
   }
 
-  until(what: string, probe: () => boolean): Promise<void> {
-    return this.raft.until(what, probe);
+  until(description: string, probe: () => boolean): Promise<void> {
+    return this.raft.until(description, probe);
   }
 
   pass(ms: number): Promise<void> {
     return this.raft.pass(ms);
   }
 
-  connect(lane: ProcessLoop): Promise<ModelClient> {
-    const run = (callback: () => void): void => {
-      lane.run(callback);
-    };
+  connect(loop: ProcessLoop): Promise<ModelClient> {
+    const run = loop.run.bind(loop);
     const { server, clock } = this;
-    const deps = { server, random: this.#random, clock: lane.clock, wire: clock, run };
+    const deps = { server, random: this.#random, clock: loop.clock, wire: clock, run };
     return Promise.resolve(new ModelClient(deps));
   }
 
   /** Starts the move logic of the Raft master at this place. */
-  openMove(at: number): void {
-    this.moves[at]?.close();
+  openMove(place: number): void {
+    this.moves[place]?.close();
     const move = new MoveToKubernetes({
-      side: raftSideOf(this.raft.member(at)),
-      openLog: () => this.openLog(at),
+      side: raftSideOf(this.raft.member(place)),
+      openLog: () => this.openLog(place),
       clock: this.clock,
       logger: silentLogger,
-      onFatal: (error) => {
-        this.raft.fatal.push(error);
-      },
+      onFatal: this.#onFatal,
     });
-    this.moves[at] = {
+    this.moves[place] = {
       move: (to, moveId) => this.raft.settle(move.move(to, { deadlineMs: undefined, moveId })),
       get isMoving() {
         return move.isMoving;
       },
       cancel: (options) => move.cancel(options),
-      close: () => {
-        move.close();
-      },
+      close: move.close.bind(move),
     };
     move.start();
   }
 
-  openLog(at: number, around: (api: KubeApi) => KubeApi = (api) => api): ApiLog {
+  /** Opens a Raft master's access to the log in Kubernetes. `wrapApi` can add faults. */
+  openLog(place: number, wrapApi: (api: KubeApi) => KubeApi = (api) => api): ApiLog {
     const { server, clock } = this;
-    const client = around(new ModelClient({ server, clock, random: this.#random }));
+    const client = wrapApi(new ModelClient({ server, clock, random: this.#random }));
     const kube: KubeApi = {
       call: (method, path, options) => {
-        if (method !== "GET" && this.#mustDie(at)) return new Promise(() => undefined);
-        const obstacle = this.interfere?.(method, path);
-        if (obstacle === undefined) return client.call(method, path, options);
+        if (method !== "GET" && this.#crashIfRequested(place)) return new Promise(() => undefined);
+        const fault = this.interfere?.(method, path);
+        if (fault === undefined) return client.call(method, path, options);
         const failure = new MasterError("no_leader", "the API did not respond");
-        if (obstacle === "fail") return Promise.reject(failure);
+        if (fault === "fail") return Promise.reject(failure);
         const timeout = pause(clock, options.timeoutMs).then(() => Promise.reject(failure));
-        return Promise.race([obstacle.then(() => client.call(method, path, options)), timeout]);
+        return Promise.race([fault.then(() => client.call(method, path, options)), timeout]);
       },
       watch: (path, from, sink) => client.watch(path, from, sink),
       close: () => {
@@ -136,8 +136,8 @@ export class TwoBackends implements KubernetesWorld {
       },
     };
     const self = {
-      memberId: at + 1,
-      nodeId: `m${String(at + 1)}`,
+      memberId: place + 1,
+      nodeId: `m${String(place + 1)}`,
       grpcAddress: "",
       httpAddress: "",
       release: "test",
@@ -148,22 +148,20 @@ export class TwoBackends implements KubernetesWorld {
       logger: silentLogger,
       soon: setImmediate,
       newUuid: () => String(this.#random.uint32()).padEnd(22, "_"),
-      onFatal: (error) => {
-        this.raft.fatal.push(error);
-      },
+      onFatal: this.#onFatal,
     });
   }
 
-  #mustDie(at: number): boolean {
-    if (this.diesBefore?.(at) !== true) return false;
+  #crashIfRequested(place: number): boolean {
+    if (this.diesBefore?.(place) !== true) return false;
     this.diesBefore = undefined;
-    this.moves[at]?.close();
+    this.moves[place]?.close();
     this.revived = this.raft
-      .stop(at)
+      .stop(place)
       .then(() => this.raft.pass(1000))
-      .then(() => this.raft.restart(at))
+      .then(() => this.raft.restart(place))
       .then(() => {
-        this.openMove(at);
+        this.openMove(place);
       });
     return true;
   }
@@ -173,25 +171,24 @@ export class TwoBackends implements KubernetesWorld {
    * `crash`, its process crashes once, and restarts from its disk at that moment.
    */
   async startArriving(
-    at: number,
+    place: number,
     onWait: (why: string) => void = () => undefined,
     { crash, dataDir }: { readonly crash?: ArrivalCrash; readonly dataDir?: string } = {},
   ): Promise<void> {
-    const onFatal = (error: unknown): void => {
-      this.raft.fatal.push(error);
-    };
-    const log = this.openLog(at, crash?.around);
-    const deps = { log, clock: this.clock, onWait, onFatal };
+    const log = this.openLog(place, crash?.around);
+    const deps = { log, clock: this.clock, onWait, onFatal: this.#onFatal };
     const newUuid = (): string => "u".repeat(22);
-    crash?.prepare(this.raft, at, (image) => this.startArriving(at, onWait, { dataDir: image }));
+    crash?.prepare(this.raft, place, (copy) =>
+      this.startArriving(place, onWait, { dataDir: copy }),
+    );
     await this.raft.restart(
-      at,
+      place,
       { peers: [], ...(dataDir !== undefined && { dataDir }) },
       {
         ...(crash !== undefined && { disk: crash.disk }),
         takeOver: (self, waiting) => {
-          const known = { ...waiting, ...deps, newUuid };
-          return takeOver({ ...self, grpcAddress: `10.0.0.${String(at + 1)}:9301` }, known);
+          const grpcAddress = `10.0.0.${String(place + 1)}:9301`;
+          return takeOver({ ...self, grpcAddress }, { ...waiting, ...deps, newUuid });
         },
       },
     );
@@ -209,35 +206,32 @@ export class TwoBackends implements KubernetesWorld {
     return version;
   }
 
-  /** Starts clients that write to either backend, except to the Raft masters in `without`. */
-  write(count: number, without: ReadonlySet<number> = new Set()): Writer[] {
+  /** Starts clients that write to either backend. */
+  write(count: number): Writer[] {
     const planes = (): BudgetedPlane[] => [
-      ...this.raft
-        .running()
-        .filter((at) => !without.has(at))
-        .map((at) => this.raft.plane(at)),
+      ...this.raft.running().map((place) => this.raft.plane(place)),
       ...this.kubernetes.places
-        .filter((at) => this.kubernetes.isRunning(at))
-        .map((at) => this.kubernetes.plane(at)),
+        .filter((place) => this.kubernetes.isRunning(place))
+        .map((place) => this.kubernetes.plane(place)),
     ];
-    const all = Array.from(
+    const writers = Array.from(
       { length: count },
       (_, n) => new Writer(`w${String(n)}`, planes, this.clock),
     );
-    this.#writers.push(...all);
-    return all;
+    this.#writers.push(...writers);
+    return writers;
   }
 
   /** Stops the clients, and returns their acknowledged writes. */
   async finish(writers: readonly Writer[]): Promise<string[]> {
-    await this.raft.settle(Promise.all(writers.map((one) => one.stop())));
-    return writers.flatMap((one) => one.acknowledged).sort();
+    await this.raft.settle(Promise.all(writers.map((writer) => writer.stop())));
+    return writers.flatMap((writer) => writer.acknowledged).sort();
   }
 
-  /** Returns the leader of the Raft masters, even after their cluster has moved away. */
+  /** Returns the place of the Raft leader, even after the cluster has moved away, or -1. */
   leading(): number {
-    const leads = (at: number): boolean =>
-      this.raft.member(at).running?.replica.leader().isSelf === true;
+    const leads = (place: number): boolean =>
+      this.raft.member(place).running?.replica.leader().isSelf === true;
     return this.raft.running().find(leads) ?? -1;
   }
 
@@ -246,7 +240,7 @@ export class TwoBackends implements KubernetesWorld {
     let view: MoveView | undefined;
     while (view?.isDone !== true) {
       await this.until("the masters have a leader", () => this.leading() >= 0);
-      view = await this.moves[this.leading()]?.move("kubernetes").catch(unlessPassing);
+      view = await this.moves[this.leading()]?.move("kubernetes").catch(ignoreTransient);
       await this.pass(1000);
     }
   }
@@ -260,11 +254,8 @@ export class TwoBackends implements KubernetesWorld {
 }
 
 /** Ignores the errors after which `quidditch-admin` repeats the request. */
-function unlessPassing(thrown: unknown): undefined {
-  if (
-    thrown instanceof MasterError &&
-    ["not_leader", "no_leader", "leader_lost", "stopping"].includes(thrown.code)
-  )
-    return undefined;
+function ignoreTransient(thrown: unknown): undefined {
+  const transientCodes = ["not_leader", "no_leader", "leader_lost", "stopping"];
+  if (thrown instanceof MasterError && transientCodes.includes(thrown.code)) return undefined;
   throw thrown;
 }

@@ -4,6 +4,7 @@
  */
 import type { Clock } from "../../../../src/base/clock.js";
 import { MasterError } from "../../../../src/base/errors.js";
+import { pause } from "../../../../src/host/pause.js";
 import type { BudgetedPlane } from "../../cluster/budgeted.js";
 import { indexCreate } from "../../state/commands.js";
 
@@ -33,33 +34,26 @@ export class Writer {
 
   async #run(): Promise<void> {
     let count = 0;
-    for (let at = 0; !this.#isStopped; at += 1) {
-      const planes = this.#planes().filter(
-        (one) => one.local().state.clusterUuid === "moving" && isOpen(one),
-      );
-      const plane = planes[at % Math.max(1, planes.length)];
+    for (let attempt = 0; !this.#isStopped; attempt += 1) {
+      const planes = this.#planes().filter(servesCluster);
+      const plane = planes[attempt % Math.max(1, planes.length)];
       const name = `${this.#name}-${String(count)}`;
-      if (plane !== undefined && (await isCreated(plane, name))) {
+      if (plane !== undefined && (await tryCreate(plane, name))) {
         this.acknowledged.push(name);
         count += 1;
       }
-      await this.#pause();
+      await pause(this.#clock, pauseMs);
     }
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#clock.after(pauseMs, resolve);
-    });
   }
 }
 
-function isOpen(plane: BudgetedPlane): boolean {
-  return plane.leader().movedTo === undefined;
+/** Returns true if the master has the cluster of `TwoBackends`, and it has not moved away. */
+function servesCluster(plane: BudgetedPlane): boolean {
+  return plane.local().state.clusterUuid === "moving" && plane.leader().movedTo === undefined;
 }
 
 /** Returns true if the index exists, even from an earlier attempt with an unknown outcome. */
-async function isCreated(plane: BudgetedPlane, name: string): Promise<boolean> {
+async function tryCreate(plane: BudgetedPlane, name: string): Promise<boolean> {
   try {
     const options = { budgetMs: 2000, origin: "writer" };
     const { result } = await plane.propose(indexCreate(name), options);
