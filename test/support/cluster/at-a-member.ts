@@ -1,47 +1,49 @@
-/** Common operations on one member of a `SimCluster`. */
+/** Common test steps on a `SimCluster`. The parameter `at` is the index of a member. */
 import { expect } from "vitest";
 
 import { indexCreate } from "../state/commands.js";
 import type { SimCluster } from "./sim-cluster.js";
 
-const caller = { origin: "test", budgetMs: 8000 } as const;
+const callOptions = { origin: "test", budgetMs: 8000 } as const;
 
 /** Creates an index through the member. */
-export async function write(members: SimCluster, at: number, name: string): Promise<void> {
-  const { result } = await members.settle(members.plane(at).propose(indexCreate(name), caller));
+export async function write(cluster: SimCluster, at: number, name: string): Promise<void> {
+  const { result } = await cluster.settle(
+    cluster.plane(at).propose(indexCreate(name), callOptions),
+  );
   expect(result.ok).toBe(true);
 }
 
-/** Names the cluster at feature version 1, at which its members reject an empty disk. */
-export async function nameWithoutSpares(members: SimCluster): Promise<void> {
-  const { clusterUuid } = members.member(0);
+/** Initializes the cluster at feature version 1, at which its members reject an empty disk. */
+export async function nameWithoutSpares(cluster: SimCluster): Promise<void> {
+  const { clusterUuid } = cluster.member(0);
   const command = { kind: "cluster.init", clusterName: "test", clusterUuid } as const;
-  const { result } = await members.settle(members.plane(0).propose(command, caller));
+  const { result } = await cluster.settle(cluster.plane(0).propose(command, callOptions));
   expect(result.ok).toBe(true);
-  await members.agreement();
+  await cluster.agreement();
 }
 
-/** Ids of the voters as the member knows them. */
-export function votersAt(members: SimCluster, at: number): readonly number[] {
-  const known = members.transport(at).handlers.describe().members;
-  return known.filter((one) => one.suffrage === "voter").map((one) => one.memberId);
+/** IDs of the voters in the member's view of the membership. */
+export function votersAt(cluster: SimCluster, at: number): readonly number[] {
+  const known = cluster.transport(at).handlers.describe().members;
+  return known.filter((member) => member.suffrage === "voter").map((member) => member.memberId);
 }
 
-export function indexNamesAt(members: SimCluster, at: number): string[] {
-  return [...members.plane(at).local().state.indices.keys()].sort();
+export function indexNamesAt(cluster: SimCluster, at: number): string[] {
+  return [...cluster.plane(at).local().state.indices.keys()].sort();
 }
 
-/** Waits until exactly the members at these places are voters, and have the same state. */
+/** Waits until exactly the members with these indexes are voters, and have the same state. */
 export async function untilAllVote(
-  members: SimCluster,
-  places: readonly number[] = members.members,
+  cluster: SimCluster,
+  indexes: readonly number[] = cluster.members,
 ): Promise<void> {
-  await members.until("all vote", () =>
-    places.every((at) => {
-      const voters = votersAt(members, at);
-      const hasAll = places.every((place) => voters.includes(members.idOf(place)));
-      return hasAll && voters.length === places.length;
+  await cluster.until("all vote", () =>
+    indexes.every((at) => {
+      const voters = votersAt(cluster, at);
+      const hasAll = indexes.every((index) => voters.includes(cluster.idOf(index)));
+      return hasAll && voters.length === indexes.length;
     }),
   );
-  await members.agreement(places);
+  await cluster.agreement(indexes);
 }

@@ -1,6 +1,6 @@
 /**
- * Wraps control planes so that calls take a timeout instead of a deadline. All other arguments are
- * passed unchanged.
+ * Wraps a `ControlPlane` or a `MemberAdmin`, so that tests can pass a relative timeout (`budgetMs`)
+ * instead of an absolute deadline. All other arguments are passed unchanged.
  */
 import type { Clock } from "../../../src/base/clock.js";
 import type {
@@ -42,8 +42,7 @@ export interface BudgetedAdmin extends Pick<MemberAdmin, "known"> {
   ): Promise<MemberOutcome>;
 }
 
-/** Converts the timeout to a deadline. */
-function fromNow<T extends { readonly budgetMs: number | undefined }>(
+function withDeadline<T extends { readonly budgetMs: number | undefined }>(
   { budgetMs, ...rest }: T,
   clock: Pick<Clock, "monotonicMs">,
 ): Omit<T, "budgetMs"> & { readonly deadlineMs: number | undefined } {
@@ -57,9 +56,10 @@ export function budgetedPlane(
 ): BudgetedPlane {
   const completeCommands = plane.completeCommands?.bind(plane);
   return {
-    propose: (command, options) => plane.propose(command, fromNow(options, clock)),
-    read: (consistency, options) => plane.read(consistency, fromNow(options, clock)),
-    confirmLeadership: (epoch, options) => plane.confirmLeadership(epoch, fromNow(options, clock)),
+    propose: (command, options) => plane.propose(command, withDeadline(options, clock)),
+    read: (consistency, options) => plane.read(consistency, withDeadline(options, clock)),
+    confirmLeadership: (epoch, options) =>
+      plane.confirmLeadership(epoch, withDeadline(options, clock)),
     local: () => plane.local(),
     watch: (fromVersion, sink) => plane.watch(fromVersion, sink),
     nowMs: () => plane.nowMs(),
@@ -74,8 +74,8 @@ export function budgetedAdmin(
   clock: Pick<Clock, "monotonicMs">,
 ): BudgetedAdmin {
   return {
-    members: (options) => admin.members(fromNow(options, clock)),
-    administer: (operation, options) => admin.administer(operation, fromNow(options, clock)),
+    members: (options) => admin.members(withDeadline(options, clock)),
+    administer: (operation, options) => admin.administer(operation, withDeadline(options, clock)),
     known: () => admin.known(),
   };
 }

@@ -26,12 +26,12 @@ import { loadItems } from "../storage/load-items.js";
 import { encodeAppend } from "../../../src/storage/wal/record.js";
 import { openHeld } from "../storage/wal-fixtures.js";
 
-/** Writes bytes after the last batch of the log that a power loss cannot explain. */
+/** Writes 100 bytes of garbage after the last batch of the log. A power loss cannot cause this. */
 export function damageTail(paths: DataPaths): void {
   const { file, end } = logEnd(paths);
   const bytes = readFileSync(file);
-  const next = Math.ceil(end / sectorBytes) * sectorBytes;
-  bytes.fill(0xa5, next, next + 100);
+  const nextSectorOffset = Math.ceil(end / sectorBytes) * sectorBytes;
+  bytes.fill(0xa5, nextSectorOffset, nextSectorOffset + 100);
   writeFileSync(file, bytes);
 }
 
@@ -48,8 +48,8 @@ export function damageLastBatch(paths: DataPaths): void {
 export function tearTail(paths: DataPaths): void {
   const disk = createDisk();
   const { directory, wal } = paths;
-  const { memberId } = assertDefined(readIdentity(disk, directory), "it is formatted");
-  const { clusterUuid } = assertDefined(readBootstrapRecord(disk, directory), "it is in a cluster");
+  const { memberId } = assertDefined(readIdentity(disk, directory), "an identity exists");
+  const { clusterUuid } = assertDefined(readBootstrapRecord(disk, directory), "a cluster exists");
   const { end, file } = logEnd(paths);
   const { writer, recovered } = openHeld({
     disk,
@@ -65,16 +65,16 @@ export function tearTail(paths: DataPaths): void {
   writer.append(encodeAppend({ seq: 1, entries: [entry] }));
   writer.close();
   const bytes = readFileSync(file);
-  const second = Math.ceil(end / sectorBytes + 1) * sectorBytes;
-  assert(bytes[second] !== 0, "the batch has a second sector");
-  bytes.fill(0, second, second + sectorBytes);
+  const secondSectorOffset = Math.ceil(end / sectorBytes + 1) * sectorBytes;
+  assert(bytes[secondSectorOffset] !== 0, "the batch has a second sector");
+  bytes.fill(0, secondSectorOffset, secondSectorOffset + sectorBytes);
   writeFileSync(file, bytes);
 }
 
-/** Returns the newest segment of a log, and the end of its last non-zero byte. */
+/** Returns the path of the log's newest segment, and the offset after its last non-zero byte. */
 export function logEnd(paths: DataPaths): { readonly file: string; readonly end: number } {
   const name = readdirSync(paths.wal)
-    .filter((one) => one.endsWith(".wal"))
+    .filter((entry) => entry.endsWith(".wal"))
     .sort()
     .at(-1);
   const file = join(paths.wal, assertDefined(name, "the log has a segment"));
@@ -84,10 +84,10 @@ export function logEnd(paths: DataPaths): { readonly file: string; readonly end:
   return { file, end };
 }
 
-/** Flips a bit of a file. */
-export function flip(path: string, at: number): void {
+/** Flips the lowest bit of the byte at `offset`. */
+export function flip(path: string, offset: number): void {
   const bytes = readFileSync(path);
-  bytes[at] = (bytes[at] ?? 0) ^ 1;
+  bytes[offset] = (bytes[offset] ?? 0) ^ 1;
   writeFileSync(path, bytes);
 }
 
@@ -123,14 +123,14 @@ export async function alterStoredState(paths: DataPaths, command: Command): Prom
     openKeyValue: openLevel,
   });
   const loaded = await loadItems(store, (items) => hashItems(items, hashText));
-  assert(loaded.kind === "loaded", "the store of a stopped member is whole");
-  const meta = assertDefined(decodeMeta(loaded.applied.meta, []), "its meta is whole");
+  assert(loaded.kind === "loaded", "the store of a stopped member is intact");
+  const meta = assertDefined(decodeMeta(loaded.applied.meta, []), "the metadata is intact");
   const machine = buildMachineState(
     loaded.applied,
     meta,
     await collectState({ pages: () => [[...loaded.items]] }, () => Promise.resolve()),
   );
-  assert(typeof machine !== "string", "its items are a state");
+  assert(typeof machine !== "string", "the items form a valid state");
   const context = { nowMs: machine.timeMs, uuid: "a".repeat(22), epoch: machine.leader.epoch };
   const { state, result } = apply(machine.cluster, command, context);
   assert(result.ok, "the command applies");

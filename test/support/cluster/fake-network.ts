@@ -1,6 +1,6 @@
 /**
  * The network between masters in one process. `FakeTransport` implements the peer protocol on it.
- * A subclass decides when a frame arrives, and which faults it meets: `MemoryNetwork` follows the
+ * A subclass decides when a frame arrives, and which faults occur: `MemoryNetwork` follows the
  * script of a test, and `SimNetwork` follows a seed.
  */
 import type { Clock } from "../../../src/base/clock.js";
@@ -9,20 +9,20 @@ import type { MemberId, Message } from "../../../src/raft/types.js";
 import type { ClusterPeers, ForwardRequest } from "../../../src/net/peers/types.js";
 
 /** The part of a transport that the network uses. */
-interface Endpoint<Host> {
+interface Endpoint<Peer> {
   readonly options: { readonly peerAddress: string };
   readonly loop: { readonly clock: Clock; readonly hasEnded: boolean };
-  onGone(closed: Host): void;
+  onGone(closed: Peer): void;
 }
 
-export interface PeerCall<Host, T> {
+export interface PeerCall<Peer, T> {
   readonly kind: "forward" | "administer" | "probe" | "openSnapshot" | "readSnapshot";
   readonly address: string;
   readonly timeoutMs: number;
   /** Creates the error for a call without a response. */
   readonly lost: () => MasterError;
   /** Runs in the process of the receiver. */
-  readonly serve: (receiver: Host) => Promise<T>;
+  readonly serve: (receiver: Peer) => Promise<T>;
 }
 
 export interface NetworkOptions {
@@ -32,34 +32,34 @@ export interface NetworkOptions {
   readonly encodesCalls: boolean;
 }
 
-export abstract class FakeNetwork<Host extends Endpoint<Host>> {
+export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
   readonly options: NetworkOptions;
   /** Addresses by host name. */
   readonly names: Map<string, string> = new Map<string, string>();
-  readonly #transports = new Map<string, Host>();
+  readonly #transports = new Map<string, Peer>();
   /** Called when a member joins its cluster. */
   onJoined: (cluster: ClusterPeers) => void = () => undefined;
-  /** Called when a hello, a probe or the response to a probe arrives. */
-  onContact: (receiver: Host, sender: Host) => void = () => undefined;
-  /** Called when the process at a place notices that the process of a member has ended. */
+  /** Called when a hello (the first message on a connection), a probe or its response arrives. */
+  onContact: (receiver: Peer, sender: Peer) => void = () => undefined;
+  /** Called when the process on the machine `place` detects that the process of `member` ended. */
   onGone: (place: number, member: MemberId) => void = () => undefined;
   /** Called when the transfer of a snapshot begins. */
   onSnapshotOpened: () => void = () => undefined;
-  /** If false, all members count as connected, so no member searches for another one. */
+  /** If false, all members count as connected, so none searches for the new address of a peer. */
   hasSearches = true;
 
   constructor(options: NetworkOptions) {
     this.options = options;
   }
 
-  /** Calls `arrive` later in the process of the receiver, unless the frame is lost. */
-  abstract deliver(from: Host, to: Host, arrive: () => void): void;
+  /** Calls `onArrival` later in the process of the receiver, unless the frame is lost. */
+  abstract deliver(from: Peer, to: Peer, onArrival: () => void): void;
 
-  /** Returns the messages that leave the sender. */
-  abstract onSend(from: Host, messages: readonly Message[]): readonly Message[];
+  /** Filters or changes outgoing messages. Returns the messages to send. */
+  abstract onSend(from: Peer, messages: readonly Message[]): readonly Message[];
 
-  /** Returns the messages that the receiver of a frame handles. */
-  abstract onReceive(from: Host, to: Host, frame: readonly Message[]): readonly Message[];
+  /** Filters or changes a frame on arrival. Returns the messages for the receiver. */
+  abstract onReceive(from: Peer, to: Peer, frame: readonly Message[]): readonly Message[];
 
   abstract onForward(request: ForwardRequest): void;
 
@@ -69,19 +69,20 @@ export abstract class FakeNetwork<Host extends Endpoint<Host>> {
   /** Called for a call to an address without a listener. If false, the call times out. */
   protected abstract refusesCall(): boolean;
 
-  /** Calls `notice` later in the process of `peer`, if that sees the connection to `closed` end. */
-  protected abstract reset(closed: Host, peer: Host, notice: () => void): void;
+  /** Calls `onReset` later in the process of `peer`, unless the connection reset is lost. */
+  protected abstract reset(closed: Peer, peer: Peer, onReset: () => void): void;
 
-  at(address: string): Host | undefined {
+  /** Returns the transport that listens at an address or host name. */
+  at(address: string): Peer | undefined {
     return this.#transports.get(this.names.get(address) ?? address);
   }
 
-  add(transport: Host): void {
+  add(transport: Peer): void {
     this.#transports.set(transport.options.peerAddress, transport);
   }
 
   /** With `resetsConnections`, the peers notice it. A power loss resets no connection. */
-  remove(transport: Host, resetsConnections: boolean): void {
+  remove(transport: Peer, resetsConnections: boolean): void {
     const address = transport.options.peerAddress;
     if (this.#transports.get(address) !== transport) return;
     this.#transports.delete(address);
@@ -94,12 +95,12 @@ export abstract class FakeNetwork<Host extends Endpoint<Host>> {
   }
 
   /** Delivers a request and its response as one frame each. */
-  call<T>(from: Host, { address, timeoutMs, lost, serve }: PeerCall<Host, T>): Promise<T> {
+  call<T>(from: Peer, { address, timeoutMs, lost, serve }: PeerCall<Peer, T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const timer = from.loop.clock.after(timeoutMs, () => {
         reject(lost());
       });
-      const respond = <V>(sender: Host, settle: (value: V) => void, value: V): void => {
+      const respond = <V>(sender: Peer, settle: (value: V) => void, value: V): void => {
         this.deliver(sender, from, () => {
           timer.cancel();
           settle(value);
@@ -110,6 +111,7 @@ export abstract class FakeNetwork<Host extends Endpoint<Host>> {
         if (this.refusesCall()) respond(from, reject, lost());
         return;
       }
+      // Turns a synchronous exception into a rejection.
       const attempt = async (): Promise<T> => serve(receiver);
       this.deliver(from, receiver, () => {
         attempt().then(

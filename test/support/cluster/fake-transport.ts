@@ -1,4 +1,7 @@
-/** The transport of one process on a `FakeNetwork`. It applies the real rules of `greeting.ts`. */
+/**
+ * The peer transport of one master on a `FakeNetwork`, for unit tests and the simulator. It accepts
+ * and rejects peers and calls with the same code as the real transport (src/net/peers/greeting.ts).
+ */
 import { assertDefined } from "../../../src/base/assert.js";
 import { MasterError } from "../../../src/base/errors.js";
 import type { Clock } from "../../../src/base/clock.js";
@@ -12,6 +15,7 @@ import {
   rejectHello,
   reportRefusal,
 } from "../../../src/net/peers/greeting.js";
+import { administerGraceMs } from "../../../src/net/peers/limits.js";
 import type { GrpcTransportOptions } from "../../../src/net/peers/transport.js";
 import type {
   AdministerCall,
@@ -54,18 +58,19 @@ export class FakeTransport implements Transport {
   readonly options: GrpcTransportOptions;
   readonly handlers: PeerHandlers;
   readonly loop: HostLoop;
+  /** Index of the simulated machine that runs this process. */
   readonly place: number;
   readonly #network: FakeNetwork<FakeTransport>;
   /** Peers whose hello was accepted. */
-  readonly #greeted = new Set<FakeTransport>();
+  readonly #acceptedPeers = new Set<FakeTransport>();
   /** Addresses of connected peers that the membership does not list. */
   readonly #guests = new Map<MemberId, string>();
   /** Addresses at which members were last seen. They can differ from the recorded ones. */
-  readonly #moved = new Map<MemberId, string>();
-  /** Processes of a newer incarnation, to which no connection is open. */
+  readonly #seenAddresses = new Map<MemberId, string>();
+  /** Peers that rejected the hello because they know a newer incarnation of this member. */
   readonly #rejectedBy = new WeakSet<FakeTransport>();
   #cluster: ClusterPeers | undefined;
-  #dropped = 0;
+  #droppedCount = 0;
 
   constructor(
     options: GrpcTransportOptions,
@@ -97,10 +102,10 @@ export class FakeTransport implements Transport {
   setPeers(peers: PeerSet): void {
     const { clusterUuid } = assertDefined(this.#cluster, "peers are those of a cluster");
     this.#cluster = { clusterUuid, ...peers };
-    for (const other of [...this.#greeted]) {
+    for (const other of [...this.#acceptedPeers]) {
       const { memberId } = other.options;
       if (!peers.removed.includes(memberId)) continue;
-      this.#greeted.delete(other);
+      this.#acceptedPeers.delete(other);
       this.#refuse(other, { code: "removed" });
     }
     for (const { memberId } of peers.members) this.#guests.delete(memberId);
@@ -108,15 +113,15 @@ export class FakeTransport implements Transport {
     this.#connectEagerly();
   }
 
-  send(all: readonly Message[]): void {
-    const messages = this.#network.onSend(this, all);
+  send(outgoing: readonly Message[]): void {
+    const messages = this.#network.onSend(this, outgoing);
     // Consecutive messages to one receiver form one frame.
     for (let from = 0; from < messages.length;) {
       const to = assertDefined(messages[from], "a message").to;
       let end = from + 1;
       while (messages[end]?.to === to) end += 1;
       const frame = messages.slice(from, end);
-      this.#toPeer(to, (other) => {
+      this.#sendToPeer(to, (other) => {
         other.handlers.onMessages(this.#network.onReceive(this, other, frame));
       });
       from = end;
@@ -125,8 +130,8 @@ export class FakeTransport implements Transport {
 
   sendReport(report: StateReport): void {
     for (const memberId of this.#peerIds) {
-      const received = this.#encoded(report, reportThroughWire);
-      this.#toPeer(memberId, (other) => {
+      const received = this.#recode(report, reportThroughWire);
+      this.#sendToPeer(memberId, (other) => {
         other.handlers.onReport(this.options.memberId, received);
       });
     }
@@ -150,11 +155,11 @@ export class FakeTransport implements Transport {
     const result = await this.#network.call(this, {
       kind: "administer",
       address,
-      timeoutMs: call.budgetMs + 500,
+      timeoutMs: call.budgetMs + administerGraceMs,
       lost: () => new MasterError("leader_lost", `no answer from ${address}`),
-      serve: (other) => respondToAdminister(this.#encoded(call, callThroughWire), other.#receiver),
+      serve: (other) => respondToAdminister(this.#recode(call, callThroughWire), other.#receiver),
     });
-    return this.#encoded(result, resultThroughWire);
+    return this.#recode(result, resultThroughWire);
   }
 
   async probe(
@@ -162,22 +167,19 @@ export class FakeTransport implements Transport {
     timeoutMs: number,
     notice: ProbeNotice = {},
   ): Promise<PeerProbeResponse> {
-    const { other, answer } = await this.#network.call(this, {
+    const { peer, response } = await this.#network.call(this, {
       kind: "probe",
       address,
       timeoutMs,
       lost: () => new MasterError("internal", `no answer from ${address}`),
-      serve: (receiver) => {
-        if (notice.sender !== undefined) this.#network.onContact(receiver, this);
-        return Promise.resolve({
-          other: receiver,
-          answer: respondToProbe(notice, receiver.#receiver),
-        });
+      serve: (other) => {
+        if (notice.sender !== undefined) this.#network.onContact(other, this);
+        return Promise.resolve({ peer: other, response: respondToProbe(notice, other.#receiver) });
       },
     });
-    if (notice.sender !== undefined && answer.members.length > 0)
-      this.#network.onContact(this, other);
-    return this.#encoded(answer, probeThroughWire);
+    if (notice.sender !== undefined && response.members.length > 0)
+      this.#network.onContact(this, peer);
+    return this.#recode(response, probeThroughWire);
   }
 
   async *fetchSnapshot(from: MemberId, snapshot: SnapshotId): AsyncIterable<Uint8Array> {
@@ -217,20 +219,21 @@ export class FakeTransport implements Transport {
     if (!this.#network.hasSearches || address === undefined) return address;
     const other = this.#network.at(address);
     if (other?.options.memberId !== member || this.#rejectedBy.has(other)) return undefined;
-    return other.#cluster?.removed.includes(this.options.memberId) === false ? address : undefined;
+    const isAccepted = other.#cluster?.removed.includes(this.options.memberId) === false;
+    return isAccepted ? address : undefined;
   }
 
   onFound({ memberId, address }: PeerAddress): void {
     const isRemoved = this.#cluster?.removed.includes(memberId) === true;
-    this.#moved.set(memberId, address);
+    this.#seenAddresses.set(memberId, address);
     if (isRemoved) return;
     if (this.#addressOf(memberId) === undefined) this.#guests.set(memberId, address);
     // A real link connects at once, so an idle member also finds out that it was removed.
-    this.#toPeer(memberId, () => undefined);
+    this.#sendToPeer(memberId, () => undefined);
   }
 
   stats(): { readonly droppedMessages: number; readonly connectedPeers: number } {
-    return { droppedMessages: this.#dropped, connectedPeers: 0 };
+    return { droppedMessages: this.#droppedCount, connectedPeers: 0 };
   }
 
   close(): Promise<void> {
@@ -242,17 +245,17 @@ export class FakeTransport implements Transport {
   onGone(other: FakeTransport): void {
     const { memberId } = other.options;
     const isKnown = this.#addressOf(memberId) !== undefined;
-    this.#greeted.delete(other);
+    this.#acceptedPeers.delete(other);
     this.#guests.delete(memberId);
     this.#network.onGone(this.place, memberId);
     if (isKnown && this.#cluster !== undefined) this.handlers.onPeerLost(memberId);
   }
 
-  #toPeer(to: MemberId, arrive: (other: FakeTransport) => void): void {
+  #sendToPeer(to: MemberId, onArrival: (other: FakeTransport) => void): void {
     const address = this.#addressOf(to);
     const other = address === undefined ? undefined : this.#network.at(address);
     if (other === undefined) {
-      this.#dropped += 1;
+      this.#droppedCount += 1;
       if (this.#network.refusesFrame()) {
         this.loop.soon(() => {
           this.handlers.onUnreachable(to);
@@ -261,20 +264,20 @@ export class FakeTransport implements Transport {
       return;
     }
     this.#network.deliver(this, other, () => {
-      if (this.#connect(other, to)) arrive(other);
+      if (this.#connect(other, to)) onArrival(other);
     });
   }
 
   #connectEagerly(): void {
     if (!this.#network.options.connectsEagerly) return;
-    for (const memberId of this.#peerIds) this.#toPeer(memberId, () => undefined);
+    for (const memberId of this.#peerIds) this.#sendToPeer(memberId, () => undefined);
   }
 
-  /** Sends the hello, once for each process. Returns true if `other` has accepted it. */
+  /** Sends the hello, unless `other` has already accepted one. Returns true if it is accepted. */
   #connect(other: FakeTransport, to: MemberId): boolean {
-    if (other.options.memberId === to && other.#greeted.has(this)) return true;
-    const refusal = other.#greet(this, to);
-    if (refusal === undefined) other.#greeted.add(this);
+    if (other.options.memberId === to && other.#acceptedPeers.has(this)) return true;
+    const refusal = other.#receiveHello(this, to);
+    if (refusal === undefined) other.#acceptedPeers.add(this);
     else other.#refuse(this, refusal, to);
     return refusal === undefined;
   }
@@ -282,14 +285,18 @@ export class FakeTransport implements Transport {
   #refuse(
     other: FakeTransport,
     refusal: Pick<Refusal, "code" | "newer">,
-    as: MemberId = this.options.memberId,
+    senderId: MemberId = this.options.memberId,
   ): void {
     this.#network.deliver(this, other, () => {
-      reportRefusal({ memberId: as, address: this.options.peerAddress }, refusal, other.handlers);
+      reportRefusal(
+        { memberId: senderId, address: this.options.peerAddress },
+        refusal,
+        other.handlers,
+      );
     });
   }
 
-  #encoded<T>(value: T, throughWire: (value: T) => T): T {
+  #recode<T>(value: T, throughWire: (value: T) => T): T {
     return this.#network.options.encodesCalls ? throughWire(value) : value;
   }
 
@@ -307,7 +314,7 @@ export class FakeTransport implements Transport {
     return { selfId, cluster: this.#cluster, guests: this.#guests, handlers: this.handlers };
   }
 
-  #greet(from: FakeTransport, to: MemberId): Refusal | undefined {
+  #receiveHello(from: FakeTransport, to: MemberId): Refusal | undefined {
     const { memberId } = from.options;
     const hello = {
       ...from.options,
@@ -321,14 +328,14 @@ export class FakeTransport implements Transport {
     if (refusal?.code === "superseded") from.#rejectedBy.add(this);
     if (refusal !== undefined) return refusal;
     const isMember = this.#cluster?.members.some((member) => member.memberId === memberId) === true;
-    (isMember ? this.#moved : this.#guests).set(memberId, from.options.peerAddress);
+    (isMember ? this.#seenAddresses : this.#guests).set(memberId, from.options.peerAddress);
     return undefined;
   }
 
   #addressOf(member: MemberId): string | undefined {
     const known = this.#cluster?.members.find((other) => other.memberId === member);
     if (known === undefined) return this.#guests.get(member);
-    const seenAt = this.#moved.get(member) ?? known.address;
+    const seenAt = this.#seenAddresses.get(member) ?? known.address;
     return this.#network.at(seenAt)?.options.memberId === member ? seenAt : known.address;
   }
 }

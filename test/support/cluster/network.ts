@@ -1,6 +1,6 @@
 /**
- * The network of unit tests. Frames go through their real encoding, and arrive in order in the next
- * iteration of the event loop. Only the test causes faults.
+ * The network between masters in unit tests. Frames go through their real encoding, and arrive in
+ * order in the next iteration of the event loop. Faults occur only if the test injects them.
  */
 import type { Message } from "../../../src/raft/types.js";
 import { FakeNetwork, type PeerCall } from "./fake-network.js";
@@ -31,8 +31,8 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
     this.#isolated.clear();
   }
 
-  deliver(from: FakeTransport, to: FakeTransport, arrive: () => void): void {
-    if (this.#areConnected(from, to)) to.loop.soon(arrive);
+  deliver(from: FakeTransport, to: FakeTransport, onArrival: () => void): void {
+    if (this.#areConnected(from, to)) to.loop.soon(onArrival);
   }
 
   /** Probes and snapshots have no timeout, because a real disk is slow in virtual time. */
@@ -68,8 +68,8 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
     return false;
   }
 
-  protected reset(_: FakeTransport, peer: FakeTransport, notice: () => void): void {
-    peer.loop.soon(notice);
+  protected reset(_: FakeTransport, peer: FakeTransport, onReset: () => void): void {
+    peer.loop.soon(onReset);
   }
 
   #forward<T>(from: FakeTransport, call: PeerCall<FakeTransport, T>): Promise<T> {
@@ -78,6 +78,7 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
     const serve = async (receiver: FakeTransport): Promise<T> => {
       if (fault === "none") return call.serve(receiver);
       if (fault === "loseAnswer") await call.serve(receiver);
+      // The call never gets a response, and times out.
       return new Promise(() => undefined);
     };
     return super.call(from, { ...call, serve });

@@ -1,9 +1,9 @@
-/** Imitates a master of release 0.5, whose hello does not name its incarnation. */
+/** Imitates a master of release 0.5, whose hello (its first message) has no incarnation number. */
 import { rejectHello } from "../../../src/net/peers/greeting.js";
 import type { PeerAddress, RefusalCode } from "../../../src/net/peers/types.js";
 import type { SimCluster } from "./sim-cluster.js";
 
-/** Sends a hello to the member at the place `at`. Returns undefined if it is accepted. */
+/** Sends a hello to the member with the index `at`. Returns the refusal code, if any. */
 export function greetAsOlderRelease(
   cluster: SimCluster,
   at: number,

@@ -1,10 +1,10 @@
-/** Runs all callbacks of one member, so that a test can pause the member or kill it. */
+/** Runs all timers and callbacks of a simulated process, so that a test can pause or kill it. */
 import type { Clock } from "../../../src/base/clock.js";
 
 export class ProcessLoop {
   readonly clock: Clock;
   #state: "running" | "paused" | "ended" = "running";
-  #held: (() => void)[] = [];
+  #delayed: (() => void)[] = [];
 
   constructor(clock: Clock) {
     this.clock = {
@@ -25,10 +25,10 @@ export class ProcessLoop {
     return this.#state === "ended";
   }
 
-  /** Runs the callback now, or after a pause. Drops it if the member was killed. */
+  /** Runs the callback now, or after a pause. Drops it if the process has ended. */
   run(callback: () => void): void {
     if (this.#state === "running") callback();
-    else if (this.#state === "paused") this.#held.push(callback);
+    else if (this.#state === "paused") this.#delayed.push(callback);
   }
 
   /** Runs the callback in the next iteration of the event loop. */
@@ -45,13 +45,13 @@ export class ProcessLoop {
   /** Runs the timers and messages that the pause has delayed, in their original order. */
   resume(): void {
     this.#state = "running";
-    const held = this.#held;
-    this.#held = [];
-    for (const callback of held) this.run(callback);
+    const delayed = this.#delayed;
+    this.#delayed = [];
+    for (const callback of delayed) this.run(callback);
   }
 
   end(): void {
     this.#state = "ended";
-    this.#held = [];
+    this.#delayed = [];
   }
 }

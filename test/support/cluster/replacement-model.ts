@@ -1,6 +1,7 @@
 /**
- * A model of a cluster for the policy of automatic changes. Members are numbers, one check is one
- * second, and every planned change is committed at once. The log grows by one entry per second.
+ * A model of a cluster, for tests of the automatic replacement of lost members. It calls the real
+ * membership rules, without Raft. The leader checks the members once per second, and each planned
+ * change is committed at once. The log grows by one entry per second.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import {
@@ -44,27 +45,28 @@ export interface ModelOptions {
   readonly zones?: Readonly<Record<number, string>>;
 }
 
-/** A machine with an empty disk runs under its number plus this. */
+/** After a reinstallation, the member ID of a machine is its number plus this offset. */
 const newIdOffset = 10;
 
 export class ReplacementModel {
   directory: Directory;
-  /** Automatic changes, each with its time in seconds. */
+  /** Automatic changes so far. `rule` is the number of the rule in `nextChange` that decided. */
   readonly changes: { readonly atSecond: number; readonly rule: number }[] = [];
+  /** Release by member ID. The default is "1". */
   readonly release: Map<number, string> = new Map<number, string>();
   readonly diskLow: Set<number> = new Set<number>();
   /** Members that respond, but write nothing. */
   readonly stuck: Set<number> = new Set<number>();
   /** Members that write everything, but always two entries late. */
   readonly slow: Set<number> = new Set<number>();
-  /** Results of all searches for a cluster on machines with empty disks. */
+  /** Results of `decideBootstrap` on reinstalled machines, oldest first. */
   readonly formationSteps: BootstrapStep[] = [];
   decision: Decision = { kind: "none" };
   featureVersion = 9;
   isBusy = false;
-  #lostAfterChecks: number;
+  lostAfterChecks: number;
   #second = 0;
-  readonly #away = new Set<number>();
+  readonly #stopped = new Set<number>();
   /** Last log position of each member. */
   readonly #match = new Map<number, number>();
   #leader: number | undefined;
@@ -74,7 +76,7 @@ export class ReplacementModel {
   readonly #waiting = new Set<PeerAddress>();
 
   constructor({ voters, spares = [], lostAfterChecks = 3, zones = {} }: ModelOptions) {
-    this.#lostAfterChecks = lostAfterChecks;
+    this.lostAfterChecks = lostAfterChecks;
     const records = [...voters, ...spares].map((memberId) => {
       const zone = zones[memberId];
       const [record] = foundingDirectory([peer(memberId)]).members;
@@ -109,19 +111,15 @@ export class ReplacementModel {
   }
 
   isAway(memberId: number): boolean {
-    return this.#away.has(memberId);
-  }
-
-  set lostAfterChecks(checks: number) {
-    this.#lostAfterChecks = checks;
+    return this.#stopped.has(memberId);
   }
 
   stop(...members: readonly number[]): void {
-    for (const member of members) this.#away.add(member);
+    for (const member of members) this.#stopped.add(member);
   }
 
   start(...members: readonly number[]): void {
-    for (const member of members) this.#away.delete(member);
+    for (const member of members) this.#stopped.delete(member);
   }
 
   /** Founders restart with empty disks and their old configuration. */
@@ -132,7 +130,7 @@ export class ReplacementModel {
     }
   }
 
-  /** An operator's change. */
+  /** Applies a membership change, and leaves a joint configuration at once. */
   commit(change: MembershipChange): void {
     const next = applyMembershipEntry(this.directory, encodeMembershipChange(change));
     if (typeof next === "string") throw new Error(next);
@@ -155,19 +153,28 @@ export class ReplacementModel {
     this.#elect();
     if (this.#leader === undefined) return;
     this.#changeAutomatically(this.#observe(this.#leader));
-    for (const process of this.#waiting) this.#seekCluster(process, this.#leader);
+    for (const applicant of this.#waiting) this.#tryRejoin(applicant, this.#leader);
   }
 
-  /** The process probes its peers and the members, and requests the place that these offer. */
-  #seekCluster(process: PeerAddress, leader: number): void {
-    const { memberId: newMemberId, nodeId, address } = process;
-    const probe = (one: PeerAddress): ProbedAddress => ({
-      address: one.address,
-      response: this.#probe(one.address),
+  /**
+   * A reinstalled machine probes its peers. If the rules permit it, the machine replaces its
+   * previous identity.
+   */
+  #tryRejoin(applicant: PeerAddress, leader: number): void {
+    const { memberId: newMemberId, nodeId, address } = applicant;
+    const probe = (member: PeerAddress): ProbedAddress => ({
+      address: member.address,
+      response: this.#probe(member.address),
     });
     const { members: founders } = this.#bootstrapRecord;
-    const peers = founders.map((one) => one.address);
-    const self = { ...process, nonce: newMemberId, peers, joining: false, clusterUuid: undefined };
+    const peers = founders.map((member) => member.address);
+    const self = {
+      ...applicant,
+      nonce: newMemberId,
+      peers,
+      joining: false,
+      clusterUuid: undefined,
+    };
     const step = decideBootstrap(founders.map(probe), self, this.directory.members.map(probe));
     this.formationSteps.push(step);
     if (step.kind !== "wait" || step.memberToReplace === undefined) return;
@@ -182,18 +189,19 @@ export class ReplacementModel {
     } as const;
     const view = this.#viewOf(leader);
     const { awayChecks = 0 } = this.#watch.members.get(memberId) ?? {};
-    const absence = { awayChecks, lostAfterChecks: this.#lostAfterChecks };
+    const absence = { awayChecks, lostAfterChecks: this.lostAfterChecks };
     if (emptyDiskProblem(view, request, absence) !== undefined) return;
     const newcomer = assertDefined(this.#probe(address), "the process responds");
     this.run(planRejoin(view, newcomer, request, !this.isAway(memberId)));
-    this.#waiting.delete(process);
+    this.#waiting.delete(applicant);
   }
 
   #probe(address: string): PeerProbeResponse | undefined {
     const { members, membership, removed } = this.directory;
-    const waiting = [...this.#waiting].find((one) => one.address === address);
+    const waiting = [...this.#waiting].find((member) => member.address === address);
     const running =
-      waiting ?? members.find((one) => one.address === address && !this.isAway(one.memberId));
+      waiting ??
+      members.find((member) => member.address === address && !this.isAway(member.memberId));
     if (running === undefined) return undefined;
     const { memberId, nodeId } = running;
     const empty = {
@@ -209,12 +217,12 @@ export class ReplacementModel {
       leavesIfInvited: false,
       wantedClusterUuid: undefined,
       featureVersion: this.featureVersion,
-      peers: this.#bootstrapRecord.members.map((one) => one.address),
+      peers: this.#bootstrapRecord.members.map((member) => member.address),
     };
     if (waiting !== undefined) return empty;
-    const current = members.map((one) => {
-      const suffrage = membership.voters.includes(one.memberId) ? "voter" : "learner";
-      return { ...one, suffrage } as const;
+    const current = members.map((member) => {
+      const suffrage = membership.voters.includes(member.memberId) ? "voter" : "learner";
+      return { ...member, suffrage } as const;
     });
     const cluster = { bootstrapRecord: this.#bootstrapRecord, members: current, removed };
     return { ...empty, ...cluster, takesEmptyDisks: true };
@@ -225,27 +233,30 @@ export class ReplacementModel {
     return { directory, selfId, clusterUuid: this.#bootstrapRecord.clusterUuid, featureVersion };
   }
 
-  #changeAutomatically(sight: ReplacementInput): void {
-    const joined = this.directory.members.find(({ memberId }) => {
-      const { isJoining = false, steadyChecks = 0 } = sight.members.get(memberId) ?? {};
+  #changeAutomatically(input: ReplacementInput): void {
+    const caughtUp = this.directory.members.find(({ memberId }) => {
+      const { isJoining = false, steadyChecks = 0 } = input.members.get(memberId) ?? {};
       return isJoining && steadyChecks >= steadyChecksMin;
     });
-    if (joined !== undefined) {
-      this.run(planPromotion(sight.view, joined));
+    if (caughtUp !== undefined) {
+      this.run(planPromotion(input.view, caughtUp));
       return;
     }
-    this.decision = nextChange(sight);
+    this.decision = nextChange(input);
     if (this.decision.kind !== "change") return;
     this.changes.push({ atSecond: this.#second, rule: this.decision.rule });
     this.run(this.decision.plan);
   }
 
-  /** The voter with the lowest ID leads if most voters respond. */
+  /**
+   * Without a reachable majority, there is no leader. Otherwise a reachable leader stays, or the
+   * first reachable voter is elected.
+   */
   #elect(): void {
     const { voters } = this.directory.membership;
-    const there = voters.filter((voter) => !this.#away.has(voter));
-    const leader = there.length >= majorityCount(voters.length) ? there[0] : undefined;
-    const keepsLeading = leader !== undefined && there.includes(this.#leader ?? 0);
+    const reachable = voters.filter((voter) => !this.#stopped.has(voter));
+    const leader = reachable.length >= majorityCount(voters.length) ? reachable[0] : undefined;
+    const keepsLeading = leader !== undefined && reachable.includes(this.#leader ?? 0);
     if (keepsLeading) return;
     this.#leader = leader;
     this.#watch = new MemberWatch();
@@ -255,12 +266,12 @@ export class ReplacementModel {
     const { members: records, membership } = this.directory;
     const lastLogIndex = this.#second;
     for (const { memberId: id } of records) {
-      if (this.#away.has(id) || this.stuck.has(id)) continue;
+      if (this.#stopped.has(id) || this.stuck.has(id)) continue;
       this.#match.set(id, this.slow.has(id) ? lastLogIndex - 2 : lastLogIndex);
     }
     const observed = records.map(({ memberId, promotes, spare }) => ({
       memberId,
-      isReachable: !this.#away.has(memberId),
+      isReachable: !this.#stopped.has(memberId),
       lagEntriesCount: lastLogIndex - (this.#match.get(memberId) ?? 0),
       isJoining: promotes && spare !== true,
     }));
@@ -269,22 +280,15 @@ export class ReplacementModel {
       term: 1,
       lastLogIndex,
       voters,
-      lostAfterChecks: this.#lostAfterChecks,
+      lostAfterChecks: this.lostAfterChecks,
     });
-    const members = [...this.#watch.members].map(
-      ([id, counts]) =>
-        [
-          id,
-          {
-            ...counts,
-            isDiskLow: this.diskLow.has(id),
-            release: this.release.get(id) ?? "1",
-          },
-        ] as const,
-    );
+    const members = [...this.#watch.members].map(([id, counts]) => {
+      const release = this.release.get(id) ?? "1";
+      return [id, { ...counts, isDiskLow: this.diskLow.has(id), release }] as const;
+    });
     return {
       view: this.#viewOf(selfId),
-      lostAfterChecks: this.#lostAfterChecks,
+      lostAfterChecks: this.lostAfterChecks,
       isBusy: this.isBusy,
       checksSinceChange: this.#watch.checksSinceChange,
       members: new Map(members),

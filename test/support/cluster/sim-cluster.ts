@@ -1,7 +1,8 @@
 /**
- * A cluster in this process: the real control plane, log, snapshots and state store, with a network
- * in memory. Virtual time advances only while a test waits, by 1 ms per iteration of the event
- * loop. Long waits are therefore fast, and do not depend on the machine's speed.
+ * A cluster of masters in one process, for unit tests: the real control plane, log, snapshots and
+ * state store, with a network in memory. Methods identify a member by its zero-based index `at`.
+ * Virtual time advances only while a test waits, by 1 ms per iteration of the event loop. Long
+ * waits are therefore fast, and do not depend on the machine's speed.
  */
 import { cpSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -39,13 +40,13 @@ export interface ClusterOptions {
   readonly walSegmentBytes?: number;
   /** If true, the list of peers has host names, while each member knows its own IP address. */
   readonly named?: boolean;
-  /** A folder with initial data directories. See {@link SimCluster.keep}. */
+  /** A folder with initial data directories. See {@link SimCluster.copyDataTo}. */
   readonly from?: string;
 }
 
-interface Running {
+interface RunningMember {
   readonly member: RaftMember;
-  readonly lane: ProcessLoop;
+  readonly loop: ProcessLoop;
   /** Replaced when the member gets a new identity. */
   transport: FakeTransport;
   /** Result of joining the cluster. */
@@ -56,26 +57,26 @@ const rareSnapshots: SnapshotPolicy = { entriesCount: 1_000_000, logBytes: 2 ** 
 /** Maximum virtual time that passes at once, even after this thread was blocked for long. */
 const creditMsMax = 50;
 /** Virtual time after which a wait counts as failed. */
-const patienceMs = 60_000;
+const waitTimeoutMs = 60_000;
 
 export class SimCluster {
   readonly clock: VirtualClock = new VirtualClock();
   readonly network: MemoryNetwork = new MemoryNetwork();
-  /** Free disk space by place. The default is plenty. */
+  /** Free disk space by member index. The default is 1 TiB. */
   readonly freeBytes: Map<number, number> = new Map<number, number>();
   /** Errors that would have ended a member's process. */
   readonly fatal: unknown[] = [];
-  /** Fields of all log lines, with the place of the member that wrote them, oldest first. */
+  /** Fields of all log lines, oldest first. The field `at` is the index of the member. */
   readonly events: LogFields[] = [];
   readonly #directory: string;
   readonly #options: ClusterOptions;
   readonly #random: Random;
-  readonly #running: (Running | undefined)[] = [];
+  readonly #running: (RunningMember | undefined)[] = [];
   #joiningCount = 0;
-  /** Restarts of members that the founders have contacted. */
-  #calling: Promise<void> = Promise.resolve();
-  #lastTurnMs = performance.now();
-  /** Virtual time that may pass now. */
+  /** Queue of restarts. A member restarts with new peers when other masters invite it. */
+  #invitedRestarts: Promise<void> = Promise.resolve();
+  #lastStepRealMs = performance.now();
+  /** Virtual time that may still pass before more real time must pass. */
   #creditMs = 0;
 
   private constructor(options: ClusterOptions) {
@@ -103,7 +104,7 @@ export class SimCluster {
     return cluster;
   }
 
-  /** A started cluster that has a leader. */
+  /** Starts all members and waits for a leader. */
   static async formed(options: ClusterOptions): Promise<SimCluster> {
     const cluster = await SimCluster.start(options);
     await cluster.leader();
@@ -111,44 +112,44 @@ export class SimCluster {
   }
 
   plane(at: number): BudgetedPlane {
-    return budgetedPlane(this.#at(at).member.controlPlane, this.clock);
+    return budgetedPlane(this.#runningAt(at).member.controlPlane, this.clock);
   }
 
   admin(at: number): BudgetedAdmin {
-    return budgetedAdmin(this.#at(at).member.admin, this.clock);
+    return budgetedAdmin(this.#runningAt(at).member.admin, this.clock);
   }
 
   member(at: number): RaftMember {
-    return this.#at(at).member;
+    return this.#runningAt(at).member;
   }
 
   joined(at: number): Promise<void> {
-    return this.#at(at).joined;
+    return this.#runningAt(at).joined;
   }
 
   transport(at: number): FakeTransport {
-    return this.#at(at).transport;
+    return this.#runningAt(at).transport;
   }
 
   status(at: number): MemberStatus {
-    return assertDefined(this.member(at).status(), "the member takes part");
+    return assertDefined(this.member(at).status(), "the member has joined");
   }
 
   paths(at: number): DataPaths {
     return dataPaths(this.#dataDir(at));
   }
 
-  /** Places of the founders. */
+  /** Indexes of the founding members. */
   get members(): number[] {
     return Array.from({ length: this.#options.size }, (_, at) => at);
   }
 
-  /** Places whose member runs. */
+  /** Indexes of the running members. */
   running(): number[] {
     return [...this.#running.keys()].filter((at) => this.#running[at] !== undefined);
   }
 
-  /** Returns the peer address of a place. */
+  /** Returns the peer address of a member. */
   addressOf(at: number): string {
     return `10.0.0.${String(at + 1)}:9300`;
   }
@@ -167,12 +168,12 @@ export class SimCluster {
     return this.transport(at).options.memberId;
   }
 
-  /** Starts a member, with an empty or its own directory, that waits to be added. */
-  async startJoining(at: number, more: Partial<MemberOptions> = {}): Promise<void> {
+  /** Starts a member that waits until it is added to the cluster. */
+  async startJoining(at: number, overrides: Partial<MemberOptions> = {}): Promise<void> {
     await this.restart(at, {
       join: true,
-      peers: this.members.map((m) => this.addressOf(m)),
-      ...more,
+      peers: this.members.map((founder) => this.addressOf(founder)),
+      ...overrides,
     });
   }
 
@@ -186,10 +187,10 @@ export class SimCluster {
     return this.fatal.splice(0);
   }
 
-  /** Waits for a leader among `those` and returns its place. */
-  async leader(those: readonly number[] = this.members): Promise<number> {
+  /** Waits until one of the given members is the leader, and returns its index. */
+  async leader(indexes: readonly number[] = this.members): Promise<number> {
     const find = (): number =>
-      those.find((at) => this.#running[at]?.member.controlPlane.leader().isSelf === true) ?? -1;
+      indexes.find((at) => this.#running[at]?.member.controlPlane.leader().isSelf === true) ?? -1;
     await this.until("there is a leader", () => find() >= 0);
     return find();
   }
@@ -203,11 +204,11 @@ export class SimCluster {
   }
 
   pause(at: number): void {
-    this.#at(at).lane.pause();
+    this.#runningAt(at).loop.pause();
   }
 
   resume(at: number): void {
-    this.#at(at).lane.resume();
+    this.#runningAt(at).loop.resume();
   }
 
   /** Lets time pass until `promise` is settled. */
@@ -221,35 +222,37 @@ export class SimCluster {
     return promise;
   }
 
-  /** Lets time pass until `probe` is true. */
-  async until(what: string, probe: () => boolean): Promise<void> {
-    const until = this.clock.monotonicMs() + patienceMs;
-    while (!probe()) {
-      if (this.clock.monotonicMs() > until) throw new Error(`never: ${what}`);
-      await this.#turn();
+  /** Lets time pass until `condition` is true. */
+  async until(description: string, condition: () => boolean): Promise<void> {
+    const endMs = this.clock.monotonicMs() + waitTimeoutMs;
+    while (!condition()) {
+      if (this.clock.monotonicMs() > endMs) throw new Error(`never: ${description}`);
+      await this.#step();
     }
   }
 
   async pass(ms: number): Promise<void> {
-    const until = this.clock.monotonicMs() + ms;
-    await this.until("time passes", () => this.clock.monotonicMs() >= until);
+    const endMs = this.clock.monotonicMs() + ms;
+    await this.until("time passes", () => this.clock.monotonicMs() >= endMs);
   }
 
-  /** Waits until all of `those` have applied the same entries and have the same hash. */
-  async agreement(those: readonly number[] = this.members): Promise<void> {
+  /** Waits until the members have applied the same entries. Throws if their state hashes differ. */
+  async agreement(indexes: readonly number[] = this.members): Promise<void> {
     await this.until("all have applied the same", () => {
-      const all = those.map((at) => this.member(at).status());
-      const first = all[0];
-      return all.every((one) => one !== undefined && one.appliedLogIndex === first?.lastLogIndex);
+      const statuses = indexes.map((at) => this.member(at).status());
+      const first = statuses[0];
+      return statuses.every(
+        (status) => status !== undefined && status.appliedLogIndex === first?.lastLogIndex,
+      );
     });
-    const hashes = new Set(those.map((at) => this.status(at).stateHash));
+    const hashes = new Set(indexes.map((at) => this.status(at).stateHash));
     if (hashes.size !== 1) throw new Error(`hashes differ: ${[...hashes].join(" ")}`);
   }
 
   /** Stops a member gracefully. */
   async stop(at: number): Promise<void> {
-    const { member } = this.#at(at);
-    const joined = this.#at(at).joined.catch(() => undefined);
+    const { member } = this.#runningAt(at);
+    const joined = this.#runningAt(at).joined.catch(() => undefined);
     await this.settle(member.close());
     await this.settle(joined);
     this.#running[at] = undefined;
@@ -257,39 +260,39 @@ export class SimCluster {
 
   /** Kills a member. Its remaining work has no effect on the others. */
   abandon(at: number): void {
-    const { lane, transport } = this.#at(at);
+    const { loop, transport } = this.#runningAt(at);
     this.network.isolate(transport);
-    lane.end();
+    loop.end();
     this.#running[at] = undefined;
   }
 
   /** Starts a member on its data directory. */
   async restart(
     at: number,
-    more: Partial<MemberOptions> = {},
+    overrides: Partial<MemberOptions> = {},
     deps: Partial<OpenDeps> = {},
   ): Promise<void> {
-    const lane = new ProcessLoop(this.clock);
+    const loop = new ProcessLoop(this.clock);
     let transport: FakeTransport | undefined;
     const disk: Disk = { ...createDisk(), freeBytes: () => this.freeBytes.get(at) ?? 2 ** 40 };
     const opening = RaftMember.open(
-      { ...this.#memberOptions(at), ...more },
+      { ...this.#memberOptions(at), ...overrides },
       {
         disk,
-        clock: lane.clock,
+        clock: loop.clock,
         random: this.#random,
         logger: this.#logger(at),
-        soon: lane.soon,
+        soon: loop.soon,
         newId: () => this.#random.uint32() + 1,
-        newUuid: () => this.#text(22),
-        newClusterUuid: () => `cluster-${this.#text(8)}`,
+        newUuid: () => this.#randomText(22),
+        newClusterUuid: () => `cluster-${this.#randomText(8)}`,
         onFatal: (error) => {
           this.fatal.push(error);
         },
         onInvited: (peers) => {
-          this.#calling = this.#calling
+          this.#invitedRestarts = this.#invitedRestarts
             .then(() => this.stop(at))
-            .then(() => this.restart(at, { ...more, peers }));
+            .then(() => this.restart(at, { ...overrides, peers }));
         },
         openWal: (options) =>
           Promise.resolve().then(() =>
@@ -297,15 +300,15 @@ export class SimCluster {
               ...options,
               snapshot: options.snapshot,
               disk: createDisk(),
-              schedule: lane.soon,
+              schedule: loop.soon,
               monotonicMs: () => this.clock.monotonicMs(),
             }),
           ),
         createTransport: (options, handlers) => {
-          const deps = { network: this.network, loop: lane, place: at };
+          const deps = { network: this.network, loop: loop, place: at };
           transport = new FakeTransport(options, handlers, deps);
           const running = this.#running[at];
-          if (running?.lane === lane) running.transport = transport;
+          if (running?.loop === loop) running.transport = transport;
           return transport;
         },
         ...deps,
@@ -315,25 +318,25 @@ export class SimCluster {
     await member.listen();
     const joined = member.join();
     this.#joiningCount += 1;
-    const noLonger = (): void => {
+    const onJoinSettled = (): void => {
       this.#joiningCount -= 1;
     };
     // Some tests await this. Others stop members that never joined.
-    joined.then(noLonger, noLonger);
+    joined.then(onJoinSettled, onJoinSettled);
     this.#running[at] = {
       member,
-      lane,
+      loop,
       transport: assertDefined(transport, "a member has a transport"),
       joined,
     };
   }
 
-  /** Stops everything and removes the files. */
+  /** Stops all members and removes the files. Throws if a member had a fatal error. */
   async close(): Promise<void> {
     this.network.heal();
     for (const [at, running] of this.#running.entries()) {
       if (running === undefined) continue;
-      running.lane.resume();
+      running.loop.resume();
       await this.stop(at);
     }
     rmSync(this.#directory, { recursive: true, force: true });
@@ -347,12 +350,12 @@ export class SimCluster {
    * The disk is real, and a busy disk must not cause timeouts. Virtual time is therefore limited to
    * a multiple of real time, and runs slower while members open their files.
    */
-  async #turn(): Promise<void> {
-    const factor = this.#joiningCount > 0 ? 10 : 100;
+  async #step(): Promise<void> {
+    const speedupMax = this.#joiningCount > 0 ? 10 : 100;
     const realMs = performance.now();
-    const passedMs = (realMs - this.#lastTurnMs) * factor;
+    const passedMs = (realMs - this.#lastStepRealMs) * speedupMax;
     this.#creditMs = Math.min(this.#creditMs + passedMs, creditMsMax);
-    this.#lastTurnMs = realMs;
+    this.#lastStepRealMs = realMs;
     if (this.#creditMs >= 1) {
       this.#creditMs -= 1;
       this.clock.advanceSync(1);
@@ -362,7 +365,7 @@ export class SimCluster {
     });
   }
 
-  #at(at: number): Running {
+  #runningAt(at: number): RunningMember {
     return assertDefined(this.#running[at], "the member runs");
   }
 
@@ -372,7 +375,7 @@ export class SimCluster {
 
   #memberOptions(at: number): MemberOptions {
     const { size, named = false } = this.#options;
-    const peers = this.members.map((one) => (named ? this.nameOf(one) : this.addressOf(one)));
+    const peers = this.members.map((index) => (named ? this.nameOf(index) : this.addressOf(index)));
     return {
       nodeId: `m${String(at + 1)}`,
       dataDir: this.#dataDir(at),
@@ -392,21 +395,21 @@ export class SimCluster {
   }
 
   #logger(at: number): Logger {
-    const note = (fields: LogFields, text: string): void => {
+    const record = (fields: LogFields, text: string): void => {
       mustMakeLine(fields, text);
       this.events.push({ ...fields, at });
     };
     const logger: Logger = {
-      error: note,
-      warn: note,
-      info: note,
+      error: record,
+      warn: record,
+      info: record,
       debug: mustMakeLine,
       child: () => logger,
     };
     return logger;
   }
 
-  #text(length: number): string {
+  #randomText(length: number): string {
     const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
     return Array.from({ length }, () => letters.charAt(this.#random.below(64))).join("");
   }
@@ -414,6 +417,6 @@ export class SimCluster {
 
 /** Returns a directory with fast syncs, if the system has one. */
 function fastDirectory(): string {
-  const isThere = statSync("/dev/shm", { throwIfNoEntry: false })?.isDirectory() === true;
-  return isThere ? "/dev/shm" : tmpdir();
+  const exists = statSync("/dev/shm", { throwIfNoEntry: false })?.isDirectory() === true;
+  return exists ? "/dev/shm" : tmpdir();
 }

@@ -1,4 +1,4 @@
-/** Each function encodes a value of the peer protocol as the real transport does, and decodes it. */
+/** Encodes and decodes peer messages like the real transport, for the fake networks. */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Message } from "../../../src/raft/types.js";
 import { decodeMessages, encodeMessage } from "../../../src/net/peers/message-codec.js";
@@ -35,9 +35,9 @@ export function reportThroughWire(report: StateReport): StateReport {
   );
 }
 
-export function probeThroughWire(answer: PeerProbeResponse): PeerProbeResponse {
+export function probeThroughWire(response: PeerProbeResponse): PeerProbeResponse {
   const { Probe } = wire.PeerService.service;
-  return decodeProbe(Probe.responseDeserialize(Probe.responseSerialize(encodeProbe(answer))));
+  return decodeProbe(Probe.responseDeserialize(Probe.responseSerialize(encodeProbe(response))));
 }
 
 export function callThroughWire(call: AdministerCall): AdministerCall {

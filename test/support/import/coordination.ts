@@ -1,6 +1,7 @@
 /**
- * Starts a coordination node that uses our masters. It is the real program, or an imitation that
- * also finds documents by reading the routing table and searching each shard.
+ * Starts a coordination node (the REST front end of the Go system) that uses our masters, for the
+ * import test. It is the real Go program or a stub. The stub counts documents like the real one: it
+ * reads the routing table and searches each shard.
  */
 import { createServer, type Server } from "node:http";
 
@@ -15,17 +16,17 @@ export interface Coordination {
   close(): Promise<void>;
 }
 
-/** Starts the real program if its folder is given, and otherwise the imitation. */
+/** Starts the real program if `goFolder` is given, and otherwise the stub. */
 export async function startCoordination(
   folder: string,
-  goNodes: string | undefined,
+  goFolder: string | undefined,
   master: string,
 ): Promise<Coordination> {
   const [rest_port = 0, grpc_port, metrics_port] = await freePorts(3);
-  if (goNodes === undefined) return standIn(rest_port, master);
+  if (goFolder === undefined) return startStub(rest_port, master);
   const config = { rest_port, grpc_port, metrics_port, master_addr: master, python_enabled: false };
   const name = "new-coordination";
-  const node = goProgram(folder, goNodes, { program: "go-coordination", name, config });
+  const node = goProgram(folder, goFolder, { program: "go-coordination", name, config });
   node.start();
   const url = `http://127.0.0.1:${String(rest_port)}/`;
   const isUp = async (): Promise<true | undefined> => (await fetch(url)).ok || undefined;
@@ -39,11 +40,11 @@ export async function startCoordination(
   };
 }
 
-async function standIn(port: number, address: string): Promise<Coordination> {
+async function startStub(port: number, address: string): Promise<Coordination> {
   const master = new MasterClient(address);
   const server: Server = createServer((request, response) => {
     const name = /^\/([^/]+)\/_search$/.exec(request.url ?? "")?.[1] ?? "";
-    countIn(master, name).then(
+    countDocuments(master, name).then(
       (value) => {
         response.end(JSON.stringify({ hits: { total: { value, relation: "eq" } } }));
       },
@@ -65,13 +66,13 @@ async function standIn(port: number, address: string): Promise<Coordination> {
   };
 }
 
-async function countIn(master: MasterClient, name: string): Promise<number> {
+async function countDocuments(master: MasterClient, name: string): Promise<number> {
   const { routing_table: table, nodes } = await master.state();
   const shards = Object.values(table?.indices[name]?.shards ?? {});
   if (shards.length === 0) throw new Error(`index ${name} not found in routing table`);
   let total = 0;
   for (const { shard_id: shard, allocation } of shards) {
-    const node = nodes.find((one) => one.node_id === allocation?.node_id);
+    const node = nodes.find((candidate) => candidate.node_id === allocation?.node_id);
     if (allocation?.state !== "SHARD_STATE_STARTED" || node === undefined) {
       throw new Error(`shard ${String(shard)} of ${name} is not started`);
     }

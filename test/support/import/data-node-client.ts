@@ -1,4 +1,4 @@
-/** A client that writes test data to a data node in Go mode. */
+/** Creates shards and documents on a Go data node or its imitation, for the import test. */
 import { credentials } from "@grpc/grpc-js";
 
 import type { CreateShardResponse__Output } from "../../../src/generated/quidditch/data/CreateShardResponse.js";
@@ -32,10 +32,10 @@ export class DataNodeClient {
   async count(indexName: string, shard: number): Promise<number> {
     const query = Buffer.from('{"match_all":{}}');
     const request = { index_name: indexName, shard_id: shard, query };
-    const answer = await unary<SearchResponse__Output>((deadline, callback) => {
+    const response = await unary<SearchResponse__Output>((deadline, callback) => {
       this.#shards.Search(request, { deadline }, callback);
     });
-    return answer.hits?.total?.value ?? 0;
+    return response.hits?.total?.value ?? 0;
   }
 
   close(): void {

@@ -1,32 +1,31 @@
 /**
  * Starts a cluster with a Go master, for tests of the import. It uses either the real programs from
- * a folder, or reference nodes in Go mode and a master that replays recorded responses. Both have
- * the same indices:
+ * a folder, or our reference data nodes, which imitate the Go ones, and a stub master that serves
+ * a recorded cluster state. Both have the same indices:
  *
  * - `books` and `films`, with documents;
  * - `again`, which was deleted and recreated, so old files may remain;
  * - `copies`, whose replicas the Go master mistakes for primaries;
  * - `Old`, whose name our masters reject;
- * - `late`, after {@link OldCluster.addLate}.
+ * - `late`, after {@link OldCluster.createLateIndex}.
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 
-import type { ClusterStateResponse } from "../../../src/generated/quidditch/master/ClusterStateResponse.js";
 import type { ClusterStateResponse__Output } from "../../../src/generated/quidditch/master/ClusterStateResponse.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { MasterClient } from "../master-client.js";
 import { devnodeProgram, eventually, freePorts, ManagedProcess } from "../processes.js";
 import { DataNodeClient } from "./data-node-client.js";
 
-/** Written by this test against the real programs when RECORD_GO_MASTER is set. */
+/** State of a real Go master. A run against it rewrites this file if RECORD_GO_MASTER is set. */
 const recording = new URL("go-master.json", import.meta.url);
 const nodeIds = ["data-1", "data-2", "data-3"] as const;
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
-/** Documents of each index. */
+/** Number of documents by index. */
 export const documentCounts: Readonly<Record<string, number>> = { books: 30, films: 20 };
 
 export interface OldCluster {
@@ -43,10 +42,10 @@ export interface OldCluster {
   close(): Promise<void>;
 }
 
-/** A program with a configuration file, as the Go programs take it. */
+/** Writes the configuration file of a Go program, and returns its process, not yet started. */
 export function goProgram(
   folder: string,
-  goNodes: string,
+  goFolder: string,
   { program, name, config }: { program: string; name: string; config: object },
 ): ManagedProcess {
   const directory = join(folder, name);
@@ -54,22 +53,22 @@ export function goProgram(
   const file = join(folder, `${name}.yaml`);
   const all = { node_id: name, bind_addr: "127.0.0.1", data_dir: directory, ...config };
   writeFileSync(file, JSON.stringify(all));
-  const command = { program: join(goNodes, program), args: ["--config", file] };
+  const command = { program: join(goFolder, program), args: ["--config", file] };
   return new ManagedProcess(name, command, join(folder, `${name}.log`));
 }
 
-/** Starts the cluster in `folder`. Uses the real programs if their folder is given. */
+/** Starts the cluster in `folder`. Uses the real Go programs if `goFolder` is given. */
 export async function startOldCluster(
   folder: string,
-  goNodes: string | undefined,
+  goFolder: string | undefined,
 ): Promise<OldCluster> {
-  return goNodes === undefined ? startRecorded(folder) : startReal(folder, goNodes);
+  return goFolder === undefined ? startRecorded(folder) : startReal(folder, goFolder);
 }
 
 type Nodes = ReadonlyMap<string, ManagedProcess>;
 
 /** Implements the part that both kinds of cluster share. */
-function overNodes(
+function nodeControls(
   folder: string,
   processes: Nodes,
 ): Pick<OldCluster, "kill" | "start" | "folderOf"> {
@@ -82,37 +81,44 @@ function overNodes(
   };
 }
 
-async function endNodes(processes: Nodes): Promise<void> {
-  for (const node of processes.values()) {
+async function killAll(processes: Iterable<ManagedProcess>): Promise<void> {
+  for (const node of processes) {
     await node.kill();
     node.close();
   }
 }
 
-async function startReal(folder: string, goNodes: string): Promise<OldCluster> {
+async function startReal(folder: string, goFolder: string): Promise<OldCluster> {
   const ports = await freePorts(11);
-  const at = (position: number): number => ports[position] ?? 0;
-  const master = `127.0.0.1:${String(at(0))}`;
-  const config = { raft_port: at(1), grpc_port: at(0) };
-  const goMaster = goProgram(folder, goNodes, { program: "go-master", name: "old", config });
+  const portAt = (position: number): number => ports[position] ?? 0;
+  const master = `127.0.0.1:${String(portAt(0))}`;
+  const config = { raft_port: portAt(1), grpc_port: portAt(0) };
+  const goMaster = goProgram(folder, goFolder, {
+    program: "go-master",
+    name: "old",
+    config,
+  });
   goMaster.start();
   const client = new MasterClient(master);
-  const leads = async (): Promise<true | undefined> =>
+  const hasLeader = async (): Promise<true | undefined> =>
     (await client.state()).master_node === null ? undefined : true;
-  await eventually("the Go master leads", leads, patienceMs);
+  await eventually("the Go master leads", hasLeader, timeoutMs);
   const processes = new Map<string, ManagedProcess>();
   for (const [position, name] of nodeIds.entries()) {
-    const [grpc_port, metrics_port] = [at(2 + position), at(5 + position)];
-    const one = { grpc_port, metrics_port, master_addr: master };
-    processes.set(name, goProgram(folder, goNodes, { program: "go-data", name, config: one }));
+    const [grpc_port, metrics_port] = [portAt(2 + position), portAt(5 + position)];
+    const nodeConfig = { grpc_port, metrics_port, master_addr: master };
+    processes.set(
+      name,
+      goProgram(folder, goFolder, { program: "go-data", name, config: nodeConfig }),
+    );
     processes.get(name)?.start();
   }
   const hasAll = async (): Promise<true | undefined> =>
     (await client.state()).nodes.length === nodeIds.length || undefined;
-  await eventually("the data nodes are there", hasAll, patienceMs);
-  const [rest_port, grpc_port, metrics_port] = [at(8), at(9), at(10)];
+  await eventually("the data nodes are there", hasAll, timeoutMs);
+  const [rest_port, grpc_port, metrics_port] = [portAt(8), portAt(9), portAt(10)];
   const rest = { rest_port, grpc_port, metrics_port, master_addr: master, python_enabled: false };
-  const coordination = goProgram(folder, goNodes, {
+  const coordination = goProgram(folder, goFolder, {
     program: "go-coordination",
     name: "old-coordination",
     config: rest,
@@ -121,13 +127,16 @@ async function startReal(folder: string, goNodes: string): Promise<OldCluster> {
   const call = async (method: string, path: string, body?: object): Promise<boolean> => {
     const headers = { "content-type": "application/json" };
     const sent = body === undefined ? {} : { body: JSON.stringify(body), headers };
-    const answer = await fetch(`http://127.0.0.1:${String(rest_port)}${path}`, { method, ...sent });
-    await answer.arrayBuffer();
-    return answer.ok;
+    const response = await fetch(`http://127.0.0.1:${String(rest_port)}${path}`, {
+      method,
+      ...sent,
+    });
+    await response.arrayBuffer();
+    return response.ok;
   };
   const isUp = async (): Promise<true | undefined> => (await call("GET", "/")) || undefined;
-  await eventually("the coordination node answers", isUp, patienceMs);
-  const make = async (name: string, shards: number, replicas = 0): Promise<void> => {
+  await eventually("the coordination node answers", isUp, timeoutMs);
+  const createIndex = async (name: string, shards: number, replicas = 0): Promise<void> => {
     const index = { number_of_shards: shards, number_of_replicas: replicas };
     if (!(await call("PUT", `/${name}`, { settings: { index } }))) throw new Error(name);
   };
@@ -136,29 +145,29 @@ async function startReal(folder: string, goNodes: string): Promise<OldCluster> {
     eventually(
       `a document in ${name}`,
       async () => (await call("PUT", `/${name}/_doc/d${String(id)}`, { id })) || undefined,
-      patienceMs,
+      timeoutMs,
     ).then(() => undefined);
-  await make("books", 3);
-  await make("films", 2);
-  await make("again", 2);
+  await createIndex("books", 3);
+  await createIndex("films", 2);
+  await createIndex("again", 2);
   for (const [name, count] of Object.entries({ ...documentCounts, again: 5 })) {
     for (let id = 0; id < count; id += 1) await put(name, id);
   }
   await call("DELETE", "/again");
-  await make("again", 1);
+  await createIndex("again", 1);
   await put("again", 7);
-  await make("copies", 1, 1);
-  await make("Old", 1);
+  await createIndex("copies", 1, 1);
+  await createIndex("Old", 1);
   await put("Old", 1);
   if (globalThis.process.env["RECORD_GO_MASTER"] !== undefined) {
     writeFileSync(recording, `${JSON.stringify(await client.state(), undefined, 2)}\n`);
   }
   return {
-    ...overNodes(folder, processes),
+    ...nodeControls(folder, processes),
     master,
     state: () => client.state(),
     addLate: async () => {
-      await make("late", 1);
+      await createIndex("late", 1);
       await put("late", 1);
     },
     stopMaster: async () => {
@@ -167,11 +176,7 @@ async function startReal(folder: string, goNodes: string): Promise<OldCluster> {
     },
     close: async () => {
       client.close();
-      await endNodes(processes);
-      for (const one of [coordination, goMaster]) {
-        await one.kill();
-        one.close();
-      }
+      await killAll([...processes.values(), coordination, goMaster]);
     },
   };
 }
@@ -182,19 +187,14 @@ async function startRecorded(folder: string): Promise<OldCluster> {
   const portOf = new Map(nodeIds.map((nodeId, at) => [nodeId as string, ports[at] ?? 0]));
   let state: ClusterStateResponse__Output = {
     ...recorded,
-    nodes: recorded.nodes.map((node) => {
-      return { ...node, grpc_port: portOf.get(node.node_id) ?? 0 };
-    }),
+    nodes: recorded.nodes.map((node) => ({ ...node, grpc_port: portOf.get(node.node_id) ?? 0 })),
   };
   const server = new Server();
   server.addService(wire.MasterService.service, {
-    GetClusterState: (
-      _call: unknown,
-      reply: (error: null, answer: ClusterStateResponse) => void,
-    ) => {
+    GetClusterState: (_call: unknown, reply: (error: null, response: object) => void) => {
       reply(null, state);
     },
-    RegisterNode: (_call: unknown, reply: (error: null, answer: object) => void) => {
+    RegisterNode: (_call: unknown, reply: (error: null, response: object) => void) => {
       reply(null, { acknowledged: true });
     },
   });
@@ -208,8 +208,8 @@ async function startRecorded(folder: string): Promise<OldCluster> {
   const processes = new Map(
     nodeIds.map((name) => {
       const args = ["--node-id", name, "--grpc-port", String(portOf.get(name)), "--mode", "go"];
-      const places = ["--master", master, "--data-dir", join(folder, name)];
-      const command = { program: devnodeProgram, args: [...args, ...places] };
+      const locations = ["--master", master, "--data-dir", join(folder, name)];
+      const command = { program: devnodeProgram, args: [...args, ...locations] };
       return [name, new ManagedProcess(name, command, join(folder, `${name}.log`))];
     }),
   );
@@ -219,7 +219,7 @@ async function startRecorded(folder: string): Promise<OldCluster> {
     const shards = Object.values(table);
     for (const [at, { shard_id: shard, allocation }] of shards.entries()) {
       const client = new DataNodeClient(portOf.get(allocation?.node_id ?? "") ?? 0);
-      await eventually("a data node answers", () => client.create(name, shard), patienceMs);
+      await eventually("a data node answers", () => client.create(name, shard), timeoutMs);
       const all = documentCounts[name] ?? 1;
       for (let id = at; id < all; id += shards.length)
         await client.put(name, shard, `d${String(id)}`);
@@ -229,11 +229,11 @@ async function startRecorded(folder: string): Promise<OldCluster> {
   for (const { index_name: name } of state.indices) if (name !== "copies") await fill(name);
   await fillCopies(state, portOf);
   return {
-    ...overNodes(folder, processes),
+    ...nodeControls(folder, processes),
     master,
     state: () => Promise.resolve(state),
     addLate: async () => {
-      state = withLate(state);
+      state = withLateIndex(state);
       await fill("late");
     },
     stopMaster: () => {
@@ -242,19 +242,19 @@ async function startRecorded(folder: string): Promise<OldCluster> {
     },
     close: async () => {
       server.forceShutdown();
-      await endNodes(processes);
+      await killAll(processes.values());
     },
   };
 }
 
-/** The copy that has the document is not the one that the master names. */
+/** Creates two copies of a shard. Only the one that the routing table omits gets the document. */
 async function fillCopies(
   state: ClusterStateResponse__Output,
   portOf: ReadonlyMap<string, number>,
 ): Promise<void> {
-  const named = state.routing_table?.indices["copies"]?.shards[0]?.allocation?.node_id;
-  const other = nodeIds.find((nodeId) => nodeId !== named) ?? "";
-  for (const nodeId of [named ?? "", other]) {
+  const routedNodeId = state.routing_table?.indices["copies"]?.shards[0]?.allocation?.node_id;
+  const other = nodeIds.find((nodeId) => nodeId !== routedNodeId) ?? "";
+  for (const nodeId of [routedNodeId ?? "", other]) {
     const client = new DataNodeClient(portOf.get(nodeId) ?? 0);
     await client.create("copies", 0);
     if (nodeId === other) await client.put("copies", 0, "d0");
@@ -263,13 +263,14 @@ async function fillCopies(
 }
 
 /** Returns the state after the index `late` was created. */
-function withLate(state: ClusterStateResponse__Output): ClusterStateResponse__Output {
+function withLateIndex(state: ClusterStateResponse__Output): ClusterStateResponse__Output {
   const [index] = state.indices.filter(({ settings }) => settings?.number_of_shards === 1);
   const table = state.routing_table;
-  const like = table?.indices[index?.index_name ?? ""];
-  if (index === undefined || table === null || like === undefined) throw new Error("no such index");
+  const template = table?.indices[index?.index_name ?? ""];
+  if (index === undefined || table === null || template === undefined)
+    throw new Error("no such index");
   const late = { ...index, index_name: "late", index_uuid: "late-uuid" };
-  const indices = { ...table.indices, late: { ...like, index_name: "late" } };
+  const indices = { ...table.indices, late: { ...template, index_name: "late" } };
   return {
     ...state,
     version: state.version + 3,

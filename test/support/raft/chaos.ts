@@ -1,10 +1,10 @@
 /**
- * Injects seeded random faults into a simulated Raft cluster. Each step runs one action, from
- * reordering a message to a crash within a batch. After the faults end, the cluster must recover.
+ * Injects seeded random faults into a `RaftCoreCluster`, for unit tests and the simulator. Each
+ * step runs one action, from reordering a message to a crash within a batch. After the faults end,
+ * the cluster must recover.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
-import { createRandom } from "../../../src/base/random.js";
-import type { Random } from "../../../src/base/random.js";
+import { createRandom, type Random } from "../../../src/base/random.js";
 import { isJoint, isMember, isVoter } from "../../../src/raft/membership.js";
 import type {
   MemberId,
@@ -19,8 +19,8 @@ import type { SimMember } from "./member.js";
 /** Event counts of a run, to check that a suite covers all events. */
 export type ChaosCounts = Record<string, number>;
 
-/** Actions with their relative frequencies. */
-const actions: readonly (readonly [weight: number, act: keyof ChaosActions])[] = [
+/** Relative frequency and name of each action. An action is a method of {@link Chaos}. */
+const actions = [
   [500, "deliver"],
   [150, "tick"],
   [200, "persist"],
@@ -37,43 +37,21 @@ const actions: readonly (readonly [weight: number, act: keyof ChaosActions])[] =
   [10, "change"],
   [8, "compact"],
   [8, "campaign"],
-  [6, "bounce"],
+  [6, "crashAndRestart"],
   [3, "forgetLeader"],
-  [4, "calm"],
-  [4, "depose"],
-  [4, "storm"],
-];
+  [4, "runWithoutFaults"],
+  [4, "isolateLeader"],
+  [4, "raceElections"],
+] as const;
 
-/** Each run has different weights, because two rare events coincide only if both are frequent. */
+type Action = (typeof actions)[number][1];
+
+/** Each run multiplies each weight by one of these, so that some runs combine rare actions. */
 const weightFactors = [0, 1, 1, 1, 4] as const;
 const essentialFactors = [0.2, 1, 1, 1, 3] as const;
 
 /** Progress requires these actions, so their weight is never zero. */
 const essential: ReadonlySet<string> = new Set(["deliver", "tick", "persist", "apply", "restart"]);
-
-interface ChaosActions {
-  deliver(): void;
-  tick(): void;
-  persist(): void;
-  apply(): void;
-  propose(): void;
-  read(): void;
-  drop(): void;
-  repeat(): void;
-  crash(): void;
-  restart(): void;
-  cut(): void;
-  heal(): void;
-  transfer(): void;
-  change(): void;
-  compact(): void;
-  campaign(): void;
-  bounce(): void;
-  forgetLeader(): void;
-  calm(): void;
-  depose(): void;
-  storm(): void;
-}
 
 /** Chooses random options, so that runs also cover small limits and disabled features. */
 function drawConfig(random: Random): Partial<RaftConfig> {
@@ -91,22 +69,23 @@ function drawConfig(random: Random): Partial<RaftConfig> {
   };
 }
 
-export class Chaos implements ChaosActions {
+export class Chaos {
   readonly cluster: RaftCoreCluster;
   readonly counts: ChaosCounts = {};
   readonly #random: Random;
   readonly #ids: readonly MemberId[];
   readonly #weights: readonly number[];
-  #payload = 0;
+  #payloadCount = 0;
 
   constructor(seed: number) {
     this.#random = createRandom(seed);
     const voterCount = 1 + this.#random.below(5);
     const voters = Array.from({ length: voterCount }, (_, at) => at + 1);
+    // These IDs follow those of the at most five voters.
     const joiners = [6, 7];
     this.#weights = actions.map(([weight, name]) => {
       const factors = essential.has(name) ? essentialFactors : weightFactors;
-      return Math.ceil(weight * (factors[this.#random.below(factors.length)] ?? 1));
+      return Math.ceil(weight * (this.#pick(factors) ?? 1));
     });
     this.#ids = [...voters, ...joiners];
     this.cluster = new RaftCoreCluster({ voters, joiners, seed, config: drawConfig(this.#random) });
@@ -114,7 +93,7 @@ export class Chaos implements ChaosActions {
 
   run(stepCount: number): void {
     for (let step = 0; step < stepCount; step += 1) {
-      this[this.#draw()]();
+      this[this.#drawAction()]();
       if (this.#random.below(3) > 0) for (const member of this.cluster.live) member.pump();
     }
     for (const { event } of this.cluster.events) this.#count(event.event);
@@ -130,25 +109,26 @@ export class Chaos implements ChaosActions {
     this.heal();
     for (const member of this.cluster.members.values()) if (!member.up) member.restart(0);
     this.cluster.settle();
-    const leader = this.#settledLeader();
+    const leader = this.#waitForStableLeader();
     const payload = this.#nextPayload();
     const proposed = leader.node.propose([payload]);
     assert(proposed.ok, "a settled leader takes proposals");
     assert(this.cluster.read(leader.id) > 0, "a settled leader takes reads");
-    const answersBefore = this.cluster.answeredReads.length;
+    const readsBefore = this.cluster.answeredReads.length;
     for (let tick = 0; tick < 100; tick += 1) {
       this.cluster.tickAll();
       this.cluster.leader?.compact(0);
     }
-    assert(this.cluster.answeredReads.length > answersBefore, "a read is answered");
-    this.#expectEverybodyCaughtUp();
-    this.#expectHandOver();
+    assert(this.cluster.answeredReads.length > readsBefore, "a read is answered");
+    this.#expectAllCaughtUp();
+    this.#expectTransfer();
   }
 
   /** Delivers more messages when more are in flight, so that the queue stays short. */
   deliver(): void {
     const count = 1 + this.#random.below(1 + Math.ceil(this.cluster.wire.length / 4));
-    for (let at = 0; at < count && this.cluster.wire.length > 0; at += 1) this.#deliverOne();
+    for (let at = 0; at < count && this.cluster.wire.length > 0; at += 1)
+      this.#deliverOrReportFailure();
   }
 
   drop(): void {
@@ -157,46 +137,43 @@ export class Chaos implements ChaosActions {
   }
 
   repeat(): void {
-    const message = this.cluster.wire[this.#random.below(Math.max(1, this.cluster.wire.length))];
+    const message = this.#pick(this.cluster.wire);
     if (message !== undefined) this.cluster.wire.push(message);
   }
 
   tick(): void {
     const count = 1 + this.#random.below(6);
-    const member = this.#live();
-    for (let at = 0; at < count; at += 1)
-      this.#act(member, (some) => {
-        some.node.tick();
-      });
+    const member = this.#randomLiveMember();
+    for (let at = 0; at < count; at += 1) this.#tick(member);
   }
 
   persist(): void {
-    this.#act(this.#live(), (member) => {
+    this.#act(this.#randomLiveMember(), (member) => {
       member.persist(1 + this.#random.below(3));
     });
   }
 
   apply(): void {
-    this.#act(this.#live(), (member) => {
+    this.#act(this.#randomLiveMember(), (member) => {
       member.apply(1 + this.#random.below(5));
     });
   }
 
   propose(): void {
-    const member = this.#random.below(4) > 0 ? this.cluster.leader : this.#live();
+    const member = this.#random.below(4) > 0 ? this.cluster.leader : this.#randomLiveMember();
     const count = 1 + this.#random.below(3);
     const payloads = Array.from({ length: count }, () => this.#nextPayload());
-    this.#act(member, (some) => {
-      this.#result("proposed", some.node.propose(payloads));
+    this.#act(member, ({ node }) => {
+      this.#countResult("proposed", node.propose(payloads));
     });
   }
 
   read(): void {
-    this.#act(this.#live(), (member) => this.cluster.read(member.id));
+    this.#act(this.#randomLiveMember(), (member) => this.cluster.read(member.id));
   }
 
   crash(): void {
-    const member = this.#live();
+    const member = this.#randomLiveMember();
     if (member === undefined) return;
     if (this.#random.below(2) === 0) member.pump();
     member.crash(this.#random.below(member.batches.length + 1));
@@ -206,14 +183,14 @@ export class Chaos implements ChaosActions {
 
   restart(): void {
     const down = [...this.cluster.members.values()].filter(({ up }) => !up);
-    const member = down[this.#random.below(Math.max(1, down.length))];
+    const member = this.#pick(down);
     if (member === undefined) return;
     member.restart(this.#random.below(2) === 0 ? 0 : this.#random.below(10));
     this.#count("restart");
   }
 
   cut(): void {
-    const from = this.#someId();
+    const from = this.#randomId();
     const oneWay = this.#random.below(3) === 0;
     for (const id of this.#ids) {
       if (id === from || this.#random.below(2) === 0) continue;
@@ -223,22 +200,22 @@ export class Chaos implements ChaosActions {
   }
 
   transfer(): void {
-    const to = this.#someId();
-    this.#act(this.#live(), (member) => {
-      this.#result("transfer", member.node.transferLeadership(to));
+    const to = this.#randomId();
+    this.#act(this.#randomLiveMember(), (member) => {
+      this.#countResult("transfer", member.node.transferLeadership(to));
     });
   }
 
   change(): void {
     const member = this.cluster.leader;
     const change = this.#drawChange(member);
-    this.#act(member, (some) => {
-      this.#result("change", some.node.proposeMembership(change));
+    this.#act(member, ({ node }) => {
+      this.#countResult("change", node.proposeMembership(change));
     });
   }
 
   compact(): void {
-    this.#act(this.#live(), (member) => {
+    this.#act(this.#randomLiveMember(), (member) => {
       member.compact(this.#random.below(5));
     });
   }
@@ -246,16 +223,12 @@ export class Chaos implements ChaosActions {
   /** Sometimes starts two campaigns, which compete for one term. */
   campaign(): void {
     const count = 1 + this.#random.below(2);
-    for (let at = 0; at < count; at += 1) {
-      this.#act(this.#live(), (member) => {
-        member.node.stepLocal({ kind: "hup" });
-      });
-    }
+    for (let at = 0; at < count; at += 1) this.#stepRandomMember("hup");
   }
 
   /** A power loss so short that other members do not notice. Only unsynced data is lost. */
-  bounce(): void {
-    const member = this.#live();
+  crashAndRestart(): void {
+    const member = this.#randomLiveMember();
     if (member === undefined) return;
     member.pump();
     member.crash(this.#random.below(member.batches.length + 1));
@@ -264,13 +237,11 @@ export class Chaos implements ChaosActions {
   }
 
   forgetLeader(): void {
-    this.#act(this.#live(), (member) => {
-      member.node.stepLocal({ kind: "forgetLeader" });
-    });
+    this.#stepRandomMember("forgetLeader");
   }
 
   /** Runs without faults for a while, so that faults also hit healthy clusters. */
-  calm(): void {
+  runWithoutFaults(): void {
     const tickCount = this.#random.below(30);
     this.cluster.settle();
     for (let tick = 0; tick < tickCount; tick += 1) this.cluster.tickAll();
@@ -280,7 +251,7 @@ export class Chaos implements ChaosActions {
    * Isolates the leader. The others elect a new one and continue, while the old leader appends a
    * diverging log.
    */
-  depose(): void {
+  isolateLeader(): void {
     const { leader } = this.cluster;
     if (leader === undefined) return;
     for (const id of this.#ids) {
@@ -288,25 +259,21 @@ export class Chaos implements ChaosActions {
       this.cluster.setCut(leader.id, id, "cut");
       this.cluster.setCut(id, leader.id, "cut");
     }
-    this.#write(leader);
+    this.#proposeSeveral(leader);
     const others = this.cluster.live.filter(({ id }) => id !== leader.id);
     for (let tick = 0; tick < 40; tick += 1) {
-      for (const member of others) {
-        this.#act(member, ({ node }) => {
-          node.tick();
-        });
-      }
+      for (const member of others) this.#tick(member);
       this.cluster.settle();
     }
     const next = this.cluster.leader;
-    if (next !== undefined && next !== leader) this.#write(next);
+    if (next !== undefined && next !== leader) this.#proposeSeveral(next);
     this.cluster.settle();
     for (const member of [leader, next]) this.#act(member, ({ id }) => this.cluster.read(id));
     this.#count("deposed");
   }
 
   /** Starts two campaigns, while a third member loses unsynced data in power losses. */
-  storm(): void {
+  raceElections(): void {
     this.cluster.settle();
     const live = [...this.cluster.live];
     const drawn = Array.from({ length: 3 }, () =>
@@ -319,16 +286,28 @@ export class Chaos implements ChaosActions {
     const stepCount = 40 + this.#random.below(100);
     for (let step = 0; step < stepCount; step += 1) {
       for (const member of this.cluster.live) member.pump();
-      const what = this.#random.below(10);
-      if (what < 6) this.#deliverSome();
-      else if (what < 9) this.#persistSome([first, second]);
+      const roll = this.#random.below(10);
+      if (roll < 6) this.#deliverRandom();
+      else if (roll < 9) this.#persistOneOf([first, second]);
       else this.#cutPower(victim);
     }
     this.#count("storm");
   }
 
-  #persistSome(members: readonly SimMember[]): void {
-    this.#act(members[this.#random.below(members.length)], (member) => {
+  #tick(member: SimMember | undefined): void {
+    this.#act(member, ({ node }) => {
+      node.tick();
+    });
+  }
+
+  #stepRandomMember(kind: "hup" | "forgetLeader"): void {
+    this.#act(this.#randomLiveMember(), ({ node }) => {
+      node.stepLocal({ kind });
+    });
+  }
+
+  #persistOneOf(members: readonly SimMember[]): void {
+    this.#act(this.#pick(members), (member) => {
       member.persist(member.batches.length);
     });
   }
@@ -339,19 +318,19 @@ export class Chaos implements ChaosActions {
     member.restart(0);
   }
 
-  #write(member: SimMember): void {
+  #proposeSeveral(member: SimMember): void {
     const count = 1 + this.#random.below(8);
     for (let at = 0; at < count; at += 1) {
       this.#act(member, ({ node }) => node.propose([this.#nextPayload()]));
     }
   }
 
-  #deliverSome(): void {
+  #deliverRandom(): void {
     const { wire } = this.cluster;
     if (wire.length > 0) this.cluster.deliver(this.cluster.take(this.#random.below(wire.length)));
   }
 
-  #draw(): keyof ChaosActions {
+  #drawAction(): Action {
     let drawn = this.#random.below(this.#weights.reduce((sum, weight) => sum + weight, 0));
     for (const [at, [, name]] of actions.entries()) {
       const weight = this.#weights[at] ?? 0;
@@ -361,7 +340,7 @@ export class Chaos implements ChaosActions {
     throw new Error("the weights add up");
   }
 
-  #deliverOne(): void {
+  #deliverOrReportFailure(): void {
     const { wire } = this.cluster;
     const inOrder = this.#random.below(3) > 0;
     const message = this.cluster.take(inOrder ? 0 : this.#random.below(wire.length));
@@ -382,44 +361,47 @@ export class Chaos implements ChaosActions {
     const transitions = ["auto", "auto", "jointImplicit", "jointExplicit"] as const;
     const count = joint ? 0 : 1 + this.#random.below(3);
     const steps: MembershipStep[] = Array.from({ length: count }, () => ({
-      kind: kinds[this.#random.below(kinds.length)] ?? "update",
-      member: this.#someId(),
+      kind: this.#pick(kinds) ?? "update",
+      member: this.#randomId(),
     }));
-    const transition = joint
-      ? "auto"
-      : (transitions[this.#random.below(transitions.length)] ?? "auto");
+    const transition = joint ? "auto" : (this.#pick(transitions) ?? "auto");
     return { transition, steps, context: new Uint8Array(0) };
   }
 
+  /** Runs `act` if the member is up, and then checks the invariants. */
   #act(member: SimMember | undefined, act: (member: SimMember) => void): void {
     if (member === undefined || !member.up) return;
     act(member);
     this.cluster.checker.observe(member);
   }
 
-  #live(): SimMember | undefined {
-    const { live } = this.cluster;
-    return live[this.#random.below(Math.max(1, live.length))];
+  /** Returns a random item. Draws one random number even if the list is empty. */
+  #pick<T>(items: readonly T[]): T | undefined {
+    return items[this.#random.below(Math.max(1, items.length))];
   }
 
-  #someId(): MemberId {
-    return assertDefined(this.#ids[this.#random.below(this.#ids.length)], "there are members");
+  #randomLiveMember(): SimMember | undefined {
+    return this.#pick(this.cluster.live);
+  }
+
+  #randomId(): MemberId {
+    return assertDefined(this.#pick(this.#ids), "there are members");
   }
 
   #nextPayload(): Uint8Array {
-    this.#payload += 1;
-    return new TextEncoder().encode(`p${String(this.#payload)}`);
+    this.#payloadCount += 1;
+    return new TextEncoder().encode(`p${String(this.#payloadCount)}`);
   }
 
-  #result(what: string, { ok }: { readonly ok: boolean }): void {
-    this.#count(ok ? `${what}-ok` : `${what}-refused`);
+  #countResult(name: string, { ok }: { readonly ok: boolean }): void {
+    this.#count(ok ? `${name}-ok` : `${name}-refused`);
   }
 
-  #count(what: string): void {
-    this.counts[what] = (this.counts[what] ?? 0) + 1;
+  #count(name: string): void {
+    this.counts[name] = (this.counts[name] ?? 0) + 1;
   }
 
-  #settledLeader(): SimMember {
+  #waitForStableLeader(): SimMember {
     for (let tick = 0; tick < 400; tick += 1) {
       this.cluster.tickAll();
       const { leader } = this.cluster;
@@ -435,7 +417,7 @@ export class Chaos implements ChaosActions {
         return leader;
       }
     }
-    throw new Error("no settled leader after the world healed");
+    throw new Error("no settled leader after the faults ended");
   }
 
   /** Without pre-votes and leases a removed member disturbs the others until it is stopped. */
@@ -451,17 +433,17 @@ export class Chaos implements ChaosActions {
   }
 
   /** Asserts that a leadership transfer to any voter succeeds, even during a write. */
-  #expectHandOver(): void {
+  #expectTransfer(): void {
     const leader = assertDefined(this.cluster.leader, "there is a leader");
-    const heir = leader.node.inspect().membership.voters.find((id) => id !== leader.id);
-    if (heir === undefined) return;
-    assert(leader.node.transferLeadership(heir).ok, "a settled leader hands over");
+    const successor = leader.node.inspect().membership.voters.find((id) => id !== leader.id);
+    if (successor === undefined) return;
+    assert(leader.node.transferLeadership(successor).ok, "a settled leader starts a transfer");
     leader.node.propose([this.#nextPayload()]);
     this.cluster.settle();
-    assert(this.cluster.leader?.id === heir, `member ${String(heir)} was handed leadership`);
+    assert(this.cluster.leader?.id === successor, `member ${String(successor)} became the leader`);
   }
 
-  #expectEverybodyCaughtUp(): void {
+  #expectAllCaughtUp(): void {
     const leader = assertDefined(this.cluster.leader, "there is a leader");
     const { membership, commit, lastLogIndex } = leader.node.inspect();
     assert(!isJoint(membership), "a joint configuration is left");

@@ -1,7 +1,7 @@
 /**
- * Checks Raft's invariants across a cluster after every step: at most one leader per term, matching
- * logs, immutable committed entries, leaders with all committed entries, commits that a quorum has
- * on disk, equal configurations at equal positions, and reads that see all earlier commits.
+ * Checks Raft's invariants after every step of a `RaftCoreCluster`: at most one leader per term,
+ * matching logs, immutable committed entries, leaders with all committed entries, commits that a
+ * quorum has on disk, and equal configurations at equal positions.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { checkState, checkStep } from "../../../src/raft/invariants.js";
@@ -9,24 +9,24 @@ import { voteResult } from "../../../src/raft/quorum.js";
 import type { Entry, MemberId, Membership, RaftView } from "../../../src/raft/types.js";
 import type { MemberObserver, SimMember } from "./member.js";
 
-interface Known {
+interface WrittenEntry {
   readonly data: string;
   readonly previousTerm: number | undefined;
 }
 
 /** Use one checker for the whole life of a cluster. */
 export class ClusterChecker implements MemberObserver {
-  readonly #leaders = new Map<number, MemberId>();
-  readonly #entries = new Map<string, Known>();
-  readonly #committed = new Map<number, number>();
-  readonly #memberships = new Map<number, string>();
-  readonly #applied = new Map<number, string>();
-  readonly #views = new Map<MemberId, RaftView>();
-  readonly #diskOf: (member: MemberId) => SimMember | undefined;
+  readonly #leaderByTerm = new Map<number, MemberId>();
+  readonly #entries = new Map<string, WrittenEntry>();
+  readonly #committedTermByIndex = new Map<number, number>();
+  readonly #membershipByIndex = new Map<number, string>();
+  readonly #appliedByIndex = new Map<number, string>();
+  readonly #lastViews = new Map<MemberId, RaftView>();
+  readonly #memberOf: (member: MemberId) => SimMember | undefined;
   #commitMax = 0;
 
   constructor(memberOf: (member: MemberId) => SimMember | undefined) {
-    this.#diskOf = memberOf;
+    this.#memberOf = memberOf;
   }
 
   /** Highest position that any member has known to be committed. */
@@ -34,25 +34,20 @@ export class ClusterChecker implements MemberObserver {
     return this.#commitMax;
   }
 
-  /** Number of leaders so far, at most one per term. */
-  get leaderCount(): number {
-    return this.#leaders.size;
-  }
-
   /** Checks a member after one of its steps. */
   observe(member: SimMember): void {
     const view = member.node.inspect();
     checkState(view);
-    const before = this.#views.get(view.memberId);
+    const before = this.#lastViews.get(view.memberId);
     if (before !== undefined) checkStep(before, view);
-    this.#views.set(view.memberId, view);
+    this.#lastViews.set(view.memberId, view);
     if (view.role === "leader") this.#checkLeader(member, view, before);
     this.#checkCommit(member, view, before);
   }
 
   /** Resets the data about a restarted member, which may have lost unsynced entries. */
   forget(member: MemberId): void {
-    this.#views.delete(member);
+    this.#lastViews.delete(member);
   }
 
   /** Checks that position and term determine the content and predecessor of a written entry. */
@@ -73,46 +68,46 @@ export class ClusterChecker implements MemberObserver {
   /** Checks that all members apply the same entry at a position. */
   applied(entry: Entry): void {
     const text = `${String(entry.term)} ${entry.kind} ${entry.data.join()}`;
-    const known = this.#applied.get(entry.logIndex);
+    const known = this.#appliedByIndex.get(entry.logIndex);
     assert(known === undefined || known === text, `one entry at ${String(entry.logIndex)}`);
-    this.#applied.set(entry.logIndex, text);
+    this.#appliedByIndex.set(entry.logIndex, text);
   }
 
   /** Checks that all members have the same configuration at a position. */
   configured(logIndex: number, membership: Membership): void {
     const text = JSON.stringify(membership);
-    const known = this.#memberships.get(logIndex);
+    const known = this.#membershipByIndex.get(logIndex);
     assert(known === undefined || known === text, `one membership at ${String(logIndex)}`);
-    this.#memberships.set(logIndex, text);
+    this.#membershipByIndex.set(logIndex, text);
   }
 
-  /** Every position at which a configuration changed was reported, so the last one counts. */
+  /** Returns the last configuration that was reported at or before `logIndex`. */
   membershipAt(logIndex: number): Membership {
     let at = logIndex;
-    while (at > 0 && !this.#memberships.has(at)) at -= 1;
-    const text = this.#memberships.get(at);
+    while (at > 0 && !this.#membershipByIndex.has(at)) at -= 1;
+    const text = this.#membershipByIndex.get(at);
     return JSON.parse(assertDefined(text, "the position was applied somewhere")) as Membership;
   }
 
   #checkLeader(member: SimMember, view: RaftView, before: RaftView | undefined): void {
-    const known = this.#leaders.get(view.term);
+    const known = this.#leaderByTerm.get(view.term);
     assert(known === undefined || known === view.memberId, `one leader in ${String(view.term)}`);
-    this.#leaders.set(view.term, view.memberId);
+    this.#leaderByTerm.set(view.term, view.memberId);
     if (before?.role === "leader" && before.term === view.term) return;
-    for (const [logIndex, term] of this.#committed) {
-      const held = member.node.termAt(logIndex);
-      const forgotten = logIndex < view.firstLogIndex;
-      assert(forgotten || held === term, `the leader of ${String(view.term)} is complete`);
+    for (const [logIndex, term] of this.#committedTermByIndex) {
+      const termInLog = member.node.termAt(logIndex);
+      const isCompacted = logIndex < view.firstLogIndex;
+      assert(isCompacted || termInLog === term, `the leader of ${String(view.term)} is complete`);
     }
   }
 
   #checkCommit(member: SimMember, view: RaftView, before: RaftView | undefined): void {
     const from = Math.max(before?.commit ?? 0, view.firstLogIndex - 1);
     for (let at = from + 1; at <= view.commit; at += 1) {
-      const term = assertDefined(member.node.termAt(at), "what is committed is held");
-      const known = this.#committed.get(at);
+      const term = assertDefined(member.node.termAt(at), "committed entries are in the log");
+      const known = this.#committedTermByIndex.get(at);
       assert(known === undefined || known === term, `one committed term at ${String(at)}`);
-      this.#committed.set(at, term);
+      this.#committedTermByIndex.set(at, term);
     }
     const advanced = before !== undefined && view.commit > before.commit;
     if (view.role === "leader" && before?.role === "leader" && advanced) {
@@ -122,12 +117,12 @@ export class ClusterChecker implements MemberObserver {
   }
 
   #checkDurable(view: RaftView, logIndex: number): void {
-    const term = assertDefined(this.#committed.get(logIndex), "the commit was recorded");
+    const term = assertDefined(this.#committedTermByIndex.get(logIndex), "the commit was recorded");
     const { voters, votersOutgoing } = view.membership;
     const outcome = voteResult(
       voters,
       votersOutgoing,
-      (id) => this.#diskOf(id)?.disk.holds(logIndex, term) ?? false,
+      (id) => this.#memberOf(id)?.disk.holds(logIndex, term) ?? false,
     );
     assert(outcome === "won", `a quorum has ${String(logIndex)} on disk`);
   }

@@ -1,6 +1,6 @@
 /**
- * The disk of a simulated member, with the content of its write-ahead log and snapshot store.
- * Batches are atomic and become durable in order. A crash loses those that are not durable yet.
+ * The disk of a `SimMember`, with the content of its write-ahead log and snapshot store. Batches
+ * are atomic and become durable in order. A crash loses those that are not durable yet.
  */
 import { assert } from "../../../src/base/assert.js";
 import type {
@@ -11,11 +11,6 @@ import type {
   RestoredState,
   SnapshotMeta,
 } from "../../../src/raft/types.js";
-
-export type DiskBatch = Pick<
-  Ready,
-  "mark" | "hardState" | "entries" | "snapshot" | "mustSync" | "sendAfterPersist"
->;
 
 export class SimDisk {
   hardState: HardState = { term: 0, vote: 0, commit: 0 };
@@ -33,7 +28,7 @@ export class SimDisk {
     return Math.max(this.entries.at(-1)?.logIndex ?? 0, this.snapshot.logIndex);
   }
 
-  write(batch: DiskBatch): void {
+  write(batch: Ready): void {
     if (batch.snapshot !== undefined) {
       this.snapshot = batch.snapshot;
       this.entries = [];
@@ -62,7 +57,7 @@ export class SimDisk {
     return this.entries.some((entry) => entry.logIndex === logIndex && entry.term === term);
   }
 
-  /** A crash may lose commit positions that were never synced. */
+  /** Reverts the commit position to the last synced one, as a crash may do. */
   loseUnsynced(): void {
     this.hardState = { ...this.hardState, commit: this.#syncedCommit };
   }

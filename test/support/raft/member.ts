@@ -1,6 +1,7 @@
 /**
- * A simulated member: a Raft core, its disk, and a driver that follows the contract of Ready. The
- * driver delays persisting batches and applying entries while the core continues.
+ * One member of a `RaftCoreCluster`: a Raft core, its simulated disk, and the loop that processes
+ * each `Ready` (a batch of work, as in etcd). Persisting and applying are separate steps, so that a
+ * test can delay them while the core continues.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { RaftNode } from "../../../src/raft/node.js";
@@ -17,7 +18,7 @@ import type {
 } from "../../../src/raft/types.js";
 import { SimDisk } from "./disk.js";
 
-/** Observes every step of a member. See checker.ts. */
+/** The methods of `ClusterChecker` that a member calls after its steps. */
 export interface MemberObserver {
   observe(member: SimMember): void;
   forget(member: MemberId): void;
@@ -46,7 +47,7 @@ export class SimMember {
   toApply: Entry[] = [];
   /** Last position that the state machine has applied. Its state is durable up to here. */
   applied = 0;
-  /** Payloads applied, by position; a snapshot leaves holes. */
+  /** Applied entries by log index. Those that an installed snapshot covers are missing. */
   readonly state: Map<number, Entry> = new Map();
   readonly #config: RaftConfig;
   readonly #port: MemberPort;
@@ -60,9 +61,9 @@ export class SimMember {
     if (membership.voters.length > 0) port.checker.configured(0, membership);
   }
 
-  /** Takes every available Ready, and starts its effects. */
+  /** Takes every available `Ready`, sends its immediate messages, and queues its other work. */
   pump(): void {
-    while (this.up && this.node.hasReady()) this.#start(this.node.ready());
+    while (this.up && this.node.hasReady()) this.#processReady(this.node.ready());
   }
 
   /** Makes the oldest `count` batches durable and reports them together. */
@@ -88,9 +89,9 @@ export class SimMember {
       this.#port.checker.applied(entry);
       this.applied = entry.logIndex;
       this.state.set(entry.logIndex, entry);
-      if (entry.kind === "membership") this.#report();
+      if (entry.kind === "membership") this.#reportApplied();
     }
-    if (entries.length > 0) this.#report();
+    if (entries.length > 0) this.#reportApplied();
   }
 
   /** Completes all pending work. */
@@ -103,7 +104,7 @@ export class SimMember {
     }
   }
 
-  /** Takes a snapshot of what is applied and forgets all but `keepCount` entries before it. */
+  /** Takes a snapshot of the applied state, and keeps only `keepCount` entries before it. */
   compact(keepCount: number): void {
     const logIndex = this.applied;
     if (logIndex <= this.disk.snapshot.logIndex || this.node.inspect().applied !== logIndex) return;
@@ -125,12 +126,12 @@ export class SimMember {
   }
 
   /**
-   * Restarts from the disk. The state machine may be at any position between the snapshot and its
-   * last applied entry.
+   * Restarts from the disk. The state machine loses its last `lostAppliedCount` entries, but never
+   * falls behind the snapshot.
    */
-  restart(appliedLost: number): void {
+  restart(lostAppliedCount: number): void {
     const { snapshot } = this.disk;
-    const kept = Math.min(this.applied, this.disk.lastLogIndex) - appliedLost;
+    const kept = Math.min(this.applied, this.disk.lastLogIndex) - lostAppliedCount;
     this.applied = Math.max(snapshot.logIndex, kept);
     const membership =
       this.applied === snapshot.logIndex
@@ -141,7 +142,7 @@ export class SimMember {
     this.#port.checker.observe(this);
   }
 
-  #start(ready: Ready): void {
+  #processReady(ready: Ready): void {
     for (const entry of ready.entries) this.#port.checker.persisted(this, entry);
     for (const message of ready.sendNow) this.#port.send(message);
     for (const read of ready.readStates) this.#port.onReadState(this, read);
@@ -153,12 +154,12 @@ export class SimMember {
 
   #install(snapshot: SnapshotMeta): void {
     this.toApply = this.toApply.filter(({ logIndex }) => logIndex > snapshot.logIndex);
-    assert(this.toApply.length === 0, "nothing behind a snapshot is handed out before it");
+    assert(this.toApply.length === 0, "no later entry is emitted before a snapshot is installed");
     this.applied = Math.max(this.applied, snapshot.logIndex);
     this.#port.checker.configured(snapshot.logIndex, snapshot.membership);
   }
 
-  #report(): void {
+  #reportApplied(): void {
     this.node.applied(this.applied);
     this.#port.checker.observe(this);
     const last = assertDefined(this.state.get(this.applied), "something was applied");

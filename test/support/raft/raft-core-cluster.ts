@@ -1,6 +1,7 @@
 /**
- * Simulated Raft members and their network. Messages stay in flight until a test delivers, drops or
- * repeats them.
+ * A cluster of Raft cores with simulated disks, for tests of the consensus algorithm alone.
+ * Messages stay in flight until a test delivers, drops or repeats them. Every step is checked
+ * against Raft's invariants.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { createRandom } from "../../../src/base/random.js";
@@ -15,19 +16,18 @@ import type {
   ReadState,
 } from "../../../src/raft/types.js";
 import { ClusterChecker } from "./checker.js";
-import { SimMember } from "./member.js";
+import { type MemberPort, SimMember } from "./member.js";
 
 /** A requested read, with the minimum position that it must see. */
-export interface PendingRead {
+interface PendingRead {
   readonly member: MemberId;
-  readonly requestId: number;
   readonly commitAtLeast: number;
 }
 
-/** `joiners` start without a configuration. */
-export interface ClusterOptions {
+export interface RaftCoreClusterOptions {
   readonly voters: readonly MemberId[];
   readonly learners?: readonly MemberId[];
+  /** Members that start without a configuration, and can be added later. */
   readonly joiners?: readonly MemberId[];
   readonly seed: number;
   readonly config?: Partial<RaftConfig>;
@@ -51,11 +51,11 @@ export class RaftCoreCluster {
   wire: Message[] = [];
   /** Called with every message that a member sends. */
   onSend: (message: Message) => void = () => undefined;
-  readonly #cut = new Set<string>();
+  readonly #cutLinks = new Set<string>();
   readonly #reads = new Map<number, PendingRead>();
   #requestId = 0;
 
-  constructor(options: ClusterOptions) {
+  constructor(options: RaftCoreClusterOptions) {
     const { voters, learners = [], joiners = [], seed } = options;
     const founding: Membership = { ...emptyMembership, voters, learners };
     for (const id of [...voters, ...learners, ...joiners]) {
@@ -82,44 +82,41 @@ export class RaftCoreCluster {
     return leaders[0];
   }
 
-  /** Cuts or heals the wire from one member to another. */
+  /** Cuts or heals the link from one member to another. */
   setCut(from: MemberId, to: MemberId, state: "cut" | "healed"): void {
     const key = `${String(from)}>${String(to)}`;
-    if (state === "cut") this.#cut.add(key);
-    else this.#cut.delete(key);
+    if (state === "cut") this.#cutLinks.add(key);
+    else this.#cutLinks.delete(key);
   }
 
   healAll(): void {
-    this.#cut.clear();
+    this.#cutLinks.clear();
   }
 
-  isCut(message: Message): boolean {
-    return this.#cut.has(`${String(message.from)}>${String(message.to)}`);
-  }
-
-  /** Hands a message to its receiver, unless the wire is cut or the receiver is down. */
+  /** Delivers a message. Returns false if the link is cut or the receiver is down. */
   deliver(message: Message): boolean {
     const receiver = this.members.get(message.to);
-    if (receiver === undefined || !receiver.up || this.isCut(message)) return false;
+    const isCut = this.#cutLinks.has(`${String(message.from)}>${String(message.to)}`);
+    if (receiver === undefined || !receiver.up || isCut) return false;
     receiver.node.step(message);
     this.checker.observe(receiver);
     return true;
   }
 
-  /** Takes the message at `position` off the wire. */
+  /** Removes and returns the in-flight message at `position`. */
   take(position: number): Message {
     const [message] = this.wire.splice(position, 1);
     return assertDefined(message, "there is a message at the position");
   }
 
-  /** Requests a read position from a member. The result is checked when it arrives. */
+  /** Starts a ReadIndex request. Returns its ID, or 0 if it is refused. */
   read(id: MemberId): number {
     this.#requestId += 1;
     const requestId = this.#requestId;
     const result = this.member(id).node.readIndex(requestId);
     if (!result.ok) return 0;
     const commitAtLeast = this.checker.commitMax;
-    this.#reads.set(requestId, { member: id, requestId, commitAtLeast });
+    this.#reads.set(requestId, { member: id, commitAtLeast });
     return requestId;
   }
 
@@ -154,12 +151,7 @@ export class RaftCoreCluster {
     member.restart(0);
   }
 
-  #port(): {
-    readonly checker: ClusterChecker;
-    send(message: Message): void;
-    onReadState(member: SimMember, read: ReadState): void;
-    onEvent(member: SimMember, event: RaftEvent): void;
-  } {
+  #port(): MemberPort {
     return {
       checker: this.checker,
       send: (message) => {
@@ -167,8 +159,8 @@ export class RaftCoreCluster {
         this.wire.push(message);
       },
       onReadState: (member, read) => {
-        const pending = assertDefined(this.#reads.get(read.requestId), "a read was asked for");
-        assert(pending.member === member.id, "a read is answered where it was asked");
+        const pending = assertDefined(this.#reads.get(read.requestId), "the read was requested");
+        assert(pending.member === member.id, "a read completes on the member that started it");
         assert(read.logIndex >= pending.commitAtLeast, "a read sees what was committed before it");
         this.answeredReads.push({ ...read, member: member.id });
       },

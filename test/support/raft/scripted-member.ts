@@ -1,10 +1,10 @@
 /**
- * One Raft core whose peers are scripted by a test. The test also decides when batches become
- * durable, and delivers every message.
+ * One Raft core (`RaftNode`), for unit tests that play the part of its peers. The test delivers
+ * every message, and decides when a `Ready` becomes durable. Methods that return messages return
+ * those that the member sends as a result.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
-import { createRandom } from "../../../src/base/random.js";
-import type { Random } from "../../../src/base/random.js";
+import { createRandom, type Random } from "../../../src/base/random.js";
 import { checkState } from "../../../src/raft/invariants.js";
 import { defaultRaftConfig } from "../../../src/raft/limits.js";
 import { emptyMembership } from "../../../src/raft/membership.js";
@@ -47,7 +47,7 @@ export interface ScriptedMemberOptions {
   readonly random?: Random;
 }
 
-/** The message types that permit a kind. Some types have two kinds. */
+/** Selects the message type for a kind. Unlike `Extract`, it also finds types with two kinds. */
 export type MessageOf<Kind, Any extends Message = Message> = Any extends { kind: infer Kinds }
   ? Kind extends Kinds
     ? Any
@@ -55,12 +55,15 @@ export type MessageOf<Kind, Any extends Message = Message> = Any extends { kind:
   : never;
 
 /** A message of one kind, without sender and receiver. The term is optional. */
-type Said<Kind extends Message["kind"]> = Omit<MessageOf<Kind>, "kind" | "from" | "to" | "term"> & {
+type MessageBody<Kind extends Message["kind"]> = Omit<
+  MessageOf<Kind>,
+  "kind" | "from" | "to" | "term"
+> & {
   readonly term?: number;
 };
 
 /** Entries with the given terms after `prevLogIndex`, each with one byte of payload. */
-function entriesBehind(prevLogIndex: number, terms: readonly number[]): readonly Entry[] {
+function entriesAfter(prevLogIndex: number, terms: readonly number[]): readonly Entry[] {
   return terms.map((term, at) => ({
     logIndex: prevLogIndex + 1 + at,
     term,
@@ -69,15 +72,19 @@ function entriesBehind(prevLogIndex: number, terms: readonly number[]): readonly
   }));
 }
 
-/** Parses a change such as `v4 r1`. An empty text leaves the joint configuration. */
+/**
+ * Parses a membership change such as `v4 r1`: a letter from `kinds` and a member ID for each step.
+ * An empty text is the change that leaves a joint configuration.
+ */
 export function changeOf(
   words: string,
   transition: MembershipChange["transition"] = "auto",
 ): MembershipChange {
   const kinds = { v: "addVoter", l: "addLearner", r: "remove", u: "update" } as const;
   const steps = words.split(" ").flatMap((word): MembershipStep[] => {
-    const kind = kinds[word.charAt(0) as keyof typeof kinds];
-    return word === "" ? [] : [{ kind, member: Number(word.slice(1)) }];
+    if (word === "") return [];
+    const kind = assertDefined(kinds[word.charAt(0) as keyof typeof kinds], "a known step");
+    return [{ kind, member: Number(word.slice(1)) }];
   });
   return { transition, steps, context: new Uint8Array(0) };
 }
@@ -108,7 +115,7 @@ export class ScriptedMember {
           commit: options.commit ?? applied,
         },
         snapshot,
-        entries: entriesBehind(snapshot.logIndex, terms),
+        entries: entriesAfter(snapshot.logIndex, terms),
         applied,
         membership,
       },
@@ -117,9 +124,9 @@ export class ScriptedMember {
 
   /** Creates an elected leader. Its first entry is sent, but not acknowledged. */
   static leader(options: ScriptedMemberOptions = {}): ScriptedMember {
-    const solo = new ScriptedMember(options);
-    solo.elect();
-    return solo;
+    const member = new ScriptedMember(options);
+    member.elect();
+    return member;
   }
 
   get view(): RaftView {
@@ -142,10 +149,11 @@ export class ScriptedMember {
   }
 
   progressOf(member: MemberId): ProgressView {
-    const progress = this.view.progress.find((one) => one.member === member);
+    const progress = this.view.progress.find((candidate) => candidate.member === member);
     return assertDefined(progress, `member ${String(member)} is known`);
   }
 
+  /** Starts an election, like `MsgHup` in etcd. */
   hup(): readonly Message[] {
     this.node.stepLocal({ kind: "hup" });
     return this.settle();
@@ -178,30 +186,30 @@ export class ScriptedMember {
     assert(this.role === "leader", "the member was elected");
   }
 
-  /** Delivers a message from a peer, by default in this member's term. */
-  say<Kind extends Message["kind"]>(from: MemberId, kind: Kind, said: Said<Kind>): void {
-    const message = { term: this.term, ...said, kind, from, to: this.id };
+  /** Delivers a message from a peer, by default in this member's term. Processes no `Ready`. */
+  say<Kind extends Message["kind"]>(from: MemberId, kind: Kind, body: MessageBody<Kind>): void {
+    const message = { term: this.term, ...body, kind, from, to: this.id };
     this.node.step(message as unknown as Message);
     checkState(this.view);
   }
 
-  /** Like {@link ScriptedMember.say}, and returns the messages that this member then sends. */
+  /** Like {@link ScriptedMember.deliver}, and then calls {@link ScriptedMember.settle}. */
   hear<Kind extends Message["kind"]>(
     from: MemberId,
     kind: Kind,
-    said: Said<Kind>,
+    body: MessageBody<Kind>,
   ): readonly Message[] {
-    this.say(from, kind, said);
+    this.say(from, kind, body);
     return this.settle();
   }
 
-  /** An append of entries with the given terms. */
+  /** Receives an append with entries of the given terms. */
   hearAppend(
     from: MemberId,
-    { prev = [0, 0], terms = [], commit = 0, term = this.term }: AppendText,
+    { prev = [0, 0], terms = [], commit = 0, term = this.term }: AppendOptions,
   ): readonly Message[] {
     const [prevLogIndex, prevLogTerm] = prev;
-    const entries = entriesBehind(prevLogIndex, terms);
+    const entries = entriesAfter(prevLogIndex, terms);
     return this.hear(from, "append", { prevLogIndex, prevLogTerm, entries, commit, term });
   }
 
@@ -211,7 +219,7 @@ export class ScriptedMember {
     return this.hear(from, "appendResponse", { logIndex, ...rest });
   }
 
-  /** Delivers a peer's rejection of the append after `logIndex`. */
+  /** Delivers a peer's rejection of the append after `logIndex`. `hint` is [log index, term]. */
   refuse(from: MemberId, logIndex: number, hint: readonly [number, number]): readonly Message[] {
     const [hintLogIndex, hintTerm] = hint;
     return this.hear(from, "appendResponse", { logIndex, reject: true, hintLogIndex, hintTerm });
@@ -251,7 +259,7 @@ export class ScriptedMember {
     return ready;
   }
 
-  /** Applies entries, one report each. */
+  /** Applies entries, and reports each to the core separately. */
   apply(entries: readonly Entry[]): void {
     for (const entry of entries) {
       this.applied.push(entry);
@@ -259,16 +267,15 @@ export class ScriptedMember {
     }
   }
 
-  /** Takes a snapshot of what is applied and forgets the log up to `logIndex`. */
+  /** Takes a snapshot of the applied state, and discards the log up to `logIndex`. */
   compact(logIndex: number): void {
     const { applied, membership } = this.view;
-    const term = assertDefined(this.node.termAt(applied), "what is applied is held");
+    const term = assertDefined(this.node.termAt(applied), "the applied entry is in the log");
     this.node.compact({ logIndex: applied, term, membership }, logIndex);
   }
 }
 
-/** Content of an append. See {@link ScriptedMember.hearAppend}. */
-export interface AppendText {
+export interface AppendOptions {
   /** Position and term before the entries. */
   readonly prev?: readonly [number, number];
   readonly terms?: readonly number[];
@@ -276,7 +283,6 @@ export interface AppendText {
   readonly term?: number;
 }
 
-/** Returns the messages of one kind. */
 export function ofKind<Kind extends Message["kind"]>(
   messages: readonly Message[],
   kind: Kind,
@@ -284,7 +290,7 @@ export function ofKind<Kind extends Message["kind"]>(
   return messages.filter((message): message is MessageOf<Kind> & Message => message.kind === kind);
 }
 
-/** Appends to one member, as `position/term[terms] commit`. */
+/** Formats the appends to one member as `prevLogIndex/prevLogTerm [entry terms] commit`. */
 export function appendTexts(messages: readonly Message[], to: MemberId): readonly string[] {
   return ofKind(messages, "append")
     .filter((message) => message.to === to)
@@ -296,7 +302,6 @@ function showAppend({ prevLogIndex, prevLogTerm, entries, commit }: AppendMessag
   return `${String(prevLogIndex)}/${String(prevLogTerm)} [${terms}] ${String(commit)}`;
 }
 
-/** A seeded generator, for tests of random choices. */
 export function seeded(seed: number): Random {
   return createRandom(seed);
 }

@@ -32,9 +32,9 @@ export interface DiskFailure {
 }
 
 /**
- * Fate of unsynced sectors in a crash: all are `lost`, all are `kept`, the first ones survive
- * (`torn`), the last ones survive (`reordered`), or `any` subset does. Directory changes are
- * treated similarly.
+ * Effect of a crash on unsynced sectors: all are `lost`, all are `kept`, the first ones survive
+ * (`torn`), the last ones survive (`reordered`), or `any` subset does. In the last three cases, a
+ * random prefix of the unsynced directory changes survives.
  */
 export type CrashStyle = "lost" | "kept" | "torn" | "reordered" | "any";
 
@@ -42,7 +42,7 @@ export const crashStyles: readonly CrashStyle[] = ["lost", "kept", "torn", "reor
 
 interface Inode {
   /** Content that reads return. */
-  readonly now: Sectors;
+  readonly current: Sectors;
   /** Content that survives any crash. */
   readonly durable: Sectors;
   /** Offsets of sectors written since the last sync. */
@@ -69,8 +69,9 @@ interface Tree {
 }
 
 export class MemoryDisk implements Disk {
+  /** The asynchronous interface. All its calls except `pread` take effect one microtask later. */
   readonly background: BackgroundDisk;
-  /** Calls so far that changed something or made it durable. */
+  /** Number of calls so far that changed something or made it durable. */
   mutations = 0;
   /** The call with this number, and all later ones, crash without an effect. */
   crashAt: number | undefined;
@@ -81,12 +82,12 @@ export class MemoryDisk implements Disk {
   capacityBytes: number = 2 ** 40;
   /** Called before each mutating call. */
   onMutation: ((call: DiskCall, path: string) => void) | undefined;
-  /** Offsets (of whole sectors) that cannot be read. */
+  /** Offsets of the sectors that fail with EIO when read, by path. */
   readonly unreadable: Map<string, Set<number>> = new Map<string, Set<number>>();
-  #now: Tree = { files: new Map(), directories: new Set(["/"]) };
+  #current: Tree = { files: new Map(), directories: new Set(["/"]) };
   #durable: Tree = { files: new Map(), directories: new Set(["/"]) };
-  #changes: DirectoryChange[] = [];
-  readonly #open = new Map<FileId, OpenFile>();
+  #unsyncedChanges: DirectoryChange[] = [];
+  readonly #openFiles = new Map<FileId, OpenFile>();
   #nextFile = 3;
 
   constructor() {
@@ -128,60 +129,59 @@ export class MemoryDisk implements Disk {
   }
 
   open(path: string, mode: OpenMode): FileId {
-    let inode = this.#now.files.get(path);
+    let inode = this.#current.files.get(path);
     if (mode === "create") {
       if (inode !== undefined) throw systemError("EEXIST", path);
-      if (!this.#now.directories.has(dirname(path))) throw systemError("ENOENT", path);
-      this.#mutate("create", path);
-      inode = { now: Sectors.empty(), durable: Sectors.empty(), dirty: new Set() };
+      if (!this.#current.directories.has(dirname(path))) throw systemError("ENOENT", path);
+      this.#beginMutation("create", path);
+      inode = { current: new Sectors(), durable: new Sectors(), dirty: new Set() };
       this.#change({ kind: "link", path, inode });
     }
     if (inode === undefined) throw systemError("ENOENT", path);
     const file = this.#nextFile++;
-    this.#open.set(file, { path, inode, isDurable: mode === "durable" });
+    this.#openFiles.set(file, { path, inode, isDurable: mode === "durable" });
     return file;
   }
 
   close(file: FileId): void {
-    assert(this.#open.delete(file), "only open files are closed");
+    assert(this.#openFiles.delete(file), "only open files are closed");
   }
 
-  /** Number of open files. */
   get openCount(): number {
-    return this.#open.size;
+    return this.#openFiles.size;
   }
 
   pread(file: FileId, target: Uint8Array, position: number): number {
-    const { path, inode } = this.#opened(file);
+    const { path, inode } = this.#openFile(file);
     for (const offset of this.unreadable.get(path) ?? []) {
       const overlaps = offset < position + target.byteLength && position < offset + sectorBytes;
       if (overlaps) throw systemError("EIO", path);
     }
-    return inode.now.read(target, position);
+    return inode.current.read(target, position);
   }
 
   pwrite(file: FileId, source: Uint8Array, position: number): void {
-    const { inode, path, isDurable } = this.#opened(file);
+    const { inode, path, isDurable } = this.#openFile(file);
     try {
-      this.#mutate("write", path);
+      this.#beginMutation("write", path);
     } catch (error) {
       // A write that fails may have reached the disk in part, though never in a part of a sector.
       if (!(error instanceof DiskCrash)) {
-        const half = source.byteLength >> 1;
-        put(inode, source.subarray(0, half - (half % sectorBytes)), position);
+        const half = Math.floor(source.byteLength / 2);
+        writeUnsynced(inode, source.subarray(0, half - (half % sectorBytes)), position);
       }
       throw error;
     }
-    const grownBytes = position + source.byteLength - inode.now.byteLength;
+    const grownBytes = position + source.byteLength - inode.current.byteLength;
     if (grownBytes > 0 && grownBytes > this.freeBytes()) throw systemError("ENOSPC", path);
-    put(inode, source, position);
+    writeUnsynced(inode, source, position);
     if (isDurable) this.fdatasync(file);
   }
 
   fdatasync(file: FileId): void {
-    const { inode, path } = this.#opened(file);
+    const { inode, path } = this.#openFile(file);
     try {
-      this.#mutate("sync", path);
+      this.#beginMutation("sync", path);
     } catch (error) {
       if (!(error instanceof DiskCrash)) inode.dirty.clear();
       throw error;
@@ -191,35 +191,36 @@ export class MemoryDisk implements Disk {
       inode.dirty.clear();
       throw systemError("EIO", path);
     }
-    inode.durable.grow(inode.now.byteLength);
-    for (const at of inode.dirty) inode.durable.take(at, inode.now);
+    inode.durable.grow(inode.current.byteLength);
+    for (const at of inode.dirty) inode.durable.copySector(at, inode.current);
     inode.dirty.clear();
   }
 
   syncDirectory(path: string): void {
-    this.#mutate("syncDirectory", path);
-    const here = (change: DirectoryChange): boolean =>
+    this.#beginMutation("syncDirectory", path);
+    const isInDirectory = (change: DirectoryChange): boolean =>
       dirname(change.kind === "rename" ? change.to : change.path) === path;
-    for (const change of this.#changes.filter(here)) applyChange(this.#durable, change);
-    this.#changes = this.#changes.filter((change) => !here(change));
+    for (const change of this.#unsyncedChanges.filter(isInDirectory))
+      applyChange(this.#durable, change);
+    this.#unsyncedChanges = this.#unsyncedChanges.filter((change) => !isInDirectory(change));
   }
 
   /** Renames a file, or a directory with its content. */
   rename(from: string, to: string): void {
-    this.#mutate("rename", from);
-    const isThere = this.#now.files.has(from) || this.#now.directories.has(from);
-    if (!isThere || !this.#now.directories.has(dirname(to))) throw systemError("ENOENT", from);
+    this.#beginMutation("rename", from);
+    const exists = this.#current.files.has(from) || this.#current.directories.has(from);
+    if (!exists || !this.#current.directories.has(dirname(to))) throw systemError("ENOENT", from);
     this.#change({ kind: "rename", from, to });
   }
 
   unlink(path: string): void {
-    this.#mutate("unlink", path);
-    if (!this.#now.files.has(path)) throw systemError("ENOENT", path);
+    this.#beginMutation("unlink", path);
+    if (!this.#current.files.has(path)) throw systemError("ENOENT", path);
     this.#change({ kind: "unlink", path });
   }
 
   list(path: string): string[] {
-    const { files, directories } = this.#now;
+    const { files, directories } = this.#current;
     if (!directories.has(path)) throw systemError("ENOENT", path);
     const names = [...files.keys(), ...directories]
       .filter((known) => known !== path && dirname(known) === path)
@@ -228,15 +229,15 @@ export class MemoryDisk implements Disk {
   }
 
   makeDirectory(path: string): void {
-    if (this.#now.directories.has(path)) return;
+    if (this.#current.directories.has(path)) return;
     if (path !== dirname(path)) this.makeDirectory(dirname(path));
     this.#change({ kind: "directory", path });
   }
 
   /** Removes a file, or a directory with its content. */
   remove(path: string): void {
-    this.#mutate("remove", path);
-    const { files, directories } = this.#now;
+    this.#beginMutation("remove", path);
+    const { files, directories } = this.#current;
     const inside = [...files.keys(), ...directories].filter((known) =>
       known.startsWith(`${path}/`),
     );
@@ -245,28 +246,28 @@ export class MemoryDisk implements Disk {
   }
 
   stat(path: string): FileStat | undefined {
-    const inode = this.#now.files.get(path);
-    if (inode !== undefined) return { bytes: inode.now.byteLength, isDirectory: false };
-    return this.#now.directories.has(path) ? { bytes: 0, isDirectory: true } : undefined;
+    const inode = this.#current.files.get(path);
+    if (inode !== undefined) return { bytes: inode.current.byteLength, isDirectory: false };
+    return this.#current.directories.has(path) ? { bytes: 0, isDirectory: true } : undefined;
   }
 
   freeBytes(): number {
     let used = 0;
-    for (const { now } of this.#now.files.values()) used += now.byteLength;
+    for (const { current } of this.#current.files.values()) used += current.byteLength;
     return Math.max(0, this.capacityBytes - used);
   }
 
   /** Simulates a power loss. Returns the disk as a new process finds it. */
   crash(random: Random, style: CrashStyle = "any"): MemoryDisk {
     const tree = copyOf(this.#durable);
-    for (const change of this.#changes.slice(0, changesKept(this.#changes.length, random, style))) {
-      applyChange(tree, change);
-    }
+    const keptCount = survivingChangesCount(this.#unsyncedChanges.length, random, style);
+    for (const change of this.#unsyncedChanges.slice(0, keptCount)) applyChange(tree, change);
     const after = new MemoryDisk();
     after.capacityBytes = this.capacityBytes;
     for (const directory of tree.directories) after.makeDirectory(directory);
-    for (const [path, inode] of tree.files) after.#plant(path, survivor(inode, random, style));
-    after.#settle();
+    for (const [path, inode] of tree.files)
+      after.#putSectors(path, contentAfterCrash(inode, random, style));
+    after.#syncAllDirectories();
     return after;
   }
 
@@ -278,14 +279,14 @@ export class MemoryDisk implements Disk {
     const copied = (inode: Inode): Inode => {
       const known = copies.get(inode);
       if (known !== undefined) return known;
-      const { now, durable, dirty } = inode;
-      const copy = { now: now.copy(), durable: durable.copy(), dirty: new Set(dirty) };
+      const { current, durable, dirty } = inode;
+      const copy = { current: current.copy(), durable: durable.copy(), dirty: new Set(dirty) };
       copies.set(inode, copy);
       return copy;
     };
-    after.#now = copyOf(this.#now, copied);
+    after.#current = copyOf(this.#current, copied);
     after.#durable = copyOf(this.#durable, copied);
-    after.#changes = this.#changes.map((change) =>
+    after.#unsyncedChanges = this.#unsyncedChanges.map((change) =>
       change.kind === "link" ? { ...change, inode: copied(change.inode) } : change,
     );
     return after;
@@ -293,12 +294,11 @@ export class MemoryDisk implements Disk {
 
   /** Paths of all files, sorted. */
   get paths(): string[] {
-    return [...this.#now.files.keys()].sort();
+    return [...this.#current.files.keys()].sort();
   }
 
-  /** Returns the bytes of a file, for inspection. */
   bytesOf(path: string): Uint8Array {
-    return assertDefined(this.#now.files.get(path), `${path} exists`).now.bytes();
+    return assertDefined(this.#current.files.get(path), `${path} exists`).current.bytes();
   }
 
   /** Replaces a file's bytes durably, outside the `Disk` interface. */
@@ -308,38 +308,37 @@ export class MemoryDisk implements Disk {
 
   /** Creates a file durably, outside the `Disk` interface. */
   plant(path: string, bytes: Uint8Array): void {
-    this.#plant(path, Sectors.of(bytes));
+    this.#putSectors(path, Sectors.of(bytes));
   }
 
-  #plant(path: string, durable: Sectors): void {
-    const inode: Inode = { now: durable.copy(), durable, dirty: new Set() };
+  #putSectors(path: string, durable: Sectors): void {
+    const inode: Inode = { current: durable.copy(), durable, dirty: new Set() };
     this.makeDirectory(dirname(path));
-    this.#now.files.set(path, inode);
+    this.#current.files.set(path, inode);
     this.#durable.files.set(path, inode);
   }
 
   /** Removes a file durably, outside the `Disk` interface. */
   vanish(path: string): void {
-    this.#now.files.delete(path);
+    this.#current.files.delete(path);
     this.#durable.files.delete(path);
   }
 
-  /** Makes every directory durable. */
-  #settle(): void {
-    for (const change of this.#changes) applyChange(this.#durable, change);
-    this.#changes = [];
+  #syncAllDirectories(): void {
+    for (const change of this.#unsyncedChanges) applyChange(this.#durable, change);
+    this.#unsyncedChanges = [];
   }
 
   #change(change: DirectoryChange): void {
-    applyChange(this.#now, change);
-    this.#changes.push(change);
+    applyChange(this.#current, change);
+    this.#unsyncedChanges.push(change);
   }
 
-  #opened(file: FileId): OpenFile {
-    return assertDefined(this.#open.get(file), "only open files are used");
+  #openFile(file: FileId): OpenFile {
+    return assertDefined(this.#openFiles.get(file), "only open files are used");
   }
 
-  #mutate(call: DiskCall, path: string): void {
+  #beginMutation(call: DiskCall, path: string): void {
     this.mutations += 1;
     if (this.crashAt !== undefined && this.mutations >= this.crashAt) throw new DiskCrash();
     this.onMutation?.(call, path);
@@ -347,8 +346,8 @@ export class MemoryDisk implements Disk {
   }
 }
 
-function put(inode: Inode, source: Uint8Array, position: number): void {
-  inode.now.write(source, position);
+function writeUnsynced(inode: Inode, source: Uint8Array, position: number): void {
+  inode.current.write(source, position);
   const end = position + source.byteLength;
   for (let at = position - (position % sectorBytes); at < end; at += sectorBytes) {
     inode.dirty.add(at);
@@ -398,20 +397,19 @@ function moveName({ files, directories }: Tree, from: string, to: string): void 
   }
 }
 
-/** Returns the number of directory changes that survive. */
-function changesKept(count: number, random: Random, style: CrashStyle): number {
+function survivingChangesCount(count: number, random: Random, style: CrashStyle): number {
   if (style === "lost") return 0;
   return style === "kept" ? count : random.below(count + 1);
 }
 
 /** The length survives if any sector does. Lost sectors read as their old content, or as zeros. */
-function survivor(inode: Inode, random: Random, style: CrashStyle): Sectors {
+function contentAfterCrash(inode: Inode, random: Random, style: CrashStyle): Sectors {
   const dirty = [...inode.dirty].sort((a, b) => a - b);
   const kept = keptSectors(dirty, random, style);
   const isLengthKept = style === "kept" || (dirty.length > 0 && random.below(2) === 1);
   const survived = inode.durable.copy();
-  if (isLengthKept || kept.length > 0) survived.grow(inode.now.byteLength);
-  for (const offset of kept) survived.take(offset, inode.now);
+  if (isLengthKept || kept.length > 0) survived.grow(inode.current.byteLength);
+  for (const offset of kept) survived.copySector(offset, inode.current);
   return survived;
 }
 

@@ -1,5 +1,5 @@
 /**
- * A key-value store for any disk, mainly a simulated one. All data is in memory. Each batch is
+ * A replacement for LevelDB that runs on a `MemoryDisk`. All data is in memory. Each batch is
  * appended to one file, which is synced only on request. After a crash, batches with a missing
  * sector are silently skipped, and later ones are kept. There are no checksums: a flipped bit in a
  * value changes the value, and one elsewhere loses the batch. It thus guarantees no more than the
@@ -16,28 +16,30 @@ import {
   type KeyValueStore,
   type OpenKeyValue,
 } from "../../../src/storage/key-value.js";
+import { sectorBytes } from "./sectors.js";
 
-const sector = 512;
-const tagBytes = 16;
-const contentBytes: number = sector - tagBytes;
-const mark = 0x4b56;
+/** Size of the header of a sector: magic number, position, sector count, batch number, length. */
+const sectorHeaderBytes = 16;
+const contentBytes: number = sectorBytes - sectorHeaderBytes;
+const magic = 0x4b56;
+const changeKinds = { put: 1, delete: 2 } as const;
 const batchSectorsMax = 65_535;
 /** Size of the header of a change: its kind, key length and total length. */
-const headBytes = 9;
+const changeHeaderBytes = 9;
 /** A file of this size is rewritten if it is several times larger than its live data. */
 const compactionBytes: number = 256 * 1024;
 const compactionFactor = 4;
 
 /** Opens stores on `disk`. Within this process, each store can be open only once at a time. */
 export function memoryKeyValue(disk: Disk): OpenKeyValue {
-  const held = new Set<string>();
+  const openPaths = new Set<string>();
   return (path, mode) =>
     // An error must become a rejection.
     Promise.resolve().then(() => {
-      if (held.has(path)) throw new KeyValueLocked(`${path} is in use`);
-      const store = new MemoryKeyValue(disk, path, () => held.delete(path));
+      if (openPaths.has(path)) throw new KeyValueLocked(`${path} is in use`);
+      const store = new MemoryKeyValue(disk, path, () => openPaths.delete(path));
       store.open(mode);
-      held.add(path);
+      openPaths.add(path);
       return store;
     });
 }
@@ -86,9 +88,9 @@ class MemoryKeyValue implements KeyValueStore {
     }
   }
 
-  async write(given: KeyValueChanges, { sync }: { readonly sync: boolean }): Promise<void> {
+  async write(input: KeyValueChanges, { sync }: { readonly sync: boolean }): Promise<void> {
     await Promise.resolve();
-    const changes = { puts: [...given.puts], deletes: given.deletes };
+    const changes = { puts: [...input.puts], deletes: input.deletes };
     const bytes = encodeBatch(changes, this.#nextBatchNo);
     const file = this.#openFile();
     this.#disk.pwrite(file, bytes, this.#end);
@@ -131,17 +133,17 @@ class MemoryKeyValue implements KeyValueStore {
   }
 
   #replay(bytes: Uint8Array): void {
-    for (let at = 0; at + sector <= bytes.byteLength;) {
+    for (let at = 0; at + sectorBytes <= bytes.byteLength;) {
       const batch = decodeBatch(bytes.subarray(at), this.#nextBatchNo);
       if (batch === undefined) {
-        at += sector;
+        at += sectorBytes;
         continue;
       }
       this.#apply(batch.changes);
       this.#nextBatchNo = batch.batchNo + 1;
       at += batch.byteLength;
     }
-    this.#end = bytes.byteLength - (bytes.byteLength % sector);
+    this.#end = bytes.byteLength - (bytes.byteLength % sectorBytes);
   }
 
   /** Replaces the file with a new one that has only the live data. */
@@ -166,38 +168,39 @@ function encodeBatch({ puts, deletes }: KeyValueChanges, batchNo: number): Uint8
   const content = encodeChanges(puts, deletes);
   const count = Math.max(1, Math.ceil(content.byteLength / contentBytes));
   assert(count <= batchSectorsMax, "a batch has a bounded number of sectors");
-  const bytes = new Uint8Array(count * sector);
+  const bytes = new Uint8Array(count * sectorBytes);
   const view = new DataView(bytes.buffer);
   for (let ordinal = 0; ordinal < count; ordinal += 1) {
-    const at = ordinal * sector;
-    view.setUint16(at, mark, true);
+    const at = ordinal * sectorBytes;
+    view.setUint16(at, magic, true);
     view.setUint16(at + 2, ordinal, true);
     view.setUint16(at + 4, count, true);
     view.setUint32(at + 6, batchNo, true);
     view.setUint32(at + 10, content.byteLength, true);
     const from = ordinal * contentBytes;
-    bytes.set(content.subarray(from, from + contentBytes), at + tagBytes);
+    bytes.set(content.subarray(from, from + contentBytes), at + sectorHeaderBytes);
   }
   return bytes;
 }
 
 /** Encodes each change as a kind, two lengths, a key and a value. */
 function encodeChanges(puts: Iterable<KeyValuePair>, deletes: readonly string[]): Uint8Array {
-  let room = 0;
-  for (const [key, value] of puts) room += headBytes + 3 * (key.length + value.length);
-  for (const key of deletes) room += headBytes + 3 * key.length;
-  const content = Buffer.allocUnsafe(room);
+  // A UTF-16 code unit needs at most 3 bytes in UTF-8.
+  let bytesMax = 0;
+  for (const [key, value] of puts) bytesMax += changeHeaderBytes + 3 * (key.length + value.length);
+  for (const key of deletes) bytesMax += changeHeaderBytes + 3 * key.length;
+  const content = Buffer.allocUnsafe(bytesMax);
   let end = 0;
   const add = (kind: number, key: string, value: string): void => {
-    const keyBytes = content.write(key, end + headBytes);
-    const valueBytes = content.write(value, end + headBytes + keyBytes);
+    const keyBytes = content.write(key, end + changeHeaderBytes);
+    const valueBytes = content.write(value, end + changeHeaderBytes + keyBytes);
     content.writeUInt8(kind, end);
     content.writeUInt32LE(keyBytes, end + 1);
     content.writeUInt32LE(keyBytes + valueBytes, end + 5);
-    end += headBytes + keyBytes + valueBytes;
+    end += changeHeaderBytes + keyBytes + valueBytes;
   };
-  for (const [key, value] of puts) add(1, key, value);
-  for (const key of deletes) add(2, key, "");
+  for (const [key, value] of puts) add(changeKinds.put, key, value);
+  for (const key of deletes) add(changeKinds.delete, key, "");
   return content.subarray(0, end);
 }
 
@@ -210,24 +213,24 @@ interface DecodedBatch {
 /** Decodes the batch at the start of `bytes`, unless it is incomplete or obsolete. */
 function decodeBatch(bytes: Uint8Array, batchNoMin: number): DecodedBatch | undefined {
   const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (view.readUInt16LE(0) !== mark) return undefined;
+  if (view.readUInt16LE(0) !== magic) return undefined;
   const count = view.readUInt16LE(4);
   const batchNo = view.readUInt32LE(6);
   const length = view.readUInt32LE(10);
-  const byteLength = count * sector;
+  const byteLength = count * sectorBytes;
   if (batchNo < batchNoMin || byteLength > view.byteLength || length > count * contentBytes) {
     return undefined;
   }
   const content = Buffer.alloc(count * contentBytes);
   for (let ordinal = 0; ordinal < count; ordinal += 1) {
-    const at = ordinal * sector;
+    const at = ordinal * sectorBytes;
     const isPart =
-      view.readUInt16LE(at) === mark &&
+      view.readUInt16LE(at) === magic &&
       view.readUInt16LE(at + 2) === ordinal &&
       view.readUInt16LE(at + 4) === count &&
       view.readUInt32LE(at + 6) === batchNo;
     if (!isPart) return undefined;
-    view.copy(content, ordinal * contentBytes, at + tagBytes, at + sector);
+    view.copy(content, ordinal * contentBytes, at + sectorHeaderBytes, at + sectorBytes);
   }
   const changes = decodeChanges(content.subarray(0, length));
   return count === 0 || changes === undefined ? undefined : { changes, batchNo, byteLength };
@@ -237,17 +240,17 @@ function decodeChanges(content: Buffer): KeyValueChanges | undefined {
   const puts: KeyValuePair[] = [];
   const deletes: string[] = [];
   for (let at = 0; at < content.byteLength;) {
-    if (at + headBytes > content.byteLength) return undefined;
+    if (at + changeHeaderBytes > content.byteLength) return undefined;
     const kind = content.readUInt8(at);
     const keyBytes = content.readUInt32LE(at + 1);
     const bodyBytes = content.readUInt32LE(at + 5);
-    const body = content.subarray(at + headBytes, at + headBytes + bodyBytes);
+    const body = content.subarray(at + changeHeaderBytes, at + changeHeaderBytes + bodyBytes);
     if (body.byteLength < bodyBytes || keyBytes > bodyBytes) return undefined;
     const key = body.subarray(0, keyBytes).toString("utf8");
-    if (kind === 1) puts.push([key, body.subarray(keyBytes).toString("utf8")]);
-    else if (kind === 2) deletes.push(key);
+    if (kind === changeKinds.put) puts.push([key, body.subarray(keyBytes).toString("utf8")]);
+    else if (kind === changeKinds.delete) deletes.push(key);
     else return undefined;
-    at += headBytes + bodyBytes;
+    at += changeHeaderBytes + bodyBytes;
   }
   return { puts, deletes };
 }

@@ -1,10 +1,9 @@
-/** Directories on this machine's disk for tests; each is removed when its test ends. */
+/** Creates a temporary directory on the real disk, which is removed when the running test ends. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 
-/** A new directory that the running test owns. */
 export function scratchDirectory(): string {
   const path = mkdtempSync(join(tmpdir(), "quidditch-storage-"));
   onTestFinished(() => {

@@ -1,5 +1,5 @@
 /**
- * The content of a file on a simulated disk, as immutable sectors. A write replaces sectors, so a
+ * The content of a file on a `MemoryDisk`, as immutable sectors. A write replaces sectors, so a
  * copy of the content costs only a list. The current, durable and post-crash contents share their
  * common sectors.
  */
@@ -15,21 +15,12 @@ export const sectorBytes = 512;
 type Sector = string;
 
 export class Sectors {
-  #byteLength: number;
+  #byteLength = 0;
   /** Each has 512 bytes, padded with zeros after the content. Missing sectors are all zero. */
-  readonly #sectors: (Sector | undefined)[];
-
-  private constructor(byteLength: number, sectors: (Sector | undefined)[]) {
-    this.#byteLength = byteLength;
-    this.#sectors = sectors;
-  }
-
-  static empty(): Sectors {
-    return new Sectors(0, []);
-  }
+  #sectors: (Sector | undefined)[] = [];
 
   static of(bytes: Uint8Array): Sectors {
-    const sectors = Sectors.empty();
+    const sectors = new Sectors();
     sectors.write(bytes, 0);
     return sectors;
   }
@@ -39,7 +30,10 @@ export class Sectors {
   }
 
   copy(): Sectors {
-    return new Sectors(this.#byteLength, this.#sectors.slice());
+    const copy = new Sectors();
+    copy.#byteLength = this.#byteLength;
+    copy.#sectors = this.#sectors.slice();
+    return copy;
   }
 
   bytes(): Uint8Array {
@@ -51,13 +45,13 @@ export class Sectors {
   /** Fills `target` with the content from `position` on. Returns the number of bytes read. */
   read(target: Uint8Array, position: number): number {
     const end = Math.min(position + target.byteLength, this.#byteLength);
-    const into = Buffer.from(target.buffer, target.byteOffset, target.byteLength);
+    const targetBuffer = Buffer.from(target.buffer, target.byteOffset, target.byteLength);
     for (let at = position; at < end;) {
       const start = at % sectorBytes;
       const length = Math.min(sectorBytes - start, end - at);
       const sector = this.#sectors[(at - start) / sectorBytes];
-      if (sector === undefined) into.fill(0, at - position, at - position + length);
-      else into.write(sector.slice(start, start + length), at - position, "latin1");
+      if (sector === undefined) targetBuffer.fill(0, at - position, at - position + length);
+      else targetBuffer.write(sector.slice(start, start + length), at - position, "latin1");
       at += length;
     }
     return Math.max(0, end - position);
@@ -69,7 +63,7 @@ export class Sectors {
       const start = (position + at) % sectorBytes;
       const part = source.subarray(at, at + sectorBytes - start);
       const ordinal = (position + at - start) / sectorBytes;
-      this.#sectors[ordinal] = changed(this.#sectors[ordinal], part, start);
+      this.#sectors[ordinal] = patchSector(this.#sectors[ordinal], part, start);
       at += part.byteLength;
     }
   }
@@ -80,13 +74,17 @@ export class Sectors {
   }
 
   /** Copies the sector at `offset` from another content. */
-  take(offset: number, from: Sectors): void {
+  copySector(offset: number, from: Sectors): void {
     this.#sectors[offset / sectorBytes] = from.#sectors[offset / sectorBytes];
   }
 }
 
 /** Returns the sector with `part` written at `start`. */
-function changed(sector: Sector | undefined, part: Uint8Array, start: number): Sector | undefined {
+function patchSector(
+  sector: Sector | undefined,
+  part: Uint8Array,
+  start: number,
+): Sector | undefined {
   const bytes = Buffer.from(part.buffer, part.byteOffset, part.byteLength);
   if (part.byteLength === sectorBytes) return isZero(part) ? undefined : bytes.toString("latin1");
   if (sector === undefined) scratch.fill(0);
@@ -95,4 +93,5 @@ function changed(sector: Sector | undefined, part: Uint8Array, start: number): S
   return scratch.toString("latin1");
 }
 
+/** Reused by `patchSector`, to avoid an allocation for each write. */
 const scratch = Buffer.alloc(sectorBytes);

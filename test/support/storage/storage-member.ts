@@ -1,7 +1,7 @@
 /**
- * Uses a member's storage in the same order as a real member, but without consensus: identity and
- * bootstrap record, lock, log, snapshots, state store. The committed history is fixed, so the
- * expected state at every position is known without the disk.
+ * Uses a member's storage in the same order as a real member, but without consensus, for crash
+ * tests: identity and bootstrap record, lock, log, snapshots, state store. The committed history is
+ * fixed, so the expected state at every position is known without the disk.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import type { FatalError } from "../../../src/base/errors.js";
@@ -29,7 +29,7 @@ const dataDirectory = "/data";
 const clusterUuid = "8f0d3c62-1a3b-4c57-9d55-0a52b7a7d0f1";
 const memberId = 77_000_001;
 
-/** The committed entry at a position; its term grows slowly. */
+/** The committed entry at a position. Its payload is `key=value`, with 11 keys in rotation. */
 export function committedEntry(logIndex: number): Entry {
   const data = Buffer.from(`k${logIndex % 11}=${"v".repeat(logIndex % 90)}${logIndex}`);
   return { logIndex, term: termAt(logIndex), kind: "normal", data: Uint8Array.from(data) };
@@ -47,6 +47,7 @@ export function stateAt(logIndex: number): Map<string, string> {
   return items;
 }
 
+/** Returns the key that the entry sets. */
 function applyEntry(items: Map<string, string>, entry: Entry): string {
   const [key = "", value = ""] = Buffer.from(entry.data).toString("utf8").split("=");
   items.set(key, value);
@@ -77,7 +78,7 @@ async function writeSnapshot(store: SnapshotStore, logIndex: number): Promise<vo
     meta: new Uint8Array([7]),
   });
   const lines = [...stateAt(logIndex)].map(([key, value]) => `${key}=${value}\n`);
-  const half = lines.length >> 1;
+  const half = Math.floor(lines.length / 2);
   await writer.write(Buffer.from(lines.slice(0, half).join("")));
   await writer.write(Buffer.from(lines.slice(half).join("")));
   await writer.finish();
@@ -95,7 +96,7 @@ async function readSnapshotItems(store: SnapshotStore, id: string): Promise<Map<
   return items;
 }
 
-interface Parts {
+interface OpenedStorage {
   readonly lock: ProcessLock;
   readonly store: StateStore;
   readonly snapshots: SnapshotStore;
@@ -109,7 +110,7 @@ export class StorageMember {
   readonly recovered: RecoveredLog;
   /** Position of the newest snapshot that could be read at open. */
   readonly newestSnapshot: number;
-  readonly #parts: Parts;
+  readonly #storage: OpenedStorage;
   #items: Map<string, string>;
   #applied: number;
   #commit: number;
@@ -119,19 +120,22 @@ export class StorageMember {
   /** Appends that the log reported durable. */
   acknowledgedCount = 0;
 
-  private constructor(parts: Parts, base: { items: Map<string, string>; logIndex: number }) {
-    this.#parts = parts;
-    this.recovered = parts.recovered;
-    this.newestSnapshot = parts.newestSnapshot;
+  private constructor(
+    storage: OpenedStorage,
+    base: { items: Map<string, string>; logIndex: number },
+  ) {
+    this.#storage = storage;
+    this.recovered = storage.recovered;
+    this.newestSnapshot = storage.newestSnapshot;
     this.#items = base.items;
     this.#applied = base.logIndex;
-    this.#commit = Math.max(parts.recovered.hardState.commit, base.logIndex);
-    this.#entries = new Map(parts.recovered.entries.map((entry) => [entry.logIndex, entry]));
-    parts.wal.onDurable((seq) => {
+    this.#commit = Math.max(storage.recovered.hardState.commit, base.logIndex);
+    this.#entries = new Map(storage.recovered.entries.map((entry) => [entry.logIndex, entry]));
+    storage.wal.onDurable((seq) => {
       assert(seq === this.#seq, "appends become durable one by one");
       this.acknowledgedCount += 1;
     });
-    parts.wal.onError((error) => {
+    storage.wal.onError((error) => {
       this.#failure = error;
     });
   }
@@ -146,10 +150,10 @@ export class StorageMember {
     if (known === undefined) writeIdentity(disk, dataDirectory, identity);
     else assert(known.memberId === memberId, "an identity never changes");
     const founders = [{ memberId, nodeId: "m1", address: "10.0.0.1:9300" }];
-    const formation = readBootstrapRecord(disk, dataDirectory);
-    if (formation === undefined)
+    const bootstrapRecord = readBootstrapRecord(disk, dataDirectory);
+    if (bootstrapRecord === undefined)
       writeBootstrapRecord(disk, dataDirectory, { clusterUuid, members: founders });
-    else assert(formation.clusterUuid === clusterUuid, "a formation never changes");
+    else assert(bootstrapRecord.clusterUuid === clusterUuid, "a bootstrap record never changes");
     const bootId = readBootId(disk);
     const store = await openStateStore({ disk, directory: paths.state, bootId, openKeyValue });
     const snapshots = new SnapshotStore({ disk, directory: paths.snapshots, clusterUuid });
@@ -170,11 +174,11 @@ export class StorageMember {
     });
     const isStoreNewer = stored.kind === "loaded" && storedLogIndex >= snapshot.logIndex;
     const base = isStoreNewer ? { items: stored.items, logIndex: storedLogIndex } : snapshot;
-    assert(base.logIndex >= recovered.floorLogIndex, "something reaches to where the log begins");
+    assert(base.logIndex >= recovered.floorLogIndex, "the store or a snapshot reaches the log");
     if (!isStoreNewer) await store.replaceAll(base.items, appliedAt(base.logIndex, base.items));
     const newestSnapshot = snapshot.logIndex;
-    const parts = { lock, store, snapshots, wal, recovered, newestSnapshot };
-    return new StorageMember(parts, base);
+    const storage = { lock, store, snapshots, wal, recovered, newestSnapshot };
+    return new StorageMember(storage, base);
   }
 
   get items(): ReadonlyMap<string, string> {
@@ -192,7 +196,7 @@ export class StorageMember {
   /** Appends one batch and waits for it. Throws if the log fails. */
   append(batch: Omit<WalBatch, "seq">): void {
     this.#seq += 1;
-    this.#parts.wal.append({ ...batch, seq: this.#seq });
+    this.#storage.wal.append({ ...batch, seq: this.#seq });
     this.#throwFailure();
     const first = batch.entries[0]?.logIndex;
     for (const logIndex of this.#entries.keys()) {
@@ -203,52 +207,45 @@ export class StorageMember {
     else this.#commit = batch.snapshot.logIndex;
   }
 
-  /** The underlying log, to check that a failure is permanent. */
-  get wal(): Wal {
-    return this.#parts.wal;
-  }
-
   /** Applies what is committed and writes it to the store. */
   async apply({ sync }: { readonly sync: boolean }): Promise<void> {
-    const puts = new Map<string, string>();
     const before = this.#applied;
+    const puts = this.catchUp();
+    if (before === this.#applied && !sync) return;
+    const applied = appliedAt(this.#applied, this.#items);
+    await this.#storage.store.write({ puts, deletes: [], applied }, { sync });
+  }
+
+  /** Applies the committed entries in memory only. Returns the changed items. */
+  catchUp(): Map<string, string> {
+    const puts = new Map<string, string>();
     while (this.#applied < this.#commit) {
       this.#applied += 1;
       const entry = assertDefined(this.#entries.get(this.#applied), "committed entries are held");
       const key = applyEntry(this.#items, entry);
       puts.set(key, this.#items.get(key) ?? "");
     }
-    if (before === this.#applied && !sync) return;
-    const applied = appliedAt(this.#applied, this.#items);
-    await this.#parts.store.write({ puts, deletes: [], applied }, { sync });
-  }
-
-  /** Applies in memory only, as at start. */
-  catchUp(): void {
-    while (this.#applied < this.#commit) {
-      this.#applied += 1;
-      const entry = assertDefined(this.#entries.get(this.#applied), "committed entries are held");
-      applyEntry(this.#items, entry);
-    }
+    return puts;
   }
 
   takeSnapshot(): Promise<void> {
-    return writeSnapshot(this.#parts.snapshots, this.#applied);
+    return writeSnapshot(this.#storage.snapshots, this.#applied);
   }
 
   giveUp(logIndex: number): void {
-    this.#parts.wal.truncatePrefix(logIndex);
+    this.#storage.wal.truncatePrefix(logIndex);
     this.#throwFailure();
   }
 
+  /** Stores a snapshot from a peer in two chunks, and verifies it. */
   async receive(logIndex: number, bytes: Uint8Array): Promise<void> {
     const id = snapshotId({ term: termAt(logIndex), logIndex });
-    const writer = this.#parts.snapshots.receive(id);
+    const writer = this.#storage.snapshots.receive(id);
     await writer.write(bytes.subarray(0, 100));
     await writer.write(bytes.subarray(100));
     await writer.finish();
-    await readSnapshotItems(this.#parts.snapshots, id);
-    this.#parts.snapshots.confirmUsable(id);
+    await readSnapshotItems(this.#storage.snapshots, id);
+    this.#storage.snapshots.confirmUsable(id);
   }
 
   /** Installs a received snapshot: first in the log, then in the store. */
@@ -257,15 +254,15 @@ export class StorageMember {
     this.append({ entries: [], snapshot });
     this.#items = stateAt(logIndex);
     this.#applied = logIndex;
-    await this.#parts.store.replaceAll(this.#items, appliedAt(logIndex, this.#items));
+    await this.#storage.store.replaceAll(this.#items, appliedAt(logIndex, this.#items));
   }
 
   /** Closes the storage gracefully. */
   async close(): Promise<void> {
-    await this.#parts.wal.close();
+    await this.#storage.wal.close();
     this.#throwFailure();
-    await this.#parts.store.close();
-    await this.#parts.lock.release();
+    await this.#storage.store.close();
+    await this.#storage.lock.release();
   }
 
   #throwFailure(): void {

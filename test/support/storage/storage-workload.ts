@@ -1,15 +1,15 @@
 /**
- * A fixed workload for a member's storage: votes, appends, a conflicting suffix, new segments,
- * snapshots (taken, received, deleted and installed), compaction, flushes and restarts. It records
- * the expected log before each append, and marks it durable afterwards.
+ * A fixed workload for a `StorageMember`, which tests interrupt with a crash at every disk call. It
+ * has votes, appends, a conflicting suffix, new segments, snapshots (taken, received, deleted and
+ * installed), compaction, flushes and restarts. It records the expected log before each append, and
+ * marks it durable afterwards.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Entry, HardState } from "../../../src/raft/types.js";
 import { MemoryDisk } from "./memory-disk.js";
 import { memoryKeyValue } from "./memory-key-value.js";
 import { StorageMember, committedEntry, peerSnapshot, termAt } from "./storage-member.js";
-import type { LogPicture } from "./wal-fixtures.js";
-import { modelPictures } from "./wal-fixtures.js";
+import { entryText, type LogPicture, modelPictures } from "./wal-fixtures.js";
 
 const bootIdPath = "/proc/sys/kernel/random/boot_id";
 
@@ -39,7 +39,7 @@ export interface Promised {
 }
 
 /** Records the data that was reported durable. */
-export class Ledger {
+export class DurabilityRecord {
   /** Content of the log after each append, in order. The last may not be durable yet. */
   readonly pictures: LogPicture[] = [...modelPictures([])];
   /** Number of durable contents, including the empty log. */
@@ -48,7 +48,7 @@ export class Ledger {
   snapshotLogIndex = 0;
 
   get last(): LogPicture {
-    return assertDefined(this.pictures.at(-1), "there is a first picture");
+    return assertDefined(this.pictures.at(-1), "the list starts with the empty log");
   }
 
   get promised(): Promised {
@@ -56,28 +56,28 @@ export class Ledger {
     return { pictures, snapshotLogIndex: this.snapshotLogIndex };
   }
 
-  intend(picture: LogPicture): void {
-    this.pictures.push(picture);
+  beginWrite(content: LogPicture): void {
+    this.pictures.push(content);
   }
 
-  settle(): void {
+  markDurable(): void {
     this.durableCount = this.pictures.length;
   }
 }
 
 /** Runs the workload until it ends or the disk fails. */
 export class StorageWorkload {
-  readonly ledger: Ledger = new Ledger();
+  readonly ledger: DurabilityRecord = new DurabilityRecord();
   readonly #disk: MemoryDisk;
-  readonly #peer: ReadonlyMap<number, Uint8Array>;
+  readonly #peerSnapshots: ReadonlyMap<number, Uint8Array>;
   #running: StorageMember | undefined;
 
-  constructor(disk: MemoryDisk, peer: ReadonlyMap<number, Uint8Array>) {
+  constructor(disk: MemoryDisk, peerSnapshots: ReadonlyMap<number, Uint8Array>) {
     this.#disk = disk;
-    this.#peer = peer;
+    this.#peerSnapshots = peerSnapshots;
   }
 
-  /** Snapshots that a peer would send. */
+  /** Returns the snapshot files that the workload receives from a peer, by log index. */
   static async peerSnapshots(): Promise<ReadonlyMap<number, Uint8Array>> {
     const files = new Map<number, Uint8Array>();
     for (const logIndex of [80, 120]) {
@@ -86,7 +86,7 @@ export class StorageWorkload {
     return files;
   }
 
-  /** Undefined while it opens, and after it was stopped. */
+  /** Undefined while the member opens its storage, and after it was stopped. */
   get running(): StorageMember | undefined {
     return this.#running;
   }
@@ -106,27 +106,27 @@ export class StorageWorkload {
     this.#append({ entries: committed(6, 20) });
     await this.#commitTo(20, { sync: true });
     await this.#snapshot();
-    this.#giveUp(15);
+    this.#truncatePrefix(15);
     this.#append({ entries: committed(21, 40) });
     await this.#commitTo(40, { sync: false });
     await this.#restart();
     await this.#commitTo(40, { sync: true });
     await this.#snapshot();
-    this.#giveUp(36);
+    this.#truncatePrefix(36);
     this.#append({ entries: committed(41, 50) });
     await this.#commitTo(50, { sync: true });
     await this.#snapshot();
     this.#append({ entries: [conflicting(51), conflicting(52)] });
     await this.#receive(80);
     await this.member.install(80);
-    this.ledger.settle();
+    this.ledger.markDurable();
     this.#append({ entries: committed(81, 88) });
     await this.#commitTo(88, { sync: true });
     await this.#snapshot();
-    this.#giveUp(88);
+    this.#truncatePrefix(88);
     await this.#receive(120);
     await this.#restart();
-    this.ledger.settle();
+    this.ledger.markDurable();
     this.#append({ entries: committed(121, 125) });
     await this.#commitTo(125, { sync: false });
     await this.#stop();
@@ -154,19 +154,19 @@ export class StorageWorkload {
     const first = entries[0];
     const kept =
       first === undefined ? last.entries : last.entries.slice(0, first.logIndex - last.floor - 1);
-    this.ledger.intend({
+    this.ledger.beginWrite({
       ...last,
       ...hardState,
-      entries: [...kept, ...entries.map(textOf)],
+      entries: [...kept, ...entries.map(entryText)],
     });
     this.member.append({ hardState, entries });
-    this.ledger.settle();
+    this.ledger.markDurable();
   }
 
-  async #commitTo(commit: number, how: { readonly sync: boolean }): Promise<void> {
+  async #commitTo(commit: number, options: { readonly sync: boolean }): Promise<void> {
     const term = termAt(commit);
     if (this.ledger.last.commit < commit) this.#append({ hardState: { term, vote: 3, commit } });
-    await this.member.apply(how);
+    await this.member.apply(options);
   }
 
   async #snapshot(): Promise<void> {
@@ -174,18 +174,21 @@ export class StorageWorkload {
     this.ledger.snapshotLogIndex = this.member.appliedLogIndex;
   }
 
-  #giveUp(floor: number): void {
+  #truncatePrefix(floor: number): void {
     const { last } = this.ledger;
-    this.ledger.intend({ ...last, floor, entries: last.entries.slice(floor - last.floor) });
+    this.ledger.beginWrite({ ...last, floor, entries: last.entries.slice(floor - last.floor) });
     this.member.giveUp(floor);
-    this.ledger.settle();
+    this.ledger.markDurable();
   }
 
-  /** Once the snapshot is complete, a restarted process continues from it. */
+  /** Receives a snapshot. Once it is complete, a restart discards the log and continues from it. */
   async #receive(logIndex: number): Promise<void> {
     const { last } = this.ledger;
-    this.ledger.intend({ ...last, marker: logIndex, floor: logIndex, entries: [] });
-    await this.member.receive(logIndex, assertDefined(this.#peer.get(logIndex), "a peer has it"));
+    this.ledger.beginWrite({ ...last, marker: logIndex, floor: logIndex, entries: [] });
+    await this.member.receive(
+      logIndex,
+      assertDefined(this.#peerSnapshots.get(logIndex), "a peer has it"),
+    );
     this.ledger.snapshotLogIndex = logIndex;
   }
 }
@@ -198,8 +201,4 @@ function committed(first: number, last: number): Entry[] {
 function conflicting(logIndex: number): Entry {
   const data = Uint8Array.from(Buffer.from(`lost=${"x".repeat(300)}${logIndex}`));
   return { logIndex, term: termAt(logIndex - 1), kind: "normal", data };
-}
-
-function textOf({ logIndex, term, kind, data }: Entry): string {
-  return `${logIndex}/${term}/${kind}/${Buffer.from(data).toString("hex")}`;
 }

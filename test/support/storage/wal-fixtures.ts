@@ -27,40 +27,36 @@ export const directory = "/data/wal";
 /** Two sectors of header, and space for a few batches. */
 export const smallSegmentBytes: number = 8 * 512;
 
-/** Opens a log with small segments. */
+/** Opens a log with small segments. `witnesses` are positions that other files prove to exist. */
 export function openSmall(
   disk: Disk,
   witnesses: readonly LogWitness[] = [],
   snapshot?: LogMarker,
-): HeldLog {
+): BlockingLog {
   const segmentBytes = smallSegmentBytes;
   return openHeld({ disk, directory, identity, segmentBytes, witnesses, snapshot });
 }
 
 /** An open log whose disk operations are synchronous. */
-export interface HeldLog {
-  readonly writer: HeldWriter;
+export interface BlockingLog {
+  readonly writer: BlockingWriter;
   readonly recovered: RecoveredLog;
 }
 
-/** Opens a log to write to it in steps. */
-export function openHeld(options: OpenLogOptions): HeldLog {
+/** Opens a log with a writer that performs each step synchronously. */
+export function openHeld(options: OpenLogOptions): BlockingLog {
   const { position, recovered } = openLog(options);
-  return { writer: new HeldWriter(new WalWriter(options, position), options.disk), recovered };
+  return { writer: new BlockingWriter(new WalWriter(options, position), options.disk), recovered };
 }
 
 /** A log writer whose calls return when the disk operations are complete. */
-class HeldWriter {
+class BlockingWriter {
   readonly #writer: WalWriter;
   readonly #disk: Disk;
 
   constructor(writer: WalWriter, disk: Disk) {
     this.#writer = writer;
     this.#disk = disk;
-  }
-
-  get segmentCount(): number {
-    return this.#writer.segmentCount;
   }
 
   append(records: readonly Uint8Array[]): AppendOutcome {
@@ -99,12 +95,12 @@ export function entriesOf(
 }
 
 /** Appends each of `batches` separately. */
-export function appendAll(writer: HeldWriter, batches: readonly WalBatch[]): void {
+export function appendAll(writer: BlockingWriter, batches: readonly WalBatch[]): void {
   for (const batch of batches) writer.append(encodeAppend(batch));
 }
 
 /** Discards a prefix of the log, and deletes the obsolete segments. */
-export function giveUp(writer: HeldWriter, logIndex: number): void {
+export function giveUp(writer: BlockingWriter, logIndex: number): void {
   writer.append([encodeFloor(logIndex)]);
   writer.deleteUnneededSegments();
 }
@@ -114,12 +110,13 @@ export interface LogPicture {
   readonly term: number;
   readonly vote: number;
   readonly commit: number;
+  /** Log index of the last installed snapshot. */
   readonly marker: number;
+  /** Log index up to which the entries were discarded. */
   readonly floor: number;
   readonly entries: readonly string[];
 }
 
-/** Returns the content of a recovered log. */
 export function pictureOf(recovered: RecoveredLog): LogPicture {
   return {
     ...recovered.hardState,
@@ -129,15 +126,13 @@ export function pictureOf(recovered: RecoveredLog): LogPicture {
   };
 }
 
-/**
- * Returns the expected content of the log after each prefix of `batches`, including the empty one.
- */
+/** Returns the expected log after each prefix of `batches`, including the empty prefix. */
 export function modelPictures(batches: readonly WalBatch[]): LogPicture[] {
-  let picture: LogPicture = { term: 0, vote: 0, commit: 0, marker: 0, floor: 0, entries: [] };
-  const pictures = [picture];
+  let content: LogPicture = { term: 0, vote: 0, commit: 0, marker: 0, floor: 0, entries: [] };
+  const contents = [content];
   for (const { hardState, snapshot, entries } of batches) {
-    let { marker, floor } = picture;
-    let kept = picture.entries;
+    let { marker, floor } = content;
+    let kept = content.entries;
     if (snapshot !== undefined) {
       marker = snapshot.logIndex;
       floor = snapshot.logIndex;
@@ -146,14 +141,14 @@ export function modelPictures(batches: readonly WalBatch[]): LogPicture[] {
     const first = entries[0];
     if (first !== undefined) kept = kept.slice(0, first.logIndex - floor - 1);
     const all = [...kept, ...entries.map(entryText)];
-    const { term, vote, commit } = hardState ?? picture;
-    picture = { term, vote, commit, marker, floor, entries: all };
-    pictures.push(picture);
+    const { term, vote, commit } = hardState ?? content;
+    content = { term, vote, commit, marker, floor, entries: all };
+    contents.push(content);
   }
-  return pictures;
+  return contents;
 }
 
-function entryText({ logIndex, term, kind, data }: Entry): string {
+export function entryText({ logIndex, term, kind, data }: Entry): string {
   return `${logIndex}/${term}/${kind}/${Buffer.from(data).toString("hex")}`;
 }
 

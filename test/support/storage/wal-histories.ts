@@ -1,13 +1,11 @@
-/**
- * Seeded random histories of a log and random damage to it, to cover cases that handwritten tests
- * miss.
- */
+/** Writes seeded random write-ahead logs and damages them, for tests of the recovery. */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Random } from "../../../src/base/random.js";
 import { checksum } from "../../../src/storage/bytes.js";
 import { encodeBatch } from "../../../src/storage/wal/batch.js";
 import {
   encodeAppend,
+  recordHeaderBytes,
   sectorSeed,
   sectorsFor,
   writeSectors,
@@ -15,9 +13,13 @@ import {
 import { scanLog } from "../../../src/storage/wal/scan.js";
 import type { WalBatch } from "../../../src/storage/wal/types.js";
 import type { MemoryDisk } from "./memory-disk.js";
+import { sectorBytes } from "./sectors.js";
 import { appendAll, directory, entriesOf, openSmall } from "./wal-fixtures.js";
 
-const sector = 512;
+/** Byte offsets in a segment header and in a record. */
+const headerVersionOffset = 8;
+const headerCrcOffset = 508;
+const recordCrcOffset = 76;
 
 /** Returns `count` appends, each of which is valid after the previous ones. */
 function randomBatches(random: Random, count: number): WalBatch[] {
@@ -27,15 +29,16 @@ function randomBatches(random: Random, count: number): WalBatch[] {
   const batches: WalBatch[] = [];
   for (let seq = 1; seq <= count; seq += 1) {
     if (random.below(4) === 0) term += 1;
-    const first = Math.max(commit + 1, last + 1 - (random.below(5) === 0 ? random.below(4) : 0));
+    const overwrittenCount = random.below(5) === 0 ? random.below(4) : 0;
+    const first = Math.max(commit + 1, last + 1 - overwrittenCount);
     const size = random.below(6);
     const bytes = 20 + random.below(400);
     const entries = size === 0 ? [] : entriesOf(first, size, { term, bytes });
     if (size > 0) last = first + size - 1;
     const vote = random.below(3);
-    const knows = entries.length === 0 || random.below(3) === 0;
-    if (knows) commit = Math.min(last, commit + random.below(4));
-    batches.push({ seq, entries, hardState: knows ? { term, vote, commit } : undefined });
+    const hasHardState = entries.length === 0 || random.below(3) === 0;
+    if (hasHardState) commit = Math.min(last, commit + random.below(4));
+    batches.push({ seq, entries, hardState: hasHardState ? { term, vote, commit } : undefined });
   }
   return batches;
 }
@@ -68,10 +71,10 @@ export function lastSegment(disk: MemoryDisk): string {
 export function writtenEnd(bytes: Uint8Array): number {
   let end = bytes.byteLength;
   while (end > 0 && bytes[end - 1] === 0) end -= 1;
-  return Math.ceil(end / sector) * sector;
+  return Math.ceil(end / sectorBytes) * sectorBytes;
 }
 
-/** Ends a new last segment with a batch of several sectors, and returns its offset. */
+/** Starts a segment that ends with a batch of several sectors. Returns the offset of that batch. */
 export function appendWideBatch(disk: MemoryDisk): number {
   const { writer, recovered } = openSmall(disk);
   writer.rotate();
@@ -86,17 +89,19 @@ export function appendWideBatch(disk: MemoryDisk): number {
 
 /** Raises the format version of a segment, and updates its checksum. */
 export function raiseHeaderVersion(disk: MemoryDisk, path: string): void {
+  // The file name begins with the sequence number, in 16 hexadecimal digits.
   const sequence = Number.parseInt(path.slice(directory.length + 1, directory.length + 17), 16);
   disk.damage(path, (bytes) => {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    view.setUint32(8, view.getUint32(8, true) + 1, true);
-    view.setUint32(508, checksum(bytes.subarray(0, 508), sectorSeed(sequence, 0)), true);
+    view.setUint32(headerVersionOffset, view.getUint32(headerVersionOffset, true) + 1, true);
+    const crc = checksum(bytes.subarray(0, headerCrcOffset), sectorSeed(sequence, 0));
+    view.setUint32(headerCrcOffset, crc, true);
     return bytes;
   });
 }
 
-/** Appends a batch that only a newer release would write, or a batch with such a record. */
-export function appendNewer(disk: MemoryDisk, what: "batch" | "record"): void {
+/** Appends a batch whose header, or whose record, is in a format of a future release. */
+export function appendNewer(disk: MemoryDisk, part: "batch" | "record"): void {
   const scan = scanLog({ disk, directory, identity: undefined, witnesses: [] });
   const segment = assertDefined(scan.segments.at(-1), "a log has segments");
   const [record = new Uint8Array()] = encodeAppend({
@@ -104,10 +109,11 @@ export function appendNewer(disk: MemoryDisk, what: "batch" | "record"): void {
     hardState: scan.state.hardState,
     entries: [],
   });
-  if (what === "record") {
+  if (part === "record") {
     const view = new DataView(record.buffer);
     view.setUint16(0, 7, true);
-    view.setUint32(76, checksum(record.subarray(80), checksum(record.subarray(0, 76), 0)), true);
+    const headerCrc = checksum(record.subarray(0, recordCrcOffset), 0);
+    view.setUint32(recordCrcOffset, checksum(record.subarray(recordHeaderBytes), headerCrc), true);
   }
   const { content } = encodeBatch({
     batchNo: scan.nextBatchNo,
@@ -115,8 +121,8 @@ export function appendNewer(disk: MemoryDisk, what: "batch" | "record"): void {
     lastLogIndex: scan.state.lastLogIndex,
     records: [record],
   });
-  if (what === "batch") new DataView(content.buffer).setUint16(0, 9, true);
-  const target = new Uint8Array(sectorsFor(content.byteLength) * sector);
+  if (part === "batch") new DataView(content.buffer).setUint16(0, 9, true);
+  const target = new Uint8Array(sectorsFor(content.byteLength) * sectorBytes);
   const { sequence } = segment.header;
   writeSectors(target, content, scan.nextBatchNo, { sequence, offset: segment.end });
   disk.damage(lastSegment(disk), (bytes) => {
@@ -133,8 +139,8 @@ function anySegment(disk: MemoryDisk, random: Random): string {
 }
 
 function anySector(disk: MemoryDisk, path: string, random: Random): number {
-  const end = Math.max(sector, writtenEnd(disk.bytesOf(path)));
-  return random.below(end / sector + 1) * sector;
+  const end = Math.max(sectorBytes, writtenEnd(disk.bytesOf(path)));
+  return random.below(end / sectorBytes + 1) * sectorBytes;
 }
 
 /** Each function damages a random position. */
@@ -151,26 +157,26 @@ export const damages: Readonly<Record<string, Damage>> = {
   zeroedSectors: (disk, random) => {
     const path = anySegment(disk, random);
     const at = anySector(disk, path, random);
-    disk.damage(path, (bytes) => bytes.fill(0, at, at + sector * (1 + random.below(3))));
+    disk.damage(path, (bytes) => bytes.fill(0, at, at + sectorBytes * (1 + random.below(3))));
   },
   zeroedTail: (disk, random) => {
     const path = lastSegment(disk);
     disk.damage(path, (bytes) => {
       const end = writtenEnd(bytes);
-      return bytes.fill(0, Math.max(sector, end - sector * (1 + random.below(2))), end);
+      return bytes.fill(0, Math.max(sectorBytes, end - sectorBytes * (1 + random.below(2))), end);
     });
   },
   foreignSector: (disk, random) => {
     const path = anySegment(disk, random);
     const at = anySector(disk, path, random);
-    disk.damage(path, (bytes) => bytes.fill(1 + random.below(255), at, at + sector));
+    disk.damage(path, (bytes) => bytes.fill(1 + random.below(255), at, at + sectorBytes));
   },
   movedSector: (disk, random) => {
     const path = anySegment(disk, random);
     const from = anySector(disk, path, random);
     const to = anySector(disk, path, random);
     disk.damage(path, (bytes) => {
-      bytes.set(bytes.slice(from, from + sector).subarray(0, bytes.byteLength - to), to);
+      bytes.set(bytes.slice(from, from + sectorBytes).subarray(0, bytes.byteLength - to), to);
       return bytes;
     });
   },
@@ -184,8 +190,8 @@ export const damages: Readonly<Record<string, Damage>> = {
   },
   repeatedSegment: (disk, random) => {
     const path = anySegment(disk, random);
-    const twin = path.replace(/-[0-9a-f]{16}\.wal$/, "-00000000000fffff.wal");
-    disk.plant(twin, disk.bytesOf(path).slice());
+    const copyPath = path.replace(/-[0-9a-f]{16}\.wal$/, "-00000000000fffff.wal");
+    disk.plant(copyPath, disk.bytesOf(path).slice());
   },
   swappedSegment: (disk, random) => {
     const bytes = disk.bytesOf(anySegment(disk, random)).slice();

@@ -1,4 +1,4 @@
-/** Checks a secret with a new token reader, which first sees all tokens at `nowMs`. */
+/** Looks up an access token by its secret, with a new `TokenReader` and a fixed clock. */
 import { TokenReader, type TokenVerdict } from "../../../../src/security/access/tokens.js";
 import type { ClusterState } from "../../../../src/state/model/model.js";
 

@@ -1,6 +1,6 @@
 /**
- * Issues certificates that `quidditch-admin tls issue` never issues: with missing usages, expired
- * CAs, weak keys and intermediate CAs.
+ * Builds X.509 certificates in DER, for tests that need kinds that `quidditch-admin tls issue`
+ * never issues: with missing usages, expired CAs, weak keys and intermediate CAs.
  */
 import {
   createHash,
@@ -20,47 +20,47 @@ const extendedUsages = {
 
 export interface CertificateTraits {
   readonly name: string;
-  /** Undefined = self-signed. */
+  /** Omitted for a self-signed certificate. */
   readonly issuer?: MadeCertificate | undefined;
   readonly isCa?: boolean;
   readonly keyUsages?: readonly (keyof typeof keyUsages)[];
-  /** Undefined = no restriction. */
+  /** Omitted for a certificate without this restriction. */
   readonly extendedUsages?: readonly (keyof typeof extendedUsages)[] | undefined;
   readonly uri?: string | undefined;
-  /** Relative to the present. */
+  /** Start and end of the validity, in days from now. */
   readonly fromDays?: number;
   readonly toDays?: number;
   readonly keys?: KeyPairKeyObjectResult;
 }
 
+/** `cert` and `key` are in PEM format. */
 export interface MadeCertificate {
   readonly name: string;
-  /** PEM. */
   readonly cert: string;
-  /** PEM. */
   readonly key: string;
   readonly keys: KeyPairKeyObjectResult;
 }
 
 const dayMs = 86_400_000;
 
-export function newCertificate(traits: CertificateTraits): MadeCertificate {
-  const { name, fromDays = -1, toDays = 40 } = traits;
-  const keys = traits.keys ?? generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const issuer = traits.issuer ?? { name, keys };
+export function newCertificate(options: CertificateTraits): MadeCertificate {
+  const { name, fromDays = -1, toDays = 40 } = options;
+  const keys = options.keys ?? generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const issuer = options.issuer ?? { name, keys };
   const { asymmetricKeyType } = issuer.keys.privateKey;
+  // The object identifier of sha256WithRSAEncryption or of ecdsa-with-SHA256.
   const algorithm = sequence(
     hex(asymmetricKeyType === "rsa" ? "06092a864886f70d01010b0500" : "06082a8648ce3d040302"),
   );
   const body = sequence(
-    hex("a003020102"),
-    der(0x02, Buffer.concat([hex("40"), randomBytes(8)])),
+    hex("a003020102"), // Version 3.
+    der(0x02, Buffer.concat([hex("40"), randomBytes(8)])), // A positive serial number.
     algorithm,
     distinguishedName(issuer.name),
-    sequence(time(fromDays), time(toDays)),
+    sequence(generalizedTime(fromDays), generalizedTime(toDays)),
     distinguishedName(name),
-    spki(keys.publicKey),
-    der(0xa3, sequence(...extensions(traits, keys, issuer.keys))),
+    publicKeyInfo(keys.publicKey),
+    der(0xa3, sequence(...extensions(options, keys, issuer.keys))),
   );
   const signature = der(0x03, hex("00"), sign("sha256", body, issuer.keys.privateKey));
   return {
@@ -72,26 +72,27 @@ export function newCertificate(traits: CertificateTraits): MadeCertificate {
 }
 
 function extensions(
-  traits: CertificateTraits,
+  options: CertificateTraits,
   own: KeyPairKeyObjectResult,
   issuer: KeyPairKeyObjectResult,
 ): Buffer[] {
-  const { isCa = false, uri } = traits;
-  const usages = traits.keyUsages ?? (isCa ? ["keyCertSign", "crlSign"] : ["digitalSignature"]);
+  const { isCa = false, uri } = options;
+  const usages = options.keyUsages ?? (isCa ? ["keyCertSign", "crlSign"] : ["digitalSignature"]);
   const bits = usages.reduce((sum, usage) => sum | keyUsages[usage], 0);
-  const extended = (traits.extendedUsages ?? []).map((usage) => hex(extendedUsages[usage]));
+  const extended = (options.extendedUsages ?? []).map((usage) => hex(extendedUsages[usage]));
   const names = [
-    ...(uri === undefined ? [] : [der(0x86, Buffer.from(uri))]),
-    der(0x82, Buffer.from("localhost")),
-    der(0x87, Buffer.from([127, 0, 0, 1])),
+    ...(uri === undefined ? [] : [der(0x86, Buffer.from(uri))]), // URI
+    der(0x82, Buffer.from("localhost")), // DNS name
+    der(0x87, Buffer.from([127, 0, 0, 1])), // IP address
   ];
   return [
-    extension("0603551d13", sequence(...(isCa ? [hex("0101ff")] : []))),
-    extension("0603551d0f", der(0x03, Buffer.from([0, bits]))),
+    extension("0603551d13", sequence(...(isCa ? [hex("0101ff")] : []))), // basicConstraints
+    extension("0603551d0f", der(0x03, Buffer.from([0, bits]))), // keyUsage
+    // extKeyUsage:
     ...(extended.length === 0 ? [] : [extension("0603551d25", sequence(...extended))]),
-    ...(isCa ? [] : [extension("0603551d11", sequence(...names))]),
-    extension("0603551d0e", der(0x04, keyId(own.publicKey))),
-    extension("0603551d23", sequence(der(0x80, keyId(issuer.publicKey)))),
+    ...(isCa ? [] : [extension("0603551d11", sequence(...names))]), // subjectAltName
+    extension("0603551d0e", der(0x04, keyId(own.publicKey))), // subjectKeyIdentifier
+    extension("0603551d23", sequence(der(0x80, keyId(issuer.publicKey)))), // authorityKeyIdentifier
   ];
 }
 
@@ -99,27 +100,29 @@ function extension(id: string, value: Buffer): Buffer {
   return sequence(hex(id), der(0x04, value));
 }
 
+/** A name with only a common name (CN). */
 function distinguishedName(name: string): Buffer {
   return sequence(der(0x31, sequence(hex("0603550403"), der(0x0c, Buffer.from(name)))));
 }
 
-function time(days: number): Buffer {
+function generalizedTime(days: number): Buffer {
   const date = new Date(Date.now() + days * dayMs);
   return der(0x18, Buffer.from(`${date.toISOString().replace(/\D/g, "").slice(0, 14)}Z`));
 }
 
-function spki(key: KeyObject): Buffer {
+function publicKeyInfo(key: KeyObject): Buffer {
   return key.export({ type: "spki", format: "der" });
 }
 
 function keyId(key: KeyObject): Buffer {
-  return createHash("sha1").update(spki(key)).digest();
+  return createHash("sha1").update(publicKeyInfo(key)).digest();
 }
 
 function sequence(...contents: readonly Uint8Array[]): Buffer {
   return der(0x30, ...contents);
 }
 
+/** Encodes an ASN.1 value as tag, length and content. 0x82 announces two bytes of length. */
 function der(tag: number, ...contents: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(contents);
   const { length } = content;

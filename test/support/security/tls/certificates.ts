@@ -10,7 +10,10 @@ import { CertificateAuthority, fileNames } from "../../../../src/security/tls/au
 import { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
 import type { Role } from "../../../../src/security/tls/identity.js";
 
-/** Owners of certificates: one for each role, and some whose certificates must be rejected. */
+/**
+ * Owners of certificates: the masters m1 and m2, one for each other role, and three whose
+ * certificates must be rejected. The certificate of `stranger` is from another CA.
+ */
 export type Holder =
   "m1" | "m2" | "node" | "client" | "reader" | "expired" | "revoked" | "stranger";
 
@@ -37,35 +40,31 @@ export class Certificates {
     CertificateAuthority.create(join(this.directory, "own"), clusterName, now);
     CertificateAuthority.create(join(this.directory, "other"), clusterName, now);
     for (const holder of Object.keys(rolesOf) as Holder[]) this.issue(holder);
-    CertificateAuthority.open(join(this.directory, "own"), now).revoke("revoked");
+    this.revoke("revoked");
   }
 
   /** Issues or renews a certificate. */
-  issue(holder: Holder, days = 40): void {
+  issue(holder: Holder): void {
     const issuer = join(this.directory, holder === "stranger" ? "other" : "own");
     const nowMs = holder === "expired" ? Date.now() - 2 * dayMs : Date.now();
     const request = { role: rolesOf[holder], name: holder, hosts: ["127.0.0.1"] };
     const authority = CertificateAuthority.open(issuer, () => nowMs);
-    authority.issue({ ...request, days: holder === "expired" ? 1 : days });
+    authority.issue({ ...request, days: holder === "expired" ? 1 : 40 });
   }
 
-  /** Revokes a holder's certificate. */
   revoke(holder: Holder): void {
     CertificateAuthority.open(join(this.directory, "own"), () => Date.now()).revoke(holder);
   }
 
   /** Returns the path of a holder's file. The CA is always that of the cluster. */
   path(holder: Holder, file: keyof typeof fileNames): string {
-    const isOther = holder === "stranger" && file !== "authority";
-    return join(
-      this.directory,
-      isOther ? "other" : "own",
-      holderFolder(holder, file),
-      fileNames[file],
-    );
+    if (holder !== "stranger") return join(this.directory, "own", holder, fileNames[file]);
+    // The stranger trusts the cluster's CA, but has a certificate from another CA.
+    if (file === "authority") return join(this.directory, "own", fileNames[file]);
+    return join(this.directory, "other", holder, fileNames[file]);
   }
 
-  /** Returns the TLS credentials of a client. */
+  /** Returns the TLS credentials of a client. Without a holder, they have only the CA. */
   shown(holder: Holder | undefined): { ca: string; cert?: string; key?: string } {
     const read = (file: keyof typeof fileNames): string =>
       readFileSync(this.path(holder ?? "m1", file), "utf8");
@@ -73,7 +72,7 @@ export class Certificates {
     return { ca: read("authority"), cert: read("certificate"), key: read("key") };
   }
 
-  /** TLS of a daemon that has the files of `holder`. */
+  /** Opens the TLS setup of a master that uses the files of `holder` on all listeners. */
   daemon(
     mode: TlsMode,
     deps: { readonly clock: Clock; readonly log: Logger },
@@ -103,9 +102,4 @@ export class Certificates {
   remove(): void {
     rmSync(this.directory, { recursive: true, force: true });
   }
-}
-
-/** The stranger trusts the cluster's CA, but has a certificate from another CA. */
-function holderFolder(holder: Holder, file: keyof typeof fileNames): string {
-  return holder === "stranger" && file === "authority" ? "" : holder;
 }

@@ -1,4 +1,4 @@
-/** Certificate files of a master in a temporary directory, with any content. */
+/** Writes the TLS files of a master to a temporary directory, for tests with arbitrary content. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -28,13 +28,13 @@ export const intermediateCa: MadeCertificate = newCertificate({
 });
 
 /** A certificate of the master m1 in the cluster c, from the root CA. */
-export function masterCertificate(traits: Partial<CertificateTraits> = {}): MadeCertificate {
+export function masterCertificate(options: Partial<CertificateTraits> = {}): MadeCertificate {
   return newCertificate({
     name: "m1",
     issuer: rootCa,
     extendedUsages: ["serverAuth", "clientAuth"],
     uri: "quidditch://c/master/m1",
-    ...traits,
+    ...options,
   });
 }
 

@@ -1,4 +1,4 @@
-/** Starts a single listener of a daemon, with real TLS and fake dependencies. */
+/** Starts one listener of a master for TLS tests, with real TLS and fake dependencies. */
 import type { Admission } from "../../../../src/api/admission.js";
 import { createHttpServer } from "../../../../src/api/http/server.js";
 import type { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
@@ -7,6 +7,7 @@ import { GrpcHarness, type FakeLog } from "../../api/grpc-harness.js";
 import * as members from "../../net/peers/members.js";
 import type { Protocol } from "./try-connect.js";
 
+/** `members` is the listener for Raft traffic between masters. */
 export type ListenerKind = "members" | "gRPC" | "HTTP";
 
 export interface Running {
@@ -16,7 +17,10 @@ export interface Running {
   readonly log?: FakeLog;
 }
 
-/** Passes a function that stops the listener to `onEnd`. Stop members with `members.closeAll`. */
+/**
+ * Registers its cleanup functions with `onEnd`. For the kind `members`, the caller must also call
+ * `closeAll` of test/support/net/peers/members.ts.
+ */
 export async function started(
   kind: ListenerKind,
   tls: DaemonTls,

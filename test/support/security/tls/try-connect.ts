@@ -1,7 +1,7 @@
 /** Connects to a listener with given credentials, and reports if it serves the request. */
 import { get } from "node:http";
 import { connect } from "node:http2";
-import { get as getSecured } from "node:https";
+import { get as getHttps } from "node:https";
 
 /** Protocol of the port. */
 export type Protocol = "http" | "http2";
@@ -13,17 +13,18 @@ export type Shown = { ca: string; cert?: string; key?: string } | undefined;
 export function knock(
   port: number,
   protocol: Protocol,
-  shown: Shown,
+  credentials: Shown,
 ): Promise<"served" | "refused"> {
-  return protocol === "http" ? knockHttp(port, shown) : knockHttp2(port, shown);
+  return protocol === "http" ? tryHttp(port, credentials) : tryHttp2(port, credentials);
 }
 
 const host = "127.0.0.1";
 
-function knockHttp(port: number, shown: Shown): Promise<"served" | "refused"> {
+function tryHttp(port: number, credentials: Shown): Promise<"served" | "refused"> {
   return new Promise((resolve) => {
     const target = { host, port, path: "/livez", agent: false };
-    const request = shown === undefined ? get(target) : getSecured({ ...target, ...shown });
+    const request =
+      credentials === undefined ? get(target) : getHttps({ ...target, ...credentials });
     request.on("response", (response) => {
       response.resume();
       resolve("served");
@@ -34,10 +35,10 @@ function knockHttp(port: number, shown: Shown): Promise<"served" | "refused"> {
   });
 }
 
-function knockHttp2(port: number, shown: Shown): Promise<"served" | "refused"> {
+function tryHttp2(port: number, credentials: Shown): Promise<"served" | "refused"> {
   return new Promise((resolve) => {
-    const scheme = shown === undefined ? "http" : "https";
-    const session = connect(`${scheme}://${host}:${String(port)}`, shown);
+    const scheme = credentials === undefined ? "http" : "https";
+    const session = connect(`${scheme}://${host}:${String(port)}`, credentials);
     session.on("remoteSettings", () => {
       resolve("served");
       session.destroy();
