@@ -1,9 +1,11 @@
-/** Runs quidditch-admin as a process, and records its output. */
+/** Runs the built quidditch-admin as a process, and records its output. For end-to-end tests. */
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 
-import { adminProgram } from "./processes.js";
+import { adminProgram, systemPath } from "./processes.js";
 
 export interface AdminRun {
+  /** Exit status, or null if a signal ended the process. */
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -15,24 +17,20 @@ export interface StartedAdmin {
   /** Standard output so far. */
   stdout(): string;
   stderr(): string;
+  /** Sends SIGINT. */
   interrupt(): void;
 }
 
 export function startAdmin(args: readonly string[]): StartedAdmin {
   const child = spawn(adminProgram, args, {
     stdio: ["ignore", "pipe", "pipe"],
-    env: { PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin" },
+    env: { PATH: systemPath },
   });
   let stdout = "";
   let stderr = "";
   child.stdout.on("data", (chunk: Buffer) => (stdout += chunk.toString()));
   child.stderr.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
-  const done = new Promise<AdminRun>((resolve, reject) => {
-    child.on("error", reject);
-    child.on("close", (code) => {
-      resolve({ code, stdout, stderr });
-    });
-  });
+  const done = once(child, "close").then(() => ({ code: child.exitCode, stdout, stderr }));
   return {
     done,
     stdout: () => stdout,

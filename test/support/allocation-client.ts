@@ -1,4 +1,4 @@
-/** A client of AllocationAdmin with promises and a deadline on each call. */
+/** A client of the gRPC service AllocationAdmin of a real master, with a promise for each call. */
 import { credentials, type ClientReadableStream } from "@grpc/grpc-js";
 
 import type { AllocationAdminClient } from "../../src/generated/quidditch/master/AllocationAdmin.js";
@@ -10,10 +10,10 @@ import { wire } from "../../src/net/protocol/load.js";
 import { unary } from "./master-client.js";
 
 export class AllocationClient {
-  readonly #raw: AllocationAdminClient;
+  readonly #client: AllocationAdminClient;
 
   constructor(address: string) {
-    this.#raw = new wire.AllocationAdmin(address, credentials.createInsecure());
+    this.#client = new wire.AllocationAdmin(address, credentials.createInsecure());
   }
 
   drain(nodeId: string, reason = "drained by a test"): Promise<unknown> {
@@ -24,24 +24,24 @@ export class AllocationClient {
       reason,
     };
     return unary((deadline, callback) => {
-      this.#raw.SetNodeIntent(request, { deadline }, callback);
+      this.#client.SetNodeIntent(request, { deadline }, callback);
     });
   }
 
   /** Number of data nodes that have reported their shards and can therefore receive copies. */
   async readyCount(): Promise<number> {
     const { nodes } = await unary<ListDataNodesResponse__Output>((deadline, callback) => {
-      this.#raw.ListDataNodes({ page_size: 1_000 }, { deadline }, callback);
+      this.#client.ListDataNodes({ page_size: 1_000 }, { deadline }, callback);
     });
     return nodes.filter((node) => node.is_ready).length;
   }
 
   /** Streams the events of a drain until it ends or is cancelled. */
   watchDrain(nodeId: string): ClientReadableStream<WatchDrainResponse__Output> {
-    return this.#raw.WatchDrain({ node_id: nodeId });
+    return this.#client.WatchDrain({ node_id: nodeId });
   }
 
-  /** Returns the history of all copies after a version, oldest first. */
+  /** Returns the shard history after a version of the cluster state, oldest first. */
   async movesSince(version: number): Promise<MoveEntry__Output[]> {
     const moves: MoveEntry__Output[] = [];
     let token = "";
@@ -56,18 +56,18 @@ export class AllocationClient {
   set(settings: Readonly<Record<string, string>>): Promise<unknown> {
     const changes = Object.entries(settings).map(([key, value]) => ({ key, value }));
     return unary((deadline, callback) => {
-      this.#raw.UpdateClusterSettings({ changes }, { deadline }, callback);
+      this.#client.UpdateClusterSettings({ changes }, { deadline }, callback);
     });
   }
 
   close(): void {
-    this.#raw.close();
+    this.#client.close();
   }
 
   #movesPage(version: number, token: string): Promise<ListMovesResponse__Output> {
     const request = { since_version: version, page_token: token };
     return unary<ListMovesResponse__Output>((deadline, callback) => {
-      this.#raw.ListMoves(request, { deadline }, callback);
+      this.#client.ListMoves(request, { deadline }, callback);
     });
   }
 }

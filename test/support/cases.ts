@@ -1,5 +1,6 @@
-/** Which scenarios a test file runs, and how many random cases. */
+/** Scales a test file to the kind of run: which scenarios run, and how many random cases. */
 
+/** Kind of run: `fast` in `npm test`, `all` with `--all`, `long` with `--long`. */
 const part = globalThis.process.env["TEST_PART"];
 
 /** True with `npm test -- --long`. */
@@ -12,8 +13,8 @@ export const isLongRun: boolean = part === "long";
 export const runsSlowScenarios: boolean = part !== "fast" && part !== "all";
 
 /**
- * `npm test` runs `fast` cases, `npm test -- --long` runs `long` cases, and other runs have `all`.
- * Each begins with the same seed. Tests that require each kind of event always run all cases.
+ * Selects the number of random cases: `fast` in `npm test`, `long` in `npm test -- --long`, and
+ * otherwise `all`. Do not use it in a test that needs all cases to reach each kind of event.
  */
 export function casesCount(counts: {
   readonly fast?: number;

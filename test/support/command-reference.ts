@@ -1,4 +1,4 @@
-/** Generates docs/commands.md from the definitions that the parser and the help also read. */
+/** Generates docs/commands.md from the command definitions of quidditch-admin. */
 import {
   callOf,
   flagOf,
@@ -42,21 +42,23 @@ function groupRow(group: GroupName): string[] {
 function commandBlocks(command: Command): string[] {
   const { summary, details, flags, forms, exitStatusText } = command;
   const [usage = ""] = helpText(command).split("\n", 1);
+  // An empty line of the details separates two paragraphs.
   const paragraphs = details.map((line) => line || "\n").join(" ");
-  const connects = connectionFlags.every((name) => flags.includes(name));
+  const hasConnectionFlags = connectionFlags.every((name) => flags.includes(name));
+  // The page describes common flags only once, unless this command has another text for them.
   const isShared = (name: FlagName): boolean =>
-    (name === "json" || (connects && connectionFlags.includes(name))) &&
+    (name === "json" || (hasConnectionFlags && connectionFlags.includes(name))) &&
     flagRow(name, command).join() === flagRow(name).join();
-  const own = flags.filter((name) => !isShared(name));
+  const specificFlags = flags.filter((name) => !isShared(name));
   const notes = [
-    ...(connects ? ["Accepts the [connection flags](#connection-flags)."] : []),
+    ...(hasConnectionFlags ? ["Accepts the [connection flags](#connection-flags)."] : []),
     ...(flags.includes("json") ? [`Output formats: ${forms.join(", ")}.`] : []),
   ];
   return [
     `### ${callOf(command)}`,
     `\`${usage.replace("usage: ", "")}\``,
     ...`${summary}. ${paragraphs}`.split("\n").map((text) => markdownOf(text.trim())),
-    ...(own.length === 0 ? [] : [flagTable(own, command)]),
+    ...(specificFlags.length === 0 ? [] : [flagTable(specificFlags, command)]),
     notes.join(" "),
     ...(exitStatusText === "" ? [] : [`Exit status: ${markdownOf(exitStatusText)}.`]),
   ];

@@ -10,8 +10,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 const path = new URL("../../package-lock.json", import.meta.url);
 const lock = JSON.parse(readFileSync(path, "utf8"));
 const systems = ["android", "darwin", "freebsd", "linux", "openharmony", "win32"];
-const processors = { armv7: "arm", aarch64: "arm64" };
-const known = ["arm64", "arm", "x64", "ia32", "ppc64", "riscv64", "s390x", "wasm32"];
+const cpuAliases = { armv7: "arm", aarch64: "arm64" };
+const cpuNames = ["arm64", "arm", "x64", "ia32", "ppc64", "riscv64", "s390x", "wasm32"];
 
 const missing = new Map();
 for (const [parent, entry] of Object.entries(lock.packages)) {
@@ -26,7 +26,9 @@ for (const [parent, entry] of Object.entries(lock.packages)) {
 function platformEntry(name, version, dev) {
   const words = name.split(/[/-]/);
   const os = words.filter((word) => systems.includes(word));
-  const cpu = words.map((word) => processors[word] ?? word).filter((word) => known.includes(word));
+  const cpu = words
+    .map((word) => cpuAliases[word] ?? word)
+    .filter((word) => cpuNames.includes(word));
   if (!/^\d+\.\d+\.\d+\S*$/.test(version) || os.length !== 1) {
     throw new Error(`${name}@${version} is not the build of a tool for one platform`);
   }

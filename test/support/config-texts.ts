@@ -5,29 +5,32 @@
 import { format } from "prettier";
 
 import { wrapped } from "../../src/base/text.js";
+import { capitalized } from "../../src/cli/command-line/help.js";
 import { defaultText, labelOf, type AnySetting, type Topic } from "../../src/config/setting.js";
 import { keysWithoutEffect } from "../../src/config/load.js";
 import { topics } from "../../src/config/settings.js";
 import { allSettings as nodeSettings } from "../../src/sqlite-node/config/node-config.js";
+import { tableOf } from "./markdown.js";
 
 /** Regenerates the tables of the page. @throws if one of the headings has no table */
 export async function configurationPage(page: string): Promise<string> {
   const tables = new Map([
     ...topics.map((topic) => [topic.title, topicTable(topic)] as const),
-    ["Other names", otherNames()],
-    ["Keys without effect", withoutEffect()],
+    ["Other names", otherNamesTable()],
+    ["Keys without effect", keysWithoutEffectTable()],
     ["Settings of a data node", tableOf(settingColumns, nodeSettings.map(settingCells))],
   ]);
-  let made = page;
+  let result = page;
   for (const [title, table] of tables) {
-    const place = new RegExp(`(\n## ${title}\n(?:(?!\\||#).*\n)*)(?:\\|.*\n)+`);
-    if (!place.test(made)) throw new Error(`docs/configuration.md: no table under [${title}]`);
-    made = made.replace(place, (_, before: string) => `${before}${table}\n`);
+    // Captures the heading and the text below it, and then matches the rows of the table.
+    const pattern = new RegExp(`(\n## ${title}\n(?:(?!\\||#).*\n)*)(?:\\|.*\n)+`);
+    if (!pattern.test(result)) throw new Error(`docs/configuration.md: no table under [${title}]`);
+    result = result.replace(pattern, (_, before: string) => `${before}${table}\n`);
   }
-  return format(made, { parser: "markdown", printWidth: 100 });
+  return format(result, { parser: "markdown", printWidth: 100 });
 }
 
-/** Keeps the first paragraph of the file, and generates the rest. */
+/** Keeps the first paragraph of config/master.yml, and generates the rest. */
 export function sampleFile(file: string): string {
   const [head = ""] = file.split("\n\n", 1);
   return `${[head, ...topics.map(topicLines)].join("\n\n")}\n`;
@@ -42,7 +45,7 @@ export function nodeSampleFile(file: string): string {
 const settingColumns = ["setting", "meaning", "takes", "default"];
 
 function topicTable({ settings }: Topic): string {
-  const rows = settings.map((one) => [...settingCells(one), one.isReloaded ? "reload" : "restart"]);
+  const rows = settings.map((row) => [...settingCells(row), row.isReloaded ? "reload" : "restart"]);
   return tableOf([...settingColumns, "changes with"], rows);
 }
 
@@ -52,13 +55,13 @@ function settingCells(setting: AnySetting): readonly string[] {
   const value = defaultText(setting);
   return [
     names.map((name) => `\`${name}\``).join("<br>"),
-    sentences(setting),
+    descriptionOf(setting),
     parse.allowed,
     value === undefined ? (setting.without ?? "-") : `\`${value}\``,
   ];
 }
 
-function otherNames(): string {
+function otherNamesTable(): string {
   const all = topics.flatMap(({ settings }) => settings);
   const rows = all.flatMap((setting) => {
     const others = [...setting.keys.slice(1), ...setting.env.slice(1)];
@@ -68,14 +71,9 @@ function otherNames(): string {
   return tableOf(["setting", "other names"], rows);
 }
 
-function withoutEffect(): string {
+function keysWithoutEffectTable(): string {
   const rows = keysWithoutEffect.map(([key, reason]) => [`\`${key}\``, reason]);
   return tableOf(["key", "why"], rows);
-}
-
-function tableOf(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const lines = [head, head.map(() => "---"), ...rows];
-  return lines.map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }
 
 function topicLines({ title, settings }: Topic): string {
@@ -84,18 +82,18 @@ function topicLines({ title, settings }: Topic): string {
 
 function settingLines(setting: AnySetting): string {
   const { without } = setting;
-  const absence = without === "required" ? " Required." : ` Default: ${without ?? ""}.`;
-  const text = `${sentences(setting)}${without === undefined ? "" : absence}`;
+  const defaultNote = without === "required" ? " Required." : ` Default: ${without ?? ""}.`;
+  const text = `${descriptionOf(setting)}${without === undefined ? "" : defaultNote}`;
   const value = setting.example ?? defaultText(setting) ?? "";
   return `${commentOf(text)}\n#${labelOf(setting)}: ${value}`;
 }
 
-function sentences({ help, more }: AnySetting): string {
-  const first = `${help.charAt(0).toUpperCase()}${help.slice(1)}.`;
+function descriptionOf({ help, more }: AnySetting): string {
+  const first = `${capitalized(help)}.`;
   return more === undefined ? first : `${first} ${more}`;
 }
 
 function commentOf(text: string): string {
-  const lines = wrapped(text.replaceAll("`", "").split(" "), 98);
+  const lines = wrapped(text.replaceAll("`", "").split(" "), 100 - "# ".length);
   return lines.map((line) => `# ${line}`).join("\n");
 }

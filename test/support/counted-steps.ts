@@ -1,4 +1,4 @@
-/** Counts the points at which a long computation can pause. */
+/** Runs a generator of steps to its end, and counts the points at which it could have paused. */
 import type { Steps } from "../../src/base/steps.js";
 
 export function countedSteps<Result>(steps: Steps<Result>): {

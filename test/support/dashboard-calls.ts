@@ -1,4 +1,8 @@
-/** The requests of elasticvue 1 and cerebro 0.9, with the fields that they read and their types. */
+/**
+ * The HTTP requests of two OpenSearch dashboards, elasticvue 1 and cerebro 0.9, with the response
+ * fields that they read. An end-to-end test replays them in order. `made` is the name of the index
+ * that the requests create.
+ */
 
 type FieldType = "string" | "number" | "object" | "boolean" | "string or null";
 /** Paths into a response; `*` stands for every member of an object or a list. */
@@ -197,21 +201,21 @@ export const dashboardCalls: Readonly<Record<string, readonly DashboardCall[]>> 
   cerebro,
 };
 
-/** Sends a request as these programs do. Returns a line for each problem. */
+/** Sends a request as the dashboards do. Returns a line for each problem. */
 export async function problemsOf(url: string, call: DashboardCall): Promise<readonly string[]> {
   const { request, body, fields = {}, status = 200 } = call;
   const [method = "", path = ""] = request.split(" ");
   const headers = { accept: "application/json", "content-type": "application/json" };
-  const sent = body === undefined ? {} : { body: JSON.stringify(body) };
-  const response = await fetch(`${url}${path}`, { method, headers, ...sent });
+  const bodyOption = body === undefined ? {} : { body: JSON.stringify(body) };
+  const response = await fetch(`${url}${path}`, { method, headers, ...bodyOption });
   const text = await response.text();
   if (response.status !== status) return [`${request}: status ${String(response.status)}: ${text}`];
   const value: unknown = text === "" ? undefined : JSON.parse(text);
   return Object.entries(fields).flatMap(([field, type]) => {
     const found = valuesAt(value, partsOf(field));
-    const wrong = found.filter((one) => !hasType(one, type));
-    const shown = found.length === 0 ? ["nothing"] : wrong.map((one) => JSON.stringify(one));
-    return shown.map((one) => `${request}: ${field} is ${one}, not a ${type}`);
+    const wrong = found.filter((item) => !hasType(item, type));
+    const wrongTexts = found.length === 0 ? ["nothing"] : wrong.map((item) => JSON.stringify(item));
+    return wrongTexts.map((item) => `${request}: ${field} is ${item}, not a ${type}`);
   });
 }
 
@@ -220,7 +224,7 @@ function hasType(value: unknown, type: FieldType): boolean {
   return typeof value === type && value !== null;
 }
 
-/** Names of columns can contain dots. */
+/** Splits a path at its dots, except in the `_cat` column `node.role`. */
 function partsOf(field: string): readonly string[] {
   const [first = "", ...others] = field.split(".");
   return field.startsWith("*.node.") ? [first, others.join(".")] : [first, ...others];
@@ -231,5 +235,5 @@ function valuesAt(value: unknown, [name, ...others]: readonly string[]): readonl
   if (typeof value !== "object" || value === null) return [undefined];
   const members = value as Readonly<Record<string, unknown>>;
   const chosen = name === "*" ? Object.values(members) : [members[name]];
-  return chosen.flatMap((one) => valuesAt(one, others));
+  return chosen.flatMap((item) => valuesAt(item, others));
 }

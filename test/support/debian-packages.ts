@@ -1,4 +1,4 @@
-/** Reads the descriptions of the Debian packages from the lists of apt, as real documents. */
+/** Reads the package descriptions from apt's local lists. Tests index them as real documents. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 
@@ -14,12 +14,11 @@ export interface DebianPackage {
 /** Returns one entry for each name. Empty if the machine has no apt, or no lists. */
 export async function debianPackages(): Promise<readonly DebianPackage[]> {
   const { stdout } = await promisify(execFile)("apt-cache", ["dumpavail"], {
-    maxBuffer: 2 ** 29,
+    maxBuffer: 512 * 1024 * 1024,
   }).catch(() => ({ stdout: "" }));
   const packages = stdout.split("\n\n").map(packageOf);
-  return [...new Map(packages.map((one) => [one.name, one])).values()].filter(
-    ({ name }) => name !== "",
-  );
+  const byName = new Map(packages.map((entry) => [entry.name, entry]));
+  return [...byName.values()].filter(({ name }) => name !== "");
 }
 
 function packageOf(stanza: string): DebianPackage {

@@ -1,10 +1,10 @@
-/** Writes and reads documents on a reference data node. */
+/** Writes and lists documents over gRPC on a quidditch-devnode, the reference data node. */
 import type { DocumentServiceClient } from "../../src/generated/quidditch/devnode/DocumentService.js";
 import type { ListDocumentsResponse__Output } from "../../src/generated/quidditch/devnode/ListDocumentsResponse.js";
 import type { PutDocumentResponse__Output } from "../../src/generated/quidditch/devnode/PutDocumentResponse.js";
 import { wire } from "../../src/net/protocol/load.js";
 import { credentialsOf, type OutgoingSecurity } from "../../src/net/protocol/security.js";
-import { unary } from "./master-client.js";
+import { channelOptions, unary } from "./master-client.js";
 
 export class DocumentClient {
   readonly #client: DocumentServiceClient;
@@ -12,12 +12,7 @@ export class DocumentClient {
   /** `node` is `host:port`, or a port on loopback. Plain text if `security` is absent. */
   constructor(node: number | string, security?: OutgoingSecurity) {
     const address = typeof node === "string" ? node : `127.0.0.1:${String(node)}`;
-    this.#client = new wire.DocumentService(address, credentialsOf(security), {
-      "grpc.initial_reconnect_backoff_ms": 50,
-      "grpc.min_reconnect_backoff_ms": 50,
-      "grpc.max_reconnect_backoff_ms": 200,
-      "grpc.use_local_subchannel_pool": 1,
-    });
+    this.#client = new wire.DocumentService(address, credentialsOf(security), channelOptions);
   }
 
   put(
@@ -33,12 +28,13 @@ export class DocumentClient {
     }, timeoutMs);
   }
 
+  /** Returns the IDs of the documents in a shard. */
   async list(index: string, shard: number): Promise<string[]> {
     const request = { index_name: index, shard_id: shard };
-    const answer = await unary<ListDocumentsResponse__Output>((deadline, callback) => {
+    const response = await unary<ListDocumentsResponse__Output>((deadline, callback) => {
       this.#client.ListDocuments(request, { deadline }, callback);
     });
-    return answer.document_ids;
+    return response.document_ids;
   }
 
   close(): void {

@@ -1,6 +1,6 @@
 /**
- * A control plane without a log: it applies each proposal at once. A test chooses the leader, the
- * length of the history, and how the next proposal fails.
+ * A control plane without a log, for tests of the API and the controller: it applies each proposal
+ * at once. A test chooses the leader, the length of the history, and how the next proposal fails.
  */
 import type { Clock } from "../../src/base/clock.js";
 import { MasterError } from "../../src/base/errors.js";
@@ -24,6 +24,7 @@ import type { ClusterState } from "../../src/state/model/model.js";
 import { StateFixture } from "./state/state-fixture.js";
 
 export class FakeControlPlane implements ControlPlane {
+  /** Holds the cluster state. */
   cluster: StateFixture = new StateFixture();
   leaderView: LeaderView = {
     epoch: 1,
@@ -32,7 +33,7 @@ export class FakeControlPlane implements ControlPlane {
     electedAtMs: 1_700_000_000_000,
     isSelf: true,
   };
-  /** If false, reads and proposals wait until their signal or their deadline. */
+  /** If false, reads and proposals wait until they are aborted or time out. */
   hasLeader = true;
   /** If true, the disk is full, and only other members have the newest state. */
   fallsBehind = false;
@@ -42,26 +43,26 @@ export class FakeControlPlane implements ControlPlane {
   readonly failures: MasterError[] = [];
   /** All proposals, including those that failed. */
   readonly proposals: { readonly command: Command; readonly options: ProposeOptions }[] = [];
-  /** The applied proposals, as the leader has completed them. */
+  /** The applied commands, after the callback of `completeCommands` has changed them. */
   readonly proposed: Command[] = [];
   /** Number of reads and proposals that wait for a leader. */
   waiting = 0;
-  /** Versions before this one are forgotten. */
+  /** A watch that starts before this version receives a snapshot instead of deltas. */
   historyFrom = 0;
   readonly #history: StateDelta[] = [];
   readonly #sinks = new Set<WatchSink>();
-  readonly #listeners = new Set<(leader: LeaderView) => void>();
+  readonly #leaderListeners = new Set<(leader: LeaderView) => void>();
   readonly #waitingListeners: (() => void)[] = [];
-  /** Undefined in a {@link checked} control plane. */
+  /** Undefined in a {@link withInvariantChecks} control plane. */
   readonly #clock: Clock | undefined;
   #time: ClusterTime | undefined;
   #complete: ((command: Command) => Command) | undefined;
   #isLost = false;
-  #ids = 0;
+  #commandsCount = 0;
 
   /**
    * With a clock, this member leads an initialized cluster. It checks no invariants, so a test can
-   * set any state. Without a clock, see {@link checked}.
+   * set any state. Without a clock, see {@link withInvariantChecks}.
    */
   constructor(clock: Clock | undefined) {
     this.#clock = clock;
@@ -81,17 +82,17 @@ export class FakeControlPlane implements ControlPlane {
     return this.cluster.state;
   }
 
-  /** Watchers receive no event. */
+  /** Replaces the state without notifying watchers. */
   set state(state: ClusterState) {
     this.cluster.state = state;
   }
 
-  /** Stamps later entries as a leader with this clock does. By default, only entries add time. */
+  /** Takes the timestamps of later commands from `clock`, as a real leader does. */
   useClock(clock: Clock): void {
-    const stamped = (): number => this.cluster.nowMs;
+    const lastStampMs = (): number => this.cluster.nowMs;
     const state = {
       get timeMs() {
-        return stamped();
+        return lastStampMs();
       },
     };
     this.#time = new ClusterTime(clock, { state });
@@ -110,7 +111,7 @@ export class FakeControlPlane implements ControlPlane {
     return result;
   }
 
-  /** As {@link commit} for a command that must be accepted with all its items. */
+  /** Commits a command. @throws if the command or one of its items is rejected */
   accept(command: Command): void {
     const result = this.commit(command);
     if (!result.ok) throw new Error(result.message);
@@ -125,7 +126,7 @@ export class FakeControlPlane implements ControlPlane {
     for (const sink of [...this.#sinks]) sink.onSnapshot(state);
   }
 
-  /** Loses all members: proposals fail until {@link replace}. */
+  /** Loses all members: proposals fail until {@link restoreAsFollower}. */
   lose(): void {
     this.#isLost = true;
     this.lead(false);
@@ -143,7 +144,7 @@ export class FakeControlPlane implements ControlPlane {
     });
   }
 
-  /** Resolves when something waits for a leader. */
+  /** Resolves when a read or a proposal waits for a leader. */
   async someoneWaits(): Promise<void> {
     if (this.waiting > 0) return;
     await new Promise<void>((resolve) => {
@@ -151,12 +152,11 @@ export class FakeControlPlane implements ControlPlane {
     });
   }
 
-  /** Running watches. */
   get watchCount(): number {
     return this.#sinks.size;
   }
 
-  /** Ends every watch, as a member does that stops. */
+  /** Ends every watch, as a stopping member does. */
   endWatches(): void {
     for (const sink of [...this.#sinks]) sink.onEnd();
   }
@@ -164,7 +164,7 @@ export class FakeControlPlane implements ControlPlane {
   setLeader(leader: LeaderView): void {
     this.leaderView = leader;
     this.cluster.epoch = leader.epoch;
-    for (const listener of this.#listeners) listener(leader);
+    for (const listener of this.#leaderListeners) listener(leader);
   }
 
   /** Makes this member the leader in a new epoch, or a follower. */
@@ -183,15 +183,15 @@ export class FakeControlPlane implements ControlPlane {
     };
   }
 
-  async propose(given: Command, options: ProposeOptions): Promise<Proposed> {
-    this.#requireToKeepUp();
-    this.proposals.push({ command: given, options });
+  async propose(original: Command, options: ProposeOptions): Promise<Proposed> {
+    this.#throwIfFallingBehind();
+    this.proposals.push({ command: original, options });
     const failure = this.failures.shift();
     if (failure !== undefined) throw failure;
-    if (!this.hasLeader) await this.#waitInVain(options);
+    if (!this.hasLeader) await this.#waitAndFail(options);
     // The controller must not receive the change while it is still inside this call.
     if (this.#clock === undefined) await Promise.resolve();
-    const command = this.leaderView.isSelf ? (this.#complete?.(given) ?? given) : given;
+    const command = this.leaderView.isSelf ? (this.#complete?.(original) ?? original) : original;
     if (this.#isLost) throw new MasterError("no_leader", "all members are lost");
     if (options.epoch !== undefined && !this.#leadsIn(options.epoch)) {
       throw new MasterError("not_leader", "this epoch is over");
@@ -202,8 +202,8 @@ export class FakeControlPlane implements ControlPlane {
   }
 
   async read(consistency: Consistency, options: CallOptions): Promise<ReadView> {
-    if (consistency === "linearizable") this.#requireToKeepUp();
-    if (consistency === "linearizable" && !this.hasLeader) await this.#waitInVain(options);
+    if (consistency === "linearizable") this.#throwIfFallingBehind();
+    if (consistency === "linearizable" && !this.hasLeader) await this.#waitAndFail(options);
     return this.local();
   }
 
@@ -235,10 +235,10 @@ export class FakeControlPlane implements ControlPlane {
   }
 
   onLeaderChange(listener: (leader: LeaderView) => void): Subscription {
-    this.#listeners.add(listener);
+    this.#leaderListeners.add(listener);
     return {
       close: () => {
-        this.#listeners.delete(listener);
+        this.#leaderListeners.delete(listener);
       },
     };
   }
@@ -256,20 +256,24 @@ export class FakeControlPlane implements ControlPlane {
       this.cluster.nowMs = this.nowMs();
       return this.cluster.apply(command);
     }
-    this.#ids += 1;
-    const uuid = `uuid-${String(this.#ids).padStart(17, "0")}`;
-    const context = { nowMs: 1_700_000_000_000 + this.#ids, uuid, epoch: this.leaderView.epoch };
+    this.#commandsCount += 1;
+    const uuid = `uuid-${String(this.#commandsCount).padStart(17, "0")}`;
+    const context = {
+      nowMs: 1_700_000_000_000 + this.#commandsCount,
+      uuid,
+      epoch: this.leaderView.epoch,
+    };
     const applied = apply(this.state, command, context);
     this.state = applied.state;
     return applied;
   }
 
-  #requireToKeepUp(): void {
+  #throwIfFallingBehind(): void {
     if (this.fallsBehind) throw new MasterError("falling_behind", "ask another master: no room");
   }
 
-  /** Ends with the caller's signal or at the deadline. */
-  async #waitInVain(options: CallOptions): Promise<never> {
+  /** Waits until the call is aborted or times out, and then throws `no_leader`. */
+  async #waitAndFail(options: CallOptions): Promise<never> {
     this.waiting += 1;
     for (const resolve of this.#waitingListeners.splice(0)) resolve();
     try {

@@ -1,4 +1,4 @@
-/** Generates docs/findings.md from the table of findings. */
+/** Generates docs/findings.md from the table of findings, the problems that `status` reports. */
 import { findingSections } from "../../src/base/finding-kinds.js";
 import type { KindFacts, Severity } from "../../src/base/finding-kinds/section.js";
 import { headingOf } from "../../src/base/finding.js";

@@ -9,7 +9,7 @@ import { getHeapStatistics } from "node:v8";
 import fc from "fast-check";
 import { expect } from "vitest";
 
-const { DECODER_RUNS: runsWanted = "" } = globalThis.process.env;
+const { DECODER_RUNS: requestedRuns = "" } = globalThis.process.env;
 /** Input has at most this many bytes, so that one bound on time and memory fits all. */
 const inputBytesMax: number = 64 * 1024;
 const cpuMsMax = 400;
@@ -18,14 +18,14 @@ const memoryBytesMax: number = 96 * 1024 * 1024;
 interface Edit {
   readonly kind: "cut" | "byte" | "bit" | "number" | "insert" | "repeat" | "drop";
   /** Position as a fraction of the length. */
-  readonly place: number;
+  readonly position: number;
   readonly value: number;
   readonly noise: Uint8Array;
 }
 
 const edit: fc.Arbitrary<Edit> = fc.record({
   kind: fc.constantFrom("cut", "byte", "bit", "number", "insert", "repeat", "drop"),
-  place: fc.double({ min: 0, max: 1, noNaN: true }),
+  position: fc.double({ min: 0, max: 1, noNaN: true }),
   value: fc.oneof(fc.constantFrom(0, 1, 0x7f, 0x80, 0xff, 0x7fffffff, 0xffffffff), fc.nat()),
   noise: fc.uint8Array({ maxLength: 12 }),
 });
@@ -34,7 +34,7 @@ const edit: fc.Arbitrary<Edit> = fc.record({
 export function disordered(samples: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Buffer> {
   const changed = fc
     .tuple(samples, fc.array(edit, { minLength: 1, maxLength: 5 }))
-    .map(([sample, edits]) => edits.reduce(edited, Buffer.from(sample)));
+    .map(([sample, edits]) => edits.reduce(applyEdit, Buffer.from(sample)));
   const mixed = fc
     .tuple(changed, changed)
     .map(([a, b]) => Buffer.concat([a.subarray(0, a.length / 2), b.subarray(b.length / 2)]));
@@ -46,9 +46,10 @@ export function disordered(samples: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Buff
   );
 }
 
-function edited(bytes: Buffer, { kind, place, value, noise }: Edit): Buffer {
-  const at = Math.floor(place * bytes.length);
-  const [before, after] = [bytes.subarray(0, at), bytes.subarray(at)];
+function applyEdit(bytes: Buffer, { kind, position, value, noise }: Edit): Buffer {
+  const at = Math.floor(position * bytes.length);
+  const before = bytes.subarray(0, at);
+  const after = bytes.subarray(at);
   const changed = Buffer.from(bytes);
   switch (kind) {
     case "cut":
@@ -69,15 +70,15 @@ function edited(bytes: Buffer, { kind, place, value, noise }: Edit): Buffer {
       return Buffer.concat([before, after.subarray(1 + (value % 16))]);
     case "repeat": {
       const piece = after.subarray(0, 1 + (value % 64));
-      const room = Math.max(0, inputBytesMax - bytes.length);
+      const freeBytes = Math.max(0, inputBytesMax - bytes.length);
       const count =
-        piece.length === 0 ? 0 : Math.min(value % 4000, Math.floor(room / piece.length));
+        piece.length === 0 ? 0 : Math.min(value % 4000, Math.floor(freeBytes / piece.length));
       return Buffer.concat([before, ...Array.from({ length: count }, () => piece), after]);
     }
   }
 }
 
-const oddValues: fc.Arbitrary<unknown> = fc.oneof(
+const invalidValues: fc.Arbitrary<unknown> = fc.oneof(
   fc.constantFrom<unknown>(null, true, "", 0, -1, 1.5, 1e300, 2 ** 53, [], {}, [null], "\u0000"),
   fc.constantFrom<unknown>("__proto__", "constructor", "-1", "1e9", "*", "../..", "9".repeat(400)),
   fc.string({ unit: "binary", maxLength: 12 }),
@@ -87,12 +88,12 @@ const oddValues: fc.Arbitrary<unknown> = fc.oneof(
 
 /** Generates JSON in which some values, at any depth, are wrong or missing. */
 export function disorderedJson(samples: fc.Arbitrary<unknown>): fc.Arbitrary<unknown> {
-  const change = fc.tuple(fc.nat(), fc.option(oddValues, { nil: undefined, freq: 5 }));
+  const change = fc.tuple(fc.nat(), fc.option(invalidValues, { nil: undefined, freq: 5 }));
   return fc.tuple(samples, fc.array(change, { maxLength: 3 })).map(([sample, changes]) =>
-    changes.reduce((value, [at, odd]) => {
-      const places = placesIn(value);
-      const place = places[at % places.length];
-      return place === undefined ? odd : replaced(value, place, odd);
+    changes.reduce((value, [at, replacement]) => {
+      const paths = pathsIn(value);
+      const path = paths[at % paths.length];
+      return path === undefined ? replacement : replaced(value, path, replacement);
     }, sample),
   );
 }
@@ -102,24 +103,25 @@ export function jsonText(value: unknown): string {
   return value === undefined ? "" : JSON.stringify(value);
 }
 
-type Place = readonly string[];
+type JsonPath = readonly string[];
 
-function placesIn(value: unknown, depthMax = 8): Place[] {
+/** Lists the paths to a value and its descendants. The limits keep the list short. */
+function pathsIn(value: unknown, depthMax = 8): JsonPath[] {
   if (typeof value !== "object" || value === null || depthMax === 0) return [[]];
-  const below = Object.entries(value).slice(0, 30);
-  const deeper = ([key, one]: [string, unknown]): Place[] =>
-    placesIn(one, depthMax - 1).map((place) => [key, ...place]);
-  return [[], ...below.flatMap(deeper)];
+  const children = Object.entries(value).slice(0, 30);
+  const pathsOfChild = ([key, child]: [string, unknown]): JsonPath[] =>
+    pathsIn(child, depthMax - 1).map((path) => [key, ...path]);
+  return [[], ...children.flatMap(pathsOfChild)];
 }
 
-/** Returns a copy with `odd` at one path. Undefined omits the value there. */
-function replaced(value: unknown, [key, ...rest]: Place, odd: unknown): unknown {
-  if (key === undefined) return odd;
-  const entries = Object.entries(value as object).flatMap(([name, one]: [string, unknown]) => {
-    const next = name === key ? replaced(one, rest, odd) : one;
+/** Returns a copy with `replacement` at a path. Undefined omits the value there. */
+function replaced(value: unknown, [key, ...rest]: JsonPath, replacement: unknown): unknown {
+  if (key === undefined) return replacement;
+  const entries = Object.entries(value as object).flatMap(([name, child]: [string, unknown]) => {
+    const next = name === key ? replaced(child, rest, replacement) : child;
     return next === undefined ? [] : [[name, next] as const];
   });
-  return Array.isArray(value) ? entries.map(([, one]) => one) : Object.fromEntries(entries);
+  return Array.isArray(value) ? entries.map(([, child]) => child) : Object.fromEntries(entries);
 }
 
 /** A decoder returns if it accepts the input, and throws if it rejects it. */
@@ -135,29 +137,29 @@ export interface Decoder<T> {
 /** Fails with the seed and the smallest input that a decoder neither accepts nor rejects. */
 export async function judge<T>(decoder: Decoder<T>): Promise<void> {
   const { inputs, read, isRefusal, runsCount = 300 } = decoder;
-  const seen = { read: 0, refused: 0 };
+  const counts = { accepted: 0, rejected: 0 };
   await fc.assert(
     fc.asyncProperty(inputs, async (input) => {
-      const before = spent();
+      const before = resourceUsage();
       try {
         await read(input);
-        seen.read += 1;
+        counts.accepted += 1;
       } catch (thrown) {
         if (!isRefusal(thrown)) throw thrown;
-        seen.refused += 1;
+        counts.rejected += 1;
       }
-      const after = spent();
+      const after = resourceUsage();
       expect(after.cpuMs - before.cpuMs).toBeLessThan(cpuMsMax);
       expect(after.memoryBytes - before.memoryBytes).toBeLessThan(memoryBytesMax);
     }),
-    runsWanted === "" ? { seed: 15, numRuns: runsCount } : { numRuns: Number(runsWanted) },
+    requestedRuns === "" ? { seed: 15, numRuns: runsCount } : { numRuns: Number(requestedRuns) },
   );
   // Both outcomes must occur, so the input is neither always valid nor always noise.
-  expect(Math.min(seen.read, seen.refused), JSON.stringify(seen)).toBeGreaterThan(0);
+  expect(Math.min(counts.accepted, counts.rejected), JSON.stringify(counts)).toBeGreaterThan(0);
 }
 
 /** Measures only this thread, because others may be busy. */
-function spent(): { readonly cpuMs: number; readonly memoryBytes: number } {
+function resourceUsage(): { readonly cpuMs: number; readonly memoryBytes: number } {
   const { user, system } = process.threadCpuUsage();
   const { used_heap_size: heap, external_memory: external } = getHeapStatistics();
   return { cpuMs: (user + system) / 1000, memoryBytes: heap + external };

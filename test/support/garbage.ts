@@ -1,4 +1,4 @@
-/** Lets a test check that nothing keeps a value in memory. */
+/** Forces a garbage collection, so that a test can check that nothing keeps a value in memory. */
 import { setImmediate } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";

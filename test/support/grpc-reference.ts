@@ -86,7 +86,7 @@ function typeBlocks({ kind, name, comment, fields }: ProtoDeclaration): string[]
 /** Links the types of the package. A type that is nested in `messageName` has priority. */
 function typeText({ type, oneof }: ProtoField, messageName: string): string {
   const text = markdownOf(type).replace(/[\w.]+/g, (word) => {
-    const name = [`${messageName}.${word}`, word].find((one) => typeNames.has(one));
+    const name = [`${messageName}.${word}`, word].find((candidate) => typeNames.has(candidate));
     return name === undefined ? word : linkTo(name);
   });
   return oneof === "" ? text : `${text} (oneof \`${oneof}\`)`;

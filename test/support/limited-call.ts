@@ -4,7 +4,7 @@ import { status } from "@grpc/grpc-js";
 import type { Clock } from "../../src/base/clock.js";
 import { CallError } from "../../src/node-library/call-error.js";
 
-/** Limits that end a call without a response. `deadlineMs` can be Infinity. */
+/** Limits that end a call without a response. `deadlineMs` is a duration, or Infinity. */
 export interface Limits {
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
@@ -22,23 +22,23 @@ export function limitedCall<T>(
 ): Promise<T> {
   return new Promise<T>((resolve, reject) => {
     const controller = new AbortController();
-    const settle = (): void => {
+    const cleanUp = (): void => {
       timer?.cancel();
       limits.signal.removeEventListener("abort", cancel);
     };
-    const giveUp = (code: status, text: string): void => {
-      settle();
+    const abortWith = (code: status, text: string): void => {
+      cleanUp();
       reject(new CallError(code, text));
       controller.abort();
     };
     const cancel = (): void => {
-      giveUp(status.CANCELLED, "cancelled by the caller");
+      abortWith(status.CANCELLED, "cancelled by the caller");
     };
     const timer =
       limits.deadlineMs === Infinity
         ? undefined
         : clock.after(limits.deadlineMs, () => {
-            giveUp(status.DEADLINE_EXCEEDED, "no answer in time");
+            abortWith(status.DEADLINE_EXCEEDED, "no answer in time");
           });
     if (limits.signal.aborted) {
       cancel();
@@ -47,11 +47,11 @@ export function limitedCall<T>(
     limits.signal.addEventListener("abort", cancel, { once: true });
     call(controller.signal).then(
       (value) => {
-        settle();
+        cleanUp();
         resolve(value);
       },
       (error: unknown) => {
-        settle();
+        cleanUp();
         reject(error instanceof Error ? error : new Error(String(error)));
       },
     );

@@ -11,7 +11,7 @@ const levels = ["debug", "info", "warn", "error", "fatal"];
 const eventName = /^[a-z0-9]+(-[a-z0-9]+)*$/;
 
 /**
- * Validates the arguments of a test logger. This covers lines that no daemon writes in a test.
+ * Validates the arguments of a test logger. This covers tests that write no real log.
  *
  * @throws Error if the line would not be machine-readable.
  */

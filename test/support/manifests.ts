@@ -1,26 +1,25 @@
 /**
- * Reads the Kubernetes objects of config/kubernetes/. The types have only the fields that tests
- * use.
+ * Reads the Kubernetes objects that the Helm chart in config/kubernetes/ renders, for the packaging
+ * tests. The types have only the fields that these tests use.
  */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { parseAllDocuments } from "yaml";
 
-/** A file or folder of this project. */
+/** Returns the absolute path of a file or folder of this repository. */
 export function projectPath(path: string): string {
   return fileURLToPath(new URL(`../../${path}`, import.meta.url));
 }
 
 export const chartFolder: string = projectPath("config/kubernetes");
 
-/** The program that renders the chart. */
 export const helm: string = globalThis.process.env["HELM"] ?? "helm";
 /** Reason for skipping a test without Helm. */
 export const noHelm = "needs Helm; HELM=/path/to/helm names it";
 
 type Labels = Readonly<Record<string, string>>;
 
-interface Variable {
+interface EnvVar {
   readonly name: string;
   readonly value?: string;
   readonly valueFrom?: { readonly fieldRef?: { readonly fieldPath: string } };
@@ -33,7 +32,7 @@ export interface Probe {
 export interface Container {
   readonly image: string;
   readonly command?: readonly string[];
-  readonly env: readonly Variable[];
+  readonly env: readonly EnvVar[];
   readonly envFrom?: readonly { readonly configMapRef: { readonly name: string } }[];
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[];
   readonly volumeMounts?: readonly { readonly name: string }[];
@@ -70,7 +69,7 @@ export interface Manifest {
     readonly replicas?: number;
     readonly serviceName?: string;
     readonly clusterIP?: string;
-    /** A Service has the labels directly. */
+    /** A Service has plain labels, and a workload has `matchLabels`. */
     readonly selector?: Labels | { readonly matchLabels: Labels };
     readonly ports?: readonly { readonly name: string; readonly targetPort: string }[];
     readonly template?: { readonly metadata: { readonly labels: Labels }; readonly spec: Pod };
@@ -92,7 +91,7 @@ export function renderedManifests(file: "kubernetes.yaml" | "raft.yaml"): readon
   return manifestsOf(readFileSync(`${chartFolder}/rendered/${file}`, "utf8"));
 }
 
-/** The pods of the masters in a rendering. */
+/** Returns the only workload of a rendered chart, which runs the masters, and its pod template. */
 export function mastersOf(manifests: readonly Manifest[]): {
   readonly workload: Manifest;
   readonly labels: Labels;
@@ -102,7 +101,7 @@ export function mastersOf(manifests: readonly Manifest[]): {
   const [workload, ...more] = manifests.filter(({ spec }) => spec?.template !== undefined);
   const template = workload?.spec?.template;
   if (workload === undefined || template === undefined || more.length > 0) {
-    throw new Error("a rendering has one workload");
+    throw new Error("expected exactly one workload");
   }
   const { labels } = template.metadata;
   return { workload, labels, pod: template.spec, container: template.spec.containers[0] };

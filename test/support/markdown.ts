@@ -22,8 +22,13 @@ export function tableOf(head: readonly string[], rows: readonly (readonly string
 
 /** Formats quoted commands, flags and variables as code, and escapes the markup in other text. */
 export function markdownOf(text: string): string {
-  const parts = /(?<!\w)['`]([^'`]+)['`](?!\w)|(?<!\w)(--[a-z][a-z-]*|\$[A-Z_]+)|[\\`*<[~]/g;
-  return text.replace(parts, (markup, quoted?: string, name?: string) => {
+  const quotedText = /(?<!\w)['`]([^'`]+)['`](?!\w)/;
+  const flagOrVariable = /(?<!\w)(--[a-z][a-z-]*|\$[A-Z_]+)/;
+  const markupCharacter = /[\\`*<[~]/;
+  const pattern = [quotedText, flagOrVariable, markupCharacter]
+    .map(({ source }) => source)
+    .join("|");
+  return text.replace(new RegExp(pattern, "g"), (markup, quoted?: string, name?: string) => {
     const code = quoted ?? name;
     return code === undefined ? `\\${markup}` : `\`${code}\``;
   });

@@ -1,5 +1,5 @@
-/** A client of MasterService with promises, plain request objects and a deadline on each call. */
-import type { ServiceError } from "@grpc/grpc-js";
+/** A client of the gRPC service MasterService of a real master, with a promise for each call. */
+import type { ChannelOptions, ServiceError } from "@grpc/grpc-js";
 
 import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
 import type { CreateIndexResponse__Output } from "../../src/generated/quidditch/master/CreateIndexResponse.js";
@@ -8,19 +8,23 @@ import type { MasterServiceClient } from "../../src/generated/quidditch/master/M
 import { wire } from "../../src/net/protocol/load.js";
 import { credentialsOf, type OutgoingSecurity } from "../../src/net/protocol/security.js";
 
+/** Each client has a separate connection, and reconnects quickly after a restart of its server. */
+export const channelOptions: ChannelOptions = {
+  "grpc.initial_reconnect_backoff_ms": 50,
+  "grpc.min_reconnect_backoff_ms": 50,
+  "grpc.max_reconnect_backoff_ms": 200,
+  "grpc.use_local_subchannel_pool": 1,
+};
+
 export class MasterClient {
   readonly address: string;
+  /** The generated client, for all other methods. */
   readonly raw: MasterServiceClient;
 
   /** Uses plain text if `security` is absent. */
   constructor(address: string, security?: OutgoingSecurity) {
     this.address = address;
-    this.raw = new wire.MasterService(address, credentialsOf(security), {
-      "grpc.initial_reconnect_backoff_ms": 50,
-      "grpc.min_reconnect_backoff_ms": 50,
-      "grpc.max_reconnect_backoff_ms": 200,
-      "grpc.use_local_subchannel_pool": 1,
-    });
+    this.raw = new wire.MasterService(address, credentialsOf(security), channelOptions);
   }
 
   createIndex(
@@ -28,18 +32,21 @@ export class MasterClient {
     options: {
       readonly shards?: number;
       readonly replicas?: number;
+      /** Number of active copies to wait for. Default: 0. */
       readonly wait?: number;
       readonly timeoutMs?: number;
       readonly delayedTimeoutMs?: number;
     } = {},
   ): Promise<CreateIndexResponse__Output> {
-    const delayed = options.delayedTimeoutMs;
+    const { delayedTimeoutMs } = options;
     const request = {
       index_name: name,
       settings: {
         number_of_shards: options.shards ?? 1,
         number_of_replicas: options.replicas ?? 0,
-        ...(delayed === undefined ? {} : { node_left_delayed_timeout_ms: delayed }),
+        ...(delayedTimeoutMs === undefined
+          ? {}
+          : { node_left_delayed_timeout_ms: delayedTimeoutMs }),
       },
       wait_for_active_shards: options.wait ?? 0,
     };
@@ -73,20 +80,20 @@ export class MasterClient {
 
   /** Returns the leader that a quorum confirms. The response does not grow with the state. */
   async leaderId(timeoutMs: number): Promise<string | undefined> {
-    const request = { consistency: "CONSISTENCY_LINEARIZABLE" } as const;
-    const state = await unary<ClusterStateResponse__Output>((deadline, callback) => {
-      this.raw.GetClusterState(request, { deadline }, callback);
-    }, timeoutMs);
-    return state.master_node?.node_id;
+    return (await this.#leader(timeoutMs))?.node_id;
   }
 
   /** Returns the Raft term of the leader. */
   async term(): Promise<number> {
+    return (await this.#leader())?.term ?? 0;
+  }
+
+  async #leader(timeoutMs?: number): Promise<ClusterStateResponse__Output["master_node"]> {
     const request = { consistency: "CONSISTENCY_LINEARIZABLE" } as const;
     const state = await unary<ClusterStateResponse__Output>((deadline, callback) => {
       this.raw.GetClusterState(request, { deadline }, callback);
-    });
-    return state.master_node?.term ?? 0;
+    }, timeoutMs);
+    return state.master_node;
   }
 
   close(): void {

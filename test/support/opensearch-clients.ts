@@ -1,6 +1,9 @@
-/** Runs the programs that `test/opensearch/clients/install.sh` downloads. */
+/**
+ * Runs real OpenSearch clients and tools for the end-to-end tests. The script
+ * `test/opensearch/clients/install.sh` downloads them into a cache folder.
+ */
 import { type ChildProcessWithoutNullStreams, execFile, spawn } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -10,12 +13,12 @@ import { skipOptional } from "./optional-skips.js";
 
 const run = promisify(execFile);
 const folder = fileURLToPath(new URL("../opensearch/clients", import.meta.url));
-const { XDG_CACHE_HOME: caches = join(homedir(), ".cache") } = globalThis.process.env;
-const cache = join(caches, "quidditch-clients");
+const { XDG_CACHE_HOME: cacheHome = join(homedir(), ".cache") } = globalThis.process.env;
+const cache = join(cacheHome, "quidditch-clients");
 const jars = join(cache, "java/*");
 const pythonVariables = { PYTHONPATH: join(cache, "python"), PYTHONDONTWRITEBYTECODE: "1" };
 
-/** The file that lists the packages of each language or tool, and the programs that it needs. */
+/** For each language or tool: the manifest that lists its packages, and its prerequisites. */
 const downloads = {
   python: ["requirements.txt", "python3 with pip"],
   go: ["go.mod", "Go 1.26"],
@@ -24,26 +27,22 @@ const downloads = {
   elasticdump: ["elasticdump/package-lock.json", "npm"],
 } as const;
 
-/** A method and its arguments. All clients use the same names. */
+/** A client method and its arguments. All clients use the same method names. */
 export type Call = readonly [name: string, parameters?: Readonly<Record<string, unknown>>];
 
-/** The calls of the clients for JavaScript and Python. */
+/** Returns the calls that both the JavaScript and the Python client make. */
 export function sharedCalls(): readonly Call[] {
   return JSON.parse(readFileSync(join(folder, "calls.json"), "utf8")) as readonly Call[];
 }
 
 /** Skips a test if the clients of the language, or the tool, are not installed. */
 export function needClients(context: TestContext, name: keyof typeof downloads): void {
-  const [manifest, programs] = downloads[name];
-  const textOf = (path: string): string | undefined => {
-    try {
-      return readFileSync(path, "utf8");
-    } catch {
-      return undefined;
-    }
-  };
-  if (textOf(join(cache, name, basename(manifest))) !== textOf(join(folder, manifest))) {
-    const reason = `needs ${programs}; then run: test/opensearch/clients/install.sh`;
+  const [manifest, prerequisites] = downloads[name];
+  // The installation copies the manifest into the cache. A copy that differs is out of date.
+  const copy = join(cache, name, basename(manifest));
+  const expected = readFileSync(join(folder, manifest), "utf8");
+  if (!existsSync(copy) || readFileSync(copy, "utf8") !== expected) {
+    const reason = `needs ${prerequisites}; then run: test/opensearch/clients/install.sh`;
     // `.ci/run` installs all programs except Go.
     if (name === "go") skipOptional(context, reason);
     context.skip(reason);
@@ -60,6 +59,7 @@ export function startPython(
 }
 
 interface JavaLines {
+  /** Name of the main class. */
   readonly main: string;
   readonly lines: readonly string[];
 }
@@ -67,21 +67,22 @@ interface JavaLines {
 /** Each function returns a line for each call: its name, and the status or the error. */
 export const programs = {
   python: (urls: readonly string[]): Promise<readonly string[]> =>
-    linesOf("python3", ["-W", "ignore", "calls.py", ...urls], pythonVariables),
-  go: (urls: readonly string[]): Promise<readonly string[]> => linesOf("go", ["run", ".", ...urls]),
+    runForLines("python3", ["-W", "ignore", "calls.py", ...urls], pythonVariables),
+  go: (urls: readonly string[]): Promise<readonly string[]> =>
+    runForLines("go", ["run", ".", ...urls]),
   /** Runs both clients for Java. Writes compiled classes to the folder `classes`. */
   java: async (urls: readonly string[], classes: string): Promise<readonly JavaLines[]> => {
-    const mains = ["JavaClient", "HighLevelClient"];
-    const sources = ["Calls", ...mains].map((name) => `${name}.java`);
-    // For short programs, the second compiler of the virtual machine costs more than it saves.
-    const machine = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
-    const compiler = [...machine.map((flag) => `-J${flag}`), "-nowarn", "-proc:none"];
-    await linesOf("javac", [...compiler, "-cp", jars, "-d", classes, ...sources]);
-    const flags = [...machine, "-cp", `${jars}:${classes}`];
+    const mainClasses = ["JavaClient", "HighLevelClient"];
+    const sources = ["Calls", ...mainClasses].map((name) => `${name}.java`);
+    // For short programs, the optimizing JIT compiler costs more than it saves.
+    const jvmFlags = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
+    const javacFlags = [...jvmFlags.map((flag) => `-J${flag}`), "-nowarn", "-proc:none"];
+    await runForLines("javac", [...javacFlags, "-cp", jars, "-d", classes, ...sources]);
+    const flags = [...jvmFlags, "-cp", `${jars}:${classes}`];
     const found: JavaLines[] = [];
     // One after the other, because they create indices with the same names.
-    for (const main of mains)
-      found.push({ main, lines: await linesOf("java", [...flags, main, ...urls]) });
+    for (const main of mainClasses)
+      found.push({ main, lines: await runForLines("java", [...flags, main, ...urls]) });
     return found;
   },
 };
@@ -89,11 +90,11 @@ export const programs = {
 /** Each function returns the lines of the output, and rejects if the exit status is not 0. */
 export const tools = {
   curator: (args: readonly string[]): Promise<readonly string[]> =>
-    linesOf("python3", ["-W", "ignore", "-c", "from curator.cli import cli; cli()", ...args], {
+    runForLines("python3", ["-W", "ignore", "-c", "from curator.cli import cli; cli()", ...args], {
       PYTHONPATH: join(cache, "curator"),
     }),
   elasticdump: (args: readonly string[]): Promise<readonly string[]> =>
-    linesOf(
+    runForLines(
       globalThis.process.execPath,
       [join(cache, "elasticdump/project/node_modules/elasticdump/bin/elasticdump"), ...args],
       // The program loads the SDK of AWS, which must not search for credentials.
@@ -101,7 +102,7 @@ export const tools = {
     ),
 };
 
-async function linesOf(
+async function runForLines(
   program: string,
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},

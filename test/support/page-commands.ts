@@ -16,7 +16,7 @@ const root = fileURLToPath(new URL("../..", import.meta.url));
 
 /** A fenced `sh` block. */
 export interface Block {
-  /** As in `docs/members.md`. */
+  /** Path in the repository, such as `docs/members.md`. */
   readonly page: string;
   /** Line of the first command. */
   readonly line: number;
@@ -25,16 +25,14 @@ export interface Block {
 
 /** Options for running the commands of a page. */
 export interface BlockRun {
-  /** Replacements by original text. Each text must occur. */
+  /** Maps texts in the commands to their replacements. Each text must occur. */
   readonly replaced?: Readonly<Record<string, string>>;
   /** Shell code that runs first, to define functions that imitate programs. */
   readonly before?: string;
   /** Environment variables in addition to PATH, which includes dist/. */
   readonly variables?: Readonly<Record<string, string>>;
   readonly directory?: string;
-  /**
-   * Command that starts the shell, such as `unshare` with flags. The shell reads standard input.
-   */
+  /** Command that starts the shell, such as `unshare` with flags. It must pass on stdin. */
   readonly within?: readonly string[];
   readonly timeoutMs?: number;
 }
@@ -46,24 +44,24 @@ export interface BlockOutput {
 
 const timeoutMsDefault = 30_000;
 const shell = ["bash", "-eu", "-o", "pipefail"];
-const programs = [
+const searchPath = [
   join(root, "dist"),
   dirname(process.execPath),
   "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
 ].join(":");
 
-/** Runs one block. @throws Error with all output when a command of it fails. */
+/** Runs the block that contains `part`. @throws Error with all output if a command fails. */
 export async function runBlock(
   page: string,
   part: string,
-  how: BlockRun = {},
+  options: BlockRun = {},
 ): Promise<BlockOutput> {
-  return await runShell([blockOf(page, part)], how);
+  return await runShell([blockOf(page, part)], options);
 }
 
 /** Runs all blocks of a page in one shell, in their order. @throws Error as {@link runBlock}. */
-export async function runPage(page: string, how: BlockRun = {}): Promise<BlockOutput> {
-  return await runShell(blocksOf(page), how);
+export async function runPage(page: string, options: BlockRun = {}): Promise<BlockOutput> {
+  return await runShell(blocksOf(page), options);
 }
 
 /** Returns the text of one block, for a test that runs it differently. */
@@ -88,44 +86,45 @@ export function blockOf(page: string, part: string): Block {
   throw new Error(`${page} has ${String(found.length)} blocks with ${JSON.stringify(part)}, not 1`);
 }
 
-async function runShell(blocks: readonly Block[], how: BlockRun): Promise<BlockOutput> {
+async function runShell(blocks: readonly Block[], options: BlockRun): Promise<BlockOutput> {
   const [first] = blocks;
   if (first === undefined) throw new Error("the page has no commands");
-  const commands = replacedIn(blocks.map(({ text }) => text).join("\n"), how.replaced ?? {});
-  const [program, ...args] = [...(how.within ?? []), ...shell];
+  const commands = replacedIn(blocks.map(({ text }) => text).join("\n"), options.replaced ?? {});
+  const [program, ...args] = [...(options.within ?? []), ...shell];
   const child = spawn(program ?? "bash", args, {
-    cwd: how.directory ?? root,
-    env: { PATH: programs, ...how.variables },
+    cwd: options.directory ?? root,
+    env: { PATH: searchPath, ...options.variables },
     // A separate process group, so that no child process outlives the commands.
     detached: true,
   });
-  let [stdout, stderr] = ["", ""];
+  let stdout = "";
+  let stderr = "";
   child.stdout.on("data", (chunk: Buffer) => (stdout += chunk.toString()));
   child.stderr.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
   // A shell that failed early reads no more.
   child.stdin.on("error", () => undefined);
   // The braces make the shell read everything first. Otherwise, a command that reads standard input
   // would consume the following commands.
-  child.stdin.end(`{\n${how.before ?? ""}\n${commands}\nexit\n} < /dev/null\n`);
-  const endGroup = (): void => {
+  child.stdin.end(`{\n${options.before ?? ""}\n${commands}\nexit\n} < /dev/null\n`);
+  const killGroup = (): void => {
     try {
       if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
     } catch {
       // The process group has already ended.
     }
   };
-  const timer = setTimeout(endGroup, how.timeoutMs ?? timeoutMsDefault);
+  const timer = setTimeout(killGroup, options.timeoutMs ?? timeoutMsDefault);
   try {
     const code = await new Promise<number | null>((resolve, reject) => {
       child.on("error", reject);
       // Background processes keep the pipes open.
-      child.on("exit", endGroup);
+      child.on("exit", killGroup);
       child.on("close", resolve);
     });
     if (code === 0) return { stdout, stderr };
     const end = code === null ? "did not end in time" : `ended with ${String(code)}`;
-    const place = `${first.page}:${String(first.line)}`;
-    throw new Error(`the commands at ${place} ${end}\n${stdout}${stderr}`);
+    const location = `${first.page}:${String(first.line)}`;
+    throw new Error(`the commands at ${location} ${end}\n${stdout}${stderr}`);
   } finally {
     clearTimeout(timer);
   }
@@ -134,7 +133,7 @@ async function runShell(blocks: readonly Block[], how: BlockRun): Promise<BlockO
 function replacedIn(text: string, replaced: Readonly<Record<string, string>>): string {
   const missing = Object.keys(replaced).find((from) => !text.includes(from));
   if (missing !== undefined) throw new Error(`the commands do not say ${JSON.stringify(missing)}`);
-  return Object.entries(replaced).reduce((now, [from, to]) => now.replaceAll(from, to), text);
+  return Object.entries(replaced).reduce((result, [from, to]) => result.replaceAll(from, to), text);
 }
 
 /**

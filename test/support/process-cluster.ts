@@ -20,19 +20,19 @@ export class ProcessCluster {
   readonly directory: string;
   readonly places: readonly MasterPlace[];
   readonly masters: readonly ManagedProcess[];
-  readonly #others: ManagedProcess[] = [];
+  readonly #addedProcesses: ManagedProcess[] = [];
   /** Program of the data nodes that are added from now on. */
   nodeProgram: string = devnodeProgram;
 
   private constructor(
     directory: string,
     places: readonly MasterPlace[],
-    membership: readonly string[] | undefined,
+    discoveryFlags: readonly string[] | undefined,
   ) {
     this.directory = directory;
     this.places = places;
-    const peers = ["--peers", places.length === 1 ? "" : this.#peers()];
-    this.masters = places.map((place) => this.#process(place, membership ?? peers));
+    const peers = ["--peers", places.length === 1 ? "" : this.#peerAddresses()];
+    this.masters = places.map((place) => this.#createMaster(place, discoveryFlags ?? peers));
   }
 
   /** Prepares one more master, which waits to be added to this cluster; it does not run yet. */
@@ -42,34 +42,34 @@ export class ProcessCluster {
     const [raftPort = 0, grpcPort = 0, httpPort = 0] = await freePorts(3);
     const dataDir = join(this.directory, nodeId);
     const place = { nodeId, raftPort, grpcPort, httpPort, dataDir };
-    const master = this.#process(place, ["--peers", this.#peers(), "--join"]);
-    this.#others.push(master);
+    const master = this.#createMaster(place, ["--peers", this.#peerAddresses(), "--join"]);
+    this.#addedProcesses.push(master);
     return { place, master };
   }
 
-  #peers(): string {
+  #peerAddresses(): string {
     return this.places.map((place) => `127.0.0.1:${String(place.raftPort)}`).join(",");
   }
 
-  #process(place: MasterPlace, membership: readonly string[]): ManagedProcess {
+  #createMaster(place: MasterPlace, discoveryFlags: readonly string[]): ManagedProcess {
     const args = [
       ...["--node-id", place.nodeId, "--bind-addr", "127.0.0.1"],
       ...["--raft-port", String(place.raftPort), "--grpc-port", String(place.grpcPort)],
       ...["--http-port", String(place.httpPort), "--data-dir", place.dataDir],
-      ...membership,
+      ...discoveryFlags,
     ];
     const log = join(this.directory, `${place.nodeId}.log`);
     return new ManagedProcess(place.nodeId, { program: masterProgram, args }, log);
   }
 
   /**
-   * Prepares a cluster without starting it. Its data is stored in `on`, if given. The flags in
-   * `membership` replace the list of peers, for modes that find their cluster differently.
+   * Prepares a cluster without starting it. `dataRoot` replaces the temporary folder as the parent
+   * of the data directories. `discoveryFlags` replace `--peers`, as in Kubernetes mode.
    */
   static async create(
     size = 3,
-    on?: string,
-    membership?: readonly string[],
+    dataRoot?: string,
+    discoveryFlags?: readonly string[],
   ): Promise<ProcessCluster> {
     const directory = mkdtempSync(join(tmpdir(), "quidditch-test-"));
     const ports = await freePorts(size * 3);
@@ -78,9 +78,9 @@ export class ProcessCluster {
       raftPort: ports[i * 3] ?? 0,
       grpcPort: ports[i * 3 + 1] ?? 0,
       httpPort: ports[i * 3 + 2] ?? 0,
-      dataDir: join(on ?? directory, `m${String(i + 1)}`),
+      dataDir: join(dataRoot ?? directory, `m${String(i + 1)}`),
     }));
-    return new ProcessCluster(directory, places, membership);
+    return new ProcessCluster(directory, places, discoveryFlags);
   }
 
   startAll(extraArgs: readonly string[] = []): void {
@@ -112,7 +112,7 @@ export class ProcessCluster {
     ];
     const log = join(this.directory, `${nodeId}.log`);
     const node = new ManagedProcess(nodeId, { program: this.nodeProgram, args }, log);
-    this.#others.push(node);
+    this.#addedProcesses.push(node);
     node.start();
     return node;
   }
@@ -120,14 +120,14 @@ export class ProcessCluster {
   /**
    * Ends every process and removes the folder.
    *
-   * @throws Error when a master wrote a line that machines cannot read.
+   * @throws Error if a master wrote a malformed log line.
    */
   async close(): Promise<void> {
-    const all = [...this.masters, ...this.#others];
-    for (const one of all) one.signal("SIGCONT");
-    await Promise.all(all.map((one) => one.kill()));
-    for (const one of all) one.close();
-    const faults = all.flatMap((one) => one.logFaults());
+    const all = [...this.masters, ...this.#addedProcesses];
+    for (const child of all) child.signal("SIGCONT");
+    await Promise.all(all.map((child) => child.kill()));
+    for (const child of all) child.close();
+    const faults = all.flatMap((child) => child.logFaults());
     rmSync(this.directory, { recursive: true, force: true });
     if (faults.length > 0) throw new Error(`lines of a log are malformed:\n${faults.join("\n")}`);
   }

@@ -1,8 +1,10 @@
 /** Starts, signals and stops the built programs, finds free ports, and polls for conditions. */
 import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
 import { createWriteStream, readFileSync, type WriteStream } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { logFaults } from "./log-lines.js";
 
@@ -10,6 +12,8 @@ const root = fileURLToPath(new URL("../..", import.meta.url));
 export const masterProgram: string = join(root, "dist/quidditch-master");
 export const adminProgram: string = join(root, "dist/quidditch-admin");
 export const devnodeProgram: string = join(root, "dist/quidditch-devnode");
+/** The PATH of started programs, so that they do not depend on the environment of the test. */
+export const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 export interface Exit {
   readonly code: number | null;
@@ -25,7 +29,7 @@ export class ManagedProcess {
   readonly #args: readonly string[];
   readonly #log: WriteStream;
   /** Every program that was started; the log has the lines of all. */
-  readonly #programs = new Set<string>();
+  readonly #startedPrograms = new Set<string>();
   #child: ChildProcess | undefined;
   #exit: Promise<Exit> = Promise.resolve({ code: null, signal: null });
 
@@ -56,10 +60,10 @@ export class ManagedProcess {
     if (this.#child !== undefined) throw new Error(`${this.name} is running already`);
     const child = spawn(this.program, [...this.#args, ...extraArgs], {
       stdio: ["ignore", "pipe", stderr],
-      env: { PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin" },
+      env: { PATH: systemPath },
     });
     this.#child = child;
-    this.#programs.add(this.program);
+    this.#startedPrograms.add(this.program);
     child.stdout?.pipe(this.#log, { end: false });
     child.stderr?.pipe(this.#log, { end: false });
     this.#exit = new Promise((resolve, reject) => {
@@ -76,7 +80,7 @@ export class ManagedProcess {
     this.#child?.kill(name);
   }
 
-  /** Stops reading the log of the process. */
+  /** Closes the pipe of standard error, so that the process cannot write its log. */
   leaveLog(): void {
     this.#child?.stderr?.destroy();
   }
@@ -100,10 +104,12 @@ export class ManagedProcess {
     return readFileSync(this.logFile, "utf8");
   }
 
-  /** Returns the invalid log lines of this build's master. */
+  /** Returns the malformed log lines. Empty if any program other than this build's master ran. */
   logFaults(): readonly string[] {
-    const isOurs = [...this.#programs].every((program) => program === masterProgram);
-    return isOurs && this.#programs.size > 0 ? logFaults(this.log()) : [];
+    const isCurrentMaster = [...this.#startedPrograms].every(
+      (program) => program === masterProgram,
+    );
+    return isCurrentMaster && this.#startedPrograms.size > 0 ? logFaults(this.log()) : [];
   }
 
   close(): void {
@@ -118,14 +124,14 @@ const workersCountMax = 16;
 
 const worker = Number(globalThis.process.env["VITEST_POOL_ID"] ?? 0) % workersCountMax;
 /** Starts at a random offset, because other runs on this machine use the same ranges. */
-let portsCount = Math.floor(Math.random() * portsPerWorkerCount);
+let nextOffset = Math.floor(Math.random() * portsPerWorkerCount);
 
 /** Returns distinct unused ports. No other test of this run gets them. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   while (ports.length < count) {
-    const port = firstPort + worker * portsPerWorkerCount + (portsCount % portsPerWorkerCount);
-    portsCount += 1;
+    const port = firstPort + worker * portsPerWorkerCount + (nextOffset % portsPerWorkerCount);
+    nextOffset += 1;
     if (await isFree(port)) ports.push(port);
   }
   return ports;
@@ -140,40 +146,37 @@ export async function freePortRange(count: number): Promise<number> {
   }
 }
 
-function isFree(port: number): Promise<boolean> {
+async function isFree(port: number): Promise<boolean> {
   const server = createServer();
-  return new Promise((resolve) => {
-    server.once("error", () => {
-      resolve(false);
-    });
-    server.listen(port, "127.0.0.1", () => {
-      server.close(() => {
-        resolve(true);
-      });
-    });
-  });
+  try {
+    await once(server.listen(port, "127.0.0.1"), "listening");
+  } catch {
+    return false;
+  }
+  await once(server.close(), "close");
+  return true;
 }
 
-/** Polls `probe` until it returns a value; fails with `what` after `timeoutMs`. */
+/** Polls `probe` until it returns a value; fails with `description` after `timeoutMs`. */
 export async function eventually<T>(
-  what: string,
+  description: string,
   probe: () => Promise<T | undefined> | T | undefined,
   timeoutMs = 15_000,
 ): Promise<T> {
-  const until = performance.now() + timeoutMs;
-  let last: unknown;
-  while (performance.now() < until) {
+  const startMs = performance.now();
+  let lastError: unknown;
+  while (performance.now() < startMs + timeoutMs) {
     try {
       const value = await probe();
       if (value !== undefined) return value;
     } catch (thrown) {
-      last = thrown;
+      lastError = thrown;
     }
-    await new Promise((resolve) => {
-      // Polls less often in a long wait, because each poll takes processor time from the cluster.
-      const waitedMs = performance.now() - (until - timeoutMs);
-      setTimeout(resolve, Math.min(100, 25 + waitedMs / 20));
-    });
+    // Polls less often in a long wait, because each poll takes processor time from the cluster.
+    const waitedMs = performance.now() - startMs;
+    await sleep(Math.min(100, 25 + waitedMs / 20));
   }
-  throw new Error(`not within ${String(timeoutMs)} ms: ${what}; last error: ${String(last)}`);
+  throw new Error(
+    `not within ${String(timeoutMs)} ms: ${description}; last error: ${String(lastError)}`,
+  );
 }

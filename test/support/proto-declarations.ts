@@ -40,18 +40,18 @@ const fieldPattern = /^(?:(.+) )?(\w+) = (\d+);$/;
 /** @throws if a line has an unsupported form, so that no declaration is omitted silently */
 export function protoDeclarations(source: string): ProtoDeclaration[] {
   const declarations: ProtoDeclaration[] = [];
-  const open: ProtoDeclaration[] = [];
+  const openBlocks: ProtoDeclaration[] = [];
   let oneof = "";
   for (const { line, comment } of statementsOf(source)) {
-    const parent = open.at(-1);
-    const [, kind, name = "", end] = blockPattern.exec(line) ?? [];
+    const parent = openBlocks.at(-1);
+    const [, kind, name = "", closingBrace] = blockPattern.exec(line) ?? [];
     if (kind === "service" || kind === "message" || kind === "enum") {
       const path = parent === undefined ? name : `${parent.name}.${name}`;
       const declaration: ProtoDeclaration = { kind, name: path, comment, methods: [], fields: [] };
       declarations.push(declaration);
-      if (end === undefined) open.push(declaration);
+      if (closingBrace === undefined) openBlocks.push(declaration);
     } else if (line === "}") {
-      if (oneof === "") open.pop();
+      if (oneof === "") openBlocks.pop();
       oneof = "";
     } else if (oneofPattern.test(line)) {
       oneof = line.replace(oneofPattern, "$1");

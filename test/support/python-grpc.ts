@@ -1,4 +1,6 @@
-/** gRPC stubs of our proto for Python programs, where Debian's packages for that are installed. */
+/**
+ * Generates Python gRPC stubs from proto/ with Debian's protoc, for the tests of Python clients.
+ */
 import { execFile } from "node:child_process";
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
@@ -13,7 +15,7 @@ const proto = fileURLToPath(new URL("../../proto", import.meta.url));
 
 export const python = "/usr/bin/python3";
 
-/** The Python programs of the tests. */
+/** Folder with the Python programs of the tests. */
 export const pythonPrograms: string = fileURLToPath(new URL("../e2e/python", import.meta.url));
 
 /** Skips a test with a reason if a package is missing. */
@@ -35,8 +37,13 @@ export async function makePythonStubs(
 ): Promise<string> {
   const stubs = join(directory, "stubs");
   mkdirSync(stubs);
-  const out = [`--python_out=${stubs}`, `--grpc_out=${stubs}`];
-  const from = [`-I${proto}`, `-I${pythonPrograms}`, "-I/usr/include"];
-  await run(protoc, [`--plugin=protoc-gen-grpc=${grpcPlugin}`, ...out, ...from, ...files]);
+  const outputFlags = [`--python_out=${stubs}`, `--grpc_out=${stubs}`];
+  const includeFlags = [`-I${proto}`, `-I${pythonPrograms}`, "-I/usr/include"];
+  await run(protoc, [
+    `--plugin=protoc-gen-grpc=${grpcPlugin}`,
+    ...outputFlags,
+    ...includeFlags,
+    ...files,
+  ]);
   return stubs;
 }

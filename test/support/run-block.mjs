@@ -18,8 +18,8 @@ const replaced = Object.fromEntries(
   }),
 );
 try {
-  const how = { replaced, within: rest.slice(end + 1), timeoutMs: 900_000 };
-  const { stdout, stderr } = await runBlock(page, part, how);
+  const options = { replaced, within: rest.slice(end + 1), timeoutMs: 900_000 };
+  const { stdout, stderr } = await runBlock(page, part, options);
   process.stdout.write(stdout);
   process.stderr.write(stderr);
 } catch (error) {

@@ -1,4 +1,4 @@
-/** The program of `npm start`, with one directory and free ports. */
+/** Runs the demo cluster of `npm start` in a temporary directory and on free ports. */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -12,7 +12,7 @@ import { eventually, freePorts } from "./processes.js";
 
 const program = join(import.meta.dirname, "../../dist/tooling/demo/main.js");
 
-/** The default ports could belong to the demo of another test. */
+/** Avoids the default ports, because the demo of another test could use them. */
 export function planWithFreePorts(masters: number, nodes: number): Promise<DemoPlan> {
   return makePlan(
     { mode: "raft", masters, nodes },
@@ -20,7 +20,7 @@ export function planWithFreePorts(masters: number, nodes: number): Promise<DemoP
   );
 }
 
-/** Stops when its test ends. */
+/** The constructor starts the demo. It is stopped when the current test ends. */
 export class RunningDemo {
   readonly directory: string = mkdtempSync(join(tmpdir(), "quidditch-demo-"));
   readonly exitStatus: Promise<number | null>;

@@ -1,54 +1,47 @@
-/** Reads and writes continuously. If a member fails, the call is retried on the next one. */
+/**
+ * Background load for tests that restart masters: reads the state, and creates and deletes indices
+ * until it is stopped. If a member fails, the call is retried on the next one.
+ */
 import { setTimeout as pause } from "node:timers/promises";
 
 import { status, type ServiceError } from "@grpc/grpc-js";
 
 import type { MasterClient } from "./master-client.js";
 
-/** One call of a round; `n` counts the rounds. */
-type Call = (client: MasterClient, n: number) => Promise<unknown>;
+/** A call that is repeated. `round` counts the repetitions from 0. */
+type Call = (client: MasterClient, round: number) => Promise<unknown>;
 
-/** Closes the clients that it is given. */
+/** The constructor starts the load. `stop` also closes the clients. */
 export class SteadyLoad {
   readonly failures: string[] = [];
   callsCount = 0;
   readonly #clients: readonly MasterClient[];
-  readonly #over: Promise<unknown>;
-  #isOver = false;
+  readonly #loops: Promise<unknown>;
+  #isStopped = false;
 
-  /** Each round also makes the calls in `more`. */
-  constructor(clients: readonly MasterClient[], more: readonly Call[] = []) {
+  /** Each of `extraCalls` is repeated in an additional loop. */
+  constructor(clients: readonly MasterClient[], extraCalls: readonly Call[] = []) {
     this.#clients = clients;
-    this.#over = Promise.all([
+    this.#loops = Promise.all([
       this.#repeat((client) => client.state("CONSISTENCY_LINEARIZABLE", 3_000)),
-      this.#repeat((client, n) =>
-        // A Go node rejects an index name that was used before.
-        (n % 2 === 0
-          ? client.createIndex(`short-${String(n)}`, { timeoutMs: 3_000 })
-          : client.deleteIndex(`short-${String(n - 1)}`)
-        )
-          // An earlier attempt may have succeeded although its response was lost.
-          .catch((error: unknown) => {
-            const { code } = error as ServiceError;
-            if (code !== status.ALREADY_EXISTS && code !== status.NOT_FOUND) throw error;
-          }),
-      ),
-      ...more.map((call) => this.#repeat(call)),
+      this.#repeat(createOrDeleteIndex),
+      ...extraCalls.map((call) => this.#repeat(call)),
     ]);
   }
 
   async stop(): Promise<void> {
-    this.#isOver = true;
-    await this.#over;
+    this.#isStopped = true;
+    await this.#loops;
     for (const client of this.#clients) client.close();
   }
 
   async #repeat(call: Call): Promise<void> {
-    for (let n = 0; !this.#isOver; n += 1) {
+    for (let round = 0; !this.#isStopped; round += 1) {
       const reasons: string[] = [];
+      // Tries each member twice.
       for (const client of [...this.#clients, ...this.#clients]) {
         try {
-          await call(client, n);
+          await call(client, round);
           this.callsCount += 1;
           reasons.length = 0;
           break;
@@ -62,5 +55,17 @@ export class SteadyLoad {
       // Frequent enough to overlap every restart, but leaves processor time for the masters.
       await pause(10);
     }
+  }
+}
+
+/** Each index has a new name, because a Go data node rejects a name that was used before. */
+async function createOrDeleteIndex(client: MasterClient, round: number): Promise<void> {
+  try {
+    if (round % 2 === 0) await client.createIndex(`short-${String(round)}`, { timeoutMs: 3_000 });
+    else await client.deleteIndex(`short-${String(round - 1)}`);
+  } catch (error) {
+    // An earlier attempt may have succeeded although its response was lost.
+    const { code } = error as ServiceError;
+    if (code !== status.ALREADY_EXISTS && code !== status.NOT_FOUND) throw error;
   }
 }

@@ -2,15 +2,16 @@
  * Stub programs that only record their arguments. They replace commands in the documentation that
  * need another machine, several hours, or an external cluster.
  */
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 /**
+ * Appends its name and arguments to the file `$CALLS`, separated by tabs.
  * Reads its input, so that the previous command of a pipeline does not die of SIGPIPE. Prints a
  * name, as `kubectl get -o name` does for the next command.
  */
-const standIn = `#!/bin/sh
+const stubScript = `#!/bin/sh
 cat > /dev/null
 { printf '%s' "\${0##*/}"; printf '\\t%s' "$@"; echo; } >> "$CALLS"
 echo quidditchindex/books
@@ -23,10 +24,7 @@ export async function callsOf(
 ): Promise<readonly (readonly string[])[]> {
   const folder = mkdtempSync(join(tmpdir(), "quidditch-stand-ins-"));
   try {
-    for (const program of programs) {
-      writeFileSync(join(folder, program), standIn);
-      chmodSync(join(folder, program), 0o755);
-    }
+    for (const name of programs) writeFileSync(join(folder, name), stubScript, { mode: 0o755 });
     const file = join(folder, "calls");
     await run({ PATH: `${folder}:/usr/bin:/bin`, CALLS: file });
     const text = existsSync(file) ? readFileSync(file, "utf8").trimEnd() : "";

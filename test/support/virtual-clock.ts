@@ -9,15 +9,15 @@ interface Timer {
 export class VirtualClock implements Clock {
   /** Monotonic time. */
   nowMs = 0;
-  /** Error of the wall clock, as after a wrong time was set. */
+  /** Added to the wall clock only, to imitate a system time that was set wrongly. */
   wallOffsetMs = 0;
-  /** If true, each read of the monotonic time takes 1 ms, so that work in slices yields. */
+  /** If true, each read of the monotonic time takes 1 ms, so that time-sliced work yields. */
   ticks = false;
   /** The default is the real time, so that certificates and deadlines of calls are valid. */
   #wallStartMs = Date.now();
   #skipsWaits = false;
   #pausedUntilMs = 0;
-  /** The next timer is the last. Timers with the same time fire in the order of their creation. */
+  /** Sorted by descending time. Timers with the same time fire in the order of their creation. */
   readonly #timers: Timer[] = [];
   readonly #deferred: (() => void)[] = [];
 
@@ -52,6 +52,7 @@ export class VirtualClock implements Clock {
   after(delayMs: number, callback: () => void): TimerHandle {
     if (this.#skipsWaits) return this.#skipWait(delayMs, callback);
     const timer = { atMs: this.nowMs + Math.max(0, delayMs), callback };
+    // Binary search for the position in the sorted list.
     let low = 0;
     let high = this.#timers.length;
     while (low < high) {
@@ -94,14 +95,14 @@ export class VirtualClock implements Clock {
     do {
       await this.settle();
       if (isDone()) return true;
-    } while (this.#step(endMs));
+    } while (this.#fireNextTimer(endMs));
     return false;
   }
 
-  /** Fires the timers that are due within `byMs`. No promise continues between them. */
+  /** Fires the timers that are due within `byMs`. No promise callback runs between them. */
   advanceSync(byMs: number): void {
     const endMs = this.nowMs + byMs;
-    while (this.#step(endMs));
+    while (this.#fireNextTimer(endMs));
   }
 
   /** Lets time pass without firing a timer, as in a blocked process. */
@@ -109,7 +110,7 @@ export class VirtualClock implements Clock {
     this.nowMs += byMs;
   }
 
-  /** The same time, for one process that a test can {@link pause} while the others continue. */
+  /** A view of this clock for one process. A test can {@link pause} it while others continue. */
   readonly pausable: Clock = {
     wallMs: () => this.wallMs(),
     monotonicMs: () => this.monotonicMs(),
@@ -132,11 +133,11 @@ export class VirtualClock implements Clock {
   }
 
   /** Delays only the timers of {@link pausable}. */
-  pause(lastsMs: number): void {
-    this.#pausedUntilMs = Math.max(this.#pausedUntilMs, this.nowMs + lastsMs);
+  pause(durationMs: number): void {
+    this.#pausedUntilMs = Math.max(this.#pausedUntilMs, this.nowMs + durationMs);
   }
 
-  /** Ends after the timers that the pause has delayed, because Node.js runs those first. */
+  /** Resolves just after the timers that the pause has delayed, which Node.js runs first. */
   untilResumed(): Promise<void> {
     return new Promise((resolve) => {
       this.pausable.after(this.#pausedUntilMs - this.nowMs + 0.01, resolve);
@@ -144,7 +145,7 @@ export class VirtualClock implements Clock {
   }
 
   /** Fires the next timer. If none is due by `endMs`, moves there and returns false. */
-  #step(endMs: number): boolean {
+  #fireNextTimer(endMs: number): boolean {
     const next = this.#timers.at(-1);
     if (next === undefined || next.atMs > endMs) {
       this.nowMs = Math.max(this.nowMs, endMs);

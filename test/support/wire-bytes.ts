@@ -1,7 +1,7 @@
-/** Generates well-formed protobuf without a schema, with any fields at any depth. */
+/** Generates well-formed protobuf messages with random fields at any depth, to fuzz decoders. */
 import fc from "fast-check";
 
-const wireType = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const;
+const wireType = { varint: 0, fixed64: 1, bytes: 2 } as const;
 
 function varint(value: bigint): Buffer {
   const bytes: number[] = [];
@@ -16,30 +16,27 @@ const numbers = fc.oneof(
 );
 const texts = fc.oneof(fc.constantFrom("", "logs", "n1", "*"), fc.string({ maxLength: 12 }));
 
-/** Field numbers up to those of this project's extensions, which begin at 100. */
+/** Mostly the low numbers that messages use. This project's protocol extensions begin at 100. */
 const fieldNumber = fc.oneof(
   { weight: 4, arbitrary: fc.integer({ min: 1, max: 12 }) },
   fc.nat(120),
 );
 
-const field = (below: fc.Arbitrary<Buffer>): fc.Arbitrary<Buffer> =>
-  fc.oneof(
+/** Generates one field. The value of a length-delimited field is a text or a `nested` message. */
+function field(nested: fc.Arbitrary<Buffer>): fc.Arbitrary<Buffer> {
+  const textBytes = texts.map((text) => Buffer.from(text));
+  const eightBytes = fc.uint8Array({ minLength: 8, maxLength: 8 });
+  return fc.oneof(
     fc.tuple(fieldNumber, numbers).map(([n, value]) => tagged(n, wireType.varint, varint(value))),
     fc
-      .tuple(
-        fieldNumber,
-        fc.oneof(
-          texts.map((text) => Buffer.from(text)),
-          below,
-        ),
-      )
+      .tuple(fieldNumber, fc.oneof(textBytes, nested))
       .map(([n, bytes]) => tagged(n, wireType.bytes, varint(BigInt(bytes.length)), bytes)),
-    fc
-      .tuple(fieldNumber, fc.uint8Array({ minLength: 8, maxLength: 8 }))
-      .map(([n, bytes]) => tagged(n, wireType.fixed64, Buffer.from(bytes))),
+    fc.tuple(fieldNumber, eightBytes).map(([n, bytes]) => tagged(n, wireType.fixed64, bytes)),
   );
+}
 
-function tagged(number: number, type: number, ...parts: readonly Buffer[]): Buffer {
+/** Prepends the tag of a field: its number, which cannot be 0, and 3 bits for the wire type. */
+function tagged(number: number, type: number, ...parts: readonly Uint8Array[]): Buffer {
   return Buffer.concat([varint(BigInt(Math.max(1, number) * 8 + type)), ...parts]);
 }
 

@@ -1,36 +1,26 @@
-/** A client of AllocationAdmin whose calls resolve with either the response or the error. */
-import { credentials, Metadata } from "@grpc/grpc-js";
-import type { ServiceError } from "@grpc/grpc-js";
+/**
+ * A client of the gRPC service AllocationAdmin, for contract tests. `ok` makes a call that must
+ * succeed, and `refused` makes a call that must fail.
+ */
+import { credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
 
 import { wire } from "../../../src/net/protocol/load.js";
+import {
+  methodDefinitions,
+  type RequestOf,
+  type ResponseOf,
+  type UnaryMethod,
+} from "../../../src/net/protocol/methods.js";
 import type { WatchDrainResponse__Output } from "../../../src/generated/quidditch/master/WatchDrainResponse.js";
 
-type Definition = typeof wire.AllocationAdmin.service;
-type MethodName =
-  | "SetNodeIntent"
-  | "ClearNodeIntent"
-  | "ListNodeIntents"
-  | "SafeToRestart"
-  | "Reroute"
-  | "RetryFailed"
-  | "ExplainShard"
-  | "PlanAllocation"
-  | "ApplyPlan"
-  | "ListMoves"
-  | "GetClusterSettings"
-  | "UpdateClusterSettings"
-  | "OpenIndex"
-  | "CloseIndex"
-  | "ListDataNodes"
-  | "ListRecoveries"
-  | "RemoveNode"
-  | "AdoptIndex"
-  | "DiscardIndex";
-type RequestOf<M extends MethodName> = Parameters<Definition[M]["requestSerialize"]>[0];
-type ResponseOf<M extends MethodName> = ReturnType<Definition[M]["responseDeserialize"]>;
+interface CallOptions {
+  /** Time from now. Default: no deadline. */
+  readonly deadlineMs?: number;
+  readonly metadata?: Metadata;
+}
 
 /** The error with which a member rejected a call. */
-export interface Refusal {
+export interface Rejection {
   readonly code: number;
   readonly text: string;
   readonly errorCode: string;
@@ -40,7 +30,7 @@ export interface WatchedDrain {
   readonly events: WatchDrainResponse__Output[];
   /** Resolves with undefined if the stream ended without an error. */
   readonly ended: Promise<ServiceError | undefined>;
-  /** Resolves when that many events have come, or the stream has ended. */
+  /** Resolves when `count` events have arrived, or the stream has ended. */
   until(count: number): Promise<void>;
   cancel(): void;
 }
@@ -60,12 +50,12 @@ export class AllocationOutcomeClient {
     this.#client.close();
   }
 
-  ok<M extends MethodName>(
+  ok<M extends UnaryMethod>(
     method: M,
     request: RequestOf<M>,
-    options: { readonly deadlineMs?: number; readonly metadata?: Metadata } = {},
+    options: CallOptions = {},
   ): Promise<ResponseOf<M>> {
-    const definition = wire.AllocationAdmin.service[method];
+    const definition = methodDefinitions[method];
     const { deadlineMs } = options;
     return new Promise((resolve, reject) => {
       this.#client.makeUnaryRequest<RequestOf<M>, ResponseOf<M>>(
@@ -83,11 +73,11 @@ export class AllocationOutcomeClient {
     });
   }
 
-  async refused<M extends MethodName>(
+  async refused<M extends UnaryMethod>(
     method: M,
     request: RequestOf<M>,
-    options: Parameters<AllocationOutcomeClient["ok"]>[2] = {},
-  ): Promise<Refusal> {
+    options: CallOptions = {},
+  ): Promise<Rejection> {
     const error = await this.ok(method, request, options).then(
       () => undefined,
       (thrown: unknown) => thrown as ServiceError,
@@ -100,7 +90,7 @@ export class AllocationOutcomeClient {
   watchDrain(nodeId: string): WatchedDrain {
     const stream = this.#client.WatchDrain({ node_id: nodeId });
     const events: WatchDrainResponse__Output[] = [];
-    let isOver = false;
+    let hasEnded = false;
     let wake: () => void = () => undefined;
     stream.on("data", (event: WatchDrainResponse__Output) => {
       events.push(event);
@@ -108,7 +98,7 @@ export class AllocationOutcomeClient {
     });
     const ended = new Promise<ServiceError | undefined>((resolve) => {
       const end = (error?: ServiceError): void => {
-        isOver = true;
+        hasEnded = true;
         wake();
         resolve(error);
       };
@@ -121,7 +111,7 @@ export class AllocationOutcomeClient {
       events,
       ended,
       until: async (count) => {
-        while (events.length < count && !isOver) {
+        while (events.length < count && !hasEnded) {
           await new Promise<void>((resolve) => {
             wake = resolve;
           });

@@ -1,4 +1,7 @@
-/** Short setup steps for placement tests, applied to the state of a fake control plane. */
+/**
+ * Sets up nodes, indices and shard copies in the state of a fake control plane, for API tests. A
+ * `slot` is the number of a copy within its shard. The first primary has slot 0.
+ */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";
@@ -14,7 +17,7 @@ import type { FakeControlPlane } from "../fake-control-plane.js";
 
 type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never;
 /** An assignment without the fields that can be read from the state. */
-type Decision = DistributiveOmit<Assignment, keyof ShardRef | "expectedShardVersion">;
+type ShortAssignment = DistributiveOmit<Assignment, keyof ShardRef | "expectedShardVersion">;
 
 /** All indices have one shard. */
 export class AllocationScene {
@@ -54,7 +57,13 @@ export class AllocationScene {
 
   assign(name: string, slot: number, nodeId: string): void {
     const source = slot === 0 ? "empty" : "peer";
-    this.#decide(name, { action: "assign", slot, nodeId, allocationId: this.#freshId(), source });
+    this.#commitAssignment(name, {
+      action: "assign",
+      slot,
+      nodeId,
+      allocationId: this.#newAllocationId(),
+      source,
+    });
   }
 
   start(name: string, slot: number): void {
@@ -75,8 +84,8 @@ export class AllocationScene {
       this.shard(name).copies.find((copy) => copy.nodeId === fromNode),
       "a copy on the node",
     );
-    const allocationId = this.#freshId();
-    this.#decide(name, { action: "relocate", slot, nodeId: toNode, allocationId });
+    const allocationId = this.#newAllocationId();
+    this.#commitAssignment(name, { action: "relocate", slot, nodeId: toNode, allocationId });
     const target = this.shard(name).copies.find((copy) => copy.allocationId === allocationId);
     return assertDefined(target, "the copy that arrives").slot;
   }
@@ -91,10 +100,10 @@ export class AllocationScene {
   /** Marks the node offline. */
   lose(
     nodeId: string,
-    how: Pick<NodeVerdict, "status" | "reason"> = { status: "offline", reason: "silent" },
+    verdict: Pick<NodeVerdict, "status" | "reason"> = { status: "offline", reason: "silent" },
   ): void {
     const { incarnation } = assertDefined(this.#controlPlane.state.nodes.get(nodeId), "a node");
-    this.commit({ kind: "node.verdict", epoch: 1, nodeId, incarnation, ...how });
+    this.commit({ kind: "node.verdict", epoch: 1, nodeId, incarnation, ...verdict });
   }
 
   shard(name: string): ShardRecord {
@@ -107,12 +116,12 @@ export class AllocationScene {
     return assertDefined(found, `slot ${String(slot)} of ${name}`);
   }
 
-  /** Describes each copy in a short text, sorted by slot. */
+  /** Describes each copy as `role state nodeId`, sorted by slot. */
   copiesOf(name: string): string[] {
     return this.shard(name).copies.map(({ role, state, nodeId }) => `${role} ${state} ${nodeId}`);
   }
 
-  #decide(name: string, decision: Decision): void {
+  #commitAssignment(name: string, decision: ShortAssignment): void {
     const expectedShardVersion = this.shard(name).version;
     const assignment: Assignment = { ...this.#refOf(name), expectedShardVersion, ...decision };
     this.commit({
@@ -130,7 +139,7 @@ export class AllocationScene {
     return { indexName: name, indexUuid: index.uuid, shard: 0 };
   }
 
-  #freshId(): string {
+  #newAllocationId(): string {
     this.#idsCount += 1;
     return `a${String(this.#idsCount)}`;
   }

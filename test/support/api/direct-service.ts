@@ -28,15 +28,16 @@ import { serviceImplementation } from "../../../src/api/grpc/services.js";
 import { methodDefinitions } from "../../../src/net/protocol/methods.js";
 
 export interface DirectServiceDeps extends Omit<ServerDeps, "whatIf" | "self"> {
-  /** The host that others reach this member by. */
+  /** Host name that this member advertises. */
   readonly advertiseHost: string;
+  /** Version of the program that this member reports. */
   readonly release?: string;
-  /** Forwards a call to the leader at `address`, with `forwarded` set. It may never settle. */
-  readonly passOn: (call: PassedCall, address: string) => Promise<object>;
+  /** Sends a call to the leader at `address`, marked as `forwarded`. It may never settle. */
+  readonly passOn: (call: CallToLeader, address: string) => Promise<object>;
 }
 
 /** A call that is forwarded to another member. */
-export interface PassedCall {
+export interface CallToLeader {
   readonly method: string;
   readonly request: object;
   readonly deadlineMs: number;
@@ -59,10 +60,11 @@ export type DirectCall = (method: string, request: object, caller: DirectCaller)
 
 type Handler = (call: object, done: (error: ServiceError | null, value?: object) => void) => void;
 
-/** Creates the service of one process. It needs no cleanup. */
-export function createDirectService(given: DirectServiceDeps): DirectCall {
-  const self = { nodeId: "", version: given.release ?? "", grpcAddress: "", httpAddress: "" };
-  const deps = { ...given, whatIf: inlineWhatIf, self: { ...self, dataDirectory: undefined } };
+/** Creates the service of one simulated master. It needs no cleanup. */
+export function createDirectService(options: DirectServiceDeps): DirectCall {
+  const self = { nodeId: "", version: options.release ?? "", grpcAddress: "", httpAddress: "" };
+  const deps = { ...options, whatIf: inlineWhatIf, self: { ...self, dataDirectory: undefined } };
+  // This server never stops, and sends large responses without delay.
   const gate = { stopping: false, largeResponses: { waitToSend: () => undefined } };
   const fragments = new Fragments();
   const reader = new Reader(deps, () => {
@@ -77,8 +79,8 @@ export function createDirectService(given: DirectServiceDeps): DirectCall {
       deps.passOn(call, address).catch(() => undefined);
     },
   };
-  const answering = {
-    ...withSharedCalls({ ...deps, reader }, linkOf(deps)),
+  const handlerDeps = {
+    ...withSharedCalls({ ...deps, reader }, leaderLinkOf(deps)),
     fragments,
     forwarder,
     lateCapabilities: new LateCapabilities(),
@@ -86,13 +88,13 @@ export function createDirectService(given: DirectServiceDeps): DirectCall {
     admission: new Admission({ plainRoles: ["admin"] }),
     responses: new StateResponses({ ...deps, fragments }),
   };
-  const drains = new DrainWatches(answering, gate);
-  const handlers = serviceImplementation({ ...answering, drains }, gate);
+  const drains = new DrainWatches(handlerDeps, gate);
+  const handlers = serviceImplementation({ ...handlerDeps, drains }, gate);
   return (method, request, caller) => {
     const received = receivedRequest(methodDefinitions, method, request);
     const handler = handlers[method] as Handler;
     return new Promise((resolve, reject) => {
-      const call = callOf(received, caller, deps);
+      const call = fakeServerCall(received, caller, deps);
       handler(call, (error, value) => {
         call.close();
         if (error === null && value !== undefined) {
@@ -107,7 +109,7 @@ export function createDirectService(given: DirectServiceDeps): DirectCall {
 }
 
 /** Connects to the leader over the simulated network, and enforces deadlines like a gRPC client. */
-function linkOf(deps: DirectServiceDeps): LeaderLink {
+function leaderLinkOf(deps: DirectServiceDeps): LeaderLink {
   return {
     ask: <Request, Response>(
       address: string,
@@ -123,9 +125,9 @@ function linkOf(deps: DirectServiceDeps): LeaderLink {
         const timer = deps.clock.after(deadlineMs, () => {
           fail(new CallError(status.DEADLINE_EXCEEDED, "no answer in time"));
         });
-        deps.passOn(call, address).then((answer) => {
+        deps.passOn(call, address).then((response) => {
           timer.cancel();
-          resolve(answer as Response);
+          resolve(response as Response);
         }, fail);
       });
     },
@@ -140,18 +142,12 @@ function asServiceError(thrown: unknown): Error {
   return Object.assign(error, { details: error.message, metadata });
 }
 
-/** The part of a gRPC call that handlers use. */
-interface HandledCall {
-  readonly request: object;
-  readonly metadata: Metadata;
-  getPeer(): string;
-  getDeadline(): number;
-  on(event: string, listener: () => void): void;
-  /** Called after the response, when the call can no longer be cancelled. */
-  close(): void;
-}
-
-function callOf(request: object, caller: DirectCaller, deps: DirectServiceDeps): HandledCall {
+/** Returns the part of a gRPC call that handlers use. After `close`, it cannot be cancelled. */
+function fakeServerCall(
+  request: object,
+  caller: DirectCaller,
+  deps: DirectServiceDeps,
+): { close(): void } {
   const events = new EventEmitter();
   const metadata = new Metadata();
   if (caller.forwarded === true) metadata.set(forwardedMarker, "1");
@@ -160,16 +156,13 @@ function callOf(request: object, caller: DirectCaller, deps: DirectServiceDeps):
     events.emit("cancelled");
   };
   caller.signal.addEventListener("abort", cancel, { once: true });
-  return {
+  return Object.assign(events, {
     request,
     metadata,
     getPeer: () => caller.peerAddress,
     getDeadline: () => deadline,
-    on: (event, listener) => {
-      events.on(event, listener);
-    },
     close: () => {
       caller.signal.removeEventListener("abort", cancel);
     },
-  };
+  });
 }

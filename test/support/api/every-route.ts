@@ -1,12 +1,13 @@
 /**
  * Requests every route of the OpenAPI document once, reads before writes. The server uses a fake
- * control plane with indices, recovering copies and templates.
+ * control plane with indices, recovering copies and templates. Tests compare the responses with
+ * schemas.
  */
-import type { Command } from "../../../src/state/commands.js";
 import { HttpWrites } from "./http-writes.js";
+import { assignCopy, startPrimary } from "./start-primary.js";
 
 export interface Answered {
-  /** As `GET /{index}/_settings`. */
+  /** Method and path template, such as `GET /{index}/_settings`. */
   readonly route: string;
   readonly status: number;
   /** Media type, without its parameters. */
@@ -18,17 +19,17 @@ export interface Answered {
 export interface Document {
   readonly openapi: string;
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
-  readonly components: Readonly<Record<string, Readonly<Record<string, ResponseOf>>>>;
+  readonly components: Readonly<Record<string, Readonly<Record<string, ResponseSchema>>>>;
 }
 
 export interface Operation {
   readonly summary?: string;
   readonly parameters?: readonly Readonly<Record<string, unknown>>[];
   readonly requestBody?: object;
-  readonly responses: Readonly<Record<string, ResponseOf>>;
+  readonly responses: Readonly<Record<string, ResponseSchema>>;
 }
 
-interface ResponseOf {
+interface ResponseSchema {
   readonly $ref?: string;
   readonly content?: Readonly<Record<string, { readonly schema: object }>>;
 }
@@ -36,7 +37,7 @@ interface ResponseOf {
 const template = { index_patterns: ["x*"], composed_of: ["part"], priority: 3 };
 
 /** Default values of path parameters. */
-const parts: Readonly<Record<string, string>> = {
+const parameterValues: Readonly<Record<string, string>> = {
   index: "logs",
   name: "all",
   nodes: "_all",
@@ -57,7 +58,7 @@ const parts: Readonly<Record<string, string>> = {
 };
 
 /** Paths that need other values than the defaults. */
-const reads: Readonly<Record<string, string>> = {
+const readPaths: Readonly<Record<string, string>> = {
   "/_index_template/{name}": "/_index_template/t1",
   "/_component_template/{name}": "/_component_template/part",
   "/_template/{name}": "/_template/old",
@@ -71,27 +72,27 @@ const reads: Readonly<Record<string, string>> = {
 const mapping = { properties: { at: { type: "date" } } };
 const actions = [{ add: { index: "logs", alias: "more" } }, { remove_index: { index: "gone" } }];
 
-/** [route, path, body], in this order. */
+/** All requests except GET. Later ones depend on earlier ones. */
 const writes: readonly (readonly [route: string, path: string, body?: object])[] = [
   ["PUT /{index}", "/gone?wait_for_active_shards=0", { mappings: mapping }],
   ["POST /_aliases", "/_aliases", { actions }],
-  ...["_alias", "_aliases"].flatMap((word) =>
+  ...["_alias", "_aliases"].flatMap((endpoint) =>
     ["PUT", "POST", "DELETE"].map(
-      (method) => [`${method} /{index}/${word}/{name}`, `/logs/${word}/one`] as const,
+      (method) => [`${method} /{index}/${endpoint}/{name}`, `/logs/${endpoint}/one`] as const,
     ),
   ),
   ["PUT /_alias", "/_alias", { index: "logs", alias: "two" }],
   ...["_alias", "_aliases"].flatMap(
-    (word) =>
+    (endpoint) =>
       [
-        [`PUT /${word}/{name}`, `/${word}/two`, { index: "logs" }],
-        [`POST /${word}/{name}`, `/${word}/two`, { index: "logs" }],
-        [`PUT /{index}/${word}`, `/logs/${word}`, { alias: "two" }],
+        [`PUT /${endpoint}/{name}`, `/${endpoint}/two`, { index: "logs" }],
+        [`POST /${endpoint}/{name}`, `/${endpoint}/two`, { index: "logs" }],
+        [`PUT /{index}/${endpoint}`, `/logs/${endpoint}`, { alias: "two" }],
       ] as const,
   ),
-  ...["_mapping", "_mappings"].flatMap((word) =>
+  ...["_mapping", "_mappings"].flatMap((endpoint) =>
     ["PUT", "POST"].map(
-      (method) => [`${method} /{index}/${word}`, `/logs/${word}`, mapping] as const,
+      (method) => [`${method} /{index}/${endpoint}`, `/logs/${endpoint}`, mapping] as const,
     ),
   ),
   ["PUT /{index}/_settings", "/logs/_settings", { "index.blocks.write": true }],
@@ -156,9 +157,9 @@ const writes: readonly (readonly [route: string, path: string, body?: object])[]
     { index: "logs", shard: 1, primary: true },
   ],
   ["POST /_search", "/_search", { size: 0 }],
-  ...["_flush", "_flush/synced", "_refresh"].flatMap((word) => [
-    [`POST /${word}`, `/${word}`] as const,
-    [`POST /{index}/${word}`, `/logs/${word}`] as const,
+  ...["_flush", "_flush/synced", "_refresh"].flatMap((endpoint) => [
+    [`POST /${endpoint}`, `/${endpoint}`] as const,
+    [`POST /{index}/${endpoint}`, `/logs/${endpoint}`] as const,
   ]),
   ["POST /_dangling/{index_uuid}", "/_dangling/lost?accept_data_loss=true"],
   ["DELETE /_dangling/{index_uuid}", "/_dangling/stray-uuid?accept_data_loss=true"],
@@ -176,7 +177,7 @@ export async function askEveryRoute(): Promise<{
 }> {
   const server = new HttpWrites();
   await server.start();
-  const ask = async (route: string, path: string, body?: object): Promise<Answered> => {
+  const send = async (route: string, path: string, body?: object): Promise<Answered> => {
     const [method = ""] = route.split(" ");
     const response = await fetch(`http://127.0.0.1:${String(server.port)}${path}`, {
       method,
@@ -192,27 +193,30 @@ export async function askEveryRoute(): Promise<{
       [`${awareness}.force.zone.values`]: "a,b",
     };
     server.controlPlane.accept({ kind: "cluster.settings", changes: zones });
-    await ask("PUT ", "/_component_template/part", { template: { settings: {} } });
-    await ask("PUT ", "/_index_template/t1", template);
-    await ask("PUT ", "/_template/old", { index_patterns: ["y*"] });
+    await send("PUT ", "/_component_template/part", { template: { settings: {} } });
+    await send("PUT ", "/_index_template/t1", template);
+    await send("PUT ", "/_template/old", { index_patterns: ["y*"] });
     const index = {
       settings: { number_of_shards: 2, number_of_replicas: 1 },
       aliases: { all: {} },
     };
-    await ask("PUT ", "/logs?wait_for_active_shards=0", { ...index, mappings: mapping });
-    startCopies(server);
-    const document = JSON.parse((await ask("GET ", "/_openapi.json")).text) as Document;
+    await send("PUT ", "/logs?wait_for_active_shards=0", { ...index, mappings: mapping });
+    startPrimary(server.controlPlane, "logs", { allocationId: "logs-n1" });
+    assignCopy(server.controlPlane, "logs", { nodeId: "n2", allocationId: "logs-n2", slot: 1 });
+    const document = JSON.parse((await send("GET ", "/_openapi.json")).text) as Document;
     const answers: Answered[] = [];
     for (const path of Object.keys(document.paths)) {
       if (document.paths[path]?.["get"] === undefined) continue;
-      const filled =
-        reads[path] ?? path.replace(/\{(\w+)\}/g, (_, name: string) => parts[name] ?? "");
-      answers.push(await ask(`GET ${path}`, `${filled}${queryFor(path)}`));
+      const filledPath =
+        readPaths[path] ??
+        path.replace(/\{(\w+)\}/g, (_, name: string) => parameterValues[name] ?? "");
+      answers.push(await send(`GET ${path}`, `${filledPath}${queryFor(path)}`));
     }
-    // Our list of dangling indices has more fields than the types of OpenSearch's client.
+    // Dangling indices are added after the reads, because their list has fields that the types of
+    // OpenSearch's client do not have.
     server.showDangling("lost", "n1");
     server.showDangling("stray", "n2");
-    for (const one of writes) answers.push(await ask(...one));
+    for (const write of writes) answers.push(await send(...write));
     return { document, answers };
   } finally {
     await server.stop();
@@ -222,35 +226,4 @@ export async function askEveryRoute(): Promise<{
 function queryFor(path: string): string {
   if (path.startsWith("/_cat/")) return "?format=json";
   return /hot_?threads$/.test(path) ? "?interval=1ms" : "";
-}
-
-/** Gives shard 0 a started primary and a replica that recovers from it. */
-function startCopies({ controlPlane }: HttpWrites): void {
-  const uuid = (): string => controlPlane.state.indices.get("logs")?.uuid ?? "";
-  const assign = (nodeId: string, slot: number, source: "empty" | "peer"): void => {
-    const record = controlPlane.state.indices.get("logs")?.shards[0];
-    const ref = { indexName: "logs", indexUuid: uuid(), shard: 0, slot };
-    const command: Command = {
-      kind: "shard.assign",
-      epoch: 0,
-      reason: "test",
-      plan: "",
-      origin: "operator",
-      assignments: [
-        {
-          ...ref,
-          nodeId,
-          allocationId: `logs-${nodeId}`,
-          action: "assign",
-          source,
-          expectedShardVersion: record?.version ?? 0,
-        },
-      ],
-    };
-    controlPlane.accept(command);
-  };
-  assign("n1", 0, "empty");
-  const started = { indexName: "logs", indexUuid: uuid(), shard: 0, allocationId: "logs-n1" };
-  controlPlane.accept({ kind: "shard.started", items: [{ ...started, primaryTerm: 0 }] });
-  assign("n2", 1, "peer");
 }

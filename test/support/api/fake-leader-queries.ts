@@ -1,6 +1,6 @@
 /**
- * Fake leader queries with data that a test sets. While the control plane is the leader, the view
- * shows its current state.
+ * Replaces the API's queries to the leader's controller with data that a test sets. While the
+ * control plane is the leader, `view` shows its current state.
  */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import type { UpcomingMoves } from "../../../src/placement/explain/explain.js";
@@ -16,7 +16,7 @@ import { type PendingMoves, noMoves } from "../../../src/data-nodes/allocation/p
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
 export class FakeLeaderQueries implements LeaderQueries {
-  /** Data that the leader keeps in memory, outside the state. */
+  /** Overrides fields in the result of `leaderStats`. */
   facts: Partial<LeaderStats> = {};
   outlook: PendingMoves = noMoves;
   readonly figures: Map<string, ReportedNodeStats> = new Map<string, ReportedNodeStats>();
@@ -26,7 +26,7 @@ export class FakeLeaderQueries implements LeaderQueries {
   readonly shown: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> = new Map();
   /** Number of reads of the view. */
   looksCount = 0;
-  /** Number of upcoming reads that find no leader session yet. */
+  /** Number of upcoming reads of the view that return undefined, as just after an election. */
   absentCount = 0;
   readonly #controlPlane: FakeControlPlane;
 
@@ -65,8 +65,8 @@ export class FakeLeaderQueries implements LeaderQueries {
   }
 
   reportedCopies(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined {
-    const shown = this.shown.get(nodeId);
-    return shown === undefined ? undefined : (shown[key] ?? []);
+    const report = this.shown.get(nodeId);
+    return report === undefined ? undefined : (report[key] ?? []);
   }
 
   versionCounts(): ReadonlyMap<string, number> {

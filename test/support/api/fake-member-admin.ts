@@ -13,7 +13,11 @@ import type {
 import type { CallOptions } from "../../../src/cluster/control-plane.js";
 
 /** Returns the leader's view of a member that is up to date. */
-function memberView(memberId: number, nodeId: string, rest: Partial<MemberView> = {}): MemberView {
+function memberView(
+  memberId: number,
+  nodeId: string,
+  overrides: Partial<MemberView> = {},
+): MemberView {
   return {
     memberId,
     nodeId,
@@ -29,7 +33,7 @@ function memberView(memberId: number, nodeId: string, rest: Partial<MemberView> 
     appliedLogIndex: 118,
     lagEntriesCount: 0,
     lastContactMs: 40,
-    ...rest,
+    ...overrides,
   };
 }
 
@@ -45,7 +49,7 @@ export class FakeMemberAdmin implements MemberAdmin {
     isJoint: false,
     removed: [99],
   };
-  /** Thrown by the next calls of either kind, oldest first. */
+  /** Thrown by the next calls of `members` or `administer`, oldest first. */
   readonly failures: MasterError[] = [];
   readonly operations: MemberOperation[] = [];
   readonly options: CallOptions[] = [];
@@ -80,33 +84,38 @@ export class FakeMemberAdmin implements MemberAdmin {
 
   /** Changes the view of one member. */
   edit(memberId: number, change: Partial<MemberView>): void {
-    this.#require(memberId);
-    const members = this.view.members.map((one) =>
-      one.memberId === memberId ? { ...one, ...change } : one,
+    this.#memberOrThrow(memberId);
+    const members = this.view.members.map((member) =>
+      member.memberId === memberId ? { ...member, ...change } : member,
     );
     this.view = { ...this.view, members };
   }
 
   /** Promotes a learner, as the leader does when it has caught up. */
   promoteCaughtUp(memberId: number): void {
-    const { replaces } = this.#require(memberId);
+    const { replaces } = this.#memberOrThrow(memberId);
     this.edit(memberId, { suffrage: "voter", promotes: false, replaces: 0, lagEntriesCount: 0 });
     if (replaces !== 0) this.drop(replaces);
   }
 
   drop(memberId: number): void {
-    this.#require(memberId);
-    const members = this.view.members.filter((one) => one.memberId !== memberId);
+    this.#memberOrThrow(memberId);
+    const members = this.view.members.filter((member) => member.memberId !== memberId);
     this.view = { ...this.view, members, removed: [...this.view.removed, memberId] };
   }
 
   #apply(operation: MemberOperation): number {
     switch (operation.kind) {
       case "add":
-        return this.#join(operation.peerAddress, { promotes: operation.suffrage === "voter" });
+        return this.#addLearner(operation.peerAddress, {
+          promotes: operation.suffrage === "voter",
+        });
       case "replace":
-        this.#require(operation.memberId);
-        return this.#join(operation.peerAddress, { promotes: true, replaces: operation.memberId });
+        this.#memberOrThrow(operation.memberId);
+        return this.#addLearner(operation.peerAddress, {
+          promotes: true,
+          replaces: operation.memberId,
+        });
       case "promote":
         this.edit(operation.memberId, { promotes: true });
         return operation.memberId;
@@ -117,11 +126,12 @@ export class FakeMemberAdmin implements MemberAdmin {
         this.drop(operation.memberId);
         return operation.memberId;
       case "transfer":
-        return this.#lead(operation.memberId === 0 ? 102 : operation.memberId);
+        // Member ID 0 lets the leader choose its successor. This fake chooses m2.
+        return this.#transferLeadership(operation.memberId === 0 ? 102 : operation.memberId);
     }
   }
 
-  #join(peerAddress: string, rest: Partial<MemberView>): number {
+  #addLearner(peerAddress: string, overrides: Partial<MemberView>): number {
     const memberId = this.#nextId;
     this.#nextId += 1;
     const joined = memberView(memberId, peerAddress.replace(/:.*/, ""), {
@@ -129,24 +139,23 @@ export class FakeMemberAdmin implements MemberAdmin {
       grpcAddress: "",
       suffrage: "learner",
       lagEntriesCount: 100,
-      ...rest,
+      ...overrides,
     });
     this.view = { ...this.view, members: [...this.view.members, joined] };
     return memberId;
   }
 
-  #lead(memberId: number): number {
-    this.#require(memberId);
-    const members = this.view.members.map((one) => ({
-      ...one,
-      isLeader: one.memberId === memberId,
-    }));
-    this.view = { ...this.view, epoch: this.view.epoch + 1, members };
+  #transferLeadership(memberId: number): number {
+    this.#memberOrThrow(memberId);
+    for (const member of this.view.members) {
+      this.edit(member.memberId, { isLeader: member.memberId === memberId });
+    }
+    this.view = { ...this.view, epoch: this.view.epoch + 1 };
     return memberId;
   }
 
-  #require(memberId: number): MemberView {
-    const found = this.view.members.find((one) => one.memberId === memberId);
+  #memberOrThrow(memberId: number): MemberView {
+    const found = this.view.members.find((member) => member.memberId === memberId);
     if (found !== undefined) return found;
     throw new MasterError("node_not_found", `there is no member ${String(memberId)}`);
   }

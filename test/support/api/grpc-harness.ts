@@ -1,24 +1,18 @@
-/** A real gRPC server over a fake control plane, and a real client of it, on loopback. */
+/**
+ * A real gRPC server over a fake control plane, and a real client of it, on loopback. The HTTP
+ * tests use the same fake dependencies, from `testDeps`.
+ */
 import { type ClientReadableStream, credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
 
-import type { Audit } from "../../../src/security/audit/audit-log.js";
 import type { Clock } from "../../../src/base/clock.js";
-import type { Finding } from "../../../src/base/finding.js";
 import type { LogFields, Logger } from "../../../src/base/log.js";
-import type {
-  BackupAdmin,
-  SelfCheckStats,
-  LogAdmin,
-  MoveAdmin,
-  MemberAdmin,
-  UpgradeAdmin,
-} from "../../../src/cluster/member.js";
+import type { SelfCheckStats, MoveAdmin, MemberAdmin } from "../../../src/cluster/member.js";
 import type {
   ReportedStats,
   ReportedShardStats,
 } from "../../../src/placement/view/leader-stats.js";
 import { Admission } from "../../../src/api/admission.js";
-import type { LogLevels, RaftStatus } from "../../../src/api/deps.js";
+import type { RaftStatus, ServerDeps } from "../../../src/api/deps.js";
 import type { NodeAddress } from "../../../src/data-nodes/controller.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { GrpcMemberLink } from "../../../src/api/grpc/grpc-member-link.js";
@@ -35,10 +29,17 @@ import type { ClusterStateChange__Output } from "../../../src/generated/quidditc
 import type { ClusterStateEvent__Output } from "../../../src/generated/quidditch/master/ClusterStateEvent.js";
 import type { WatchClusterStateRequest } from "../../../src/generated/quidditch/master/WatchClusterStateRequest.js";
 import { descriptorSetFile, messages, wire } from "../../../src/net/protocol/load.js";
+import {
+  methodDefinitions,
+  type RequestOf,
+  type ResponseOf,
+  type UnaryMethod,
+} from "../../../src/net/protocol/methods.js";
 import type { ConnectionSecurity } from "../../../src/net/protocol/security.js";
 import { mustMakeLine } from "../log-lines.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
 import { FakeLeaderQueries } from "./fake-leader-queries.js";
+import { healthySelfCheck } from "./healthy-self-check.js";
 import { inlineWhatIf } from "./inline-what-if.js";
 import { VirtualClock } from "../virtual-clock.js";
 
@@ -48,7 +49,7 @@ export interface Outcome<T> {
   readonly trailer: Metadata;
 }
 
-/** Records the server's calls to the controller. */
+/** Replaces the controller of the data nodes, and records the server's calls to it. */
 export class FakeNodeReports {
   readonly heartbeats: { readonly nodeId: string; readonly stats: ReportedStats }[] = [];
   readonly asked: { readonly nodeId: string; readonly address: NodeAddress }[] = [];
@@ -83,32 +84,23 @@ export class FakeNodeReports {
   }
 }
 
+/** A logger that validates and records its lines. */
 export class FakeLog implements Logger {
   readonly lines: { readonly level: string; readonly fields: LogFields }[] = [];
-
-  error(fields: LogFields, text: string): void {
-    this.#note("error", fields, text);
-  }
-
-  warn(fields: LogFields, text: string): void {
-    this.#note("warn", fields, text);
-  }
-
-  info(fields: LogFields, text: string): void {
-    this.#note("info", fields, text);
-  }
-
-  debug(fields: LogFields, text: string): void {
-    this.#note("debug", fields, text);
-  }
+  readonly error: Logger["error"] = this.#recorder("error");
+  readonly warn: Logger["warn"] = this.#recorder("warn");
+  readonly info: Logger["info"] = this.#recorder("info");
+  readonly debug: Logger["debug"] = this.#recorder("debug");
 
   child(): Logger {
     return this;
   }
 
-  #note(level: string, fields: LogFields, text: string): void {
-    mustMakeLine(fields, text);
-    this.lines.push({ level, fields });
+  #recorder(level: string): Logger["info"] {
+    return (fields, text) => {
+      mustMakeLine(fields, text);
+      this.lines.push({ level, fields });
+    };
   }
 }
 
@@ -125,7 +117,7 @@ export function testDeps(
     readonly log: FakeLog;
   } {
   const metrics = createMetrics();
-  let ids = 0;
+  let idsCount = 0;
   const status = (): RaftStatus => ({
     isLeader: controlPlane.leaderView.isSelf,
     term: controlPlane.leaderView.epoch,
@@ -143,15 +135,11 @@ export function testDeps(
     droppedMessages: 0,
     isSuspect: false,
     waitsBecause: undefined,
-    selfCheck: {
-      diskFreeBytes: 5000,
-      diskLow: false,
-      diskCritical: false,
-      fallsBehind: false,
+    selfCheck: healthySelfCheck({
       droppedAppendsCount: 4,
       differingMembersCount: 1,
       lags: [{ memberId: 7, entriesCount: 12, seconds: 3 }],
-    },
+    }),
   });
   const deps = {
     admission: new Admission({ plainRoles: ["admin"] }),
@@ -171,8 +159,8 @@ export function testDeps(
     log: new FakeLog(),
     newRequestId: requestIdMaker("master-1", 0),
     newId: () => {
-      ids += 1;
-      return `allocation-${String(ids)}`;
+      idsCount += 1;
+      return `allocation-${String(idsCount)}`;
     },
     memberStatus: status,
     raftStatus: status,
@@ -183,30 +171,31 @@ export function testDeps(
   return withFindings(withLeaderLink(deps, security), silentMembers);
 }
 
-/** Other masters that run no server. */
+/** A link to the other masters that makes no calls and reports no findings. */
 export const silentMembers: MemberLink = {
   report: () => Promise.resolve({ findings: [] }),
   clusterFindings: () => Promise.resolve(undefined),
   close: () => undefined,
 };
 
-type MethodName =
-  | "AllocateShard"
-  | "CreateIndex"
-  | "DeleteIndex"
-  | "GetClusterState"
-  | "GetIndexMetadata"
-  | "NodeHeartbeat"
-  | "RebalanceShards"
-  | "RegisterNode"
-  | "ReportShardFailed"
-  | "ReportShardStarted"
-  | "UnregisterNode"
-  | "UpdateIndexSettings";
+/** Optional dependencies that the server receives unchanged. */
+type ExtraDeps = Pick<
+  ServerDeps,
+  "audit" | "backups" | "logAdmin" | "logLevels" | "ownFindings" | "upgradeAdmin"
+>;
 
-type Definition = typeof wire.MasterService.service;
-type RequestOf<M extends MethodName> = Parameters<Definition[M]["requestSerialize"]>[0];
-type ResponseOf<M extends MethodName> = ReturnType<Definition[M]["responseDeserialize"]>;
+interface HarnessOptions extends ExtraDeps {
+  readonly admission?: Admission;
+  readonly advertiseHost?: string;
+  /** Default: the virtual clock of the harness. */
+  readonly clock?: Clock;
+  readonly localSocket?: string;
+  readonly memberAdmin?: MemberAdmin | undefined;
+  readonly moveAdmin?: MoveAdmin | undefined;
+  readonly security?: ConnectionSecurity | undefined;
+  /** Self-check results of this member. By default, the state of one other member differs. */
+  readonly selfCheck?: SelfCheckStats;
+}
 
 export class GrpcHarness {
   readonly controlPlane: FakeControlPlane;
@@ -216,55 +205,22 @@ export class GrpcHarness {
   port = 0;
   #client: InstanceType<typeof wire.MasterService> | undefined;
 
-  constructor(
-    options: {
-      advertiseHost?: string;
-      clock?: Clock;
-      memberAdmin?: MemberAdmin | undefined;
-      upgradeAdmin?: UpgradeAdmin;
-      logAdmin?: LogAdmin | undefined;
-      moveAdmin?: MoveAdmin | undefined;
-      backups?: BackupAdmin;
-      security?: ConnectionSecurity | undefined;
-      localSocket?: string;
-      admission?: Admission;
-      audit?: Audit | undefined;
-      /** Self-check results of this member. The default reports a state that differs. */
-      selfCheck?: SelfCheckStats;
-      logLevels?: LogLevels;
-      ownFindings?: () => readonly Finding[];
-    } = {},
-  ) {
-    const { selfCheck, memberAdmin, upgradeAdmin, logAdmin, clock = this.clock } = options;
+  constructor(options: HarnessOptions = {}) {
+    const { advertiseHost = "127.0.0.1", localSocket, security, ...depsOptions } = options;
+    const { clock = this.clock, selfCheck, memberAdmin, moveAdmin, ...extraDeps } = depsOptions;
     this.controlPlane = new FakeControlPlane(clock);
-    const deps = testDeps(this.controlPlane, clock, options.security);
-    const all = {
-      ...deps,
-      ...(selfCheck && { memberStatus: () => ({ ...deps.memberStatus(), selfCheck }) }),
-      audit: options.audit,
-      ...(memberAdmin === undefined ? {} : { memberAdmin }),
-      ...(upgradeAdmin === undefined ? {} : { upgradeAdmin }),
-      logAdmin,
-      ...(options.moveAdmin && { moveAdmin: options.moveAdmin }),
-      ...(options.backups === undefined ? {} : { backups: options.backups }),
-      ...(options.admission === undefined ? {} : { admission: options.admission }),
-      ...(options.logLevels && { logLevels: options.logLevels }),
-      ...(options.ownFindings && { ownFindings: options.ownFindings }),
+    const defaults = testDeps(this.controlPlane, clock, security);
+    const deps = {
+      ...defaults,
+      ...extraDeps,
+      ...(selfCheck && { memberStatus: () => ({ ...defaults.memberStatus(), selfCheck }) }),
+      ...(memberAdmin && { memberAdmin }),
+      ...(moveAdmin && { moveAdmin }),
     };
-    this.deps = withFindings(all, new GrpcMemberLink(systemClock, options.security));
-    const advertiseHost = options.advertiseHost ?? "127.0.0.1";
-    this.server = createGrpcServer(
-      {
-        networkClock: systemClock,
-        advertiseHost,
-        descriptorSetFile,
-        host: "127.0.0.1",
-        port: 0,
-        security: options.security,
-        localSocket: options.localSocket,
-      },
-      this.deps,
-    );
+    this.deps = withFindings(deps, new GrpcMemberLink(systemClock, security));
+    const listener = { host: "127.0.0.1", port: 0, advertiseHost, localSocket, security };
+    const serverOptions = { ...listener, networkClock: systemClock, descriptorSetFile };
+    this.server = createGrpcServer(serverOptions, this.deps);
   }
 
   async start(): Promise<void> {
@@ -293,12 +249,12 @@ export class GrpcHarness {
   }
 
   /** Calls a unary method; never rejects. */
-  call<M extends MethodName>(
+  call<M extends UnaryMethod>(
     method: M,
     request: RequestOf<M>,
     options: { readonly metadata?: Metadata; readonly deadlineMs?: number } = {},
   ): Promise<Outcome<ResponseOf<M>>> {
-    const definition = wire.MasterService.service[method];
+    const definition = methodDefinitions[method];
     const { deadlineMs } = options;
     const callOptions =
       deadlineMs === undefined ? {} : { deadline: this.clock.wallMs() + deadlineMs };
@@ -326,14 +282,14 @@ export class GrpcHarness {
   }
 
   /** Calls a unary method that must succeed. */
-  async ok<M extends MethodName>(method: M, request: RequestOf<M>): Promise<ResponseOf<M>> {
+  async ok<M extends UnaryMethod>(method: M, request: RequestOf<M>): Promise<ResponseOf<M>> {
     const { response, error } = await this.call(method, request);
     if (response === undefined) throw error ?? new Error("neither response nor error");
     return response;
   }
 
   /** Calls a unary method that must fail, and returns its status and message. */
-  async refused<M extends MethodName>(
+  async refused<M extends UnaryMethod>(
     method: M,
     request: RequestOf<M>,
   ): Promise<{ readonly code: number; readonly text: string; readonly errorCode: unknown }> {
@@ -352,6 +308,7 @@ export class GrpcHarness {
 export interface SeenEvent {
   readonly version: number;
   readonly type: string;
+  /** True for the last event of its version. */
   readonly last: boolean;
   readonly bytes: number;
   readonly change: ClusterStateChange__Output;
@@ -382,9 +339,9 @@ export class TestWatch {
     });
   }
 
-  /** Resolves when `enough` holds. */
-  async until(enough: (watch: TestWatch) => boolean): Promise<void> {
-    while (!enough(this)) {
+  /** Resolves when `isDone` returns true. */
+  async until(isDone: (watch: TestWatch) => boolean): Promise<void> {
+    while (!isDone(this)) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });

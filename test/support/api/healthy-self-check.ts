@@ -1,7 +1,7 @@
-/** The self-check results of a healthy master. */
+/** Results of a master's periodic check of its disk and its peers, without any problem. */
 import type { SelfCheckStats } from "../../../src/cluster/member.js";
 
-export function healthySelfCheck(rest: Partial<SelfCheckStats> = {}): SelfCheckStats {
+export function healthySelfCheck(overrides: Partial<SelfCheckStats> = {}): SelfCheckStats {
   return {
     diskFreeBytes: 5000,
     diskLow: false,
@@ -10,6 +10,6 @@ export function healthySelfCheck(rest: Partial<SelfCheckStats> = {}): SelfCheckS
     droppedAppendsCount: 0,
     differingMembersCount: 0,
     lags: [],
-    ...rest,
+    ...overrides,
   };
 }

@@ -9,6 +9,7 @@ export const httpPermissions: ReadonlyMap<string, Permission> = new Map(
   ),
 );
 
+/** True if routes with this permission can change the cluster. */
 export function isChange(permission: Permission | undefined): boolean {
   return permission !== undefined && !["open", "metrics", "read"].includes(permission);
 }

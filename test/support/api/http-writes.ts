@@ -1,4 +1,4 @@
-/** The HTTP server over a fake control plane, for requests that change something. */
+/** A real HTTP server over a fake control plane with the data nodes n1 and n2, on loopback. */
 import type { Admission } from "../../../src/api/admission.js";
 import type { ServerDeps } from "../../../src/api/deps.js";
 import { Writer } from "../../../src/api/operations/indices.js";
@@ -25,16 +25,16 @@ export class HttpWrites {
 
   /** Without `admission`, every caller is an administrator. */
   constructor(
-    openness: HttpAccessOptions = defaultHttpAccess,
+    access: HttpAccessOptions = defaultHttpAccess,
     admission?: Admission,
     overrides: Pick<ServerDeps, "memberAdmin" | "capacities"> = {},
   ) {
     const base = { ...this.deps, ...overrides, writer: new Writer({ ...this.deps, ...overrides }) };
     const deps = { ...base, admission: admission ?? this.deps.admission };
-    this.#server = createHttpServer({ host: "127.0.0.1", port: 0, openness }, deps);
+    this.#server = createHttpServer({ host: "127.0.0.1", port: 0, openness: access }, deps);
   }
 
-  /** A `featureVersion` of 0 imitates an old cluster. */
+  /** A `featureVersion` of 0 imitates a cluster that was never upgraded. */
   async start(featureVersion: number = featureVersionMax): Promise<void> {
     this.port = await this.#server.bind();
     this.controlPlane.accept({ kind: "cluster.upgrade", featureVersion });
@@ -42,7 +42,7 @@ export class HttpWrites {
     this.controlPlane.accept(nodeRegister("n2"));
   }
 
-  /** The node has the only shard of an index that the state does not know. */
+  /** Makes the node report the only shard of an index that is not in the cluster state. */
   showDangling(indexName: string, nodeId: string): void {
     const indexUuid = `${indexName}-uuid`;
     const copy = { indexUuid, allocationId: "a", primaryTerm: 3, docsCount: 1 };
@@ -58,9 +58,9 @@ export class HttpWrites {
 
   /** Sends a request such as `PUT /logs`, with the body as JSON. */
   async ask(request: string, body?: unknown, headers?: Record<string, string>): Promise<Answered> {
-    const sent = body === undefined ? undefined : JSON.stringify(body);
-    const { text, ...answer } = await this.send(request, sent, headers);
-    return { ...answer, json: text === "" ? undefined : JSON.parse(text) };
+    const json = body === undefined ? undefined : JSON.stringify(body);
+    const { text, ...response } = await this.send(request, json, headers);
+    return { ...response, json: text === "" ? undefined : JSON.parse(text) };
   }
 
   /** Sends the bytes of `body` unchanged, and returns the text of the response. */

@@ -1,4 +1,4 @@
-/** Runs slow placement queries synchronously in this thread, for tests of their callers. */
+/** Runs the what-if queries of placement in this thread. The real master uses worker threads. */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { Planner } from "../../../src/placement/balancer/planner.js";
 import { checkLosses } from "../../../src/placement/explain/loss-check.js";

@@ -1,4 +1,4 @@
-/** Builds states of any size directly from records, without commands. */
+/** Builds cluster states of any size directly from records, for tests of large responses. */
 import { PersistentMap } from "../../../src/base/persistent-map.js";
 import { carryTotals } from "../../../src/state/health.js";
 import {
@@ -47,16 +47,9 @@ export function withMovedShard(state: ClusterState, indexNumber: number): Cluste
   const after = { ...record, shards: record.shards.with(0, moved) };
   const indices = state.indices.set(name, after);
   const next = { ...state, version: state.version + 1, indices };
-  carryTotals(state, next, [
-    {
-      kind: "shard",
-      indexName: name,
-      indexUuid: record.uuid,
-      before: record.shards[0],
-      after: moved,
-      shard: 0,
-    },
-  ]);
+  const ref = { indexName: name, indexUuid: record.uuid, shard: 0 };
+  // Updates the cached health counts, as applying a command does.
+  carryTotals(state, next, [{ kind: "shard", ...ref, before: record.shards[0], after: moved }]);
   return next;
 }
 

@@ -1,4 +1,4 @@
-/** The findings of `status` for masters without an API. */
+/** Computes the warnings that `status` would print, for tests whose masters have no API. */
 import { masterFindings } from "../../../src/api/findings/master-findings.js";
 import { initialState } from "../../../src/state/model/model.js";
 

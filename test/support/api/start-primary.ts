@@ -1,26 +1,36 @@
-/** Starts primaries in the state of a fake control plane. */
-import type { Command } from "../../../src/state/commands.js";
+/** Assigns and starts copies of shard 0 in the state of a fake control plane, for HTTP tests. */
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
-/** The node must be registered. */
-export function startPrimary(
-  controlPlane: FakeControlPlane,
-  name: string,
-  { shard = 0, nodeId = "n1" }: { readonly shard?: number; readonly nodeId?: string } = {},
-): void {
-  const record = controlPlane.state.indices.get(name);
-  const ref = { indexName: name, indexUuid: record?.uuid ?? "", shard };
-  const allocationId = `${name}-${String(shard)}`;
-  const expectedShardVersion = record?.shards[shard]?.version ?? 0;
-  const assignment = { action: "assign", source: "empty", slot: 0, expectedShardVersion } as const;
-  const assign: Command = {
+interface NewCopy {
+  /** The node must be registered. */
+  readonly nodeId: string;
+  readonly allocationId: string;
+  /** 0 for the primary. A replica recovers from it. */
+  readonly slot: number;
+}
+
+export function assignCopy(controlPlane: FakeControlPlane, indexName: string, copy: NewCopy): void {
+  const index = controlPlane.state.indices.get(indexName);
+  const ref = { indexName, indexUuid: index?.uuid ?? "", shard: 0 };
+  const expectedShardVersion = index?.shards[0]?.version ?? 0;
+  const source = copy.slot === 0 ? "empty" : "peer";
+  controlPlane.accept({
     kind: "shard.assign",
     epoch: 0,
     reason: "test",
     plan: "",
     origin: "operator",
-    assignments: [{ ...ref, nodeId, allocationId, ...assignment }],
-  };
-  controlPlane.accept(assign);
-  controlPlane.accept({ kind: "shard.started", items: [{ ...ref, allocationId, primaryTerm: 0 }] });
+    assignments: [{ ...ref, ...copy, action: "assign", source, expectedShardVersion }],
+  });
+}
+
+export function startPrimary(
+  controlPlane: FakeControlPlane,
+  indexName: string,
+  { nodeId = "n1", allocationId = `${indexName}-0` }: Partial<Omit<NewCopy, "slot">> = {},
+): void {
+  assignCopy(controlPlane, indexName, { nodeId, allocationId, slot: 0 });
+  const indexUuid = controlPlane.state.indices.get(indexName)?.uuid ?? "";
+  const item = { indexName, indexUuid, shard: 0, allocationId, primaryTerm: 0 };
+  controlPlane.accept({ kind: "shard.started", items: [item] });
 }

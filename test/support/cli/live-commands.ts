@@ -1,6 +1,7 @@
 /**
  * Commands of quidditch-admin with their expected output. They run in this order against a live
- * cluster with the masters m1 to m3 and the data nodes n1 to n3. Words in braces are placeholders.
+ * cluster with the masters m1 to m3 and the data nodes n1 to n3. test/e2e/cli.test.ts runs them,
+ * and replaces the words in braces with addresses, paths and IDs.
  */
 import { exitCode, type ExitCode, refusedExit as refused } from "../../../src/base/errors.js";
 
@@ -122,7 +123,7 @@ export const liveCommands: readonly LiveCommand[] = [
 ];
 
 /** Commands with unknown names, and the expected hints. */
-export const unknownNames: readonly (readonly [line: string, says: RegExp])[] = [
+export const unknownNames: readonly (readonly [line: string, output: RegExp])[] = [
   ...["show nope", "settings nope", "open nope", "close nope", "delete nope --yes"].map(
     (call) => [`index ${call}`, /^refused: index not found: nope; .*index list' shows/] as const,
   ),

@@ -6,19 +6,16 @@ import type { ConnectionVariables } from "../../../src/cli/command-line/connecti
 import { runCommand } from "../../../src/cli/run.js";
 import type { Terminal } from "../../../src/cli/output/terminal.js";
 
-/** The user of the program is `eve`. */
-export async function runAdmin(
-  args: readonly string[],
-  {
-    clock,
-    terminal,
-    variables,
-  }: {
-    readonly clock: Clock;
-    readonly terminal: Terminal;
-    readonly variables?: ConnectionVariables;
-  },
-): Promise<ExitCode> {
+interface RunOptions {
+  readonly clock: Clock;
+  readonly terminal: Terminal;
+  /** Environment variables that configure the connection. */
+  readonly variables?: ConnectionVariables;
+}
+
+/** Runs as the user `eve`. @throws FatalError if the command fails */
+export async function runAdmin(args: readonly string[], options: RunOptions): Promise<ExitCode> {
+  const { clock, terminal, variables } = options;
   const invocation = parseAdminArguments(args, variables);
   if (invocation.kind !== "command") throw new Error(`${args.join(" ")}: this is not a command`);
   return runCommand(invocation, { clock, terminal, userName: "eve" });

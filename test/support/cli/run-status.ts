@@ -1,4 +1,4 @@
-/** Runs the command `status` in this process. */
+/** Runs `quidditch-admin status` in this process, against a gRPC port on loopback. */
 import { FatalError, exitCode } from "../../../src/base/errors.js";
 import { VirtualClock } from "../virtual-clock.js";
 import { runAdmin } from "./run-admin.js";

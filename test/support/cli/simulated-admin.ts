@@ -1,6 +1,4 @@
-/**
- * Commands of quidditch-admin in virtual time, with the real API handlers and the real controller.
- */
+/** Runs quidditch-admin in virtual time, with the real API handlers and the real controller. */
 import { Metadata, type ServiceError, status } from "@grpc/grpc-js";
 
 import type { ServerDeps } from "../../../src/api/deps.js";
@@ -19,6 +17,7 @@ import { silentLogger } from "../cluster/silent-logger.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
 
+/** The parts of a simulated leading master that the API needs. */
 export interface Leader {
   readonly clock: Clock;
   readonly plane: FakeControlPlane;
@@ -31,7 +30,7 @@ interface ClientHooks {
   readonly isKilled?: () => boolean;
 }
 
-/** Runs one command to its end. `output` has all that it has printed, and its error. */
+/** Runs one command to its end. `output` is stdout, followed by stderr. */
 export async function runSimulatedAdmin(
   leader: Leader,
   line: string,
@@ -52,38 +51,39 @@ export async function runSimulatedAdmin(
   return { exit, output: [...terminal.stdout, ...terminal.stderr].join("\n") };
 }
 
-/** Has no streams, and knows no other master. */
+/** Returns a CLI client of the leader. It has no streams, and knows no other master. */
 export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks = {}): MasterClient {
   const { clock, plane } = leader;
   const service = serviceOf(leader);
-  const travel = async (): Promise<void> => {
+  const crossNetwork = async (): Promise<void> => {
     await pause(clock, 2);
     if (isKilled?.() === true) await new Promise(() => undefined);
     if (!plane.leader().isSelf) throw new FatalError(exitCode.temporary, "no leader was reached");
   };
   const call = async (method: string, request: object): Promise<object> => {
     await beforeCall?.(method);
-    await travel();
+    await crossNetwork();
     const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
     const response = await service(method, request, caller).catch((thrown: unknown) => {
       const { code, message, metadata = new Metadata() } = thrown as Partial<ServiceError>;
       const error = { code, details: message, metadata } as ServiceError;
       throw changeFailure(error, { endpoint: "m1", budgetMs: 0, checkCommand: "" });
     });
-    await travel();
+    await crossNetwork();
     return response;
   };
-  const nothing = (): void => undefined;
+  const doNothing = (): void => undefined;
   return {
     read: call,
     change: call,
     changeNow: call,
-    rotate: nothing,
-    learn: nothing,
+    rotate: doNothing,
+    learn: doNothing,
     readFromEach: () => Promise.resolve([]),
   } as Partial<MasterClient> as MasterClient;
 }
 
+/** Returns a function that calls the leader's gRPC handlers directly. */
 export function serviceOf(
   { clock, plane, controller }: Leader,
   overrides: Pick<ServerDeps, "capacities"> = {},

@@ -1,4 +1,7 @@
-/** The real `node rollout` in virtual time, with the real API handlers and the real controller. */
+/**
+ * Runs `quidditch-admin node rollout`, the rolling restart of data nodes, in virtual time with the
+ * real API handlers and the real controller.
+ */
 import { FatalError } from "../../../src/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { type RolloutOptions, runRollout } from "../../../src/cli/nodes/rollout.js";
@@ -13,21 +16,22 @@ import { clientOf, type Leader } from "./simulated-admin.js";
 
 export { type Leader, serviceOf } from "./simulated-admin.js";
 
-/** Stands for the operator's command. Resolves with the reason of a failure. */
+/** Replaces the operator's restart command. Resolves with an error text if it fails. */
 export type Restart = (nodeId: string, signal: AbortSignal) => Promise<string | undefined>;
 
-/** One process of quidditch-admin. */
+/** One simulated process of quidditch-admin. The constructor starts it. */
 export class SimulatedRollout {
   readonly terminal: RecordedTerminal = new RecordedTerminal();
-  /** Nodes for which the command was started. */
+  /** IDs of the nodes for which the restart command was started. */
   readonly commands: string[] = [];
+  /** Exit status. Undefined while the rollout runs, and -1 after an unexpected error. */
   exit: number | undefined;
   error = "";
   /** Called before each call is sent. */
   beforeCall: (method: string) => Promise<void> | void = () => undefined;
   #isKilled = false;
 
-  /** @param line Arguments after `node rollout`. The last word of a command is the node. */
+  /** @param line Arguments after `node rollout`. A restart command must end with the node ID. */
   constructor(leader: Leader, line: string, restart: Restart = () => Promise.resolve("is wrong")) {
     const args = ["node", "rollout", ...line.split(" ").filter((word) => word !== "")];
     const invocation = parseAdminArguments(args);
@@ -61,13 +65,13 @@ export class SimulatedRollout {
     );
   }
 
-  /** The process makes no further call. Its commands continue. */
+  /** The process makes no further call. Restart commands that it has started continue. */
   kill(): void {
     this.#isKilled = true;
   }
 }
 
-/** For work that only ends while virtual time passes. A failure fails the test run. */
+/** Leaves a promise running while the test advances the time. A rejection fails the test run. */
 export function inBackground(work: Promise<unknown>): void {
   work.catch((thrown: unknown) => {
     throw thrown;
@@ -84,7 +88,7 @@ export interface Layout {
   readonly recoveryMs: number;
 }
 
-/** Reference nodes n1, n2, ... with the indices i1, i2, ..., and a record of every later change. */
+/** Simulated data nodes n1, n2, ... with the indices i1, i2, ..., and records of side effects. */
 export class RolloutScene {
   readonly cluster: DevNodeCluster;
   /** Highest number of red shards in any version of the state. */
@@ -98,15 +102,16 @@ export class RolloutScene {
     this.cluster = cluster;
   }
 
-  static async create(layout: Layout, seed = 1): Promise<RolloutScene> {
+  static async create(layout: Layout): Promise<RolloutScene> {
     const { zones, recoveryMs } = layout;
+    const seed = 1;
     const cluster = await DevNodeCluster.withNodes(seed, 0);
-    const scene = new RolloutScene(cluster);
+    const fixture = new RolloutScene(cluster);
     cluster.plane.cluster.isThorough = false;
     cluster.plane.useClock(cluster.clock);
     if (zones.length > 0) {
       const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
-      await scene.propose({ kind: "cluster.settings", changes });
+      await fixture.propose({ kind: "cluster.settings", changes });
     }
     for (let n = 0; n < layout.nodesCount; n += 1) {
       const labels = zones.length === 0 ? {} : { zone: zones[n % zones.length] ?? "" };
@@ -116,18 +121,18 @@ export class RolloutScene {
     }
     await cluster.clock.advance(3_000);
     for (let n = 1; n <= layout.indicesCount; n += 1) {
-      await scene.createIndex(`i${String(n)}`, layout.shardsCount, layout.replicasCount);
+      await fixture.createIndex(`i${String(n)}`, layout.shardsCount, layout.replicasCount);
     }
-    await scene.settle();
-    scene.#watch();
-    return scene;
+    await fixture.settle();
+    fixture.#recordSideEffects();
+    return fixture;
   }
 
   get state(): ClusterState {
     return this.cluster.plane.cluster.state;
   }
 
-  /** Has the default delay for lost nodes, which is shorter than a restart of two minutes. */
+  /** The index has the default delay of 60 s before a lost node's copies are rebuilt elsewhere. */
   async createIndex(name: string, numberOfShards: number, numberOfReplicas: number): Promise<void> {
     const tiering = { defaultTier: "", tierRules: {} };
     const settings = { numberOfShards, numberOfReplicas, tiering, delayedTimeoutMs: 60_000 };
@@ -142,15 +147,16 @@ export class RolloutScene {
 
   /** Waits until the cluster is green, and its state has not changed for a while. */
   async settle(): Promise<void> {
-    for (let version = -1, count = 0; count < 100; count += 1) {
+    let version = -1;
+    for (let attempt = 0; attempt < 100; attempt += 1) {
       if (version === this.state.version && clusterHealth(this.state).status === "GREEN") return;
-      ({ version } = this.state);
+      version = this.state.version;
       await this.cluster.clock.advance(5_000);
     }
     throw new Error("the cluster does not settle");
   }
 
-  /** Even nodes unregister, as after SIGTERM. Odd ones are killed. */
+  /** Returns a restart command that keeps the node stopped for `downMs`. */
   restartIn(downMs: number): Restart {
     return async (nodeId) => {
       await this.stop(nodeId);
@@ -160,6 +166,7 @@ export class RolloutScene {
     };
   }
 
+  /** Nodes with an even number unregister, as after SIGTERM. The others are killed. */
   async stop(nodeId: string): Promise<void> {
     const node = this.cluster.node(nodeId);
     this.stopped.push(nodeId);
@@ -180,8 +187,9 @@ export class RolloutScene {
     return new SimulatedRollout(this.cluster, line, restart);
   }
 
-  async until(isDone: () => boolean, atMostMs = 3_600_000): Promise<void> {
-    if (!(await this.cluster.clock.advanceUntil(isDone, atMostMs))) throw new Error("not in time");
+  async until(isDone: () => boolean): Promise<void> {
+    const hourMs = 3_600_000;
+    if (!(await this.cluster.clock.advanceUntil(isDone, hourMs))) throw new Error("not in time");
   }
 
   async run(line: string, restart?: Restart): Promise<SimulatedRollout> {
@@ -190,19 +198,19 @@ export class RolloutScene {
     return rollout;
   }
 
-  #watch(): void {
+  #recordSideEffects(): void {
     const initial = this.state.indices;
     this.cluster.plane.watch(undefined, {
       onDelta: ({ after, changes }) => {
         this.redShardsCountMax = Math.max(this.redShardsCountMax, clusterHealth(after).redShards);
         for (const change of changes) {
           if (change.kind !== "shard") continue;
-          const homes = initial
+          const originalCopies = initial
             .get(change.indexName)
             ?.shards[change.shard]?.copies.filter(isActive);
           for (const { state, nodeId } of change.after?.copies ?? []) {
-            if (state !== "INITIALIZING" || homes === undefined) continue;
-            if (homes.some((home) => home.nodeId === nodeId)) continue;
+            if (state !== "INITIALIZING" || originalCopies === undefined) continue;
+            if (originalCopies.some((copy) => copy.nodeId === nodeId)) continue;
             this.strayCopies.push(`${change.indexName}/${String(change.shard)} on ${nodeId}`);
           }
         }

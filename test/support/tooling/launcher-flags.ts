@@ -1,4 +1,4 @@
-/** Finds out how a launcher in dist/ starts Node. */
+/** Reads the Node flags from a launcher, one of the shell scripts in dist/ that start a program. */
 import { execFileSync } from "node:child_process";
 
 /** Returns the flags that the launcher gives to Node, by letting it start `echo` instead. */

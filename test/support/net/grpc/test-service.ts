@@ -1,4 +1,8 @@
-/** A service whose messages are plain bytes, on either gRPC server, and a client of it. */
+/**
+ * A gRPC service whose messages are plain bytes, and a grpc-js client of it. It runs on this
+ * project's gRPC server (`native`) or on that of grpc-js, so that tests can compare them.
+ */
+import { once } from "node:events";
 import { createServer, type AddressInfo, type Server as Listener, type Socket } from "node:net";
 
 import { Client, Metadata, Server, ServerCredentials, credentials } from "@grpc/grpc-js";
@@ -8,7 +12,7 @@ import type {
   ServerDuplexStream,
   ServerUnaryCall,
   ServerWritableStream,
-  ServiceDefinition,
+  MethodDefinition,
   ServiceError,
   StatusObject,
   handleUnaryCall,
@@ -22,21 +26,32 @@ import { testLimits } from "../http2/echo-server.js";
 
 export type ServerKind = "native" | "grpc-js";
 
-const same = (bytes: Buffer): Buffer => bytes;
+const identity = (bytes: Buffer): Buffer => bytes;
 
-function method(name: string, requestStream: boolean, responseStream: boolean): object {
-  const codecs = { requestSerialize: same, requestDeserialize: same };
-  const answers = { responseSerialize: same, responseDeserialize: same };
-  return { path: `/test.Bytes/${name}`, requestStream, responseStream, ...codecs, ...answers };
+const echo: handleUnaryCall<Buffer, Buffer> = (call, respond) => {
+  respond(null, call.request);
+};
+
+function unaryMethod(name: string): MethodDefinition<Buffer, Buffer> {
+  return {
+    path: `/test.Bytes/${name}`,
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: identity,
+    requestDeserialize: identity,
+    responseSerialize: identity,
+    responseDeserialize: identity,
+  };
 }
 
 const definition = {
-  One: method("One", false, false),
-  Many: method("Many", false, true),
-  Both: method("Both", true, true),
-  Missing: method("Missing", false, false),
-  Alike: { ...method("Alike", false, false), isShared: true },
-} as unknown as ServiceDefinition;
+  One: unaryMethod("One"),
+  Many: { ...unaryMethod("Many"), responseStream: true },
+  Both: { ...unaryMethod("Both"), requestStream: true, responseStream: true },
+  /** Has no handler. */
+  Missing: unaryMethod("Missing"),
+  Alike: { ...unaryMethod("Alike"), isShared: true },
+};
 
 /** A test replaces the handler that it examines. */
 export interface TestHandlers {
@@ -50,7 +65,7 @@ export interface TestHandlers {
 export const requestBytesMax: number = 128 * 1024;
 export const responseBytesMax: number = 256 * 1024;
 
-export interface Ended {
+export interface UnaryOutcome {
   readonly code: number;
   readonly details: string;
   readonly message: Buffer | undefined;
@@ -60,12 +75,8 @@ export interface Ended {
 
 export class TestService {
   readonly handlers: TestHandlers = {
-    one: (call, respond) => {
-      respond(null, call.request);
-    },
-    alike: (call, respond) => {
-      respond(null, call.request);
-    },
+    one: echo,
+    alike: echo,
     many: (call) => {
       call.end();
     },
@@ -76,9 +87,10 @@ export class TestService {
       });
     },
   };
-  readonly thrown: unknown[] = [];
+  /** Protocol violations of clients that the native server has reported. */
   readonly misbehaviours: string[] = [];
   port = 0;
+  /** A placeholder that makes no call, until `start` replaces it. */
   client: Client = new Client("127.0.0.1:1", credentials.createInsecure());
   readonly server: Server;
   readonly #listener: Listener;
@@ -86,7 +98,7 @@ export class TestService {
   readonly #sockets = new Set<Socket>();
 
   constructor(kind: ServerKind, clock: Clock = systemClock) {
-    this.server = kind === "native" ? this.#native(clock) : new Server(libraryOptions);
+    this.server = kind === "native" ? this.#createNativeServer(clock) : new Server(grpcJsOptions);
     this.server.addService(definition, {
       One: (call: ServerUnaryCall<Buffer, Buffer>, respond: sendUnaryData<Buffer>) => {
         this.handlers.one(call, respond);
@@ -109,9 +121,7 @@ export class TestService {
   }
 
   async start(): Promise<void> {
-    await new Promise<void>((resolve) => {
-      this.#listener.listen(0, "127.0.0.1", resolve);
-    });
+    await once(this.#listener.listen(0, "127.0.0.1"), "listening");
     this.port = (this.#listener.address() as AddressInfo).port;
     this.client.close();
     this.client = new Client(`127.0.0.1:${String(this.port)}`, credentials.createInsecure(), {
@@ -136,53 +146,51 @@ export class TestService {
   async stop(): Promise<void> {
     this.client.close();
     for (const socket of this.#sockets) socket.destroy();
-    await new Promise((resolve) => {
-      this.#listener.close(resolve);
-    });
+    await once(this.#listener.close(), "close");
   }
 
   /** Calls a unary method; never rejects. */
   one(
     message: Buffer,
     options: { metadata?: Metadata; name?: string; deadline?: number } = {},
-  ): Promise<Ended> {
+  ): Promise<UnaryOutcome> {
     const { metadata = new Metadata(), name = "One", deadline = Infinity } = options;
     return new Promise((resolve) => {
-      let answer: Buffer | undefined;
+      let response: Buffer | undefined;
       let head: Metadata | undefined;
       const done = (_error: ServiceError | null, value?: Buffer): void => {
-        answer = value;
+        response = value;
       };
       const path = `/test.Bytes/${name}`;
       const call = this.client.makeUnaryRequest(
         path,
-        same,
-        same,
+        identity,
+        identity,
         message,
         metadata,
         { deadline },
         done,
       );
-      call.on("metadata", (given: Metadata) => {
-        head = given;
+      call.on("metadata", (received: Metadata) => {
+        head = received;
       });
       call.on("status", ({ code, details, metadata: trailer }: StatusObject) => {
         setImmediate(() => {
-          resolve({ code, details, message: answer, head, trailer });
+          resolve({ code, details, message: response, head, trailer });
         });
       });
     });
   }
 
   many(message: Buffer): ClientReadableStream<Buffer> {
-    return this.client.makeServerStreamRequest("/test.Bytes/Many", same, same, message);
+    return this.client.makeServerStreamRequest("/test.Bytes/Many", identity, identity, message);
   }
 
   both(): ClientDuplexStream<Buffer, Buffer> {
-    return this.client.makeBidiStreamRequest("/test.Bytes/Both", same, same);
+    return this.client.makeBidiStreamRequest("/test.Bytes/Both", identity, identity);
   }
 
-  #native(clock: Clock): Server {
+  #createNativeServer(clock: Clock): Server {
     const server = new GrpcServer({
       clock,
       connection: testLimits,
@@ -192,15 +200,13 @@ export class TestService {
       onMisbehaviour: (_peer, text) => {
         this.misbehaviours.push(text);
       },
-      onThrown: (_where, thrown) => {
-        this.thrown.push(thrown);
-      },
+      onThrown: () => undefined,
     });
     return server as unknown as Server;
   }
 }
 
-const libraryOptions = {
+const grpcJsOptions = {
   "grpc.max_receive_message_length": requestBytesMax,
   "grpc.max_send_message_length": responseBytesMax,
   "grpc.enable_channelz": 0,

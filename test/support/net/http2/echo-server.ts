@@ -1,5 +1,10 @@
-/** An HTTP/2 server on loopback that responds to every request with its body, or with its path. */
+/**
+ * This project's HTTP/2 server on loopback. It responds to each request with its body, or with its
+ * path if the body is empty. It never responds to `/silent`.
+ */
+import { once } from "node:events";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
+import { setImmediate } from "node:timers/promises";
 
 import type {
   ConnectionLimits,
@@ -13,7 +18,7 @@ import { VirtualClock } from "../../virtual-clock.js";
 
 const kiB = 1024;
 
-/** Limits that a test can reach. */
+/** Limits that are low enough for a test to reach them. */
 export const testLimits: ConnectionLimits = {
   streamsCountMax: 100,
   streamWindowBytes: 256 * kiB,
@@ -34,6 +39,7 @@ export class EchoServer {
   readonly http2: Http2Server;
   /** The errors for which clients were disconnected. */
   readonly failures: unknown[] = [];
+  /** Number of open streams. */
   openCount = 0;
   /** Called with the head of each request. */
   onHead: (head: RequestHead) => void = () => undefined;
@@ -59,9 +65,7 @@ export class EchoServer {
   }
 
   async listen(): Promise<number> {
-    await new Promise<void>((resolve) => {
-      this.#listener.listen(0, "127.0.0.1", resolve);
-    });
+    await once(this.#listener.listen(0, "127.0.0.1"), "listening");
     this.port = (this.#listener.address() as AddressInfo).port;
     return this.port;
   }
@@ -69,19 +73,15 @@ export class EchoServer {
   /** Resolves when the server has processed all data from a client. */
   async hasRead(client: Socket): Promise<void> {
     for (;;) {
-      const own = [...this.#sockets].find(({ remotePort }) => remotePort === client.localPort);
-      if (own !== undefined && own.bytesRead === client.bytesWritten) return;
-      await new Promise((resolve) => {
-        setImmediate(resolve);
-      });
+      const accepted = [...this.#sockets].find(({ remotePort }) => remotePort === client.localPort);
+      if (accepted !== undefined && accepted.bytesRead === client.bytesWritten) return;
+      await setImmediate();
     }
   }
 
   async close(): Promise<void> {
     for (const socket of this.#sockets) socket.destroy();
-    await new Promise((resolve) => {
-      this.#listener.close(resolve);
-    });
+    await once(this.#listener.close(), "close");
   }
 
   #serve(stream: Http2Stream, request: RequestHead): StreamListener {

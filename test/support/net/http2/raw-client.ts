@@ -24,6 +24,12 @@ export interface SeenFrame {
   readonly payload: Buffer;
 }
 
+export function copyingFrameReader(onFrame: (frame: SeenFrame) => void): FrameReader {
+  return new FrameReader(({ type, flags, streamId, bytes, start, end }) => {
+    onFrame({ type, flags, streamId, payload: Buffer.from(bytes.subarray(start, end)) });
+  });
+}
+
 export function frame(
   type: number,
   flags: number,
@@ -43,7 +49,7 @@ export const requestHeaders: readonly Header[] = [
   [":authority", "test"],
 ];
 
-/** Builds a request of one HEADERS frame. A body follows unless the frame ends the stream. */
+/** Builds a request of one HEADERS frame. If `isLast` is true, it has no body. */
 export function request(
   streamId: number,
   isLast: boolean,
@@ -64,10 +70,7 @@ export class RawClient {
 
   constructor(port: number) {
     this.socket = connect({ port, host: "127.0.0.1", noDelay: true });
-    const reader = new FrameReader(({ type, flags, streamId, bytes, start, end }) => {
-      const payload = Buffer.from(bytes.subarray(start, end));
-      this.frames.push({ type, flags, streamId, payload });
-    });
+    const reader = copyingFrameReader((received) => this.frames.push(received));
     this.socket.on("data", (chunk) => {
       reader.read(chunk, 0);
       this.#wake();
@@ -91,9 +94,9 @@ export class RawClient {
   }
 
   /** Waits for the first matching frame. Returns undefined if the connection closes first. */
-  async find(fits: (frame: SeenFrame) => boolean): Promise<SeenFrame | undefined> {
+  async find(matches: (frame: SeenFrame) => boolean): Promise<SeenFrame | undefined> {
     for (;;) {
-      const found = this.frames.find(fits);
+      const found = this.frames.find(matches);
       if (found !== undefined || this.isClosed) return found;
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
@@ -106,25 +109,27 @@ export class RawClient {
    * have a body. Returns false if the stream or the connection has ended.
    */
   async hasRoom(streamId: number, bytesCount: number): Promise<boolean> {
-    const isOver = (): boolean =>
+    const hasEnded = (): boolean =>
       this.frames.some(
         ({ type, flags, streamId: id }) =>
           id === streamId &&
           (type === frameType.reset ||
             (type === frameType.headers && (flags & frameFlag.endStream) !== 0)),
       );
-    const isTaken = (): boolean =>
+    const fitsWindow = (): boolean =>
       Math.min(this.#windowOf(0), this.#windowOf(streamId)) >= bytesCount;
-    await this.find(({ type }) => type === frameType.settings && (isOver() || isTaken()));
-    return !this.isClosed && !isOver();
+    // The server's SETTINGS frame must have arrived, because it can change the window.
+    await this.find(({ type }) => type === frameType.settings && (hasEnded() || fitsWindow()));
+    return !this.isClosed && !hasEnded();
   }
 
-  /** Total flow-control credit that the server has granted. */
+  /** Total flow-control credit that the server has granted. Stream 0 is the connection. */
   #windowOf(streamId: number): number {
     let bytes = windowBytesDefault;
     for (const { type, streamId: id, payload } of this.frames) {
       if (type === frameType.windowUpdate && id === streamId) bytes += payload.readUInt32BE(0);
       if (type !== frameType.settings || streamId === 0) continue;
+      // A setting has an ID of 2 bytes and a value of 4 bytes.
       for (let at = 0; at < payload.length; at += 6) {
         const isWindow = payload.readUInt16BE(at) === settingId.initialWindowBytes;
         if (isWindow) bytes += payload.readUInt32BE(at + 2) - windowBytesDefault;
@@ -138,13 +143,13 @@ export class RawClient {
     return (await this.find(({ type }) => type === frameType.goAway))?.payload.readUInt32BE(4);
   }
 
-  /** The last stream in each GOAWAY frame of the server. */
+  /** The last stream ID in each GOAWAY frame of the server. */
   get lastStreams(): readonly number[] {
     const frames = this.frames.filter(({ type }) => type === frameType.goAway);
     return frames.map(({ payload }) => payload.readUInt32BE(0));
   }
 
-  /** Confirms the newest PING of the server. */
+  /** Builds the acknowledgement of the newest PING of the server. */
   pong(): Buffer {
     const ping = this.frames.findLast(({ type, flags }) => type === frameType.ping && flags === 0);
     return pingFrame(ping?.payload ?? Buffer.alloc(8), true);
@@ -153,16 +158,16 @@ export class RawClient {
   /** The error code with which the server ends a stream. */
   async resetCode(streamId: number): Promise<number | undefined> {
     const reset = await this.find(
-      (seen) => seen.type === frameType.reset && seen.streamId === streamId,
+      (received) => received.type === frameType.reset && received.streamId === streamId,
     );
     return reset?.payload.readUInt32BE(0);
   }
 
   /** Waits for the end of a response, and returns its body. */
   async body(streamId: number): Promise<string> {
-    await this.find((seen) => seen.streamId === streamId && isEnd(seen));
+    await this.find((received) => received.streamId === streamId && endsStream(received));
     const parts = this.frames.filter(
-      (seen) => seen.type === frameType.data && seen.streamId === streamId,
+      (received) => received.type === frameType.data && received.streamId === streamId,
     );
     return Buffer.concat(parts.map(({ payload }) => payload)).toString("latin1");
   }
@@ -178,7 +183,7 @@ export class RawClient {
   }
 }
 
-function isEnd({ type, flags }: SeenFrame): boolean {
+export function endsStream({ type, flags }: SeenFrame): boolean {
   const mayEnd = type === frameType.data || type === frameType.headers;
   return mayEnd && (flags & frameFlag.endStream) !== 0;
 }

@@ -1,18 +1,13 @@
 /**
  * The server side of HTTP/2 connections in memory. It records the frames of a client, and sends the
- * frames that a test chooses.
+ * frames that a test chooses. For tests of the gRPC client.
  */
 import { Duplex } from "node:stream";
+import { setImmediate } from "node:timers/promises";
 
-import {
-  frameFlag,
-  FrameReader,
-  frameType,
-  preface,
-  settingsFrame,
-} from "../../../../src/net/http2/frames.js";
+import { frameFlag, frameType, preface, settingsFrame } from "../../../../src/net/http2/frames.js";
 import { encodeHeaders, type Header, HeaderDecoder } from "../../../../src/net/http2/hpack.js";
-import { frame, type SeenFrame } from "./raw-client.js";
+import { copyingFrameReader, endsStream, frame, type SeenFrame } from "./raw-client.js";
 
 /** Builds a frame of header fields. `isLast` ends the response. */
 export function headers(streamId: number, fields: readonly Header[], isLast = false): Buffer {
@@ -25,7 +20,7 @@ export const goodHead: readonly Header[] = [
   ["content-type", "application/grpc"],
 ];
 
-/** A message with its prefix. */
+/** Prepends the 5-byte prefix of gRPC: the compression flag and the length. */
 export function packed(message: Buffer | string, isCompressed = false): Buffer {
   const bytes = Buffer.from(message);
   const prefix = Buffer.from([isCompressed ? 1 : 0, 0, 0, 0, 0]);
@@ -45,21 +40,20 @@ export function answer(streamId: number, message: Buffer | string): Buffer {
 export class ScriptedLink {
   readonly frames: SeenFrame[] = [];
   readonly socket: Duplex;
-  #greetingBytes = 0;
+  #prefaceBytesRead = 0;
   readonly #decoder = new HeaderDecoder();
 
   /** `onFrame` is called with each frame of the client. */
   constructor(onFrame: (frame: SeenFrame, link: ScriptedLink) => void) {
-    const reader = new FrameReader(({ type, flags, streamId, bytes, start, end }) => {
-      const seen = { type, flags, streamId, payload: Buffer.from(bytes.subarray(start, end)) };
-      this.frames.push(seen);
-      onFrame(seen, this);
+    const reader = copyingFrameReader((received) => {
+      this.frames.push(received);
+      onFrame(received, this);
     });
     this.socket = new Duplex({
       read: () => undefined,
       write: (chunk: Buffer, _encoding, done) => {
-        const start = Math.min(preface.length - this.#greetingBytes, chunk.length);
-        this.#greetingBytes += start;
+        const start = Math.min(preface.length - this.#prefaceBytesRead, chunk.length);
+        this.#prefaceBytesRead += start;
         reader.read(chunk, start);
         done();
       },
@@ -72,35 +66,39 @@ export class ScriptedLink {
 
   /** Stream IDs of the received requests, in order. */
   get requests(): readonly number[] {
-    return this.#of(frameType.headers).map(({ streamId }) => streamId);
+    return this.#framesOfType(frameType.headers).map(({ streamId }) => streamId);
   }
 
   /** Bytes of the body of a request. */
   bodyOf(streamId: number): Buffer {
-    const parts = this.#of(frameType.data).filter((one) => one.streamId === streamId);
+    const parts = this.#framesOfType(frameType.data).filter(
+      (received) => received.streamId === streamId,
+    );
     return Buffer.concat(parts.map(({ payload }) => payload));
   }
 
   /** Returns the error code with which the client reset a stream. */
   resetCodeOf(streamId: number): number | undefined {
-    const reset = this.#of(frameType.reset).find((one) => one.streamId === streamId);
+    const reset = this.#framesOfType(frameType.reset).find(
+      (received) => received.streamId === streamId,
+    );
     return reset?.payload.readUInt32BE(0);
   }
 
   /** The header fields of the first request. */
   get fields(): Record<string, string> {
-    const payload = this.#of(frameType.headers)[0]?.payload ?? Buffer.alloc(0);
+    const payload = this.#framesOfType(frameType.headers)[0]?.payload ?? Buffer.alloc(0);
     const fields = this.#decoder.decode(payload, 0, payload.length) ?? [];
     return Object.fromEntries(fields.map(({ name, value }) => [name, value]));
   }
 
-  #of(type: number): SeenFrame[] {
-    return this.frames.filter((one) => one.type === type);
+  #framesOfType(type: number): SeenFrame[] {
+    return this.frames.filter((received) => received.type === type);
   }
 }
 
 export class ScriptedServer {
-  /** The oldest first. */
+  /** All connections, oldest first. */
   readonly links: ScriptedLink[] = [];
   /** Returns the response to a complete request, or undefined to send none. */
   reply: (streamId: number, link: ScriptedLink) => Buffer | undefined = () => undefined;
@@ -111,7 +109,7 @@ export class ScriptedServer {
 
   /** Opens a connection for a client. */
   readonly dial = ({ onOpen }: { readonly onOpen: () => void }): Duplex => {
-    const link = this.#begin();
+    const link = this.#addConnection();
     if (!this.isThere) return Object.assign(link.socket, { connecting: true });
     queueMicrotask(() => {
       link.send(this.greeting);
@@ -122,19 +120,18 @@ export class ScriptedServer {
 
   /** Accepts a real socket. */
   accept(socket: Duplex): void {
-    const link = this.#begin();
+    const link = this.#addConnection();
     socket.pipe(link.socket).pipe(socket);
     socket.on("error", () => undefined);
     link.send(this.greeting);
   }
 
-  #begin(): ScriptedLink {
-    const link = new ScriptedLink(({ type, flags, streamId }) => {
-      const mayEnd = type === frameType.headers || type === frameType.data;
-      if (!mayEnd || (flags & frameFlag.endStream) === 0) return;
+  #addConnection(): ScriptedLink {
+    const link = new ScriptedLink((received) => {
+      if (!endsStream(received)) return;
       // A real server cannot respond before the client's synchronous writes have ended.
       queueMicrotask(() => {
-        const frames = this.reply(streamId, link);
+        const frames = this.reply(received.streamId, link);
         if (frames !== undefined) link.send(frames);
       });
     });
@@ -145,16 +142,13 @@ export class ScriptedServer {
   /** The newest connection. */
   get link(): ScriptedLink {
     const link = this.links.at(-1);
-    if (link === undefined) throw new Error("nobody connected");
+    if (link === undefined) throw new Error("no client has connected");
     return link;
   }
 }
 
 /** Resolves when all data in flight has arrived. */
 export async function settled(): Promise<void> {
-  for (let turns = 0; turns < 4; turns += 1) {
-    await new Promise((resolve) => {
-      setImmediate(resolve);
-    });
-  }
+  // Four iterations of the event loop are enough for a request and its response.
+  for (let iteration = 0; iteration < 4; iteration += 1) await setImmediate();
 }

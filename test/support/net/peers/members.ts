@@ -1,6 +1,6 @@
 /**
- * Peer transports with real connections on loopback, but without a control plane. Their clocks
- * advance only when a test moves them.
+ * Members that consist only of their peer transport, with real connections on loopback. The
+ * handlers record events and return fixed responses. Each clock advances only when a test moves it.
  */
 import { assertDefined } from "../../../../src/base/assert.js";
 import type { LogFields, Logger } from "../../../../src/base/log.js";
@@ -9,7 +9,6 @@ import { GrpcTransport } from "../../../../src/net/peers/transport.js";
 import { confirmationDelayMs } from "../../../../src/net/peers/limits.js";
 import type { ClusterPeers, PeerHandlers } from "../../../../src/net/peers/types.js";
 import type { ConnectionSecurity } from "../../../../src/net/protocol/security.js";
-import { silentLogger } from "../../cluster/silent-logger.js";
 import { mustMakeLine } from "../../log-lines.js";
 import { eventually, freePorts } from "../../processes.js";
 import { VirtualClock } from "../../virtual-clock.js";
@@ -19,19 +18,20 @@ export interface Peer {
   readonly transport: GrpcTransport;
   readonly clock: VirtualClock;
   readonly received: Message[];
+  /** IDs of the members whose connection was lost. */
   readonly lost: number[];
-  /** "member code" of each reported rejection. */
+  /** Rejections by other members, each as `memberId code`. */
   readonly refused: string[];
-  /** "member hash" of each report. */
+  /** Reports of other members, each as `memberId stateHash`. */
   readonly reports: string[];
-  /** Events of its log lines. */
+  /** Event names of its log lines. */
   readonly logged: string[];
 }
 
 export interface PeerOptions {
-  /** All other members reject the value 13. */
+  /** Number of starts. All other members reject the value 13 as a rolled-back disk. */
   readonly bootCount?: number;
-  /** If false, the member neither opens nor accepts direct (`plain`) connections. */
+  /** If false, the member neither opens nor accepts direct (binary, not gRPC) connections. */
   readonly direct?: boolean;
   /** Advertised address. Default: the listening address. */
   readonly peerAddress?: string;
@@ -39,7 +39,7 @@ export interface PeerOptions {
   readonly featureVersion?: number;
   /** Replace the default handlers. */
   readonly handlers?: Partial<PeerHandlers>;
-  /** Absent = plain text. */
+  /** Default: plain text. */
   readonly security?: ConnectionSecurity | undefined;
 }
 
@@ -47,29 +47,26 @@ export const chunk: Uint8Array = new Uint8Array(200_000);
 /** Enough chunks that the receiver applies backpressure more than ten times. */
 export const chunksCount = 250;
 
-// oxlint-disable-next-line typescript/require-await -- the port asks for an async source
+// oxlint-disable-next-line typescript/require-await -- the interface requires an async source
 async function* snapshotBytes(): AsyncGenerator<Uint8Array> {
   for (let n = 0; n < chunksCount; n += 1) yield chunk;
 }
 
-let open: GrpcTransport[] = [];
+const openTransports: GrpcTransport[] = [];
 
 /** Ends all members that a test started. */
 export async function closeAll(): Promise<void> {
-  const all = open;
-  open = [];
-  for (const transport of all) await transport.close();
+  for (const transport of openTransports.splice(0)) await transport.close();
 }
 
 /** Starts a member that is not in a cluster yet. */
 export async function listen(
   memberId: number,
   address: string,
-  given: PeerOptions = {},
+  overrides: PeerOptions = {},
 ): Promise<Peer> {
-  const { bootCount = 1, direct = true, featureVersion = 2, security } = given;
-  const { peerAddress = address } = given;
-  const told: Told = { received: [], lost: [], refused: [], reports: [], logged: [] };
+  const { bootCount = 1, direct = true, featureVersion = 2, security } = overrides;
+  const events: RecordedEvents = { received: [], lost: [], refused: [], reports: [], logged: [] };
   const clock = new VirtualClock();
   const options = {
     memberId,
@@ -77,26 +74,25 @@ export async function listen(
     grpcAddress: `g${String(memberId)}`,
     nonce: 5,
     listenAddress: address,
-    peerAddress,
+    peerAddress: overrides.peerAddress ?? address,
     boot: { count: bootCount, nonces: [3] },
     direct,
     featureVersion,
   };
-  const handlers = { ...handlersOf(memberId, told), ...given.handlers };
-  const transport = new GrpcTransport(options, {
-    handlers,
-    clock,
-    log: recorder(told.logged),
-    security,
-  });
+  const handlers = { ...handlersOf(memberId, events), ...overrides.handlers };
+  const log = recordingLogger(events.logged);
+  const transport = new GrpcTransport(options, { handlers, clock, log, security });
   await transport.listen();
-  open.push(transport);
-  return { transport, clock, ...told };
+  openTransports.push(transport);
+  return { transport, clock, ...events };
 }
 
-type Told = Pick<Peer, "received" | "lost" | "refused" | "reports" | "logged">;
+type RecordedEvents = Pick<Peer, "received" | "lost" | "refused" | "reports" | "logged">;
 
-function handlersOf(memberId: number, { received, lost, refused, reports }: Told): PeerHandlers {
+function handlersOf(
+  memberId: number,
+  { received, lost, refused, reports }: RecordedEvents,
+): PeerHandlers {
   return {
     onMessages: (messages) => received.push(...messages),
     onForward: (request) =>
@@ -128,8 +124,10 @@ function handlersOf(memberId: number, { received, lost, refused, reports }: Told
     openSnapshot: (id) => (id.logIndex === 9 ? snapshotBytes() : undefined),
     onUnreachable: () => undefined,
     onPeerLost: (member) => lost.push(member),
-    admit: ({ boot, featureVersion }) =>
-      boot.count === 13 ? "bootRegress" : featureVersion === 13 ? "outdated" : undefined,
+    admit: ({ boot, featureVersion }) => {
+      if (boot.count === 13) return "bootRegress";
+      return featureVersion === 13 ? "outdated" : undefined;
+    },
     onRefused: (member, code) => refused.push(`${String(member)} ${code}`),
     onReport: (member, report) => reports.push(`${String(member)} ${report.stateHash}`),
     onAdminister: ({ request }) =>
@@ -137,18 +135,17 @@ function handlersOf(memberId: number, { received, lost, refused, reports }: Told
   };
 }
 
-function recorder(logged: string[]): Logger {
+function recordingLogger(logged: string[]): Logger {
   const record = (fields: LogFields, text: string): void => {
     mustMakeLine(fields, text);
     logged.push(fields.event);
   };
   const log: Logger = {
-    ...silentLogger,
     debug: record,
     info: record,
     warn: record,
     error: record,
-    child: (): Logger => log,
+    child: () => log,
   };
   return log;
 }
@@ -156,17 +153,17 @@ function recorder(logged: string[]): Logger {
 /** A cluster whose members 1 to `count` have free ports. */
 export async function formationOf(count: number): Promise<ClusterPeers> {
   const ports = await freePorts(count);
-  const members = ports.map((port, at) => ({
-    memberId: at + 1,
-    nodeId: `m${String(at + 1)}`,
+  const members = ports.map((port, index) => ({
+    memberId: index + 1,
+    nodeId: `m${String(index + 1)}`,
     address: `127.0.0.1:${String(port)}`,
   }));
   return { clusterUuid: "c", members, removed: [] };
 }
 
-/** Address of the member at a place of the cluster, the first at 0. */
-export function addressOf(formation: ClusterPeers, at: number): string {
-  return assertDefined(formation.members[at], "a member").address;
+/** Returns the address of the member at an index of `members`, which starts at 0. */
+export function addressOf(formation: ClusterPeers, index: number): string {
+  return assertDefined(formation.members[index], "a member").address;
 }
 
 /** Two members that are connected to each other. */
@@ -179,29 +176,29 @@ export async function pair(
   const two = await listen(2, addressOf(formation, 1), optionsOfTwo);
   one.transport.join(formation);
   two.transport.join(formation);
-  const isPlain = options.direct !== false && optionsOfTwo.direct !== false;
-  await connected(one, isPlain);
-  await connected(two, isPlain);
+  const isDirect = options.direct !== false && optionsOfTwo.direct !== false;
+  await connected(one, isDirect);
+  await connected(two, isDirect);
   return { one, two, formation };
 }
 
-/** Resolves when `peer` is connected to one other member, on a plain connection or without one. */
-export function connected(peer: Peer, isPlain = true): Promise<true> {
+/** Resolves when `peer` is connected to one other member, with or without a direct connection. */
+export function connected(peer: Peer, isDirect = true): Promise<true> {
   return eventually("connected", () => {
     const { connectedPeers, directPeers } = peer.transport.stats();
-    return connectedPeers === 1 && directPeers === (isPlain ? 1 : 0) ? true : undefined;
+    return connectedPeers === 1 && directPeers === (isDirect ? 1 : 0) ? true : undefined;
   });
 }
 
-/** Awaits a call that `by` may confirm after a short delay, in a batch. */
-export async function confirmed<T>(call: Promise<T>, by: Peer): Promise<T> {
-  let isOver = false;
-  const over = call.finally(() => {
-    isOver = true;
+/** Awaits a call while advancing the receiver's clock, because it delays confirmations. */
+export async function confirmed<T>(call: Promise<T>, receiver: Peer): Promise<T> {
+  let isSettled = false;
+  const result = call.finally(() => {
+    isSettled = true;
   });
   await eventually("an answer", () => {
-    by.clock.advanceSync(confirmationDelayMs);
-    return isOver ? true : undefined;
+    receiver.clock.advanceSync(confirmationDelayMs);
+    return isSettled ? true : undefined;
   });
-  return over;
+  return result;
 }

@@ -1,11 +1,12 @@
-/** Random messages between members, of every kind that crosses the wire. */
+/** Generates Raft messages of every kind that members exchange, for tests of their encoding. */
 import fc from "fast-check";
 
 import type { Entry, Membership, Message } from "../../../../src/raft/types.js";
 
 const id = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
-const at = fc.oneof(fc.nat(9), fc.maxSafeNat());
-const base = { from: id, to: id, term: at };
+/** A term, log index or request ID: either small or of any safe size. */
+const counter = fc.oneof(fc.nat(9), fc.maxSafeNat());
+const envelope = { from: id, to: id, term: counter };
 const bytes = fc.uint8Array({ maxLength: 30 });
 const ids = fc.array(id, { maxLength: 5 });
 const membership: fc.Arbitrary<Membership> = fc.record({
@@ -17,65 +18,77 @@ const membership: fc.Arbitrary<Membership> = fc.record({
 });
 const payloads = fc.array(
   fc.record({
-    term: at,
+    term: counter,
     kind: fc.constantFrom("normal" as const, "membership" as const),
     data: bytes,
   }),
   { maxLength: 4 },
 );
 
+const voteResponseKind = fc.constantFrom("voteResponse" as const, "preVoteResponse" as const);
+
 const kinds: readonly fc.Arbitrary<Message>[] = [
   fc
-    .record({ ...base, prevLogIndex: fc.nat(1_000_000), prevLogTerm: at, commit: at, payloads })
+    .record({
+      ...envelope,
+      prevLogIndex: fc.nat(1_000_000),
+      prevLogTerm: counter,
+      commit: counter,
+      payloads,
+    })
     .map(({ payloads: list, ...rest }): Message => {
-      const entries = list.map((one, i): Entry => ({
-        ...one,
+      const entries = list.map((payload, i): Entry => ({
+        ...payload,
         logIndex: rest.prevLogIndex + 1 + i,
       }));
       return { ...rest, kind: "append", entries };
     }),
   fc.record({
-    ...base,
+    ...envelope,
     kind: fc.constant("appendResponse" as const),
-    logIndex: at,
+    logIndex: counter,
     reject: fc.boolean(),
-    hintLogIndex: at,
-    hintTerm: at,
+    hintLogIndex: counter,
+    hintTerm: counter,
   }),
   fc.record({
-    ...base,
+    ...envelope,
     kind: fc.constantFrom("vote" as const, "preVote" as const),
-    lastLogIndex: at,
-    lastLogTerm: at,
+    lastLogIndex: counter,
+    lastLogTerm: counter,
     transfer: fc.boolean(),
   }),
+  fc.record({ ...envelope, kind: voteResponseKind, reject: fc.constant(false) }),
   fc.record({
-    ...base,
-    kind: fc.constantFrom("voteResponse" as const, "preVoteResponse" as const),
-    reject: fc.constant(false),
-  }),
-  fc.record({
-    ...base,
-    kind: fc.constantFrom("voteResponse" as const, "preVoteResponse" as const),
+    ...envelope,
+    kind: voteResponseKind,
     reject: fc.constant(true),
     commit: id,
-    commitTerm: at,
+    commitTerm: counter,
   }),
-  fc.record({ ...base, kind: fc.constant("heartbeat" as const), commit: at, readRound: at }),
-  fc.record({ ...base, kind: fc.constant("heartbeatResponse" as const), readRound: at }),
   fc.record({
-    ...base,
+    ...envelope,
+    kind: fc.constant("heartbeat" as const),
+    commit: counter,
+    readRound: counter,
+  }),
+  fc.record({ ...envelope, kind: fc.constant("heartbeatResponse" as const), readRound: counter }),
+  fc.record({
+    ...envelope,
     kind: fc.constant("snapshot" as const),
-    snapshot: fc.record({ logIndex: at, term: at, membership }),
+    snapshot: fc.record({ logIndex: counter, term: counter, membership }),
   }),
-  fc.record({ ...base, kind: fc.constant("readIndex" as const), requestId: at }),
+  fc.record({ ...envelope, kind: fc.constant("readIndex" as const), requestId: counter }),
   fc.record({
-    ...base,
+    ...envelope,
     kind: fc.constant("readIndexResponse" as const),
-    requestId: at,
-    logIndex: at,
+    requestId: counter,
+    logIndex: counter,
   }),
-  fc.record({ ...base, kind: fc.constantFrom("timeoutNow" as const, "transferLeader" as const) }),
+  fc.record({
+    ...envelope,
+    kind: fc.constantFrom("timeoutNow" as const, "transferLeader" as const),
+  }),
 ];
 
 export const anyMessage: fc.Arbitrary<Message> = fc.oneof(...kinds);

@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 const run = promisify(execFile);
 
 /** Mounts the overlay in $1, binds the folder $2 into it, and runs the other arguments there. */
-const enter = `
+const enterScript = `
 work=$1 shared=$2
 shift 2
 mount -t tmpfs tmpfs "$work"
@@ -24,7 +24,7 @@ exec chroot "$work/root" "$@"`;
 
 /** Returns the prefix for a command that must run in the overlay. `work` is an empty folder. */
 export function ownRoot(work: string, shared: string): readonly [string, ...string[]] {
-  return ["unshare", "--mount", "bash", "-euc", enter, "own-root", work, shared];
+  return ["unshare", "--mount", "bash", "-euc", enterScript, "own-root", work, shared];
 }
 
 /** Returns the reason why no overlay is possible here, or undefined. */
