@@ -28,7 +28,6 @@ export interface AdmissionRequest {
   readonly socket: Duplex;
   /** Returns the value of a request header, or undefined if the request lacks it. */
   readonly field: (name: string) => string | undefined;
-  /** Name of the method or route. */
   readonly name: string;
   /**
    * Permission that the method or route requires, or `open` if it needs no role. Undefined if the

@@ -333,16 +333,9 @@ function exposeSelfChecks({ raftStatus, metrics }: RaftDeps): void {
     });
   };
   // Omits an unknown value, because a zero would look like a full disk.
-  new Gauge({
-    name: "quidditch_data_disk_free_bytes",
-    help: "Free space on the disk of the data directory",
-    registers,
-    collect() {
-      const freeBytes = raftStatus().selfCheck?.diskFreeBytes;
-      if (freeBytes === undefined) this.remove();
-      else this.set(freeBytes);
-    },
-  });
+  const free = "quidditch_data_disk_free_bytes";
+  const help = "Free space on the disk of the data directory";
+  gauge({ name: free, help, registers }, () => raftStatus().selfCheck?.diskFreeBytes);
   of("data_disk_low", "1 if the data disk is nearly full", (selfCheck) =>
     Number(selfCheck.diskLow),
   );
@@ -451,11 +444,14 @@ interface GaugeOptions {
   readonly registers: Deps["metrics"]["registry"][];
 }
 
-function gauge(options: GaugeOptions, value: () => number): void {
+/** The gauge has no series while `value` returns undefined. */
+function gauge(options: GaugeOptions, value: () => number | undefined): void {
   new Gauge({
     ...options,
     collect() {
-      this.set(value());
+      const current = value();
+      if (current === undefined) this.remove();
+      else this.set(current);
     },
   });
 }
@@ -467,15 +463,9 @@ type KubernetesDeps = Pick<ServerDeps, "memberStatus" | "metrics"> &
 function exposeKubernetes({ memberStatus, kubernetesStats, metrics }: KubernetesDeps): void {
   const registers = [metrics.registry];
   const of = (name: string, help: string, value: (stats: KubernetesStats) => number): void => {
-    new Gauge({
-      name: `quidditch_master_kubernetes_${name}`,
-      help,
-      registers,
-      collect() {
-        const stats = kubernetesStats();
-        if (stats === undefined) this.remove();
-        else this.set(value(stats));
-      },
+    gauge({ name: `quidditch_master_kubernetes_${name}`, help, registers }, () => {
+      const stats = kubernetesStats();
+      return stats && value(stats);
     });
   };
   of("leader", "1 if this member is the leader", () => Number(memberStatus().isLeader));

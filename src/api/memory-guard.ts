@@ -3,7 +3,7 @@
  * hold the same state, so the smallest one that responds sets the limit. The check runs before the
  * proposal, because applying an entry must not depend on the memory of a member.
  */
-import { MasterError } from "../base/errors.js";
+import { MasterError, rejectionError } from "../base/errors.js";
 import { type Finding, newFinding } from "../base/finding.js";
 import { type Command, dryRun } from "../state/commands.js";
 import type { IndexPurge } from "../state/commands/deleted-indices.js";
@@ -66,7 +66,7 @@ export class MemoryGuard {
     const { state, leader } = controlPlane.local();
     const nowMs = Math.max(0, Math.round(controlPlane.nowMs()));
     const { result } = dryRun(state, command, { nowMs, epoch: leader.epoch, uuid: "-".repeat(22) });
-    if (!result.ok) throw new MasterError(result.code, result.message, result.details);
+    if (!result.ok) throw rejectionError(result);
   }
 
   /** @throws MasterError if the cluster has rejected the purge, for example during a move. */

@@ -5,7 +5,7 @@
  * cluster state still return an error.
  */
 import type { Clock } from "../base/clock.js";
-import { MasterError } from "../base/errors.js";
+import { hasErrorCode } from "../base/errors.js";
 import type { CallOptions, ControlPlane, ReadView } from "../cluster/control-plane.js";
 import { callBudgetDefaultMs, staleAfterMs, staleRetryMs, timerEarlyMs } from "./limits.js";
 
@@ -98,8 +98,5 @@ export class Reader {
 }
 
 function isLeaderless(thrown: unknown): boolean {
-  return (
-    thrown instanceof MasterError &&
-    (thrown.code === "no_leader" || thrown.code === "deadline" || thrown.code === "leader_lost")
-  );
+  return hasErrorCode(thrown, "no_leader", "deadline", "leader_lost");
 }

@@ -5,6 +5,7 @@
 import type { Clock } from "../base/clock.js";
 import { type Finding, newFinding } from "../base/finding.js";
 import { sortedStrings } from "../base/sorted.js";
+import { capitalized } from "../base/text.js";
 import { hasCapability, type NodeRecord } from "../state/model/model.js";
 import { listed } from "./words.js";
 import type { ControlPlane } from "../cluster/control-plane.js";
@@ -137,7 +138,7 @@ function findingFor(refusal: RefusedNode, nodes: readonly NodeRecord[]): Finding
     severity: "warning",
     text: `${what} of data node ${nodeId} at ${host} is rejected: ${reason}`,
     consequences: ["It cannot register or send heartbeats"],
-    advice: remedyText(remedy),
+    advice: capitalized(remedy ?? ""),
     commands: cause === "certificate" ? [`tls issue node ${nodeId}`] : [],
   });
 }
@@ -159,12 +160,8 @@ function anonymousPeerFinding(
     advice:
       cause === "plain_text"
         ? "Start the data node with --ca, --cert and --key, or set tls.mode to optional on the masters"
-        : remedyText(remedy),
+        : capitalized(remedy ?? ""),
   });
-}
-
-function remedyText(clause = ""): string {
-  return clause.charAt(0).toUpperCase() + clause.slice(1);
 }
 
 interface Sources {

@@ -72,7 +72,6 @@ function isLarge(value: unknown): value is JsonObject | unknown[] {
   return (isJsonObject(value) || Array.isArray(value)) && isLongerThan(value, smallJsonLength);
 }
 
-/** True if the value has more than `depthMax` levels. */
 export function isDeeper(value: unknown, depthMax: number): boolean {
   if (!isJsonObject(value) && !Array.isArray(value)) return false;
   if (depthMax === 0) return true;

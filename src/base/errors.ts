@@ -130,9 +130,30 @@ export class MasterError extends Error {
   /** Wraps any other error as `internal`, just before the response is sent. */
   static from(thrown: unknown): MasterError {
     if (thrown instanceof MasterError) return thrown;
-    const text = thrown instanceof Error ? thrown.message : String(thrown);
-    return new MasterError("internal", text, {}, thrown);
+    return new MasterError("internal", errorText(thrown), {}, thrown);
   }
+}
+
+type Rejection = Pick<MasterError, "code" | "message" | "details">;
+
+export function rejectionError({ code, message, details }: Rejection): MasterError {
+  return new MasterError(code, message, details);
+}
+
+export function throwIfRejected(rejection: Rejection | undefined): void {
+  if (rejection !== undefined) throw rejectionError(rejection);
+}
+
+export function invalidField(field: string, message: string): MasterError {
+  return new MasterError("invalid_argument", message, { field });
+}
+
+export function hasErrorCode(thrown: unknown, ...codes: ErrorCode[]): thrown is MasterError {
+  return thrown instanceof MasterError && codes.includes(thrown.code);
+}
+
+export function errorText(thrown: unknown): string {
+  return thrown instanceof Error ? thrown.message : String(thrown);
 }
 
 /** Exit codes of all programs. The restart rules of the systemd unit depend on them. */

@@ -18,7 +18,11 @@ export function splitAddress(address: string): { readonly host: string; readonly
 /** Returns the host of a host:port, without the prefix `::ffff:` of IPv4-mapped addresses. */
 export function hostOf(peer: string): string {
   const colon = peer.lastIndexOf(":");
-  const host = colon < 0 ? peer : peer.slice(0, colon);
+  return bareHost(colon < 0 ? peer : peer.slice(0, colon));
+}
+
+/** Removes the brackets of an IPv6 host, and the prefix of an IPv4-mapped address. */
+export function bareHost(host: string): string {
   const bare = host.replace(/^\[(.*)\]$/, "$1");
   return bare.replace(/^::ffff:(?=\d+\.\d+\.\d+\.\d+$)/i, "");
 }

@@ -57,7 +57,6 @@ export function findJsonFault(text: string, levelsMax: number): JsonFault | unde
 
 export interface JsonRules {
   readonly levelsMax: number;
-  /** Maximum number of characters in a number. */
   readonly numberLengthMax: number;
   /** True if comments with one or two slashes, as in JavaScript, count as whitespace. */
   readonly allowsComments: boolean;

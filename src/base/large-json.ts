@@ -33,7 +33,6 @@ export function* entriesOf<Value>(
   object: Readonly<Record<string, Value>>,
 ): Generator<readonly [string, Value], undefined> {
   for (const key of keysOf(object)) yield [key, object[key] as Value];
-  return undefined;
 }
 
 /** Like `Object.fromEntries`. */

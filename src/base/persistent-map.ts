@@ -90,17 +90,14 @@ export class PersistentMap<V> {
 
   *entries(): Generator<readonly [string, V], undefined> {
     for (const { key, value } of this.#leaves()) yield [key, value];
-    return undefined;
   }
 
   *keys(): Generator<string, undefined> {
     for (const { key } of this.#leaves()) yield key;
-    return undefined;
   }
 
   *values(): Generator<V, undefined> {
     for (const { value } of this.#leaves()) yield value;
-    return undefined;
   }
 
   /** Sorted by code unit. */

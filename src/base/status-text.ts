@@ -3,6 +3,7 @@
  * one character can take up to 12 bytes. If the metadata is too large, clients drop the whole
  * status.
  */
+import { grpcStatus } from "./errors.js";
 
 /** Clients allow 8 KiB for all metadata. */
 export const statusTextBytesMax = 4096;
@@ -45,4 +46,20 @@ export function connectionErrorText(details: string): string | undefined {
     .replace(/ \(\d{4}-\d\d-\d\dT[\d:.]+Z\)/g, "")
     .replace(/\b[0-9A-F]{8,16}:error:[0-9A-F]+:([^:]*:)([^:]*:)([^:]*):.*$/s, "$1 $3")
     .replace(/[.\s]+$/, "");
+}
+
+/**
+ * Explains why a master does not respond. Returns "" if the cause is unknown or can be a problem of
+ * the caller, such as missing credentials.
+ */
+export function unreachableReason(error?: { code: number; details: string }): string {
+  if (error === undefined) return "";
+  if (error.code === grpcStatus.deadlineExceeded)
+    return "its machine or the network does not respond";
+  const known = [
+    [/ECONNREFUSED/, "its machine responds, but no master runs there"],
+    [/EHOSTUNREACH|ENETUNREACH/, "there is no route to its machine"],
+    [/certificate has expired/, "its certificate has expired"],
+  ] as const;
+  return known.find(([pattern]) => pattern.test(error.details))?.[1] ?? "";
 }

@@ -1,4 +1,4 @@
-/** Formats durations and paragraphs for messages. */
+/** Formats durations, words and paragraphs for messages. */
 
 /** Formats a rounded duration: `40 s`, `18 min`, `5 h`, `21 days`. */
 export function durationText(durationMs: number): string {
@@ -20,4 +20,13 @@ export function wrapped(words: readonly string[], lengthMax: number): string[] {
     else lines[lines.length - 1] = longer;
   }
   return lines;
+}
+
+export function capitalized(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/** Returns the JSON escape of one UTF-16 code unit. */
+export function unicodeEscape(character: string): string {
+  return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }

@@ -2,7 +2,7 @@
 import type { Clock } from "../base/clock.js";
 import { FatalError, refusedExit } from "../base/errors.js";
 import type { Connection } from "./connection/connection.js";
-import { callTimeoutDefaultMs, progressIntervalMs } from "./limits.js";
+import { callTimeoutDefaultMs, pagesCountMax, progressIntervalMs } from "./limits.js";
 import type { ChangeCall, MasterClient } from "./connection/master-client.js";
 import type { Terminal } from "./output/terminal.js";
 
@@ -170,3 +170,19 @@ function withSnakeCase(value: unknown): unknown {
 function snakeCase(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }
+
+/** Returns the last page of a list, with the items of all pages in its field `list`. */
+export async function readAllPages<List extends string, Page extends ListPage<List>>(
+  list: List,
+  read: (token: string) => Promise<Page>,
+): Promise<Page> {
+  let page = await read("");
+  const items = [...page[list]];
+  for (let count = 1; page.next_page_token !== "" && count < pagesCountMax; count += 1) {
+    page = await read(page.next_page_token);
+    items.push(...page[list]);
+  }
+  return { ...page, [list]: items };
+}
+
+type ListPage<List extends string> = Record<List, unknown[]> & { next_page_token: string };

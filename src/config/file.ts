@@ -2,8 +2,17 @@
  * Reads a YAML or JSON configuration file into raw values with line numbers, and expands `${VAR}`,
  * `${VAR-default}` and `${VAR:-default}`. settings.ts validates the values.
  */
-import { LineCounter, isAlias, isMap, isScalar, isSeq, parseDocument } from "yaml";
-import type { Document, Pair, YAMLMap } from "yaml";
+import {
+  LineCounter,
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  parseDocument,
+  type Document,
+  type Pair,
+  type YAMLMap,
+} from "yaml";
 import type { ConfigWarning } from "./model.js";
 import { ownedNamespaces } from "../state/settings/settings-table.js";
 import { withoutJsonComments } from "./json-comments.js";

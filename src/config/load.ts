@@ -3,7 +3,7 @@
  * checks that the settings are consistent. For each setting, a `Picker` chooses the source with the
  * highest priority. process.ts passes in all inputs, so that tests need no disk.
  */
-import { exitCode, FatalError } from "../base/errors.js";
+import { errorText, exitCode, FatalError } from "../base/errors.js";
 import { hostPortText, isLoopback } from "../base/host-port.js";
 import { missingFile, readFailure } from "../base/files.js";
 import { parseArgs, usageText } from "./args.js";
@@ -72,12 +72,12 @@ export function loadConfig(sources: ConfigSources): Invocation {
   checkCombinations(config, picker, warnings);
   const wrongPeers = apiPortsAmongPeers(config);
   const peersOrigin = picker.originOf(peersSetting(config.raftPort));
+  const read = { config, settings: picker.effective, warnings, configFile: file?.path };
   if (commandLine.command === "check") {
     if (wrongPeers !== undefined) {
       picker.problems.push({ origin: peersOrigin, text: wrongPeers, key: "peers" });
     }
     const mistakes = picker.problems.map(problemText);
-    const read = { config, settings: picker.effective, warnings, configFile: file?.path };
     return deepFreeze({ kind: "check", ...read, mistakes });
   }
   throwIfProblems(picker.problems);
@@ -86,14 +86,7 @@ export function loadConfig(sources: ConfigSources): Invocation {
   if (wrongPeers !== undefined) {
     warnings.push({ event: "config-doubtful", origin: peersOrigin, text: wrongPeers });
   }
-  const { effective } = picker;
-  return deepFreeze({
-    kind: "serve",
-    config,
-    settings: effective,
-    warnings,
-    configFile: file?.path,
-  });
+  return deepFreeze({ kind: "serve", ...read });
 }
 
 function pickConfig(picker: Picker, hostname: string): MasterConfig {
@@ -343,7 +336,7 @@ function readText(sources: ConfigSources, path: string): string | undefined {
   try {
     return sources.readFile(path);
   } catch (error) {
-    const text = readFailure(error) ?? (error instanceof Error ? error.message : String(error));
+    const text = readFailure(error) ?? errorText(error);
     throw badFile(path, text);
   }
 }

@@ -136,28 +136,24 @@ export interface HealthTarget {
   readonly timeoutMs: number;
 }
 
+interface LoadedConfig {
+  readonly config: MasterConfig;
+  readonly settings: readonly EffectiveSetting[];
+  readonly warnings: readonly ConfigWarning[];
+  readonly configFile: string | undefined;
+}
+
 export type Invocation =
-  | {
-      readonly kind: "serve";
-      readonly config: MasterConfig;
-      readonly settings: readonly EffectiveSetting[];
-      readonly warnings: readonly ConfigWarning[];
-      readonly configFile: string | undefined;
-    }
+  | (LoadedConfig & { readonly kind: "serve" })
   | {
       readonly kind: "health";
       readonly target: HealthTarget;
       readonly warnings: readonly ConfigWarning[];
     }
-  | {
+  | (LoadedConfig & {
       readonly kind: "check";
-      /** The configuration, in which each invalid value is replaced by its default. */
-      readonly config: MasterConfig;
-      readonly settings: readonly EffectiveSetting[];
-      readonly warnings: readonly ConfigWarning[];
-      readonly configFile: string | undefined;
-      /** One line for each problem, with its origin. */
+      /** One line for each problem, with its origin. `config` has defaults for invalid values. */
       readonly mistakes: readonly string[];
-    }
+    })
   | { readonly kind: "help"; readonly text: string }
   | { readonly kind: "version" };

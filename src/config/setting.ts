@@ -18,7 +18,6 @@ export interface Setting<T> {
   readonly parse: Parser<T>;
   readonly show?: (value: T) => string;
   readonly help: string;
-  /** More sentences for the documentation. */
   readonly more?: string;
   /** Description of the default, for a setting without a fixed `fallback`. */
   readonly without?: string;

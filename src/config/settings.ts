@@ -12,7 +12,7 @@ import {
   auditFilesCountMin,
   httpCorsOriginsMax,
 } from "./limits.js";
-import type { ControlPlaneMode, HostPort, LogLevel } from "./model.js";
+import type { ControlPlaneMode, HostPort, LogLevel, RaftSettings } from "./model.js";
 import { common, own } from "./tls-settings.js";
 import {
   clusterUuid,
@@ -352,14 +352,7 @@ export const kubernetesSettings: {
   },
 };
 
-export const raftSettings: {
-  readonly heartbeatIntervalMs: DefaultedSetting<number>;
-  readonly electionTimeoutMs: DefaultedSetting<number>;
-  readonly appendEntriesCountMax: DefaultedSetting<number>;
-  readonly snapshotEntriesCount: DefaultedSetting<number>;
-  readonly snapshotSizeBytes: DefaultedSetting<number>;
-  readonly walSegmentSizeBytes: DefaultedSetting<number>;
-} = {
+export const raftSettings: Readonly<Record<keyof RaftSettings, DefaultedSetting<number>>> = {
   heartbeatIntervalMs: {
     keys: ["raft.heartbeat_interval"],
     env: ["QUIDDITCH_RAFT_HEARTBEAT_INTERVAL"],

@@ -1,7 +1,7 @@
 /** The TLS settings: `common` applies to all ports, and `own` overrides it for a single port. */
 import type { MasterConfig, TlsMode } from "./model.js";
 import type { DefaultedSetting, Setting } from "./setting.js";
-import { path, scalar } from "./values.js";
+import { oneOf, path } from "./values.js";
 
 interface TlsSettings {
   readonly mode: DefaultedSetting<TlsMode>;
@@ -10,11 +10,6 @@ interface TlsSettings {
   readonly keyFile: Setting<string>;
   readonly revokedFile: Setting<string>;
 }
-
-const modes: readonly TlsMode[] = ["off", "optional", "required"];
-const mode = scalar("one of off, optional, required", (text) =>
-  modes.find((one) => one === text.toLowerCase()),
-);
 
 function settingsWithPrefix(group: string): TlsSettings {
   const named = (name: string): Pick<Setting<unknown>, "keys" | "env"> => ({
@@ -31,7 +26,7 @@ function settingsWithPrefix(group: string): TlsSettings {
   return {
     mode: {
       ...named("mode"),
-      parse: mode,
+      parse: oneOf("off", "optional", "required"),
       fallback: "off",
       help: "encryption of connections; `optional` also accepts plain text",
       more:

@@ -5,6 +5,7 @@
 import { isIP } from "node:net";
 
 import { comparableAddress, hostPortText } from "../base/host-port.js";
+import { unicodeEscape } from "../base/text.js";
 import * as limits from "./limits.js";
 import type { ControlPlaneMode, HostPort, LogLevel } from "./model.js";
 import { decoded } from "./encoding.js";
@@ -61,6 +62,11 @@ export function scalar<T>(
 
 function invalid(raw: RawValue, given: string, allowed: string): Parsed<never> {
   return { ok: false, problems: [{ origin: raw.origin, text: `${given} is not ${allowed}` }] };
+}
+
+export function oneOf<Word extends string>(...words: Word[]): Parser<Word> {
+  const allowed = `one of ${words.join(", ")}`;
+  return scalar(allowed, (text) => words.find((word) => word === text.toLowerCase()));
 }
 
 export function wholeNumber(min: number, max: number): Parser<number> {
@@ -151,8 +157,6 @@ export function sizeText(bytes: number): string {
   return `${String(bytes / unitBytes)}${unit}`;
 }
 
-const logLevels: readonly LogLevel[] = ["debug", "info", "warn", "error"];
-
 export const flag: Parser<boolean> = scalar("true or false", (text) =>
   booleanOf(text.toLowerCase()),
 );
@@ -174,9 +178,7 @@ export const joinMode: Parser<JoinMode> = scalar("true, false or spare", (text) 
   return booleanOf(word);
 });
 
-export const logLevel: Parser<LogLevel> = scalar("one of debug, info, warn, error", (text) =>
-  logLevels.find((level) => level === text.toLowerCase()),
-);
+export const logLevel: Parser<LogLevel> = oneOf("debug", "info", "warn", "error");
 
 export const controlPlaneMode: Parser<ControlPlaneMode> = scalar(
   "one of raft, kubernetes (or k8s), auto",
@@ -193,10 +195,7 @@ export const logFormat: Parser<"json"> = scalar("json (no other format exists)",
   text.toLowerCase() === "json" ? "json" : undefined,
 );
 
-export const grpcServerKind: Parser<string> = scalar("one of native, grpc-js", (text) =>
-  grpcServerKinds.find((kind) => kind === text.toLowerCase()),
-);
-const grpcServerKinds: readonly string[] = ["native", "grpc-js"];
+export const grpcServerKind: Parser<string> = oneOf("native", "grpc-js");
 
 export const name: Parser<string> = nameUpTo(limits.nameLengthMax);
 
@@ -384,7 +383,10 @@ export const replacementCharacter = "\ufffd";
  * value.
  */
 export function decodeText(bytes: Uint8Array): string {
-  return plainText(decoded(bytes));
+  return decoded(bytes)
+    .replace(/\r\n?|[\u0085\u2028\u2029]/g, "\n")
+    .replace(invisibleCharacters, "")
+    .replace(structuralSpaces, (spaces) => " ".repeat(spaces.length));
 }
 
 const oddSpaces = "\\u00a0\\u1680\\u2000-\\u200a\\u202f\\u205f\\u3000";
@@ -394,13 +396,6 @@ const structuralSpaces = new RegExp(
   `(?<=^|[\\s:,[{-])[${oddSpaces}]+|[${oddSpaces}]+(?=[\\s#:,\\]}]|$)`,
   "gm",
 );
-
-function plainText(text: string): string {
-  return text
-    .replace(/\r\n?|[\u0085\u2028\u2029]/g, "\n")
-    .replace(invisibleCharacters, "")
-    .replace(structuralSpaces, (spaces) => " ".repeat(spaces.length));
-}
 
 const quotePairs = ["“”", "„“", "„”", "””", "‘’", "‚‘", "’’", "«»", "»«"];
 
@@ -414,7 +409,7 @@ export function withoutOddQuotes(text: string): string {
 function quoted(text: string): string {
   return JSON.stringify(text).replace(
     /[\u007f-\u00a0\u00ad\u1680\u2000-\u200f\u2028-\u202f\u205f-\u206f\u3000\ufeff\ufffd]/g,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+    unicodeEscape,
   );
 }
 

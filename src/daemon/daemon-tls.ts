@@ -22,7 +22,12 @@ import { callerOfChain } from "../security/tls/client-chain.js";
 import { Dialer } from "../security/tls/dialer.js";
 import { DistrustedPeers } from "../security/tls/distrust.js";
 import { roles } from "../security/tls/identity.js";
-import { parseTlsFiles, problemText, readText, type TlsPaths } from "../security/tls/tls-files.js";
+import {
+  parseTlsFiles,
+  problemText,
+  readTlsFile,
+  type TlsPaths,
+} from "../security/tls/tls-files.js";
 import { type GateOptions, TlsGate } from "../security/tls/tls-gate.js";
 import { FatalError } from "../base/errors.js";
 import { validityProblems } from "../security/tls/certificate-checks.js";
@@ -214,10 +219,7 @@ export interface FileFindings {
 }
 
 /** Checks the certificate files as a starting master would, but returns all problems. */
-export async function checkTlsFiles(
-  config: Pick<MasterConfig, "tls" | "clusterName" | "nodeId">,
-  nowMs: number,
-): Promise<FileFindings> {
+export async function checkTlsFiles(config: TlsConfig, nowMs: number): Promise<FileFindings> {
   const mistakes = new Set<string>();
   const warnings = new Set<string>();
   const checked = new Set<string>();
@@ -247,10 +249,7 @@ export async function checkTlsFiles(
       // The check of the configuration reports missing paths.
       if (path === undefined || path === "") continue;
       const isRead = await attempt(async () => {
-        texts[file] = await readText(path, {
-          isSecret: file === "key",
-          namedBy: paths.namedBy?.[file],
-        });
+        texts[file] = await readTlsFile(paths, file);
       });
       hasAllFiles &&= isRead;
     }

@@ -3,7 +3,7 @@
  * in the Kubernetes API and Raft is not used. In both modes (Raft and Kubernetes), this file also
  * publishes the custom resources that show the cluster in `kubectl`.
  */
-import type { ServerDeps } from "../api/deps.js";
+import type { ServerDeps, MemberStatus } from "../api/deps.js";
 import { MemoryGuard } from "../api/memory-guard.js";
 import { hostPortText } from "../base/host-port.js";
 import type { MasterConfig } from "../config/model.js";
@@ -17,7 +17,6 @@ import { leaseRenewMs } from "../kubernetes/limits.js";
 import { KubeClient } from "../kubernetes/client/client.js";
 import { randomClusterUuid, randomId, randomShortUuid } from "../host/entropy.js";
 import { systemClock } from "../host/system-clock.js";
-import type { MemberStatus } from "../api/deps.js";
 import {
   type KubernetesLocation,
   type ModeDeps,

@@ -13,9 +13,8 @@ import {
   PendingRegistrations,
   reconcileRestoredCluster,
 } from "../data-nodes/restore/restored-cluster.js";
-import { exitCode, FatalError, MasterError } from "../base/errors.js";
+import { exitCode, FatalError, hasErrorCode } from "../base/errors.js";
 import { hostPortText } from "../base/host-port.js";
-import type { Random } from "../base/random.js";
 import { loadProcessConfig, localSocketOf } from "../config/process.js";
 import type { MasterConfig } from "../config/model.js";
 import {
@@ -105,7 +104,7 @@ export async function serve(invocation: ServeInvocation): Promise<void> {
   let stopping = false;
   const fail = (thrown: unknown): void => {
     // A shutdown interrupts the wait for the cluster, which is not a failure.
-    if (stopping && thrown instanceof MasterError && thrown.code === "stopping") return;
+    if (stopping && hasErrorCode(thrown, "stopping")) return;
     die(log, thrown);
   };
   listenForBugs(fail);
@@ -169,12 +168,8 @@ interface Started {
 async function run(
   peers: readonly string[],
   started: Started,
-  deps: {
+  deps: Pick<DaemonParts, "running" | "tls" | "audit" | "log"> & {
     readonly mode: Mode;
-    readonly running: RunningConfig;
-    readonly tls: DaemonTls;
-    readonly audit: AuditLog | undefined;
-    readonly log: ProcessLogger;
     readonly notifier: Notifier;
     readonly fail: (thrown: unknown) => void;
   },
@@ -423,12 +418,7 @@ function selfOf(config: MasterConfig, host: string, mode: Mode): SelfView {
 
 function startController(
   { member, electionTimeoutMs }: OpenedMember,
-  deps: {
-    readonly metrics: ClusterMetrics;
-    readonly random: Random;
-    readonly tls: DaemonTls;
-    readonly log: ProcessLogger;
-  },
+  deps: Pick<DaemonParts, "metrics" | "tls" | "log"> & Pick<ModeDeps, "random">,
 ): Controller {
   const { metrics, random, tls, log } = deps;
   return createController(

@@ -17,7 +17,6 @@ import type {
 import { useList } from "./live.js";
 import {
   bytes,
-  capitalized,
   counted,
   Find,
   isLong,
@@ -29,7 +28,7 @@ import {
   Status,
   Table,
 } from "./parts.js";
-import { durationText } from "../base/text.js";
+import { capitalized, durationText } from "../base/text.js";
 
 const orders: Readonly<Record<NodeOrder, string>> = {
   trouble: "problems first",

@@ -2,8 +2,8 @@
 import type { JSX } from "preact";
 
 import type { Health, Overview } from "../api/dashboard/responses.js";
-import { capitalized, Command, counted, number, Status, When } from "./parts.js";
-import { durationText } from "../base/text.js";
+import { Command, counted, number, Status, When } from "./parts.js";
+import { capitalized, durationText } from "../base/text.js";
 
 type Finding = Overview["findings"][number];
 

@@ -219,7 +219,3 @@ function clockTime(atMs: number, nowMs: number): string {
   const isToday = at.toDateString() === new Date(nowMs).toDateString();
   return isToday ? time : `${at.toLocaleDateString("en-CA")} ${time}`;
 }
-
-export function capitalized(text: string): string {
-  return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`;
-}

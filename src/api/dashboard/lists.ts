@@ -3,6 +3,7 @@
  * recoveries, the history of copies, and reasons for unassigned copies.
  */
 import { compareStrings } from "../../base/sorted.js";
+import type { Steps } from "../../base/steps.js";
 import { clusterHealth, indexHealth, shardHealth, whyUnassigned } from "../../state/health.js";
 import {
   type ClusterState,
@@ -40,9 +41,6 @@ export interface ListSelection {
   readonly from: number;
   readonly find: string;
 }
-
-/** A long computation that yields wherever other work may run. */
-type Steps<Result> = Generator<undefined, Result>;
 
 const healthRanks = { RED: 0, YELLOW: 1, GREEN: 2 } as const;
 

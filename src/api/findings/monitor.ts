@@ -356,10 +356,7 @@ function diskOf({ diskLow, diskCritical }: MemberView): MasterFacts["disk"] {
   return diskLow ? "low" : "ok";
 }
 
-interface FirstSeen {
-  readonly sinceMs: number;
-  readonly isOlder: boolean;
-}
+type FirstSeen = Pick<TimedFinding, "sinceMs" | "isOlder">;
 
 /** Remembers when each finding was first seen, because most conditions have no recorded start. */
 export class StartTimes {

@@ -4,7 +4,7 @@
  */
 import type { NodeConnectionProblem } from "../../placement/view/leader-stats.js";
 import { connectionErrorText } from "../../base/status-text.js";
-import { durationText } from "../../base/text.js";
+import { capitalized, durationText } from "../../base/text.js";
 import type { FindingKind } from "../../base/finding-kinds.js";
 import { type Finding, newFinding } from "../../base/finding.js";
 import { sortedBy, sortedStrings } from "../../base/sorted.js";
@@ -120,7 +120,8 @@ function causeOf(
   problems: readonly NodeConnectionProblem[],
 ): { readonly reason: string; readonly advice: string } {
   const [first] = problems;
-  if (first !== undefined) return { reason: `: ${reasonsOf(problems)}`, advice: adviceOf(first) };
+  if (first !== undefined)
+    return { reason: `: ${reasonsOf(problems)}`, advice: capitalized(first.remedy) };
   for (const master of masters) {
     const refusal = master.own?.find(
       ({ kind, subjects }) => kind === refusalKind && subjects.includes(nodeId),
@@ -148,7 +149,7 @@ function partialAccessFindings(
     warning("node_cannot_report", [nodeId], {
       text: `Data node ${nodeId} can only use some of the masters: ${reasonsOf(lasting)}`,
       consequences: ["If the other masters fail, it cannot send heartbeats or shard reports"],
-      advice: adviceOf(first),
+      advice: capitalized(first.remedy),
     }),
   ];
 }
@@ -200,7 +201,7 @@ function copyAccessFindings(facts: NodeAccessFacts): Finding[] {
       const isLasting = !problem.isMaster && problem.lastsMs >= copyProblemAgeMinMs;
       if (!isLasting || other === undefined || other.nodeId === nodeId) continue;
       const text = `${nodeId} reports that ${problem.reason}`;
-      add([nodeId, other.nodeId], { text, advice: adviceOf(problem) });
+      add([nodeId, other.nodeId], { text, advice: capitalized(problem.remedy) });
     }
   }
   for (const failure of facts.missing.flatMap(({ failures }) => [...failures.values()])) {
@@ -247,8 +248,4 @@ function warning(
 
 function reasonsOf(problems: readonly NodeConnectionProblem[]): string {
   return sortedStrings(new Set(problems.map(({ reason }) => reason))).join("; ");
-}
-
-function adviceOf({ remedy }: Pick<NodeConnectionProblem, "remedy">): string {
-  return remedy.charAt(0).toUpperCase() + remedy.slice(1);
 }

@@ -13,11 +13,12 @@ import {
   status as grpcCodes,
 } from "@grpc/grpc-js";
 
+import { unicodeEscape } from "../../base/text.js";
 import { type Caller, nobody, mayActAsNode } from "../../security/access/callers.js";
-import { AssertionError } from "../../base/assert.js";
 import { Cancellation, type CancelSignal } from "../../base/cancel-signal.js";
 import { type ErrorCode, type ErrorDetails, errorTable, MasterError } from "../../base/errors.js";
 import type { ServerDeps } from "../deps.js";
+import { crashIfAssertion } from "../failed-assertion.js";
 import {
   callBudgetDefaultMs,
   callBudgetMarginMs,
@@ -262,13 +263,7 @@ export function toMasterError(failure: {
 }): MasterError {
   const { thrown, method } = failure;
   const { origin, requestId } = failure.context;
-  if (thrown instanceof AssertionError) {
-    // A bug must end the process. The error is thrown outside the call, so that it reaches the
-    // crash handler.
-    setImmediate(() => {
-      throw thrown;
-    });
-  }
+  crashIfAssertion(thrown);
   const error = errorForClient(thrown);
   const fields = { event: "grpc-call-failed", method, code: error.code, origin, requestId };
   if (error.code === "internal" || error.code === "corrupt") {
@@ -519,8 +514,5 @@ function isStatusName(name: string): name is keyof typeof grpcCodes {
 
 /** Headers are limited to printable ASCII, so other characters are written as JSON escapes. */
 function headerText(text: string): string {
-  return text.replace(
-    /[^\x20-\x7e]/g,
-    (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
+  return text.replace(/[^\x20-\x7e]/g, unicodeEscape);
 }

@@ -1,8 +1,9 @@
 /** Fetches the findings of other masters from their gRPC API. */
-import { Metadata, type MethodDefinition, type ServiceError, status } from "@grpc/grpc-js";
+import { Metadata, type MethodDefinition, type ServiceError } from "@grpc/grpc-js";
 
 import type { Clock } from "../../base/clock.js";
 import type { FindingKind } from "../../base/finding-kinds.js";
+import { unreachableReason } from "../../base/status-text.js";
 import type { Finding__Output } from "../../generated/quidditch/master/Finding.js";
 import type { ListFindingsResponse__Output } from "../../generated/quidditch/master/ListFindingsResponse.js";
 import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
@@ -38,7 +39,7 @@ export class GrpcMemberLink implements MemberLink {
         lastingCapacityBytes: response.lasting_capacity_bytes,
       };
     } catch (thrown) {
-      return { silence: failureReason(thrown as ServiceError) };
+      return { silence: unreachableReason(thrown as ServiceError) };
     }
   }
 
@@ -92,18 +93,4 @@ function legacyFindings({ troubles, warnings }: ListMembersResponse__Output): Fi
     since_ms: 0,
     is_older: false,
   }));
-}
-
-/**
- * Explains why the member did not respond, or returns "" if the cause is unknown or could be a
- * problem of the calling master.
- */
-function failureReason({ code, details }: ServiceError): string {
-  if (code === status.DEADLINE_EXCEEDED) return "its machine or the network does not respond";
-  const known = [
-    [/ECONNREFUSED/, "its machine responds, but no master runs there"],
-    [/EHOSTUNREACH|ENETUNREACH/, "there is no route to its machine"],
-    [/certificate has expired/, "its certificate has expired"],
-  ] as const;
-  return known.find(([pattern]) => pattern.test(details))?.[1] ?? "";
 }

@@ -5,9 +5,8 @@
 import type { Server } from "@grpc/grpc-js";
 import { HealthImplementation } from "grpc-health-check";
 
-import { AssertionError } from "../../base/assert.js";
 import type { Clock } from "../../base/clock.js";
-import { errorTable, exitCode, FatalError, MasterError } from "../../base/errors.js";
+import { errorTable, errorText, exitCode, FatalError, MasterError } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
 import type { Subscription } from "../../cluster/control-plane.js";
 import { type ArrivingCall, GrpcServer } from "../../net/grpc/server.js";
@@ -16,6 +15,7 @@ import { LocalListener, NoSocketError } from "../../security/access/local-listen
 import type { ConnectionSecurity } from "../../net/protocol/security.js";
 import type { Admission } from "../admission.js";
 import type { ServerDeps } from "../deps.js";
+import { crashIfAssertion } from "../failed-assertion.js";
 import {
   responseBytesMax,
   connectionAgeGraceMs,
@@ -189,13 +189,7 @@ function newGrpcServer({ networkClock }: GrpcApiServerOptions, deps: GrpcServerD
       disconnects.add(peer, reason);
     },
     onThrown: (where, thrown) => {
-      // A failed assertion must end the process, so it is thrown again from `setImmediate`, where
-      // only the crash handler catches it.
-      if (thrown instanceof AssertionError) {
-        setImmediate(() => {
-          throw thrown;
-        });
-      }
+      crashIfAssertion(thrown);
       const fields = { event: "grpc-server-failed", where, error: thrown };
       deps.log.error(fields, "the gRPC server failed because of an internal error");
     },
@@ -208,7 +202,7 @@ async function bind(listener: BoundedListener, options: GrpcApiServerOptions): P
     return await listener.listen(host, port);
   } catch (thrown) {
     const address = hostPortText({ host, port });
-    const reason = thrown instanceof Error ? thrown.message : String(thrown);
+    const reason = errorText(thrown);
     const text =
       `cannot listen on ${address} for gRPC: ${reason}: free this port, ` +
       "or set bind_addr and grpc_port to an address and a free port of this machine";

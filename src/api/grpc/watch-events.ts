@@ -119,7 +119,6 @@ export function* snapshotEvents(state: ClusterState): EventStream {
     bytes += piece.length;
   }
   yield encodeEvent({ version, type: "EVENT_TYPE_SNAPSHOT", pieces, last: true });
-  return undefined;
 }
 
 function* snapshotPieces(state: ClusterState): Generator<Piece | undefined, undefined, undefined> {
@@ -130,7 +129,6 @@ function* snapshotPieces(state: ClusterState): Generator<Piece | undefined, unde
     yield metadataPiece(record);
     yield yield* routingPiece(record);
   }
-  return undefined;
 }
 
 function* addChanges(groups: Map<EventType, Piece[]>, delta: PastDelta): Steps<void> {
@@ -161,7 +159,6 @@ function* encodeGroups(
   }
   if (parts.length === 0) parts.push({ type: "EVENT_TYPE_BOOKMARK", pieces: [] });
   for (const part of parts) yield encodeEvent({ version, ...part, last: part === parts.at(-1) });
-  return undefined;
 }
 
 /** Returns the pieces with the new state, and one with readable differences if there are any. */

@@ -9,7 +9,7 @@ import { counted } from "../../base/counted.js";
 import { MasterError, errorTable } from "../../base/errors.js";
 import type { ResumingSink, Subscription } from "../../cluster/control-plane.js";
 import type { PastDelta } from "../../state/changes.js";
-import type { ClusterState } from "../../state/model/model.js";
+import { type ClusterState, backendOf } from "../../state/model/model.js";
 import type { ClusterStateEvent } from "../../generated/quidditch/master/ClusterStateEvent.js";
 import type { HandlerRequest } from "../../net/protocol/methods.js";
 import type { ServerDeps } from "../deps.js";
@@ -29,7 +29,6 @@ import type { CallContext } from "../call-context.js";
 import { requireCount } from "../operations/convert.js";
 import { withoutSourceVersions } from "./move-filter.js";
 import { Slicer } from "../slicer.js";
-import { backendOf } from "../../state/model/model.js";
 import { clusterMovedError, requireNotRetired } from "../retirement.js";
 import { type EventStream, eventsOf, snapshotEvents } from "./watch-events.js";
 

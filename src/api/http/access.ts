@@ -164,7 +164,6 @@ export function auditChanges(app: FastifyInstance, audit: Audit | undefined): vo
   });
 }
 
-/** Returns the address of the client, if a data node has forwarded the request. */
 function forwardedClientOf({ raw, caller, headers }: FastifyRequest): string | undefined {
   const address = headers[clientAddressField]?.toString().slice(0, 100);
   const isFromNode = connectionCaller(raw.socket)?.nodeId !== undefined;

@@ -3,7 +3,7 @@ import type { IncomingMessage, Server } from "node:http";
 import fastify from "fastify";
 import type { FastifyInstance } from "fastify";
 
-import { exitCode, FatalError } from "../../base/errors.js";
+import { errorText, exitCode, FatalError } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
 import type { IncomingSecurity } from "../../net/protocol/security.js";
 import type { Admission } from "../admission.js";
@@ -256,7 +256,7 @@ async function bind(app: FastifyInstance, options: HttpServerOptions): Promise<n
   try {
     await app.listen({ host, port });
   } catch (thrown) {
-    const reason = thrown instanceof Error ? thrown.message : String(thrown);
+    const reason = errorText(thrown);
     const text =
       `cannot listen on ${hostPortText({ host, port })} for HTTP: ${reason}: free this port, ` +
       "or set bind_addr and http_port to an address and a free port of this machine";

@@ -6,8 +6,9 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
 import { MasterError } from "../../base/errors.js";
-import { coordinationError, listOfPaths, RestError } from "../rest/errors.js";
+import { coordinationError, invalidRequest, listOfPaths } from "../rest/errors.js";
 import { openSearchPaths, pathPattern } from "./opensearch-paths.js";
+import { startsWithUnderscore } from "./requests/index-expressions.js";
 
 interface KnownPath {
   /** Segments of the path, in which `:` stands for a parameter such as an index name. */
@@ -114,7 +115,7 @@ function responseTo(
   const { index = "" } = params as Readonly<Record<string, string>>;
   const invalid =
     index === "_all" ? undefined : index.split(",").find((name) => name.startsWith("_"));
-  if (invalid !== undefined) throw invalidIndexName(invalid);
+  if (invalid !== undefined) throw startsWithUnderscore(invalid);
   return is404 ? noHandlerResponse(method, path, undefined) : undefined;
 }
 
@@ -165,12 +166,6 @@ function send(reply: FastifyReply, { status, error, allowed = [] }: TextResponse
   else reply.send(status === 400 ? { error } : { error, status });
 }
 
-function invalidIndexName(name: string): RestError {
-  const text = `Invalid index name [${name}], must not start with '_'.`;
-  const details = { index: name, index_uuid: "_na_" };
-  return new RestError(400, "invalid_index_name_exception", text, details);
-}
-
 /** Requests that lack an index name, and are rejected instead of applied to all indices. */
 const requestsWithoutIndex: ReadonlySet<string> = new Set([
   "DELETE /",
@@ -183,10 +178,7 @@ function notServed(
   parts: readonly string[],
   coordinationUrl: string | undefined,
 ): Error {
-  if (requestsWithoutIndex.has(request)) {
-    const text = "Validation Failed: 1: index / indices is missing;";
-    return new RestError(400, "action_request_validation_exception", text);
-  }
+  if (requestsWithoutIndex.has(request)) return invalidRequest("index / indices is missing");
   const alternative = alternativeTo(parts);
   const text = `masters do not serve [${request}]`;
   return alternative === undefined

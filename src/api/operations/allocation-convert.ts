@@ -11,7 +11,7 @@ import {
 import type { Advice } from "../../placement/explain/advice.js";
 import type { Decision } from "../../placement/rules/decision.js";
 import { counted } from "../../base/counted.js";
-import { MasterError } from "../../base/errors.js";
+import { invalidField, MasterError } from "../../base/errors.js";
 import type {
   ClusterState,
   IndexRecord,
@@ -24,6 +24,7 @@ import type { AllocationAdvice__Output as AllocationAdvice } from "../../generat
 import type { AllocationDecision__Output as AllocationDecision } from "../../generated/quidditch/master/AllocationDecision.js";
 import type { NodeIntent__Output as NodeIntentMessage } from "../../generated/quidditch/master/NodeIntent.js";
 import type { NodeIntentKind__Output } from "../../generated/quidditch/master/NodeIntentKind.js";
+import type { ShardRef } from "../../state/model/shard-ref.js";
 import { indexNotFound } from "./convert.js";
 
 const kindNames = {
@@ -46,9 +47,7 @@ export function intentKindOf(name: NodeIntentKind__Output): NodeIntentKind | und
   if (name === "NODE_INTENT_KIND_UNSPECIFIED") return undefined;
   const found = kinds.find((kind) => kindNames[kind] === name);
   if (found !== undefined) return found;
-  throw new MasterError("invalid_argument", "kind is unknown to this release", {
-    field: "kind",
-  });
+  throw invalidField("kind", "kind is unknown to this release");
 }
 
 export function toIntent(intent: NodeIntent): NodeIntentMessage {
@@ -79,11 +78,9 @@ export function toDecision(decision: Decision, nowMs: number, decider = ""): All
   };
 }
 
-export function toAdvice(
-  advice: Advice,
-  ref: { readonly indexName: string; readonly shard: number },
-  nowMs: number,
-): AllocationAdvice {
+export type ShardName = Pick<ShardRef, "indexName" | "shard">;
+
+export function toAdvice(advice: Advice, ref: ShardName, nowMs: number): AllocationAdvice {
   const base = {
     slot: advice.slot,
     text: advice.text,
@@ -127,8 +124,6 @@ export function toAdvice(
 export function spanMs(atMs: number, nowMs: number): number {
   return Number.isFinite(atMs) ? Math.max(0, Math.ceil(atMs - nowMs)) : 0;
 }
-
-type ShardName = Parameters<typeof toAdvice>[1];
 
 function toAdvisedChange(change: Change, ref: ShardName, why: Decision): AdvisedChange {
   const details = Object.entries(change).flatMap(([name, value]): [string, string][] => {
@@ -206,7 +201,7 @@ const clearingVerbs: Readonly<Record<NodeIntentKind, string>> = {
 
 export function requireShard(
   indices: ClusterState["indices"],
-  ref: { readonly indexName: string; readonly shard: number },
+  ref: ShardName,
 ): { readonly index: IndexRecord; readonly shard: ShardRecord } {
   const index = indices.get(ref.indexName);
   if (index === undefined) throw indexNotFound(ref.indexName);

@@ -3,7 +3,7 @@
  * transient mark is an internal entry among the stored settings that flags another setting as
  * transient, in the sense of OpenSearch.
  */
-import { MasterError } from "../../base/errors.js";
+import { invalidField, MasterError, throwIfRejected } from "../../base/errors.js";
 import { ownValue } from "../../base/own-value.js";
 import { sortedStrings } from "../../base/sorted.js";
 import { clusterDefaults, isClusterSetting } from "../../state/settings/allocation-settings.js";
@@ -96,8 +96,7 @@ export async function listSettingsHistory(
 ): Promise<HandlerResponse<"ListSettingsHistory">> {
   const isRequested = matcherOf(request.prefixes);
   const { state } = await deps.reader.read("linearizable", writeOptions(context));
-  const why = upgradeNeeded(state, "settingsHistory", "the history of settings");
-  if (why !== undefined) throw new MasterError(why.code, why.message, why.details);
+  throwIfRejected(upgradeNeeded(state, "settingsHistory", "the history of settings"));
   const changes = state.settingsHistory.records.flatMap((record) => {
     const { version, atMs, cause, owner, origin } = record;
     const shown = record.changes.filter(
@@ -199,9 +198,7 @@ function toSettings(keys: readonly string[], state: ClusterState): ClusterSettin
 }
 
 function toChanges(given: readonly SettingChange__Output[]): Record<string, string | null> {
-  if (given.length === 0) {
-    throw new MasterError("invalid_argument", "changes is empty", { field: "changes" });
-  }
+  if (given.length === 0) throw invalidField("changes", "changes is empty");
   const changes = new Map<string, string | null>();
   for (const { key, value } of given) {
     requireText(key, "changes.key");

@@ -25,6 +25,7 @@ import { fieldHead, type Fragments } from "./encoded-records.js";
 import { hasLongRouting } from "./encoded-routing.js";
 import {
   indexNotFound,
+  invalidPageToken,
   requireText,
   toClusterStatus,
   toIndexMetadata,
@@ -55,7 +56,7 @@ export async function getClusterState(
   deps: ReadDeps,
 ): Promise<Buffer | StaleResponse> {
   const query = queryOf(request);
-  const view = await read(request.consistency, context, deps);
+  const view = await deps.reader.read(modeOf(request.consistency), context);
   return withStaleness(await deps.responses.response(view, query), view);
 }
 
@@ -65,7 +66,7 @@ export async function getIndexMetadata(
   deps: ReadDeps,
 ): Promise<Buffer | StaleResponse> {
   const name = requireText(request.index_name, "index_name");
-  const view = await read(request.consistency, context, deps);
+  const view = await deps.reader.read(modeOf(request.consistency), context);
   const record = view.state.indices.get(name);
   if (record === undefined) throw indexNotFound(name);
   const index =
@@ -105,12 +106,7 @@ function queryOf(request: HandlerRequest<"GetClusterState">): StateQuery {
     throw new MasterError("invalid_argument", text);
   }
   const token = request.page_token;
-  if (token !== undefined && token.length > pageTokenLengthMax) {
-    throw new MasterError(
-      "invalid_argument",
-      "page_token is invalid: use the token of the previous page",
-    );
-  }
+  if (token !== undefined && token.length > pageTokenLengthMax) throw invalidPageToken();
   return {
     routing: request.include_routing,
     nodes: request.include_nodes,
@@ -119,14 +115,6 @@ function queryOf(request: HandlerRequest<"GetClusterState">): StateQuery {
     names: sortedStrings(new Set(names)),
     pageAfter: token === undefined ? undefined : pageAfterOf(token),
   };
-}
-
-function read(
-  consistency: Consistency__Output | undefined,
-  context: CallContext,
-  deps: ReadDeps,
-): Promise<ReadView> {
-  return deps.reader.read(modeOf(consistency), context);
 }
 
 function modeOf(consistency: Consistency__Output | undefined): ReadMode {
@@ -329,7 +317,6 @@ export class StateResponses {
       const record = state.indices.get(names[at] ?? "");
       if (record !== undefined) yield record;
     }
-    return undefined;
   }
 
   #sortedNames(state: ClusterState): readonly string[] {
@@ -370,12 +357,7 @@ export function pageAfterOf(token: string): string {
   if (token === "") return "";
   const match = /^\d+:(.+)$/s.exec(Buffer.from(token, "base64url").toString());
   const name = match?.[1];
-  if (name === undefined) {
-    throw new MasterError(
-      "invalid_argument",
-      "page_token is invalid: use the token of the previous page",
-    );
-  }
+  if (name === undefined) throw invalidPageToken();
   return name;
 }
 

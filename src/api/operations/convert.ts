@@ -4,7 +4,6 @@
  */
 import {
   type Capability,
-  type CopyRole,
   type FieldMapping,
   type AliasOptions,
   type IndexRecord,
@@ -33,7 +32,7 @@ import type { ShardCopy as WireCopy } from "../../generated/quidditch/master/Sha
 import type { ShardRouting } from "../../generated/quidditch/master/ShardRouting.js";
 import type { Timestamp } from "../../generated/google/protobuf/Timestamp.js";
 import type { ReportedStats } from "../../placement/view/leader-stats.js";
-import { MasterError } from "../../base/errors.js";
+import { type ErrorDetails, invalidField, MasterError } from "../../base/errors.js";
 import { entriesOf, objectSteps } from "../../base/large-json.js";
 import type { Steps } from "../../base/steps.js";
 import type { RequestedSettings } from "../../state/settings/requested-settings.js";
@@ -195,7 +194,7 @@ export function toMasterNode(leader: LeaderView): MasterNode {
 function toCopy(copy: ShardCopy, shard: ShardRecord): WireCopy {
   const base = {
     allocation_id: copy.allocationId,
-    is_primary: isPrimary(copy.role),
+    is_primary: copy.role === "primary",
     node_id: copy.nodeId,
     state: `SHARD_STATE_${copy.state}` as const,
   };
@@ -219,10 +218,6 @@ function toCopy(copy: ShardCopy, shard: ShardRecord): WireCopy {
   }
 }
 
-function isPrimary(role: CopyRole): boolean {
-  return role === "primary";
-}
-
 function toTimestamp(ms: number): Timestamp {
   const seconds = Math.floor(ms / 1000);
   return { seconds, nanos: Math.round((ms - seconds * 1000) * 1e6) };
@@ -242,19 +237,18 @@ export function indexNotFound(name: string): MasterError {
 }
 
 export function requireText(value: string, field: string): string {
-  if (value === "") throw new MasterError("invalid_argument", `${field} is required`, { field });
+  if (value === "") throw invalidField(field, `${field} is required`);
   return value;
 }
 
 export function requireCount(value: number, field: string): number {
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  throw new MasterError(
-    "invalid_argument",
-    `${field} is ${String(value)}, but must be a non-negative integer`,
-    {
-      field,
-    },
-  );
+  throw invalidField(field, `${field} is ${String(value)}, but must be a non-negative integer`);
+}
+
+export function invalidPageToken(details?: ErrorDetails): MasterError {
+  const text = "page_token is invalid: use the token of the previous page";
+  return new MasterError("invalid_argument", text, details);
 }
 
 export function pageSizeOf(requested: number, defaultCount: number): number {

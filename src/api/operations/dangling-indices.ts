@@ -5,7 +5,7 @@
  * leader. It returns undefined if the node does not respond or has not reported yet, so a call with
  * an empty key tests whether the node's report is available.
  */
-import { MasterError } from "../../base/errors.js";
+import { MasterError, rejectionError, throwIfRejected } from "../../base/errors.js";
 import type {
   AdoptedShard,
   IndexAdopt,
@@ -44,13 +44,7 @@ export async function adoptIndex(
   deps: AllocationDeps,
 ): Promise<ResponseOf<"AdoptIndex">> {
   const { view } = leader;
-  const rejection = upgradeNeeded(
-    view.state,
-    "adoption",
-    "taking over an index with its documents",
-  );
-  if (rejection !== undefined)
-    throw new MasterError(rejection.code, rejection.message, rejection.details);
+  throwIfRejected(upgradeNeeded(view.state, "adoption", "taking over an index with its documents"));
   const name = requireText(request.index_name, "index_name");
   const given = request.settings === null ? undefined : toRequestedSettings(request.settings);
   const { settings } = newIndexSettings(given ?? { fields: {}, named: {} }, view.state);
@@ -108,7 +102,7 @@ async function waitForFirstReports(
 function requireDryRunSucceeds(command: Command, state: ClusterState, deps: AllocationDeps): void {
   const { epoch } = deps.controlPlane.leader();
   const { result } = dryRun(state, command, { nowMs: nowMsOf(deps), uuid: deps.newId(), epoch });
-  if (!result.ok) throw new MasterError(result.code, result.message, result.details);
+  if (!result.ok) throw rejectionError(result);
 }
 
 function nowMsOf({ controlPlane }: AllocationDeps): number {
@@ -392,9 +386,7 @@ export async function discardIndex(
   deps: AllocationDeps,
 ): Promise<ResponseOf<"DiscardIndex">> {
   const { state } = leader.view;
-  const rejection = upgradeNeeded(state, "discarding", "deleting dangling shards");
-  if (rejection !== undefined)
-    throw new MasterError(rejection.code, rejection.message, rejection.details);
+  throwIfRejected(upgradeNeeded(state, "discarding", "deleting dangling shards"));
   const index = requireText(request.index_name, "index_name");
   const { node_ids: nodeIds, accept_data_loss: isAccepted, dry_run: isDryRun } = request;
   if (!isAccepted && !isDryRun) {

@@ -3,7 +3,7 @@
  * deleted index for a while, so that it can be restored. Purging deletes the files now.
  */
 import { counted } from "../../base/counted.js";
-import { MasterError } from "../../base/errors.js";
+import { MasterError, throwIfRejected } from "../../base/errors.js";
 import type { DeletedIndex__Output as DeletedIndex } from "../../generated/quidditch/master/DeletedIndex.js";
 import {
   countLostShards,
@@ -133,8 +133,7 @@ async function findDeleted(
 ): Promise<[DeletedIndex, ...DeletedIndex[]]> {
   const index = requireText(given, "index");
   const { state } = await deps.reader.read("linearizable", writeOptions(context));
-  const why = upgradeNeeded(state, "undelete", "keeping deleted indices");
-  if (why !== undefined) throw new MasterError(why.code, why.message, why.details);
+  throwIfRejected(upgradeNeeded(state, "undelete", "keeping deleted indices"));
   const [first, ...others] = deletedIndices(state).filter(
     (one) => one.index_name === index || one.index_uuid === index,
   );
@@ -147,6 +146,5 @@ async function findDeleted(
 
 /** The command itself has no block, because the leader uses it, too. */
 function requireUnblocked(state: ClusterState): void {
-  const block = deletionBlock(state);
-  if (block !== undefined) throw new MasterError(block.code, block.message, block.details);
+  throwIfRejected(deletionBlock(state));
 }

@@ -28,7 +28,13 @@ import {
   explainedRowsMax,
   nodesPerRequestMax,
 } from "../limits.js";
-import { requireShard, spanMs, toAdvice, toDecision } from "./allocation-convert.js";
+import {
+  requireShard,
+  type ShardName,
+  spanMs,
+  toAdvice,
+  toDecision,
+} from "./allocation-convert.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import type { AtLeader } from "./leader-calls.js";
 import { requireCount } from "./convert.js";
@@ -111,11 +117,6 @@ export async function safeToRestart(
     opening_node_id: advice.openingNodeId ?? "",
     cluster_version: version,
   };
-}
-
-interface ShardName {
-  readonly indexName: string;
-  readonly shard: number;
 }
 
 function requestedShard(request: HandlerRequest<"ExplainShard">): ShardName {

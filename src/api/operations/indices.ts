@@ -5,7 +5,7 @@
  */
 import type { CancelSignal } from "../../base/cancel-signal.js";
 import { counted } from "../../base/counted.js";
-import { MasterError } from "../../base/errors.js";
+import { invalidField, MasterError, rejectionError } from "../../base/errors.js";
 import {
   type ClusterState,
   type IndexRecord,
@@ -34,7 +34,7 @@ import { type Command, requireValid } from "../../state/commands.js";
 import type { IndexSettingsPatch } from "../../state/commands/indices.js";
 import type { Rollover } from "../../state/commands/rollover.js";
 import { needsWholeMapping, withMappingSource } from "../../state/mappings/mapping-source.js";
-import type { ItemResult, Rejection } from "../../state/outcome.js";
+import type { ItemResult } from "../../state/outcome.js";
 import {
   hasEligibleNode,
   newIndexWarnings,
@@ -268,7 +268,7 @@ async function requireSameShards(
 
 function requireSettings(settings: IndexSettings__Output | null): IndexSettings__Output {
   if (settings !== null) return settings;
-  throw new MasterError("invalid_argument", "settings is required", { field: "settings" });
+  throw invalidField("settings", "settings is required");
 }
 
 interface Committed {
@@ -317,7 +317,7 @@ export class Writer {
       prioritizeWrite(this.#propose(one, options)),
     );
     metrics.commit((clock.monotonicMs() - startedMs) / 1000);
-    if (!result.ok) throw toError(result);
+    if (!result.ok) throw rejectionError(result);
     if (options.changeFacts !== undefined) options.changeFacts.version = version;
     return { version, indexUuid: result.indexUuid, items: result.items };
   }
@@ -329,7 +329,7 @@ export class Writer {
   async writeItem(command: Command, options: WriteOptions, check?: StateCheck): Promise<Committed> {
     const committed = await this.write(command, options, check);
     for (const item of committed.items) {
-      if (!item.ok) throw toError(item);
+      if (!item.ok) throw rejectionError(item);
     }
     return committed;
   }
@@ -358,10 +358,6 @@ export class Writer {
     }
     check((await reader.read("linearizable", { deadlineMs, signal })).state);
   }
-}
-
-function toError(rejection: Rejection): MasterError {
-  return new MasterError(rejection.code, rejection.message, rejection.details);
 }
 
 interface AwaitedShards {

@@ -6,7 +6,7 @@ import type { ClusterView } from "../../placement/view/cluster-view.js";
 import type { UpcomingMoves } from "../../placement/explain/explain.js";
 import type { LeaderStats } from "../../placement/view/leader-stats.js";
 import type { Clock } from "../../base/clock.js";
-import { type ErrorCode, MasterError } from "../../base/errors.js";
+import { type ErrorCode, hasErrorCode, MasterError, rejectionError } from "../../base/errors.js";
 import { pause } from "../../host/pause.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import { clusterMovedRejection } from "../../state/outcome.js";
@@ -89,10 +89,7 @@ export class LeaderCalls {
         throw new MasterError("stopping", "this member is stopping: use another one");
       }
       const leader = this.#deps.controlPlane.leader();
-      if (leader.movedTo !== undefined) {
-        const { code, message, details } = clusterMovedRejection(leader.movedTo);
-        throw new MasterError(code, message, details);
-      }
+      if (leader.movedTo !== undefined) throw rejectionError(clusterMovedRejection(leader.movedTo));
       if (leader.isSelf) {
         const leaderContext = await this.leader(context);
         if (leaderContext !== undefined) return call.serve(leaderContext);
@@ -122,7 +119,7 @@ export class LeaderCalls {
       return await handle();
     } catch (thrown) {
       // `falling_behind` means that nothing was proposed yet, so forwarding is safe.
-      if (!(thrown instanceof MasterError) || thrown.code !== "falling_behind") throw thrown;
+      if (!hasErrorCode(thrown, "falling_behind")) throw thrown;
     }
     return this.run<Request, Response | Buffer>({
       ...call,

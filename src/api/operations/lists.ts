@@ -35,6 +35,7 @@ import { requireShard, toIntent } from "./allocation-convert.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import {
   indexNotFound,
+  invalidPageToken,
   pageSizeOf,
   requireCount,
   toClusterStatus,
@@ -59,12 +60,7 @@ export function listDataNodes(
 ): Promise<Buffer> {
   const pageSize = pageSizeOf(request.page_size, dataNodesPerPageCount);
   const after = request.page_token;
-  if (after.length > stateLimits.nodeIdLengthMax) {
-    throw new MasterError(
-      "invalid_argument",
-      "page_token is invalid: use the token of the previous page",
-    );
-  }
+  if (after.length > stateLimits.nodeIdLengthMax) throw invalidPageToken();
   const rest = sortedBy(view.dataNodes, (node) => node.nodeId).filter((one) => one.nodeId > after);
   const page = rest.slice(0, pageSize);
   const last = page.at(-1);
@@ -86,7 +82,6 @@ export function listDataNodes(
       yield { nodes: [{ ...toDataNode(node, view, stats), ...workload }] };
     }
     yield summary;
-    return undefined;
   }
   const { responseSerialize } = wire.AllocationAdmin.service.ListDataNodes;
   return encodedParts(parts(), responseSerialize, clock);
@@ -347,7 +342,6 @@ function* indexParts(
     if (index !== undefined) yield { indices: [toSummary(index)] };
   }
   yield { next_page_token: next, cluster_version: version };
-  return undefined;
 }
 
 function toSummary(index: IndexRecord): IndexSummary {
@@ -401,7 +395,6 @@ function* moveParts(
 ): Generator<HandlerResponse<"ListMoves">, undefined> {
   for (const move of moves) yield { moves: [toEntry(move)] };
   yield summary;
-  return undefined;
 }
 
 function toEntry(move: MoveRecord): MoveEntry {
@@ -430,11 +423,5 @@ function tokenOf(cursor: number): string {
 function cursorOf(token: string): number {
   const cursor = /^m[1-9]\d{0,14}$/.test(token) ? Number(token.slice(1)) : 0;
   if (cursor > 0) return cursor;
-  throw new MasterError(
-    "invalid_argument",
-    "page_token is invalid: use the token of the previous page",
-    {
-      field: "page_token",
-    },
-  );
+  throw invalidPageToken({ field: "page_token" });
 }

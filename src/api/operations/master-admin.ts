@@ -3,7 +3,7 @@
  * backups, log levels, moving the cluster state between Raft and Kubernetes, and findings (problems
  * that `status` shows).
  */
-import { MasterError } from "../../base/errors.js";
+import { hasErrorCode, invalidField, MasterError } from "../../base/errors.js";
 import type {
   LogAdmin,
   MemberAdmin,
@@ -184,7 +184,7 @@ async function withCertificateProblems(
     return await read();
   } catch (thrown) {
     const reasons = distrustedPeers?.() ?? [];
-    if (!(thrown instanceof MasterError) || thrown.code !== "no_leader" || reasons.length === 0) {
+    if (!hasErrorCode(thrown, "no_leader") || reasons.length === 0) {
       throw thrown;
     }
     const text = [thrown.message, ...reasons].join("; ");
@@ -266,9 +266,7 @@ function optionsOf(context: CallContext): CallOptions {
 
 function requireMember(memberId: number): number {
   if (requireCount(memberId, "member_id") > 0) return memberId;
-  throw new MasterError("invalid_argument", "member_id is required: ListMembers returns it", {
-    field: "member_id",
-  });
+  throw invalidField("member_id", "member_id is required: ListMembers returns it");
 }
 
 /** Checks only the format: the leader checks whether a master responds at the address. */
@@ -280,7 +278,7 @@ function requireAddress(given: string): string {
   if (address.length <= peerAddressLengthMax && port >= 1 && port <= 65_535) return address;
   const shown = JSON.stringify(address.slice(0, peerAddressLengthMax));
   const text = `${field} is ${shown}; use host:port, such as master-4:9300`;
-  throw new MasterError("invalid_argument", text, { field });
+  throw invalidField(field, text);
 }
 
 function toMembers(view: MembersView): Members {
@@ -333,11 +331,11 @@ export function setLogLevel(
   const level = loggedLevels.find((one) => one === given);
   if (level === undefined) {
     const text = `level is ${JSON.stringify(given)}; use one of ${loggedLevels.join(", ")}`;
-    throw new MasterError("invalid_argument", text, { field: "level" });
+    throw invalidField("level", text);
   }
   if (forMs < 1 || forMs > logLevelMsMax) {
     const text = `for_ms is ${String(forMs)}; use 1 to ${String(logLevelMsMax)} (one day)`;
-    throw new MasterError("invalid_argument", text, { field: "for_ms" });
+    throw invalidField("for_ms", text);
   }
   // Logged before the change, because the new level can suppress this line.
   const fields = { event: "log-level-set", logLevel: level, forMs, origin, requestId };
@@ -370,8 +368,7 @@ export async function moveCluster(
     };
   } catch (thrown) {
     const ask = raftLeaderAddress(deps);
-    const isNotLeader = thrown instanceof MasterError && thrown.code === "not_leader";
-    if (!isNotLeader || ask === "") throw thrown;
+    if (!hasErrorCode(thrown, "not_leader") || ask === "") throw thrown;
     return { ask };
   }
 }
@@ -395,7 +392,7 @@ async function moveOrCancel(
     return admin.move(to, { ...options, moveId, waitsForMaster });
   }
   const text = `to is ${JSON.stringify(to.slice(0, 40))}; use raft or kubernetes`;
-  throw new MasterError("invalid_argument", text, { field: "to" });
+  throw invalidField("to", text);
 }
 
 /**

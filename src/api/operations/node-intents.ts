@@ -9,7 +9,7 @@ import {
   type LeavingCopy,
   checkDrainInSteps,
 } from "../../placement/explain/drain-progress.js";
-import { MasterError } from "../../base/errors.js";
+import { invalidField, MasterError } from "../../base/errors.js";
 import { sortedBy } from "../../base/sorted.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import type { NodeIntentSet } from "../../state/commands/node-intents.js";
@@ -138,18 +138,12 @@ function intentsOf(state: ClusterState, nodeId: string): NodeIntent[] {
 function toCommand(request: HandlerRequest<"SetNodeIntent">, nowMs: number): NodeIntentSet {
   const intent = intentKindOf(request.kind);
   if (intent === undefined) {
-    throw new MasterError(
-      "invalid_argument",
-      "kind is required: drain, exclude, restart or replace",
-      {
-        field: "kind",
-      },
-    );
+    throw invalidField("kind", "kind is required: drain, exclude, restart or replace");
   }
   const expiresInMs = requireCount(request.expires_in_ms, "expires_in_ms");
   if (intent === "restart" && expiresInMs === 0) {
     const text = "a restart requires expires_in_ms, the maximum time that copies wait for the node";
-    throw new MasterError("invalid_argument", text, { field: "expires_in_ms" });
+    throw invalidField("expires_in_ms", text);
   }
   const expiresAtMs = expiresInMs === 0 ? 0 : Math.round(nowMs) + expiresInMs;
   return {

@@ -6,7 +6,8 @@
  */
 import { isIPv4, isIPv6 } from "node:net";
 
-import { type ErrorCode, MasterError } from "../../base/errors.js";
+import { type ErrorCode, hasErrorCode, invalidField, MasterError } from "../../base/errors.js";
+import { bareHost } from "../../base/host-port.js";
 import type { CallOptions } from "../../cluster/control-plane.js";
 import type { NodeRegister } from "../../state/commands/nodes.js";
 import { engineKindField } from "../../state/nodes/engine-kind.js";
@@ -108,11 +109,11 @@ async function tryToRegister(
 function requireUsable(request: HandlerRequest<"RegisterNode">, { bindAddr }: NodeRegister): void {
   if (request.node_type === "NODE_TYPE_UNKNOWN") {
     const text = "node_type is required; a node that holds shards is NODE_TYPE_DATA";
-    throw new MasterError("invalid_argument", text, { field: "node_type" });
+    throw invalidField("node_type", text);
   }
   const problem = hostProblem(bindAddr);
   if (problem === undefined) return;
-  throw new MasterError("invalid_argument", problem, { field: "bind_addr" });
+  throw invalidField("bind_addr", problem);
 }
 
 /**
@@ -280,7 +281,7 @@ async function withRetries<T>(
       return await tryOnce(withLimits(context, { deadlineMs }));
     } catch (thrown) {
       const isOutOfTime = callerDeadlineMs - deps.clock.monotonicMs() <= registerRetryMs;
-      if (isOutOfTime || !isTransient(thrown)) throw thrown;
+      if (isOutOfTime || !hasErrorCode(thrown, ...transientCodes)) throw thrown;
     }
     await pause(deps.clock, registerRetryMs);
     if (context.signal.aborted) throw new MasterError("cancelled", "the client cancelled the call");
@@ -288,10 +289,6 @@ async function withRetries<T>(
 }
 
 const transientCodes: readonly ErrorCode[] = ["leader_lost", "no_leader", "overloaded", "deadline"];
-
-function isTransient(thrown: unknown): boolean {
-  return thrown instanceof MasterError && transientCodes.includes(thrown.code);
-}
 
 /**
  * A process that was replaced by another one with the same node ID gets an error. If it could
@@ -360,11 +357,11 @@ interface HostCandidates {
  * wildcard.
  */
 export function resolveNodeHost(hosts: HostCandidates): string {
-  const claimed = bareHost(hosts.claimed);
+  const claimed = bareHost(hosts.claimed.trim());
   if (!isWildcard(claimed)) return claimed;
-  const peer = bareHost(hosts.peerHost);
+  const peer = bareHost(hosts.peerHost.trim());
   if (!isIPv4(peer) && !isIPv6(peer)) return claimed;
-  const advertise = bareHost(hosts.advertiseHost);
+  const advertise = bareHost(hosts.advertiseHost.trim());
   const usable = advertise !== "" && !isWildcard(advertise) && !isLoopback(advertise);
   return isLoopback(peer) && usable ? advertise : peer;
 }
@@ -377,11 +374,6 @@ function hostProblem(host: string): string | undefined {
   // Digits and dots alone are a mistyped address, never a name.
   if (!host.includes(":") && !/^[\d.]+$/.test(host)) return undefined;
   return `bind_addr [${host}] is neither an IP address nor the name of a host`;
-}
-
-function bareHost(host: string): string {
-  const bare = host.trim().replace(/^\[(.*)\]$/, "$1");
-  return bare.replace(/^::ffff:(?=\d+\.\d+\.\d+\.\d+$)/i, "");
 }
 
 function isWildcard(host: string): boolean {

@@ -9,7 +9,7 @@ import {
 } from "../../placement/explain/what-if.js";
 import type { Hypothetical, WhatIfPlan } from "../../placement/explain/what-if-types.js";
 import { counted } from "../../base/counted.js";
-import { MasterError } from "../../base/errors.js";
+import { invalidField, MasterError, throwIfRejected } from "../../base/errors.js";
 import { type Command, requireValid } from "../../state/commands.js";
 import { limits } from "../../state/limits.js";
 import { textProblem } from "../../state/validation.js";
@@ -63,8 +63,7 @@ export async function applyPlan(
 ): Promise<HandlerResponse<"ApplyPlan">> {
   const planId = requireText(request.plan_id, "plan_id");
   // An invalid owner must fail before the first write, or the plan would be applied only in part.
-  const wrong = textProblem("owner", request.owner, limits.ownerLengthMax);
-  if (wrong !== undefined) throw new MasterError(wrong.code, wrong.message, wrong.details);
+  throwIfRejected(textProblem("owner", request.owner, limits.ownerLengthMax));
   const plan = deps.plans.find(planId);
   if (plan === undefined) {
     const text = `there is no plan ${planId}: the leader keeps plans for half an hour. Create a new plan`;
@@ -173,11 +172,7 @@ function toRejectedResponse(
 }
 
 function toHypothetical(given: Hypothetical__Output | null): Hypothetical {
-  if (given === null) {
-    throw new MasterError("invalid_argument", "hypothetical is required", {
-      field: "hypothetical",
-    });
-  }
+  if (given === null) throw invalidField("hypothetical", "hypothetical is required");
   const zone = given.remove_zone;
   const indexSettings = new Map<string, Map<string, string | null>>();
   for (const { index_name: name, key, value } of bounded(given.index_settings, "index_settings")) {
@@ -252,7 +247,7 @@ function requireValidHypothetical(
 function bounded<T>(list: readonly T[], field: string): readonly T[] {
   if (list.length <= planAssumptionsMax) return list;
   const text = `${field} has ${counted(list.length, "entry", "entries")}, the limit is`;
-  throw new MasterError("invalid_argument", `${text} ${String(planAssumptionsMax)}`, { field });
+  throw invalidField(field, `${text} ${String(planAssumptionsMax)}`);
 }
 
 function toPlan(plan: WhatIfPlan, nowMs: number): AllocationPlan {

@@ -10,7 +10,7 @@ import {
 } from "../../placement/assignment/operator-requests.js";
 import { holdersOfInSync } from "../../placement/explain/remedies.js";
 import { counted } from "../../base/counted.js";
-import { MasterError } from "../../base/errors.js";
+import { invalidField, MasterError } from "../../base/errors.js";
 import { sortedStrings } from "../../base/sorted.js";
 import { dryRun } from "../../state/commands.js";
 import { limits } from "../../state/limits.js";
@@ -26,7 +26,7 @@ import {
   retryShardsPerCommandMax,
   shardsPerRequestMax,
 } from "../limits.js";
-import { requireShard, toDecision } from "./allocation-convert.js";
+import { requireShard, type ShardName, toDecision } from "./allocation-convert.js";
 import type { AllocationDeps } from "./allocation-deps.js";
 import type { CallContext } from "../call-context.js";
 import { writeOptions } from "./indices.js";
@@ -161,9 +161,7 @@ export function originOf(owner: string): string {
 function requireShort(text: string, field: string): string {
   if (text.length <= operatorTextLengthMax) return text;
   const most = String(operatorTextLengthMax);
-  throw new MasterError("invalid_argument", `${field} is longer than ${most} characters`, {
-    field,
-  });
+  throw invalidField(field, `${field} is longer than ${most} characters`);
 }
 
 /**
@@ -219,19 +217,17 @@ function answerOf(
 }
 
 function toOperatorRequests(commands: readonly RerouteCommand__Output[]): OperatorRequest[] {
-  if (commands.length === 0) {
-    throw new MasterError("invalid_argument", "commands is empty", { field: "commands" });
-  }
+  if (commands.length === 0) throw invalidField("commands", "commands is empty");
   if (commands.length > rerouteCommandsMax) {
     const most = String(rerouteCommandsMax);
     const text = `commands has ${counted(commands.length, "entry", "entries")}, the limit is ${most}`;
-    throw new MasterError("invalid_argument", text, { field: "commands" });
+    throw invalidField("commands", text);
   }
   return commands.map((command, position) => {
     const request = toOperatorRequest(command);
     if (request !== undefined) return request;
     const text = `commands[${String(position)}] is unknown to this release`;
-    throw new MasterError("invalid_argument", text, { field: "commands" });
+    throw invalidField("commands", text);
   });
 }
 
@@ -261,10 +257,7 @@ function toOperatorRequest(command: RerouteCommand__Output): OperatorRequest | u
   };
 }
 
-function shardOf(named: { readonly index_name: string; readonly shard_id: number }): {
-  readonly indexName: string;
-  readonly shard: number;
-} {
+function shardOf(named: { readonly index_name: string; readonly shard_id: number }): ShardName {
   return {
     indexName: requireText(named.index_name, "index_name"),
     shard: requireCount(named.shard_id, "shard_id"),

@@ -7,7 +7,7 @@ import {
   type PlacementRequest,
   planPlacement,
 } from "../../placement/assignment/operator-requests.js";
-import { MasterError } from "../../base/errors.js";
+import { hasErrorCode, MasterError } from "../../base/errors.js";
 import type { HandlerRequest, HandlerResponse } from "../../net/protocol/methods.js";
 import type { ServerDeps } from "../deps.js";
 import { allocateAttemptsMax, indexNamesPerRequestMax } from "../limits.js";
@@ -58,7 +58,7 @@ async function placeShard(
     try {
       return await assign(response, context, deps);
     } catch (thrown) {
-      if (attempt >= allocateAttemptsMax || !isVersionConflict(thrown)) throw thrown;
+      if (attempt >= allocateAttemptsMax || !hasErrorCode(thrown, "version_conflict")) throw thrown;
     }
     leader = await deps.leaderCalls.leader(context);
   }
@@ -179,10 +179,6 @@ function alreadyPlacedResponse(
   copy: Parameters<typeof toAllocation>[0],
 ): HandlerResponse<"AllocateShard"> {
   return { acknowledged: true, node_id: copy.nodeId, allocation: toAllocation(copy) };
-}
-
-function isVersionConflict(thrown: unknown): boolean {
-  return thrown instanceof MasterError && thrown.code === "version_conflict";
 }
 
 interface Report {

@@ -4,7 +4,7 @@
  */
 import { type AccessRole, accessRoles } from "../../base/access-role.js";
 import { hashOfSecret, newSecret } from "../../security/access/tokens.js";
-import { MasterError } from "../../base/errors.js";
+import { invalidField } from "../../base/errors.js";
 import type { AccessToken } from "../../state/model/access-token.js";
 import { limits } from "../../state/limits.js";
 import type { AccessToken as TokenMessage } from "../../generated/quidditch/master/AccessToken.js";
@@ -73,7 +73,7 @@ function requireRole(given: string): AccessRole {
   const role = accessRoles.find((one) => one === given);
   if (role !== undefined) return role;
   const text = `role is ${JSON.stringify(given.slice(0, 40))}; use ${accessRoles.join(", ")}`;
-  throw new MasterError("invalid_argument", text, { field: "role" });
+  throw invalidField("role", text);
 }
 
 function toMessage(token: AccessToken): TokenMessage {

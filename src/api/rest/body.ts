@@ -19,7 +19,7 @@ import type { ServerDeps } from "../deps.js";
 import { Slicer } from "../slicer.js";
 import { bodyLevelsCountMax, bodyNumberLengthMax, httpBodyBytesMax } from "../limits.js";
 import { cborToJson } from "./formats/cbor.js";
-import { bodyTooLarge, RestError } from "./errors.js";
+import { bodyTooLarge, parseError, RestError } from "./errors.js";
 import { formatOfMediaType, type DataFormat } from "./response-format.js";
 import { smileToJson } from "./formats/smile.js";
 import { yamlToJson } from "./formats/yaml-body.js";
@@ -182,10 +182,6 @@ export function shown(value: unknown): string {
   return `[${jsonStart(value, 200)}]`;
 }
 
-export function parseError(reason: string): RestError {
-  return new RestError(400, "parse_exception", reason);
-}
-
 function formatOf(contentType = ""): DataFormat {
   const format = formatOfMediaType(contentType);
   if (format !== undefined) return format;
@@ -265,5 +261,5 @@ function decompressionError({ code, message }: NodeJS.ErrnoException, encoding: 
   const text =
     `the request body is not valid ${encoding}: ${message}; send the whole compressed body, or ` +
     "leave out the header Content-Encoding";
-  return new RestError(400, "parse_exception", text);
+  return parseError(text);
 }

@@ -1,10 +1,10 @@
 /** Converts errors into responses with the structure that OpenSearch clients read. */
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 
-import { AssertionError } from "../../base/assert.js";
 import { isJsonObject } from "../../base/canonical-json.js";
-import { errorTable, MasterError } from "../../base/errors.js";
+import { errorTable, errorText, MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
+import { crashIfAssertion } from "../failed-assertion.js";
 import { errorItemsCountMax, errorTextLengthMax, httpBodyBytesMax } from "../limits.js";
 import { internalErrorText } from "../request-origin.js";
 import { errorForClient } from "../retirement.js";
@@ -59,6 +59,19 @@ export function coordinationError(what: string, url: string | undefined): RestEr
   const text = `${what}: quidditch-node and coordination nodes serve documents and searches${address}; ${listOfPaths}`;
   const details = url === undefined ? {} : { coordination_url: url };
   return new RestError(501, "unsupported_operation_exception", text, details);
+}
+
+export function parseError(reason: string, details?: Details): RestError {
+  return new RestError(400, "parse_exception", reason, details);
+}
+
+export function illegalArgument(reason: string, details?: Details): RestError {
+  return new RestError(400, "illegal_argument_exception", reason, details);
+}
+
+export function invalidRequest(problem: string): RestError {
+  const text = `Validation Failed: 1: ${problem};`;
+  return new RestError(400, "action_request_validation_exception", text);
 }
 
 /** `when` is added after the limit, such as " when uncompressed". */
@@ -131,15 +144,10 @@ function bodyOf(
   const status = statusOf(thrown);
   if (status === 413) return bodyOf(bodyTooLarge(), request, log);
   if (status !== undefined && status < 500) {
-    const reason = thrown instanceof Error ? thrown.message : String(thrown);
+    const reason = errorText(thrown);
     return errorBody(status, { type: "parse_exception", reason });
   }
-  if (thrown instanceof AssertionError) {
-    // A failed assertion must end the process, so it is thrown again outside fastify's handlers.
-    setImmediate(() => {
-      throw thrown;
-    });
-  }
+  crashIfAssertion(thrown);
   const error = errorForClient(thrown);
   if (error.code === "internal" || error.code === "corrupt") {
     const fields = { event: "http-request-failed", path: request.url, requestId: request.id };

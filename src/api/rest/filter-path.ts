@@ -109,7 +109,6 @@ function* selectedMembers(
         : selectedValue(value, filter);
     yield selected === undefined ? undefined : [name, selected];
   }
-  return undefined;
 }
 
 /**
@@ -140,7 +139,6 @@ function* prepended(
 ): Generator<Member | undefined, undefined> {
   yield first;
   yield* others;
-  return undefined;
 }
 
 function filterBelow({ included, excluded }: Filter, name: string): Filter {

@@ -18,7 +18,6 @@ function* readableSteps({ brackets, members }: LazyJson): Generator<Step, undefi
     else if (brackets === "[]") yield ["", withReadable(step[1])];
     else yield* readableMembers(step);
   }
-  return undefined;
 }
 
 /**
@@ -53,7 +52,7 @@ function readableMember(name: string, value: number): Member | undefined {
 
 type Units = readonly (readonly [name: string, size: number])[];
 
-const sizeUnits: Units = [
+export const sizeUnits: Units = [
   ["pb", 2 ** 50],
   ["tb", 2 ** 40],
   ["gb", 2 ** 30],
@@ -62,7 +61,7 @@ const sizeUnits: Units = [
 ];
 
 /** Each unit with its length in milliseconds, largest first. */
-const durationUnits: Units = [
+export const durationUnits: Units = [
   ["d", 86_400_000],
   ["h", 3_600_000],
   ["m", 60_000],

@@ -6,6 +6,7 @@
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { isCollection, isLongerThan, keysOf } from "../../base/large-json.js";
 import type { Steps } from "../../base/steps.js";
+import { capitalized, unicodeEscape } from "../../base/text.js";
 import { wholeValueLengthMax } from "../limits.js";
 
 /** A property of an object, or an item of an array. For an item, `name` is ignored. */
@@ -61,14 +62,12 @@ export function lazyIfLarge(value: unknown): unknown {
 
 function* itemsOf(items: readonly unknown[]): Generator<Member, undefined> {
   for (const item of items) yield ["", lazyIfLarge(item ?? null)];
-  return undefined;
 }
 
 function* membersOf(object: JsonObject): Generator<Member, undefined> {
   for (const key of keysOf(object)) {
     if (object[key] !== undefined) yield [key, lazyIfLarge(object[key])];
   }
-  return undefined;
 }
 
 /** Generates one member for each item. `toValue` returns undefined for an item that is omitted. */
@@ -80,7 +79,6 @@ export function* membersInSteps<Item extends { readonly name: string }>(
     const value = yield* toValue(item);
     yield value === undefined ? undefined : [item.name, lazyIfLarge(value)];
   }
-  return undefined;
 }
 
 interface OpenLevel {
@@ -98,7 +96,6 @@ export function* jsonPieces(value: unknown, pretty: boolean): Generator<Piece, u
   if (value instanceof LazyJson) yield* lazyJsonPieces(value, lineStart);
   else yield textOf(value, lineStart);
   if (pretty) yield "\n";
-  return undefined;
 }
 
 /**
@@ -146,7 +143,6 @@ function* lazyJsonPieces(whole: LazyJson, lineStart: string): Generator<Piece, u
       text = "";
     }
   }
-  return undefined;
 }
 
 function levelOf(value: LazyJson, lineStart: string): OpenLevel {
@@ -161,7 +157,6 @@ export function* withoutRuns(steps: Iterable<Step>): Generator<Member | undefine
     if (step instanceof TextRun) yield* step.members;
     else yield step;
   }
-  return undefined;
 }
 
 /** Returns the JSON text of the members, without whitespace and without the outer brackets. */
@@ -179,7 +174,6 @@ export function* yamlPieces(value: unknown): Generator<string, undefined> {
   yield "---";
   yield* yamlValuePieces(value, { lineStart: "\n", isInList: false });
   yield "\n";
-  return undefined;
 }
 
 interface YamlPosition {
@@ -211,7 +205,6 @@ function* yamlValuePieces(value: unknown, position: YamlPosition): Generator<str
     isEmpty = false;
   }
   if (isEmpty) yield ` ${collection.brackets}`;
-  return undefined;
 }
 
 export function collectionOf(value: unknown): LazyJson | undefined {
@@ -226,10 +219,7 @@ export function collectionOf(value: unknown): LazyJson | undefined {
 const unprintable = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
 
 function scalar(value: unknown): string {
-  return JSON.stringify(value).replace(
-    unprintable,
-    (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
+  return JSON.stringify(value).replace(unprintable, unicodeEscape);
 }
 
 /** Words that YAML reads as values, not as strings. */
@@ -237,7 +227,7 @@ const reserved: ReadonlySet<string> = new Set(
   ["true", "false", "null", "yes", "no", "on", "off", "y", "n"].flatMap((word) => [
     word,
     word.toUpperCase(),
-    `${word.slice(0, 1).toUpperCase()}${word.slice(1)}`,
+    capitalized(word),
   ]),
 );
 

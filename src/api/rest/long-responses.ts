@@ -103,7 +103,6 @@ async function* joined(
 ): AsyncGenerator<Piece, undefined> {
   yield* firstChunks;
   yield* rest;
-  return undefined;
 }
 
 async function* chunksOf(pieces: Iterable<Piece>, clock: Clock): AsyncGenerator<Piece, undefined> {
@@ -115,7 +114,6 @@ async function* chunksOf(pieces: Iterable<Piece>, clock: Clock): AsyncGenerator<
     if (slicer.due()) await slicer.pause();
   }
   if (!chunk.isEmpty) yield chunk.take();
-  return undefined;
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Describes and parses query parameters in the syntax of OpenSearch. */
 import { editDistance } from "../../base/edit-distance.js";
 import { MasterError } from "../../base/errors.js";
-import { RestError } from "./errors.js";
+import { illegalArgument, RestError } from "./errors.js";
 
 /** Parameters of a request. If one is repeated, the last value counts. */
 export type Query = Readonly<Record<string, string>>;
@@ -243,5 +243,5 @@ export function durationMsOf(query: Query, name: string): number | undefined {
   }
   const cause = { type: "number_format_exception", reason: `For input string: "${count}"` };
   const text = `${what}: only whole numbers are supported`;
-  throw new RestError(400, "illegal_argument_exception", text, { caused_by: cause });
+  throw illegalArgument(text, { caused_by: cause });
 }

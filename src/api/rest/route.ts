@@ -18,7 +18,8 @@ import { callBudgetDefaultMs, callBudgetMaxMs, callBudgetMinMs } from "../limits
 import { originOf } from "../request-origin.js";
 import { requireNotRetired } from "../retirement.js";
 import type { ReadMode } from "../read-policy.js";
-import { bodyOfGet, parseError } from "./body.js";
+import { bodyOfGet } from "./body.js";
+import { parseError } from "./errors.js";
 import type { RestStats } from "./stats.js";
 import { filtered } from "./filter-path.js";
 import { withReadable } from "./human.js";

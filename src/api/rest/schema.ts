@@ -9,7 +9,6 @@ export const text: Schema = { type: "string" };
 export const count: Schema = { type: "integer" };
 export const figure: Schema = { type: "number" };
 export const flag: Schema = { type: "boolean" };
-/** An object with any members. */
 export const open: Schema = { type: "object" };
 
 /** Members whose names end with `?` are optional. Members that are not listed are allowed. */

@@ -247,7 +247,7 @@ export interface KnownStats {
 
 /** A new index without a report is shown as empty for this long after its creation. */
 const firstReportMs: number = 2 * statsRestorableMs;
-const emptyStats: CopyStats = { docsCount: 0, bytes: 0 };
+export const emptyStats: CopyStats = { docsCount: 0, bytes: 0 };
 
 /**
  * Returns undefined if the index is closed or has no active copy, as OpenSearch shows no statistics

@@ -1,7 +1,4 @@
-/**
- * Defines the help and arguments of the `tls` and `token` commands. An `online` command calls
- * masters, and a `local` one does not.
- */
+/** Defines the help and arguments of the `tls` and `token` commands. */
 import { accessRoles } from "../../base/access-role.js";
 import { durationMs, host, name, wholeNumber } from "../../config/values.js";
 import type { CertificateRequest } from "../../security/tls/authority.js";

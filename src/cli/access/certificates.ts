@@ -79,6 +79,5 @@ function tableOf(certificates: CertificateAuthority["certificates"]): string[] {
     one.revoked === undefined ? "-" : timeText(Date.parse(one.revoked)),
   ]);
   const titles = ["NAME", "ROLE", "HOSTS", "SERIAL", "EXPIRES", "REVOKED"];
-  const columns = titles.map((title) => ({ title, align: "left" }) as const);
-  return renderTable(columns, rows);
+  return renderTable(titles, rows);
 }

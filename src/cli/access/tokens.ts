@@ -59,8 +59,5 @@ function tableOf(tokens: readonly AccessToken__Output[]): string[] {
     timeText(token.created_at_ms),
     token.created_by,
   ]);
-  return renderTable(
-    titles.map((title) => ({ title, align: "left" as const })),
-    rows,
-  );
+  return renderTable(titles, rows);
 }

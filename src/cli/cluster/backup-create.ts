@@ -6,7 +6,7 @@ import { basename, dirname, join, resolve } from "node:path";
 
 import { assertDefined } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
-import { exitCode, FatalError, MasterError, refusedExit } from "../../base/errors.js";
+import { exitCode, FatalError, hasErrorCode, refusedExit } from "../../base/errors.js";
 import {
   BackupFile,
   backupName,
@@ -14,7 +14,7 @@ import {
   removeOldBackups,
   type WritingProcess,
 } from "../../cluster/backup/backup-file.js";
-import { openBackup } from "../../cluster/backup/backup-reader.js";
+import { type BackupHead, openBackup } from "../../cluster/backup/backup-reader.js";
 import type { Disk } from "../../storage/disk.js";
 import type { BackupSummary__Output } from "../../generated/quidditch/master/BackupSummary.js";
 import type { ReadBackupResponse__Output } from "../../generated/quidditch/master/ReadBackupResponse.js";
@@ -127,12 +127,17 @@ async function receive(
   return assertDefined(summary, "the first part contains the summary");
 }
 
+export async function readVerifiedHead(file: string, disk: Disk): Promise<BackupHead> {
+  const { head, pages } = await openBackup(disk, file);
+  while ((await pages.next()).done !== true);
+  return head;
+}
+
 async function verifyWritten({ path }: BackupFile, disk: Disk): Promise<void> {
   try {
-    const { pages } = await openBackup(disk, path);
-    while ((await pages.next()).done !== true);
+    await readVerifiedHead(path, disk);
   } catch (thrown) {
-    if (!(thrown instanceof MasterError) || thrown.code !== "corrupt") throw thrown;
+    if (!hasErrorCode(thrown, "corrupt")) throw thrown;
     const text = `the written backup is damaged, so it was deleted: ${thrown.message}`;
     throw new FatalError(exitCode.dataRefused, text, {}, thrown);
   }

@@ -8,7 +8,7 @@ import { basename, dirname, resolve } from "node:path";
 import { status, type ServiceError } from "@grpc/grpc-js";
 
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
-import { openBackup, type BackupHead } from "../../cluster/backup/backup-reader.js";
+import type { BackupHead } from "../../cluster/backup/backup-reader.js";
 import { isInterruptedRestore } from "../../storage/interrupted-restore.js";
 import { restoreInto } from "../../cluster/backup/restoration.js";
 import { writeError } from "../../cluster/backup/backup-file.js";
@@ -25,6 +25,7 @@ import { type CommandContext, type RunContext, toJson } from "../context.js";
 import type { Connection } from "../connection/connection.js";
 import { restoreProbeMs } from "../limits.js";
 import { MasterClient } from "../connection/master-client.js";
+import { readVerifiedHead } from "./backup-create.js";
 import { lockStopped, newMemberId, otherOwner } from "./data-directory.js";
 import { span, timeText } from "../output/table.js";
 import { openLevel } from "../../storage/level-key-value.js";
@@ -165,12 +166,6 @@ function directoryOf(given: string): string {
   const text =
     "cannot read the configuration of the master: add its data directory to the command, after FILE";
   throw new FatalError(refusedExit, text);
-}
-
-async function readVerifiedHead(file: string, disk: Disk): Promise<BackupHead> {
-  const { head, pages } = await openBackup(disk, file);
-  while ((await pages.next()).done !== true);
-  return head;
 }
 
 function argumentsOf(

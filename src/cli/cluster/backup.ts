@@ -9,13 +9,18 @@ import {
   exitCode,
   type ExitCode,
   FatalError,
-  MasterError,
+  hasErrorCode,
   refusedExit,
 } from "../../base/errors.js";
 import { readFailure } from "../../base/files.js";
 import { BackupFile } from "../../cluster/backup/backup-file.js";
 import { createDisk, type Disk } from "../../storage/disk.js";
-import { createBackup, type BackupDeps, type CreateOptions } from "./backup-create.js";
+import {
+  createBackup,
+  type BackupDeps,
+  type CreateOptions,
+  readVerifiedHead,
+} from "./backup-create.js";
 import { callBudgetMs, type CommandContext, type RunContext, toJson } from "../context.js";
 import { backupTimeoutDefaultMs, callTimeoutDefaultMs } from "../limits.js";
 import type { MasterClient } from "../connection/master-client.js";
@@ -64,7 +69,6 @@ export async function createReportedBackup(
   terminal.err(`warning: the cluster did not record this backup: ${reason}`);
 }
 
-/** Finds a master that responds, and returns a context with the deadline of the command. */
 async function findMaster(context: CommandContext): Promise<CommandContext> {
   const { client, clock } = context;
   const endMs = context.endMs ?? clock.monotonicMs() + backupTimeoutDefaultMs;
@@ -113,7 +117,7 @@ export async function withFileErrors<T>(path: string, read: () => Promise<T>): P
   try {
     return await read();
   } catch (thrown) {
-    if (thrown instanceof MasterError && thrown.code === "corrupt") {
+    if (hasErrorCode(thrown, "corrupt")) {
       throw new FatalError(exitCode.dataRefused, thrown.message, {}, thrown);
     }
     const reason = readFailure(thrown, "run this command as its owner");
@@ -165,7 +169,7 @@ async function verifyFile(
     }
     return exitCode.clean;
   } catch (thrown) {
-    if (!(thrown instanceof MasterError) || thrown.code !== "corrupt") throw thrown;
+    if (!hasErrorCode(thrown, "corrupt")) throw thrown;
     const { message: problem, details } = thrown;
     if (json) terminal.out(toJson({ file, isSound: false, problem, offset: details["offset"] }));
     else terminal.err(`quidditch-admin: ${problem}`);
@@ -211,8 +215,7 @@ function clusterNameIn(meta: string): string {
  * verifies the backup, so that a damaged one prints nothing.
  */
 export async function printState(file: string, disk: Disk, terminal: Terminal): Promise<void> {
-  const { pages: firstPass } = await openBackup(disk, file);
-  while ((await firstPass.next()).done !== true);
+  await readVerifiedHead(file, disk);
   const { head, pages } = await openBackup(disk, file);
   const takenAt = new Date(head.takenAtMs).toISOString();
   terminal.out(`{"version":${String(head.version)},"taken_at":"${takenAt}","records":{`);

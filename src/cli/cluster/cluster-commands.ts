@@ -1,7 +1,4 @@
-/**
- * Defines the help and arguments of `wal`, `snapshot`, `cluster`, `backup` and `state`. An `online`
- * command calls masters, and a `local` one only uses files on this machine.
- */
+/** Defines the help and arguments of `wal`, `snapshot`, `cluster`, `backup` and `state`. */
 import { local, online, type Command, type CommandLine } from "../command-line/command.js";
 import type { MoveRequest } from "./kubernetes.js";
 import { backupsKeptCountMax } from "../limits.js";

@@ -50,16 +50,9 @@ export function otherOwner(
 ): string | undefined {
   // Checks the identity file first, because the directory itself can belong to another user, for
   // example if it is a mounted volume.
+  const ownerOf = (path: string): number | undefined => attempt(() => statSync(path).uid);
   const owner = ownerOf(join(dataDirectory, "identity")) ?? ownerOf(dataDirectory);
   return owner === undefined || owner === userId ? undefined : nameOf(owner);
-}
-
-function ownerOf(path: string): number | undefined {
-  try {
-    return statSync(path).uid;
-  } catch {
-    return undefined;
-  }
 }
 
 function nameOf(userId: number): string {

@@ -29,7 +29,7 @@ import { toJson, type RunContext } from "../context.js";
 import { noFilesHint, runningMaster } from "./data-directory.js";
 import type { Terminal } from "../output/terminal.js";
 import { counted } from "../../base/counted.js";
-import { type Column, renderTable } from "../output/table.js";
+import { renderTable, right } from "../output/table.js";
 
 export interface InspectOptions {
   readonly subject: "wal" | "snapshot";
@@ -105,8 +105,9 @@ function runWal(paths: WalPaths, { verb, json }: ReportOptions, deps: InspectDep
   const verdict: WalVerdict | undefined = inspection ?? verifyWal(disk, directory, expected);
   if (verdict === undefined) return throwNoLog(paths, disk);
   if (json) terminal.out(toJson({ isRunning, ...verdict }));
+  else if (inspection !== undefined) for (const line of renderWal(inspection)) terminal.out(line);
   else
-    for (const line of inspection === undefined ? renderWalVerdict(verdict) : renderWal(inspection))
+    for (const line of [...walFacts(verdict), ...findingLines(verdict.findings)])
       terminal.out(line);
   const isIntact = verdict.decision === "open" || verdict.decision === "torn";
   if (isIntact || verb === "inspect") return exitCode.clean;
@@ -208,14 +209,14 @@ function warnIfRunning(dataDirectory: string, { terminal, runningMaster }: Inspe
   return true;
 }
 
-const segmentColumns: readonly Column[] = [
-  { title: "SEGMENT", align: "left" },
-  { title: "SIZE (BYTES)", align: "right" },
-  { title: "WRITTEN (BYTES)", align: "right" },
-  { title: "BATCHES", align: "right" },
-  { title: "LOG INDEXES", align: "right" },
-  { title: "TERMS", align: "right" },
-  { title: "PROBLEMS", align: "right" },
+const segmentColumns = [
+  "SEGMENT",
+  right("SIZE (BYTES)"),
+  right("WRITTEN (BYTES)"),
+  right("BATCHES"),
+  right("LOG INDEXES"),
+  right("TERMS"),
+  right("PROBLEMS"),
 ];
 
 function renderWal(wal: WalInspection): string[] {
@@ -239,10 +240,6 @@ function renderWal(wal: WalInspection): string[] {
   ];
 }
 
-function renderWalVerdict(wal: WalVerdict): string[] {
-  return [...walFacts(wal), ...findingLines(wal.findings)];
-}
-
 function renderSnapshot(snapshot: SnapshotInspection): string[] {
   const { header } = snapshot;
   const meta = header === undefined ? undefined : readMeta(header.meta);
@@ -254,7 +251,7 @@ function renderSnapshot(snapshot: SnapshotInspection): string[] {
     ["state version", textOf(meta?.["version"])],
     ["state hash", textOf(meta?.["hash"])],
     ["file bytes", String(snapshot.bytes)],
-    ["body", `${counted(snapshot.chunkCount, "chunk")}, ${bytesText(snapshot.bodyBytes)}`],
+    ["body", `${counted(snapshot.chunkCount, "chunk")}, ${counted(snapshot.bodyBytes, "byte")}`],
     ["items", String(snapshot.itemCount)],
     ["checksums", isDamaged ? "damaged" : "intact"],
   ];
@@ -287,7 +284,7 @@ function walFacts(wal: WalVerdict): string[] {
   const vote = hardState.vote === 0 ? "no member" : `member ${String(hardState.vote)}`;
   return [
     fact("verdict", decisions[wal.decision]),
-    fact("segments", `${String(wal.segmentCount)}, ${bytesText(wal.readBytes)}`),
+    fact("segments", `${String(wal.segmentCount)}, ${counted(wal.readBytes, "byte")}`),
     fact("log indexes", entries),
     fact("last term", String(wal.lastTerm)),
     fact("hard state", `term ${String(hardState.term)}, voted for ${vote}`),
@@ -333,8 +330,4 @@ function fact(name: string, text: string): string {
 
 function textOf(value: unknown): string | undefined {
   return typeof value === "string" || typeof value === "number" ? String(value) : undefined;
-}
-
-function bytesText(bytes: number): string {
-  return counted(bytes, "byte");
 }

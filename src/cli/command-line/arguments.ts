@@ -20,7 +20,7 @@ import {
   type OutputForm,
   type PreparedCommand,
 } from "./command.js";
-import { commands, commandsOf, groups } from "./commands.js";
+import { commands, groups, namesOf } from "./commands.js";
 import type { Connection } from "../connection/connection.js";
 import { connectionOf, type ConnectionVariables } from "./connection-arguments.js";
 import { helpText, overviewText } from "./help.js";
@@ -216,7 +216,7 @@ function unknownGroup(words: readonly string[]): FatalError {
 }
 
 function unknownCommandText(group: GroupName, name: string | undefined): string {
-  const names = commandsOf(group).flatMap((command) => (command.name === "" ? [] : [command.name]));
+  const names = namesOf(group);
   if (name === undefined)
     return `the command after '${group}' is missing, one of ${names.join(", ")}`;
   const others = names.length === 0 ? "" : `, only ${names.join(", ")}`;

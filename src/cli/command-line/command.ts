@@ -190,7 +190,6 @@ interface Description {
    * paragraph.
    */
   readonly details?: readonly string[];
-  /** Exit statuses that only this command has. */
   readonly exitStatusText?: string;
   readonly flagTexts?: Partial<Readonly<Record<FlagName, string>>>;
   readonly flagValues?: Partial<Readonly<Record<FlagName, string>>>;
@@ -216,9 +215,8 @@ interface Definition<Options, Context, Result> extends Description {
   readonly run: (options: Options, context: Context) => Promise<Result>;
 }
 
-const connectionFlags: readonly FlagName[] = [
-  ...(["endpoint", "ca", "cert", "key", "token-file", "timeout"] as const),
-];
+/** Flags that name the masters to call, or the credentials. */
+export const connectionFlags = ["endpoint", "ca", "cert", "key", "token-file"] as const;
 
 /** Defines a command that calls masters, with the connection flags and `--json`. */
 export function online<Options = undefined>(
@@ -230,7 +228,7 @@ export function online<Options = undefined>(
   const json = hasJson ? (["json"] as const) : [];
   return {
     ...withDefaults(description),
-    flags: [...connectionFlags, ...json, ...(description.flags ?? [])],
+    flags: [...connectionFlags, "timeout", ...json, ...(description.flags ?? [])],
     prepare: (line) => {
       const options = read?.(line) as Options;
       const runOnline = async (context: CommandContext): Promise<ExitCode> => {
@@ -272,7 +270,6 @@ export function callOf({ group, name }: Pick<Command, "group" | "name">): string
   return `${group} ${name}`.trimEnd();
 }
 
-/** A command, a group of commands, or the program. */
 export type HelpSubject = Command | GroupName | undefined;
 
 export function usageError(text: string, subject: HelpSubject): FatalError {

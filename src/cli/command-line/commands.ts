@@ -23,3 +23,7 @@ export const groups: readonly GroupName[] = [...new Set(commands.map(({ group })
 export function commandsOf(group: GroupName): readonly Command[] {
   return commands.filter((command) => command.group === group);
 }
+
+export function namesOf(group: GroupName): string[] {
+  return commandsOf(group).flatMap(({ name }) => (name === "" ? [] : [name]));
+}

@@ -2,8 +2,8 @@
  * Generates the scripts for `completion bash`, `zsh` and `fish` from the command definitions. The
  * scripts are static: they call no master and start no program.
  */
-import { flagNames, flagOf, groupSummaries, type Command, type GroupName } from "./command.js";
-import { commands, commandsOf, groups } from "./commands.js";
+import { flagNames, flagOf, groupSummaries, type Command } from "./command.js";
+import { commands, commandsOf, groups, namesOf } from "./commands.js";
 import type { Shell } from "../context.js";
 
 const program = "quidditch-admin";
@@ -17,10 +17,6 @@ export function completionScript(shell: Shell): string {
 
 function flagsOf({ flags }: Command): string {
   return [...flags, "help"].map((name) => `--${name}`).join(" ");
-}
-
-function namesOf(group: GroupName): string[] {
-  return commandsOf(group).flatMap(({ name }) => (name === "" ? [] : [name]));
 }
 
 /** The script collects the words before the cursor in `words`, without flags and their values. */

@@ -4,7 +4,7 @@
 import { hostPortText, splitAddress } from "../../base/host-port.js";
 import { durationMs, hostPort } from "../../config/values.js";
 import type { TlsPaths } from "../../security/tls/tls-files.js";
-import type { CommandLine, FlagName } from "./command.js";
+import { type CommandLine, connectionFlags } from "./command.js";
 import { type Connection, httpPortDefault, isSocket } from "../connection/connection.js";
 import { endpointsCountMax, timeoutMsMax, timeoutMsMin } from "../limits.js";
 
@@ -14,18 +14,10 @@ export type ConnectionVariables = Readonly<
   Partial<Record<"endpoint" | "ca" | "cert" | "key" | "token-file", string>>
 >;
 
-const explicitConnectionFlags: readonly FlagName[] = [
-  "endpoint",
-  "ca",
-  "cert",
-  "key",
-  "token-file",
-];
-
 /** @throws FatalError with exit status 64 if a value is invalid. */
 export function connectionOf(line: CommandLine, variables: ConnectionVariables): Connection {
   const isHttp = line.command.group === "api";
-  const isExplicit = explicitConnectionFlags.some((flag) => line.has(flag)) || !!variables.endpoint;
+  const isExplicit = connectionFlags.some((flag) => line.has(flag)) || !!variables.endpoint;
   // `api get` needs HTTP ports, but QUIDDITCH_ADMIN_ENDPOINT lists gRPC ports. In that case,
   // `endpoints` gets the default HTTP port as a guess, and `apis` keeps the gRPC addresses.
   const isGuess = isHttp && !line.has("endpoint") && !!variables.endpoint;

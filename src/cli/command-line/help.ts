@@ -1,5 +1,5 @@
 /** Generates the help and the manual page of quidditch-admin from the command definitions. */
-import { wrapped } from "../../base/text.js";
+import { capitalized, wrapped } from "../../base/text.js";
 import {
   callOf,
   flagNames,
@@ -9,7 +9,7 @@ import {
   type FlagName,
   type GroupName,
 } from "./command.js";
-import { commandsOf, groups } from "./commands.js";
+import { commandsOf, groups, namesOf } from "./commands.js";
 
 const lineLengthMax = 100;
 const wordsIndent = 16;
@@ -49,10 +49,6 @@ function groupLines(): string[] {
     const calls = shared.groups.map((one, at) => [one, ...(names[at] ?? [])].join(" "));
     return groupLine(shared.groups, shared.text, areEqual ? namesOf(first) : [calls.join(", ")]);
   });
-}
-
-function namesOf(group: GroupName): string[] {
-  return commandsOf(group).flatMap(({ name }) => (name === "" ? [] : [name]));
 }
 
 function groupLine(groups: readonly GroupName[], text: string, names: readonly string[]): string[] {
@@ -170,8 +166,4 @@ export function literal(text: string): string {
     .replaceAll("\\", "\\e")
     .replaceAll("-", "\\-")
     .replace(/^(?=[.'])/, "\\&");
-}
-
-export function capitalized(text: string): string {
-  return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`;
 }

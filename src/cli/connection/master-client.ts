@@ -182,16 +182,7 @@ export class MasterClient {
     onEvent: (event: ResponseOf<"WatchDrain">) => void,
   ): Promise<void> {
     const endpoint = assertDefined(this.#endpoints[0], "there is an endpoint");
-    const deadline = this.#clock.wallMs() + budgetMs;
-    const { path, requestSerialize, responseDeserialize } = methodDefinitions.WatchDrain;
-    const stream = this.#channel(endpoint).makeServerStreamRequest(
-      path,
-      requestSerialize,
-      responseDeserialize,
-      { node_id: nodeId },
-      this.#metadata(endpoint),
-      { deadline },
-    );
+    const stream = this.#stream(endpoint, "WatchDrain", { node_id: nodeId }, budgetMs);
     await new Promise<void>((resolve, reject) => {
       stream.on("data", onEvent);
       stream.on("end", resolve);
@@ -214,16 +205,7 @@ export class MasterClient {
     onEvent: (event: ResponseOf<"WatchClusterState">) => boolean,
   ): Promise<{ readonly isFinal: boolean; readonly error: FatalError } | undefined> {
     const endpoint = assertDefined(this.#endpoints[0], "there is an endpoint");
-    const { path, requestSerialize, responseDeserialize } = methodDefinitions.WatchClusterState;
-    const options = budgetMs === Infinity ? {} : { deadline: this.#clock.wallMs() + budgetMs };
-    const stream = this.#channel(endpoint).makeServerStreamRequest(
-      path,
-      requestSerialize,
-      responseDeserialize,
-      request,
-      this.#metadata(endpoint),
-      options,
-    );
+    const stream = this.#stream(endpoint, "WatchClusterState", request, budgetMs);
     return new Promise((resolve) => {
       stream.on("data", (event: ResponseOf<"WatchClusterState">) => {
         if (onEvent(event)) return;
@@ -242,15 +224,7 @@ export class MasterClient {
   /** Reads a backup, skipping masters whose release does not support backups. */
   async *readBackup(budgetMs: number): AsyncGenerator<ResponseOf<"ReadBackup">, undefined> {
     const [endpoint = "", ...others] = this.#endpoints;
-    const { path, requestSerialize, responseDeserialize } = methodDefinitions.ReadBackup;
-    const stream = this.#channel(endpoint).makeServerStreamRequest(
-      path,
-      requestSerialize,
-      responseDeserialize,
-      {},
-      this.#metadata(endpoint),
-      { deadline: this.#clock.wallMs() + budgetMs },
-    );
+    const stream = this.#stream(endpoint, "ReadBackup", {}, budgetMs);
     try {
       yield* backupPieces(stream, { endpoint, budgetMs }, this.#clock);
     } catch (thrown) {
@@ -259,7 +233,6 @@ export class MasterClient {
       this.#endpoints = others;
       yield* this.readBackup(budgetMs);
     }
-    return undefined;
   }
 
   /**
@@ -284,8 +257,9 @@ export class MasterClient {
     if (first !== undefined) this.#endpoints = [...rest, first];
   }
 
-  /** Appends addresses to the masters that this client calls, up to `endpointsCountMax` in all. */
-  learn(endpoints: readonly string[]): void {
+  /** Appends members to the masters that this client calls, up to `endpointsCountMax` in all. */
+  learn(members: readonly { readonly grpc_address: string }[]): void {
+    const endpoints = members.map((one) => one.grpc_address).filter((address) => address !== "");
     const all = new Set([...this.#endpoints, ...endpoints]);
     this.#endpoints = [...all].slice(0, endpointsCountMax);
   }
@@ -299,14 +273,29 @@ export class MasterClient {
     endpoint: string,
     call: { readonly method: M; readonly request: RequestOf<M>; readonly budgetMs: number },
   ): Promise<ResponseOf<M>> {
-    const definition = methodDefinitions[call.method] as unknown as MethodDefinition<
-      RequestOf<M>,
-      ResponseOf<M>
-    >;
+    const definition = definitionOf(call.method);
     const deadline = this.#clock.wallMs() + call.budgetMs;
     const metadata = this.#metadata(endpoint);
     const { request } = call;
     return unaryCall(this.#channel(endpoint), definition, { request, deadline, metadata });
+  }
+
+  #stream<M extends MethodName>(
+    endpoint: string,
+    method: M,
+    request: RequestOf<M>,
+    budgetMs: number,
+  ): ClientReadableStream<ResponseOf<M>> {
+    const { path, requestSerialize, responseDeserialize } = definitionOf(method);
+    const options = budgetMs === Infinity ? {} : { deadline: this.#clock.wallMs() + budgetMs };
+    return this.#channel(endpoint).makeServerStreamRequest(
+      path,
+      requestSerialize,
+      responseDeserialize,
+      request,
+      this.#metadata(endpoint),
+      options,
+    );
   }
 
   #metadata(endpoint: string): Metadata {
@@ -379,4 +368,10 @@ async function* backupPieces(
     timer.cancel();
     stream.cancel();
   }
+}
+
+function definitionOf<M extends MethodName>(
+  method: M,
+): MethodDefinition<RequestOf<M>, ResponseOf<M>> {
+  return methodDefinitions[method] as unknown as MethodDefinition<RequestOf<M>, ResponseOf<M>>;
 }

@@ -9,7 +9,7 @@ import {
   show,
   warn,
 } from "../context.js";
-import { renderTable, timeText } from "../output/table.js";
+import { renderTable, right, timeText } from "../output/table.js";
 
 export async function listDeleted(context: CommandContext): Promise<void> {
   const response = await context.client.read("ListDeletedIndices", {}, callBudgetMs(context));
@@ -49,7 +49,7 @@ function restoreText(index: DeletedIndex__Output): string {
 
 function tableOf(indices: readonly DeletedIndex__Output[]): string[] {
   if (indices.length === 0) return ["no deleted index can be restored"];
-  const titles = ["INDEX", "UUID", "SHARDS", "CREATED", "DELETED", "KEPT UNTIL", "RESTORE"];
+  const columns = ["INDEX", "UUID", right("SHARDS"), "CREATED", "DELETED", "KEPT UNTIL", "RESTORE"];
   const rows = indices.map((index) => [
     index.index_name,
     index.index_uuid,
@@ -57,8 +57,5 @@ function tableOf(indices: readonly DeletedIndex__Output[]): string[] {
     ...[index.created_at_ms, index.deleted_at_ms, index.kept_until_ms].map(timeText),
     restoreText(index),
   ]);
-  return renderTable(
-    titles.map((title) => ({ title, align: title === "SHARDS" ? "right" : "left" })),
-    rows,
-  );
+  return renderTable(columns, rows);
 }

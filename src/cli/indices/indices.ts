@@ -7,7 +7,6 @@ import type {
   IndexSettings__Output,
 } from "../../generated/quidditch/master/IndexSettings.js";
 import type { IndexSummary__Output } from "../../generated/quidditch/master/IndexSummary.js";
-import type { ListIndicesResponse__Output } from "../../generated/quidditch/master/ListIndicesResponse.js";
 import type { SettingChange } from "../command-line/setting-arguments.js";
 import { indexFields } from "../../state/settings/settings-table.js";
 import {
@@ -16,15 +15,16 @@ import {
   changeOrDryRunCall,
   type CommandContext,
   confirmed,
+  readAllPages,
   show,
   warn,
 } from "../context.js";
 import { adviceLines, decisionText } from "../shards/explain-view.js";
-import { indicesPerPageCount, pagesCountMax } from "../limits.js";
+import { indicesPerPageCount } from "../limits.js";
 import { counted } from "../../base/counted.js";
 import type { ShardCopy__Output } from "../../generated/quidditch/master/ShardCopy.js";
 import type { ShardRouting__Output } from "../../generated/quidditch/master/ShardRouting.js";
-import { type Column, orDash, renderTable, timeText } from "../output/table.js";
+import { orDash, renderTable, right, timeText } from "../output/table.js";
 
 const shardsKey = indexFields.numberOfShards.key;
 const replicasKey = indexFields.numberOfReplicas.key;
@@ -37,19 +37,10 @@ const replicasKey = indexFields.numberOfReplicas.key;
 const replicasDefault = "1";
 
 export async function listIndices(context: CommandContext): Promise<void> {
-  const page = (token: string): Promise<ListIndicesResponse__Output> =>
-    context.client.read(
-      "ListIndices",
-      { page_size: indicesPerPageCount, page_token: token },
-      callBudgetMs(context),
-    );
-  let response = await page("");
-  const indices = [...response.indices];
-  for (let count = 1; response.next_page_token !== "" && count < pagesCountMax; count += 1) {
-    response = await page(response.next_page_token);
-    indices.push(...response.indices);
-  }
-  const { cluster_version } = response;
+  const { indices, cluster_version } = await readAllPages("indices", (token) => {
+    const request = { page_size: indicesPerPageCount, page_token: token };
+    return context.client.read("ListIndices", request, callBudgetMs(context));
+  });
   show({ indices, cluster_version }, () => renderIndices(indices), context);
 }
 
@@ -193,14 +184,14 @@ function toSettings(changes: readonly SettingChange[]): IndexSettings {
   };
 }
 
-const indexColumns: readonly Column[] = [
-  { title: "INDEX", align: "left" },
-  { title: "HEALTH", align: "left" },
-  { title: "STATE", align: "left" },
-  { title: "SHARDS", align: "right" },
-  { title: "REPLICAS", align: "right" },
-  { title: "COPIES", align: "right" },
-  { title: "CREATED", align: "left" },
+const indexColumns = [
+  "INDEX",
+  "HEALTH",
+  "STATE",
+  right("SHARDS"),
+  right("REPLICAS"),
+  right("COPIES"),
+  "CREATED",
 ];
 
 function renderIndices(indices: readonly IndexSummary__Output[]): string[] {
@@ -218,13 +209,7 @@ function renderIndices(indices: readonly IndexSummary__Output[]): string[] {
   return renderTable(indexColumns, rows);
 }
 
-const copyColumns: readonly Column[] = [
-  { title: "SHARD", align: "right" },
-  { title: "ROLE", align: "left" },
-  { title: "STATE", align: "left" },
-  { title: "NODE", align: "left" },
-  { title: "WHY", align: "left" },
-];
+const copyColumns = [right("SHARD"), "ROLE", "STATE", "NODE", "WHY"];
 
 function renderIndex(
   index: IndexSummary__Output,
@@ -270,11 +255,7 @@ function renderIndexSettings(settings: IndexSettings__Output): string[] {
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([key, value]) => [hasEffect(key, value) ? key : `${key} (not used by masters)`, value]),
   ];
-  const columns = [
-    { title: "SETTING", align: "left" },
-    { title: "VALUE", align: "left" },
-  ] as const;
-  return renderTable(columns, rows);
+  return renderTable(["SETTING", "VALUE"], rows);
 }
 
 /**
@@ -365,9 +346,6 @@ export async function discardShards(options: DiscardOptions, given: CommandConte
 function shardLines(
   shards: readonly { readonly shard_id: number; readonly node_id: string }[],
 ): string[] {
-  const columns = ["SHARD", "NODE"].map((title) => ({ title, align: "left" as const }));
-  return renderTable(
-    columns,
-    shards.map((one) => [String(one.shard_id), one.node_id]),
-  );
+  const rows = shards.map((one) => [String(one.shard_id), one.node_id]);
+  return renderTable(["SHARD", "NODE"], rows);
 }

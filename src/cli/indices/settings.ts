@@ -4,7 +4,7 @@ import type { ClusterSetting__Output } from "../../generated/quidditch/master/Cl
 import type { PastSettingChange__Output } from "../../generated/quidditch/master/PastSettingChange.js";
 import { callBudgetMs, changeCall, type CommandContext, show, warn } from "../context.js";
 import type { SettingChange } from "../command-line/setting-arguments.js";
-import { orDash, type Column, renderTable, timeText } from "../output/table.js";
+import { orDash, renderTable, timeText } from "../output/table.js";
 
 export async function showSettings(
   prefixes: readonly string[],
@@ -71,10 +71,7 @@ function renderHistory(changes: readonly PastSettingChange__Output[]): string[] 
     orDash(change.owner),
     orDash(change.origin),
   ]);
-  return renderTable(
-    titles.map((title) => ({ title, align: "left" })),
-    rows,
-  );
+  return renderTable(titles, rows);
 }
 
 const shownValueLengthMax = 60;
@@ -96,13 +93,7 @@ export function toWireSetting({ key, value }: SettingChange): { key: string; val
 
 function renderSettings(settings: readonly ClusterSetting__Output[]): string[] {
   const hasExpiry = settings.some((one) => one.expires_at_ms !== undefined);
-  const columns: readonly Column[] = [
-    { title: "SETTING", align: "left" },
-    { title: "VALUE", align: "left" },
-    { title: "DEFAULT", align: "left" },
-    { title: "SET", align: "left" },
-    ...(hasExpiry ? [{ title: "EXPIRES", align: "left" } as const] : []),
-  ];
+  const columns = ["SETTING", "VALUE", "DEFAULT", "SET", ...(hasExpiry ? ["EXPIRES"] : [])];
   const rows = settings.map((one) => [
     one.is_known ? one.key : `${one.key} (not used by masters)`,
     orDash(one.value),

@@ -9,33 +9,33 @@ import { sortedBy } from "../../base/sorted.js";
 import type { Member__Output } from "../../generated/quidditch/master/Member.js";
 import type { Members__Output } from "../../generated/quidditch/master/Members.js";
 import { removedIdsShownCount } from "../limits.js";
-import { orDash, renderTable, span, type Column } from "../output/table.js";
+import { orDash, renderTable, right, span } from "../output/table.js";
 
-const columns: readonly Column[] = [
-  { title: "NODE", align: "left" },
-  { title: "ID", align: "right" },
-  { title: "PEER ADDRESS", align: "left" },
-  { title: "API ADDRESS", align: "left" },
-  { title: "ROLE", align: "left" },
-  { title: "TERM", align: "right" },
-  { title: "LAST LOG INDEX", align: "right" },
-  { title: "COMMITTED", align: "right" },
-  { title: "APPLIED", align: "right" },
-  { title: "ENTRIES BEHIND", align: "right" },
-  { title: "LAST SEEN", align: "right" },
+const columns = [
+  "NODE",
+  right("ID"),
+  "PEER ADDRESS",
+  "API ADDRESS",
+  "ROLE",
+  right("TERM"),
+  right("LAST LOG INDEX"),
+  right("COMMITTED"),
+  right("APPLIED"),
+  right("ENTRIES BEHIND"),
+  right("LAST SEEN"),
 ];
 
 /** This optional column comes last, so that the other columns keep their positions for scripts. */
-const zoneColumn: Column = { title: "ZONE", align: "left" };
+const zoneColumn = "ZONE";
 
 /** In Kubernetes mode, all masters share one log, so the Raft columns are omitted. */
-const kubernetesColumns: readonly Column[] = [
-  { title: "NODE", align: "left" },
-  { title: "ID", align: "right" },
-  { title: "API ADDRESS", align: "left" },
-  { title: "ROLE", align: "left" },
-  { title: "LOG POSITION", align: "right" },
-  { title: "LAST SEEN", align: "right" },
+const kubernetesColumns = [
+  "NODE",
+  right("ID"),
+  "API ADDRESS",
+  "ROLE",
+  right("LOG POSITION"),
+  right("LAST SEEN"),
 ];
 
 export function renderMembers(view: Members__Output): string[] {

@@ -149,8 +149,7 @@ function learnMembers(
       "the response of the master lists no members; try again",
     );
   }
-  const addresses = members.members.map((member) => member.grpc_address);
-  client.learn(addresses.filter((address) => address !== ""));
+  client.learn(members.members);
   return members;
 }
 
@@ -290,7 +289,6 @@ function resultText(command: MemberChange, changed: Changed, before: Members__Ou
   }
 }
 
-/** Waits until the new member is a voter, and the member that it replaces is removed. */
 async function waitUntilVoter(
   changed: Changed,
   command: MemberChange,

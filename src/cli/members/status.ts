@@ -296,7 +296,6 @@ async function memberViews(
 ): Promise<readonly Members__Output[]> {
   const outcomes = await client.listLocalViews(budgetMs);
   const views = outcomes.flatMap(({ response }) => response?.members ?? []);
-  const addresses = views.flatMap(({ members }) => members.map((member) => member.grpc_address));
-  client.learn(addresses.filter((address) => address !== ""));
+  client.learn(views.flatMap(({ members }) => members));
   return views;
 }

@@ -3,9 +3,9 @@
  * feature version of a cluster is a number that decides which features the masters may use, and
  * `upgrade finish` raises it.
  */
-import { status, type ServiceError } from "@grpc/grpc-js";
 
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
+import { unreachableReason } from "../../base/status-text.js";
 import { pause } from "../../host/pause.js";
 import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
 import type { Member__Output } from "../../generated/quidditch/master/Member.js";
@@ -236,8 +236,7 @@ async function factsOf(
   { client }: CommandContext,
 ): Promise<ClusterFacts> {
   const view = leader.members;
-  const addresses = view.members.map((one) => one.grpc_address);
-  client.learn(addresses.filter((address) => address !== ""));
+  client.learn(view.members);
   const outcomes = await client.listLocalViews(ownMs);
   const responses = outcomes.flatMap(({ response }) => response ?? []);
   const own = new Map(responses.map((response) => [response.members?.seen_by ?? "", response]));
@@ -324,18 +323,4 @@ function uncheckedText(
     ? "no response. Log in with --ca, --cert and --key"
     : [...new Set(reasons)].join("; ");
   return `cannot check the ${parts}certificates of ${names}: ${why}`;
-}
-
-/**
- * Explains why a master does not respond, or returns "" if missing credentials may be the cause.
- */
-function unreachableReason(error: ServiceError | undefined): string {
-  if (error === undefined) return "";
-  if (error.code === status.DEADLINE_EXCEEDED) return "its machine or the network does not respond";
-  const known = [
-    [/ECONNREFUSED/, "its machine responds, but no master runs there"],
-    [/EHOSTUNREACH|ENETUNREACH/, "there is no route to its machine"],
-    [/certificate has expired/, "its certificate has expired"],
-  ] as const;
-  return known.find(([pattern]) => pattern.test(error.details))?.[1] ?? "";
 }

@@ -12,18 +12,14 @@ import {
   changeCall,
   type CommandContext,
   ProgressLines,
+  readAllPages,
   say,
   show,
   warn,
 } from "../context.js";
 import { pause } from "../../host/pause.js";
-import {
-  drainRetryMs,
-  drainTimeoutDefaultMs,
-  nodesPerPageCount,
-  pagesCountMax,
-} from "../limits.js";
-import { orDash, renderTable, sizeText, span, timeText, type Column } from "../output/table.js";
+import { drainRetryMs, drainTimeoutDefaultMs, nodesPerPageCount } from "../limits.js";
+import { orDash, renderTable, right, sizeText, span, timeText } from "../output/table.js";
 import type { ListDataNodesResponse__Output } from "../../generated/quidditch/master/ListDataNodesResponse.js";
 import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
 import { counted } from "../../base/counted.js";
@@ -215,7 +211,6 @@ export async function clearIntents(
   show({ cleared, cluster_version: responses.at(-1)?.cluster_version }, () => [sentence], context);
 }
 
-/** Shows the intents of a node, or of all nodes if `nodeId` is empty. */
 export async function listIntents(nodeId: string, context: CommandContext): Promise<void> {
   const request = { node_id: nodeId };
   const response = await context.client.read("ListNodeIntents", request, callBudgetMs(context));
@@ -228,19 +223,13 @@ export async function listIntents(nodeId: string, context: CommandContext): Prom
 type DataNodes = Omit<ListDataNodesResponse__Output, "next_page_token" | "removed_node_ids">;
 
 export async function allDataNodes(context: CommandContext): Promise<DataNodes> {
-  const page = (token: string): Promise<ListDataNodesResponse__Output> =>
-    context.client.read(
-      "ListDataNodes",
-      { page_size: nodesPerPageCount, page_token: token },
-      callBudgetMs(context),
-    );
-  let response = await page("");
-  const nodes = [...response.nodes];
-  for (let count = 1; response.next_page_token !== "" && count < pagesCountMax; count += 1) {
-    response = await page(response.next_page_token);
-    nodes.push(...response.nodes);
-  }
-  const { cluster_version, versions, stopped_nodes } = response;
+  const { nodes, cluster_version, versions, stopped_nodes } = await readAllPages(
+    "nodes",
+    (token) => {
+      const request = { page_size: nodesPerPageCount, page_token: token };
+      return context.client.read("ListDataNodes", request, callBudgetMs(context));
+    },
+  );
   return { nodes, cluster_version, versions, stopped_nodes };
 }
 
@@ -277,20 +266,20 @@ export async function showSafeToRestart(
   throw new FatalError(refusedExit, `not safe to stop: ${unsafe.join(", ")}`);
 }
 
-const nodeColumns: readonly Column[] = [
-  { title: "NODE", align: "left" },
-  { title: "STATUS", align: "left" },
-  { title: "LAST SEEN", align: "right" },
-  { title: "VERSION", align: "left" },
-  { title: "TIER", align: "left" },
-  { title: "LABELS", align: "left" },
-  { title: "DISK", align: "right" },
-  { title: "CPU", align: "right" },
-  { title: "PRIMARIES", align: "right" },
-  { title: "REPLICAS", align: "right" },
-  { title: "IN", align: "right" },
-  { title: "OUT", align: "right" },
-  { title: "INTENT", align: "left" },
+const nodeColumns = [
+  "NODE",
+  "STATUS",
+  right("LAST SEEN"),
+  "VERSION",
+  "TIER",
+  "LABELS",
+  right("DISK"),
+  right("CPU"),
+  right("PRIMARIES"),
+  right("REPLICAS"),
+  right("IN"),
+  right("OUT"),
+  "INTENT",
 ];
 
 function renderNodes(
@@ -300,8 +289,8 @@ function renderNodes(
   const hasLoad = nodes.some((node) => (node.load_ms_per_sec ?? 0) >= 1);
   const hasEngine = nodes.some((node) => node.engine_kind !== undefined);
   const columns = [...nodeColumns];
-  if (hasEngine) columns.push({ title: "ENGINE", align: "left" });
-  if (hasLoad) columns.push({ title: "LOAD", align: "right" });
+  if (hasEngine) columns.push("ENGINE");
+  if (hasLoad) columns.push(right("LOAD"));
   const rows = nodes.map((node) => [
     node.node_id,
     isStopped(node) ? "stopped" : statusOf(node),
@@ -349,15 +338,7 @@ function loadText(msPerSec: number | undefined): string {
   return msPerSec === undefined ? "-" : `${String(Math.round(msPerSec))} ms/s`;
 }
 
-const intentColumns: readonly Column[] = [
-  { title: "NODE", align: "left" },
-  { title: "INTENT", align: "left" },
-  { title: "OWNER", align: "left" },
-  { title: "SINCE", align: "left" },
-  { title: "UNTIL", align: "left" },
-  { title: "PROGRESS", align: "left" },
-  { title: "REASON", align: "left" },
-];
+const intentColumns = ["NODE", "INTENT", "OWNER", "SINCE", "UNTIL", "PROGRESS", "REASON"];
 
 function renderIntents(statuses: readonly NodeIntentStatus__Output[]): string[] {
   if (statuses.length === 0) return ["no intents"];
@@ -460,12 +441,7 @@ function renderRestart(response: SafeToRestartResponse__Output): string[] {
     together.length === 0
       ? "no node is safe to stop now"
       : `safe to stop at the same time: ${together.join(", ")}`;
-  const columns: readonly Column[] = [
-    { title: "NODE", align: "left" },
-    { title: "ALONE", align: "left" },
-    { title: "SHARDS AT RISK", align: "right" },
-    { title: "WHY", align: "left" },
-  ];
+  const columns = ["NODE", "ALONE", right("SHARDS AT RISK"), "WHY"];
   const rows = nodes.map((node) => [
     node.node_id,
     node.is_safe ? "safe" : "NOT SAFE",

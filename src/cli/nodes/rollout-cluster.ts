@@ -11,12 +11,11 @@ import type { DataNode__Output } from "../../generated/quidditch/master/DataNode
 import type { NodeIntent__Output } from "../../generated/quidditch/master/NodeIntent.js";
 import type { SafeToRestartResponse__Output } from "../../generated/quidditch/master/SafeToRestartResponse.js";
 import { recordPrefix, type RolloutRecord } from "../../state/model/rollout-record.js";
-import { callBudgetMs, type CommandContext } from "../context.js";
+import { callBudgetMs, type CommandContext, readAllPages } from "../context.js";
 import {
   callTimeoutDefaultMs,
   indicesPerPageCount,
   nodesPerPageCount,
-  pagesCountMax,
   rolloutLimits,
 } from "../limits.js";
 import type { MasterClient } from "../connection/master-client.js";
@@ -100,12 +99,13 @@ export class RolloutCluster {
     );
     const listed = await this.#call((ms) => client.read("ListNodeIntents", {}, ms));
     const intents = listed.intents.flatMap(({ intent }) => intent ?? []);
-    const pages = await this.#pages((token, ms) =>
-      client.read("ListDataNodes", { page_size: nodesPerPageCount, page_token: token }, ms),
-    );
+    const all = await readAllPages("nodes", (token) => {
+      const request = { page_size: nodesPerPageCount, page_token: token };
+      return this.#call((ms) => client.read("ListDataNodes", request, ms));
+    });
     const awareness = settings.find(({ key }) => key === awarenessKey)?.value ?? "";
     const zoneLabel = /[^,\s]+/.exec(awareness)?.[0] ?? "zone";
-    const nodes = pages.flatMap((page) => page.nodes).map((node) => toNode(node, zoneLabel));
+    const nodes = all.nodes.map((node) => toNode(node, zoneLabel));
     const restarts = intents.filter(({ kind }) => kind === restartKind);
     const stored = settings.filter(({ key }) => key.startsWith(recordPrefix));
     return {
@@ -113,7 +113,7 @@ export class RolloutCluster {
       restarts: new Map(restarts.map((intent) => [intent.node_id, intent.reason])),
       leaving: new Set([
         ...intents.filter(isEmptying).map((intent) => intent.node_id),
-        ...pages.flatMap((page) => page.removed_node_ids),
+        ...all.removed_node_ids,
       ]),
       stored: new Map(stored.map(({ key, value }) => [key, value])),
     };
@@ -139,11 +139,12 @@ export class RolloutCluster {
    */
   async missingCopies(untilMs: number): Promise<{ count: number; newestIndexAtMs: number }> {
     const { client } = this.#context;
-    const pages = await this.#pages((token, ms) =>
-      client.read("ListIndices", { page_size: indicesPerPageCount, page_token: token }, ms),
-    );
+    const { indices } = await readAllPages("indices", (token) => {
+      const request = { page_size: indicesPerPageCount, page_token: token };
+      return this.#call((ms) => client.read("ListIndices", request, ms));
+    });
     const missing = { count: 0, newestIndexAtMs: 0 };
-    for (const index of pages.flatMap((page) => page.indices)) {
+    for (const index of indices) {
       if (index.created_at_ms > untilMs) continue;
       missing.count += index.copies_count - index.active_copies_count;
       missing.newestIndexAtMs = Math.max(missing.newestIndexAtMs, index.created_at_ms);
@@ -181,7 +182,6 @@ export class RolloutCluster {
     );
   }
 
-  /** Stores the record, or removes it if `record` is undefined. */
   async store(record: RolloutRecord | undefined, { stored }: Snapshot): Promise<void> {
     const changes = recordChanges(record, stored);
     if (changes.length === 0) return;
@@ -192,17 +192,6 @@ export class RolloutCluster {
         { budgetMs, checkCommand },
       ),
     );
-  }
-
-  async #pages<Page extends { readonly next_page_token: string }>(
-    read: (token: string, budgetMs: number) => Promise<Page>,
-  ): Promise<Page[]> {
-    const pages: Page[] = [];
-    do {
-      const token = pages.at(-1)?.next_page_token ?? "";
-      pages.push(await this.#call((ms) => read(token, ms)));
-    } while (pages.at(-1)?.next_page_token !== "" && pages.length < pagesCountMax);
-    return pages;
   }
 
   /**

@@ -285,5 +285,4 @@ function* candidatesByZone(nodes: readonly RolloutNode[]): Generator<RolloutNode
     const rest = nodes.filter((node) => node.zone === zone);
     while (rest.length > 0) yield rest.splice(0, rolloutLimits.setNodesCountMax);
   }
-  return undefined;
 }

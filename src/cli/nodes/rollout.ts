@@ -15,8 +15,14 @@ import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 
 import { counted } from "../../base/counted.js";
-import { type ExitCode, exitCode, FatalError, refusedExit } from "../../base/errors.js";
-import { rolloutFinishedExit, unhealthyExit } from "../../base/errors.js";
+import {
+  type ExitCode,
+  exitCode,
+  FatalError,
+  refusedExit,
+  rolloutFinishedExit,
+  unhealthyExit,
+} from "../../base/errors.js";
 import { pause } from "../../host/pause.js";
 import type { Baseline, RolloutRecord } from "../../state/model/rollout-record.js";
 import {
@@ -28,11 +34,24 @@ import {
   warn,
 } from "../context.js";
 import { ownViewMs, rolloutLimits, rolloutPlaceholders } from "../limits.js";
-import { nodesText, RolloutCluster } from "./rollout-cluster.js";
-import type { RolloutContext, RolloutNode, Snapshot } from "./rollout-cluster.js";
+import {
+  nodesText,
+  RolloutCluster,
+  type RolloutContext,
+  type RolloutNode,
+  type Snapshot,
+} from "./rollout-cluster.js";
 import { recordOf } from "./rollout-record.js";
-import { acceptAdvice, isPending, lostNodesStep, RolloutSteps } from "./rollout-steps.js";
-import type { RestartStep, SetRules, Step, WaitStep } from "./rollout-steps.js";
+import {
+  acceptAdvice,
+  isPending,
+  lostNodesStep,
+  RolloutSteps,
+  type RestartStep,
+  type SetRules,
+  type Step,
+  type WaitStep,
+} from "./rollout-steps.js";
 import { orDash, renderTable, span, timeText } from "../output/table.js";
 
 export interface RolloutOptions extends SetRules {
@@ -67,8 +86,7 @@ export async function rollOut(options: RolloutOptions, context: CommandContext):
     { local: true },
     Math.min(ownViewMs, callBudgetMs(context) / 2),
   );
-  const members = views.flatMap((view) => view.members?.members ?? []);
-  client.learn(members.map((member) => member.grpc_address).filter((address) => address !== ""));
+  client.learn(views.flatMap((view) => view.members?.members ?? []));
   return runRollout(options, context, { runId: randomBytes(4).toString("hex"), execute });
 }
 
@@ -559,7 +577,7 @@ class Rollout {
       restarted_count: restarted.size,
       not_restarted: remaining,
     };
-    const columns = ["NODE", "HOST", "ZONE"].map((title) => ({ title, align: "left" as const }));
+    const columns = ["NODE", "HOST", "ZONE"];
     const rows = set.map(({ nodeId, host, zone }) => [nodeId, host, orDash(zone)]);
     const total = `restarted ${String(restarted.size)} of ${counted(processes.size, "data node")}`;
     show(result, () => (isFinished ? [total] : renderTable(columns, rows)), context);

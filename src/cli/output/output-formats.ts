@@ -47,7 +47,7 @@ function linesOf(document: unknown, format: "wide" | "yaml" | "name"): string[] 
   const rows = rowsOf(document);
   if (format === "name") return rows.map(nameOf);
   const titles = [...new Set(rows.flatMap((row) => Object.keys(row).filter(isScalarIn(row))))];
-  const columns = titles.map((title) => ({ title: title.toUpperCase(), align: "left" as const }));
+  const columns = titles.map((title) => title.toUpperCase());
   return renderTable(
     columns,
     rows.map((row) => titles.map((title) => cellOf(row[title]))),

@@ -1,25 +1,29 @@
 /** Formats tables, durations, sizes and times for the output of commands. */
 import { durationText } from "../../base/text.js";
 
-export interface Column {
-  readonly title: string;
-  readonly align: "left" | "right";
+/** A title alone is a column that is aligned to the left. */
+export type Column = string | { readonly rightAligned: string };
+
+export function right(title: string): Column {
+  return { rightAligned: title };
 }
 
 export function renderTable(
   columns: readonly Column[],
   rows: readonly (readonly string[])[],
 ): string[] {
-  const titles = columns.map((column) => column.title);
-  const widths = columns.map((column, position) =>
-    Math.max(column.title.length, ...rows.map((row) => (row[position] ?? "").length)),
+  const titles = columns.map((column) =>
+    typeof column === "string" ? column : column.rightAligned,
+  );
+  const widths = titles.map((title, position) =>
+    Math.max(title.length, ...rows.map((row) => (row[position] ?? "").length)),
   );
   return [titles, ...rows].map((row) =>
     columns
-      .map(({ align }, position) => {
+      .map((column, position) => {
         const cell = row[position] ?? "";
         const width = widths[position] ?? 0;
-        return align === "left" ? cell.padEnd(width) : cell.padStart(width);
+        return typeof column === "string" ? cell.padEnd(width) : cell.padStart(width);
       })
       .join("  ")
       .trimEnd(),

@@ -8,7 +8,7 @@ import type { MoveEntry__Output } from "../../generated/quidditch/master/MoveEnt
 import type { NextStep__Output } from "../../generated/quidditch/master/NextStep.js";
 import type { NodeExplanation__Output } from "../../generated/quidditch/master/NodeExplanation.js";
 import type { UnservedCopy__Output } from "../../generated/quidditch/master/UnservedCopy.js";
-import { orDash, renderTable, span, timeText, type Column } from "../output/table.js";
+import { orDash, renderTable, right, span, timeText } from "../output/table.js";
 
 export function renderExplanation(response: ExplainShardResponse__Output): string[] {
   const shard = `[${response.index_name}][${String(response.shard_id)}]`;
@@ -114,14 +114,14 @@ function nextText(next: NextStep__Output | null): string {
   }
 }
 
-const columns: readonly Column[] = [
-  { title: "NODE", align: "left" },
-  { title: "VERDICT", align: "left" },
-  { title: "RANK", align: "right" },
-  { title: "COST", align: "right" },
-  { title: "COPIES", align: "right" },
-  { title: "OF INDEX", align: "right" },
-  { title: "OBJECTIONS", align: "left" },
+const columns = [
+  "NODE",
+  "VERDICT",
+  right("RANK"),
+  right("COST"),
+  right("COPIES"),
+  right("OF INDEX"),
+  "OBJECTIONS",
 ];
 
 function nodeLines(copy: CopyExplanation__Output): string[] {

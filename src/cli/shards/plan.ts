@@ -13,7 +13,7 @@ import { decisionText, nodesOf } from "./explain-view.js";
 import { planTimeoutDefaultMs } from "../limits.js";
 import type { SettingChange } from "../command-line/setting-arguments.js";
 import { toWireSetting } from "../indices/settings.js";
-import { renderTable, sizeText, type Column } from "../output/table.js";
+import { renderTable, right, sizeText } from "../output/table.js";
 
 export interface HypotheticalChange {
   readonly drain: readonly string[];
@@ -131,15 +131,15 @@ function renderChanges(changes: readonly LastingChange__Output[], title: string)
   return ["", title, ...lines];
 }
 
-const stepColumns: readonly Column[] = [
-  { title: "ROUND", align: "right" },
-  { title: "STEP", align: "left" },
-  { title: "SHARD", align: "left" },
-  { title: "ROLE", align: "left" },
-  { title: "NODES", align: "left" },
-  { title: "BYTES", align: "right" },
-  { title: "USABLE", align: "right" },
-  { title: "CAUSE", align: "left" },
+const stepColumns = [
+  right("ROUND"),
+  "STEP",
+  "SHARD",
+  "ROLE",
+  "NODES",
+  right("BYTES"),
+  right("USABLE"),
+  "CAUSE",
 ];
 
 function stepRow(step: PlanStep__Output): string[] {
@@ -155,13 +155,13 @@ function stepRow(step: PlanStep__Output): string[] {
   ];
 }
 
-const nodeColumns: readonly Column[] = [
-  { title: "NODE", align: "left" },
-  { title: "COPIES", align: "right" },
-  { title: "PRIMARIES", align: "right" },
-  { title: "AT END", align: "right" },
-  { title: "PEAK", align: "right" },
-  { title: "DISK", align: "right" },
+const nodeColumns = [
+  "NODE",
+  right("COPIES"),
+  right("PRIMARIES"),
+  right("AT END"),
+  right("PEAK"),
+  right("DISK"),
 ];
 
 function nodeRow(node: AllocationPlan__Output["nodes"][number]): string[] {

@@ -1,9 +1,5 @@
-/**
- * Defines the help and arguments of the `shard` and `plan` commands (`online` marks a command that
- * calls masters).
- */
-import { sizeBytes } from "../../config/values.js";
-import { wholeNumber } from "../../config/values.js";
+/** Defines the help and arguments of the `shard` and `plan` commands./ */
+import { sizeBytes, wholeNumber } from "../../config/values.js";
 import { limits } from "../../state/limits.js";
 import { online, type Command, type CommandLine } from "../command-line/command.js";
 import {

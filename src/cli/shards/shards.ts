@@ -7,14 +7,15 @@ import {
   changeOrDryRunCall,
   type CommandContext,
   confirmed,
+  readAllPages,
   show,
 } from "../context.js";
 import { decisionText, nodesOf, renderExplanation } from "./explain-view.js";
 import { summaryOf } from "../indices/indices.js";
 import type { ListMovesResponse__Output } from "../../generated/quidditch/master/ListMovesResponse.js";
-import { listedRowsMax, pagesCountMax } from "../limits.js";
+import { listedRowsMax } from "../limits.js";
 import type { ListRecoveriesResponse__Output } from "../../generated/quidditch/master/ListRecoveriesResponse.js";
-import { type Column, orDash, renderTable, sizeText, timeText } from "../output/table.js";
+import { orDash, renderTable, right, sizeText, timeText } from "../output/table.js";
 import { FatalError, refusedExit } from "../../base/errors.js";
 import type { RerouteRequest } from "../../generated/quidditch/master/RerouteRequest.js";
 import type { RerouteCommand } from "../../generated/quidditch/master/RerouteCommand.js";
@@ -168,40 +169,24 @@ async function newestMoves(
 ): Promise<ListMovesResponse__Output> {
   for (let versionsCount = limit; ; versionsCount *= versionRangeGrowthFactor) {
     const since = Math.max(0, version - versionsCount);
-    const all = await movesSince(since, context);
+    const all = await readAllPages("moves", (token) => {
+      const request = { since_version: since, page_size: listedRowsMax, page_token: token };
+      return context.client.read("ListMoves", request, callBudgetMs(context));
+    });
     if (all.moves.length < limit && since > 0) continue;
     return { ...all, moves: all.moves.slice(-limit), next_page_token: "", is_truncated: true };
   }
 }
 
-async function movesSince(
-  since: number,
-  context: CommandContext,
-): Promise<ListMovesResponse__Output> {
-  const page = (token: string): Promise<ListMovesResponse__Output> =>
-    context.client.read(
-      "ListMoves",
-      { since_version: since, page_size: listedRowsMax, page_token: token },
-      callBudgetMs(context),
-    );
-  let response = await page("");
-  const moves = [...response.moves];
-  for (let count = 1; response.next_page_token !== "" && count < pagesCountMax; count += 1) {
-    response = await page(response.next_page_token);
-    moves.push(...response.moves);
-  }
-  return { ...response, moves };
-}
-
-const recoveryColumns: readonly Column[] = [
-  { title: "SHARD", align: "left" },
-  { title: "COPY", align: "left" },
-  { title: "LEAVES", align: "left" },
-  { title: "TO", align: "left" },
-  { title: "FROM", align: "left" },
-  { title: "DONE", align: "right" },
-  { title: "SIZE", align: "right" },
-  { title: "SINCE", align: "left" },
+const recoveryColumns = [
+  "SHARD",
+  "COPY",
+  "LEAVES",
+  "TO",
+  "FROM",
+  right("DONE"),
+  right("SIZE"),
+  "SINCE",
 ];
 
 export async function listRecoveries(limit: number, context: CommandContext): Promise<void> {
@@ -305,15 +290,7 @@ function toCommand(options: RerouteOptions): RerouteCommand {
 }
 
 function renderMoves(response: ListMovesResponse__Output): string[] {
-  const columns: readonly Column[] = [
-    { title: "VERSION", align: "right" },
-    { title: "TIME", align: "left" },
-    { title: "SHARD", align: "left" },
-    { title: "EVENT", align: "left" },
-    { title: "NODES", align: "left" },
-    { title: "BY", align: "left" },
-    { title: "WHY", align: "left" },
-  ];
+  const columns = [right("VERSION"), "TIME", "SHARD", "EVENT", "NODES", "BY", "WHY"];
   const rows = response.moves.map((move) => [
     String(move.cluster_version),
     timeText(move.at_ms),

@@ -40,8 +40,7 @@ export async function writeDebugBundle(
   // timeout, which leaves time for the other parts of the bundle.
   const viewMs = Math.min(ownViewMs, timeoutMs / 4);
   const firstViews = await client.readFromEach("ListMembers", { local: true }, viewMs);
-  const members = firstViews.flatMap((response) => response.members?.members ?? []);
-  client.learn(members.map((one) => one.grpc_address).filter((address) => address !== ""));
+  client.learn(firstViews.flatMap((response) => response.members?.members ?? []));
   const views = await client.readFromEach("ListMembers", { local: true }, viewMs);
   const moves = { page_size: bundleMovesCount };
   const budgetMs = leftMs();

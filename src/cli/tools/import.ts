@@ -30,7 +30,7 @@ import {
   servedWaitMs,
 } from "../limits.js";
 import type { MasterClient } from "../connection/master-client.js";
-import { type Column, orDash, renderTable } from "../output/table.js";
+import { orDash, renderTable } from "../output/table.js";
 import type { IndexSummary__Output } from "../../generated/quidditch/master/IndexSummary.js";
 import type { NodeInfo__Output } from "../../generated/quidditch/master/NodeInfo.js";
 import type { HostPort } from "../../config/model.js";
@@ -330,9 +330,6 @@ const outcomes: Readonly<Record<IndexOutcome["outcome"], string>> = {
   planned: "can be imported",
 };
 
-const columns = (...titles: readonly string[]): Column[] =>
-  titles.map((title) => ({ title, align: "left" }));
-
 function importLines(report: ImportReport): string[] {
   const { indices, nodes, isDryRun, waiting, leftOver } = report;
   const nodeRows = nodes.map(({ nodeId, at, action, shown }) => {
@@ -351,12 +348,12 @@ function importLines(report: ImportReport): string[] {
     ({ formerReplicasCount: count, outcome }) => count > 0 && outcome !== "refused",
   );
   return [
-    ...renderTable(columns("DATA NODE", "ADDRESS", "ANSWERS", ""), nodeRows),
+    ...renderTable(["DATA NODE", "ADDRESS", "ANSWERS", ""], nodeRows),
     "",
-    ...renderTable(columns("INDEX", "SHARDS", "ON", ""), indexRows),
+    ...renderTable(["INDEX", "SHARDS", "ON", ""], indexRows),
     ...listed(
       "imported without replicas, because Go data nodes cannot copy shards",
-      withoutReplicas.map(nameOf),
+      withoutReplicas.map((one) => one.indexName),
     ),
     ...listed("indices that are waiting for their nodes", waiting),
     ...listed(
@@ -379,10 +376,6 @@ function importSummary({ indices, isDryRun }: ImportReport): string {
     `imported ${added}${existing}. Now connect the coordination nodes to ` +
     "these masters (master_addr), then stop the Go master."
   );
-}
-
-function nameOf({ indexName }: IndexOutcome): string {
-  return indexName;
 }
 
 function listed(title: string, names: readonly string[]): string[] {

@@ -97,7 +97,6 @@ export function isAllowed({ roles }: Caller, permission: Permission): boolean {
   return permission === "open" || roles.some((role) => permissionsOf[role].has(permission));
 }
 
-/** Returns the least privileged role that has the permission. */
 export function leastRoleFor(permission: Exclude<Permission, "open">): AccessRole {
   return accessRoles.findLast((role) => permissionsOf[role].has(permission)) ?? "admin";
 }

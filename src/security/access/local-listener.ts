@@ -9,6 +9,7 @@ import { dirname } from "node:path";
 
 import { type Server, ServerCredentials } from "@grpc/grpc-js";
 
+import { errorText } from "../../base/errors.js";
 import { localPeerHost } from "../../base/host-port.js";
 import { localAdministrator, setConnectionCaller } from "../access/callers.js";
 
@@ -54,7 +55,7 @@ export class LocalListener {
       await this.#bind();
     } catch (thrown) {
       if (thrown instanceof NoSocketError) throw thrown;
-      throw new NoSocketError(thrown instanceof Error ? thrown.message : String(thrown));
+      throw new NoSocketError(errorText(thrown));
     }
   }
 

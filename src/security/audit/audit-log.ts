@@ -13,7 +13,7 @@ import { assert } from "../../base/assert.js";
 import type { Clock } from "../../base/clock.js";
 import { counted } from "../../base/counted.js";
 import { countedBlockBytes } from "../../base/files.js";
-import { MasterError } from "../../base/errors.js";
+import { errorText, MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import { pause } from "../../host/pause.js";
 import { TokenBucket } from "../../base/token-buckets.js";
@@ -242,7 +242,7 @@ export class AuditLog implements Audit {
 
   #onFailed(thrown: unknown): void {
     const { clock, log } = this.#deps;
-    const reason = thrown instanceof Error ? thrown.message : String(thrown);
+    const reason = errorText(thrown);
     const isFirstFailure = this.#failure === undefined;
     this.#failure = reason;
     if (isFirstFailure) {

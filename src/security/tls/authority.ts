@@ -19,7 +19,6 @@ import { exitCode, FatalError } from "../../base/errors.js";
 import { comparableAddress, hostPortText } from "../../base/host-port.js";
 import { identityUri, isUriHost, type Role } from "./identity.js";
 
-/** Files in the folder of a certificate. */
 export const fileNames = {
   authority: "ca.crt",
   certificate: "tls.crt",

@@ -175,7 +175,6 @@ function nameOf({ subject }: { readonly subject: string }): string {
 
 interface CertificatePath {
   readonly certificates: readonly [X509Certificate, ...X509Certificate[]];
-  /** True if the last certificate is a trusted CA. */
   readonly isTrusted: boolean;
 }
 

@@ -6,6 +6,7 @@
 import type { Clock, TimerHandle } from "../../base/clock.js";
 import type { Finding } from "../../base/finding.js";
 import type { Logger } from "../../base/log.js";
+import { capitalized } from "../../base/text.js";
 import type { ListenerTls, MasterConfig } from "../../config/model.js";
 import {
   checkHttpCertificate,
@@ -284,10 +285,6 @@ function findingFields({
   commands,
 }: FileProblem): Pick<Finding, "subjects" | "severity" | "advice" | "commands"> {
   return { subjects: [path], severity: "warning", advice: capitalized(advice), commands };
-}
-
-function capitalized(text: string): string {
-  return text.slice(0, 1).toUpperCase() + text.slice(1);
 }
 
 export type Listener = keyof MasterConfig["tls"];

@@ -83,10 +83,6 @@ const distrustByCode: ReadonlyMap<string, Distrust> = new Map([
   ],
 ]);
 
-function distrustOf(code: string): Distrust | undefined {
-  return distrustByCode.get(code);
-}
-
 /**
  * Explains OpenSSL's error `code` for a client's certificate, using this master's own `cas` and
  * `chain` to find out why an issuer is unknown.
@@ -173,7 +169,7 @@ export class DistrustedPeers {
 
 function distrustIn(thrown: unknown): Distrust | undefined {
   if (!(thrown instanceof Error)) return undefined;
-  if ("code" in thrown) return distrustOf(String(thrown.code));
+  if ("code" in thrown) return distrustByCode.get(String(thrown.code));
   // Without a code from OpenSSL, the cause may be a failed identity check of dialer.ts.
   const refusal = thrown.cause as TlsRefusal | undefined;
   if (refusal === undefined) return undefined;

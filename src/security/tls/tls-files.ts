@@ -6,7 +6,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { open } from "node:fs/promises";
 import type { SecureContext } from "node:tls";
 
-import { exitCode, FatalError } from "../../base/errors.js";
+import { errorText, exitCode, FatalError } from "../../base/errors.js";
 import { readFailure, exposureOf } from "../../base/files.js";
 import { decoded } from "../../config/encoding.js";
 import { comparableSerial, type Identity, identityOf } from "./identity.js";
@@ -39,15 +39,15 @@ export interface TlsFiles extends TlsTexts {
 /** @throws RejectedFile if a file cannot be read, or if other users can read the key. */
 export async function readTexts(paths: TlsPaths): Promise<TlsTexts> {
   const [ca, cert, key, revoked] = await Promise.all([
-    readFile(paths, "ca"),
-    readFile(paths, "cert"),
-    readFile(paths, "key"),
-    readFile(paths, "revoked"),
+    readTlsFile(paths, "ca"),
+    readTlsFile(paths, "cert"),
+    readTlsFile(paths, "key"),
+    readTlsFile(paths, "revoked"),
   ]);
   return { ca, cert, key, revoked };
 }
 
-function readFile(paths: TlsPaths, file: TlsFile): Promise<string> {
+export function readTlsFile(paths: TlsPaths, file: TlsFile): Promise<string> {
   const path = paths[file];
   if (path === undefined) return Promise.resolve("");
   return readText(path, { isSecret: file === "key", namedBy: paths.namedBy?.[file] });
@@ -73,8 +73,7 @@ export async function readText(path: string, { isSecret, namedBy }: TextFile): P
     return decoded(await file.readFile());
   } catch (thrown) {
     if (thrown instanceof RejectedFile) throw thrown;
-    const reason =
-      readFailure(thrown) ?? (thrown instanceof Error ? thrown.message : String(thrown));
+    const reason = readFailure(thrown) ?? errorText(thrown);
     throw new RejectedFile(path, { reason, namedBy });
   } finally {
     await file?.close();
@@ -131,7 +130,7 @@ export function unsupported(path: string, thrown: unknown): RejectedFile {
 
 /** @throws RejectedFile if the revocation file is unreadable or not a list of serial numbers. */
 export async function withNewRevocations(paths: TlsPaths, tlsFiles: TlsFiles): Promise<TlsFiles> {
-  const revoked = await readFile(paths, "revoked");
+  const revoked = await readTlsFile(paths, "revoked");
   if (revoked === tlsFiles.revoked) return tlsFiles;
   return { ...tlsFiles, revoked, revokedSerials: serialsIn(paths.revoked ?? "", revoked) };
 }

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
-import { FatalError, exitCode } from "../../base/errors.js";
+import { errorText, FatalError, exitCode } from "../../base/errors.js";
 import {
   ApiServer,
   type ChildPlan,
@@ -72,7 +72,7 @@ async function savePlan({ directory, plan }: Placement): Promise<void> {
     await mkdir(directory, { recursive: true });
     await writeFile(join(directory, planFile), JSON.stringify(plan, null, 2));
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorText(error);
     const text = `cannot write to ${directory} (${reason}): choose another directory with --dir`;
     throw new FatalError(exitCode.config, text, { directory }, error);
   }
@@ -211,7 +211,7 @@ class Demo {
       await step();
       this.#problem = undefined;
     } catch (error) {
-      const problem = `${failureText}: ${error instanceof Error ? error.message : String(error)}`;
+      const problem = `${failureText}: ${errorText(error)}`;
       if (problem !== this.#problem) this.#terminal.say(problem);
       this.#problem = problem;
     }

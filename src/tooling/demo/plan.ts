@@ -11,7 +11,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { createServer, type Server } from "node:net";
 
-import { exitCode, FatalError } from "../../base/errors.js";
+import { errorText, exitCode, FatalError } from "../../base/errors.js";
 
 export interface MasterPlan {
   readonly id: string;
@@ -256,7 +256,7 @@ function parseFlags(args: readonly string[]): FlagValues {
       },
     }).values;
   } catch (error) {
-    throw new FatalError(exitCode.usage, error instanceof Error ? error.message : String(error));
+    throw new FatalError(exitCode.usage, errorText(error));
   }
 }
 

@@ -8,8 +8,9 @@ import { gzipSync } from "node:zlib";
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 
+import { capitalized } from "../../base/text.js";
 import { completionScript } from "../../cli/command-line/completion.js";
-import { capitalized, literal, manualPage } from "../../cli/command-line/help.js";
+import { literal, manualPage } from "../../cli/command-line/help.js";
 import {
   billOfMaterials,
   copyrightText,
@@ -94,7 +95,6 @@ function withDependencies(
   return found;
 }
 
-/** True if the `files` field in package.json includes a file. */
 function isListed(path: string, patterns: readonly string[]): boolean {
   const has = (pattern: string): boolean => matchesGlob(path, pattern.replace(/\/$/, "/**"));
   const [leftOut, listed] = [true, false].map((negated) =>

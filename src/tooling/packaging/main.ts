@@ -7,6 +7,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import { errorText } from "../../base/errors.js";
 import { debianFileName, hasDpkgDeb, makeDebianPackage } from "./debian.js";
 import { installedFiles, pinnedNode } from "./installed-files.js";
 import { makeTarball, readManifest, setTimes, stage } from "./stage.js";
@@ -79,7 +80,7 @@ async function main(): Promise<void> {
         say(`${path} (${Math.round(statSync(path).size / 1e6)} MB)`);
       }
     } catch (error) {
-      say(`cannot package ${arch}: ${error instanceof Error ? error.message : String(error)}`);
+      say(`cannot package ${arch}: ${errorText(error)}`);
       process.exitCode = 1;
     }
   }

@@ -10,7 +10,7 @@ import { type PatternPart, patternParts } from "../../../state/mappings/date-pat
 import { dateMathLengthMax } from "../../limits.js";
 import { parseDate } from "./date-parsing.js";
 import { printDate } from "./date-printing.js";
-import { RestError } from "../../rest/errors.js";
+import { parseError, type RestError } from "../../rest/errors.js";
 import { type TimeZone, timeZoneOf } from "./time-zones.js";
 import { type DateUnit, remainder, ZonedTime } from "./zoned-time.js";
 
@@ -30,11 +30,11 @@ export function resolveNames(expression: string, nowMs: number): string {
   const names = expression.split(",").map((name) => {
     const [, template] = /^<(.*)>$/.exec(name) ?? [];
     if (template === undefined) return name;
-    if (template === "") throw rejection("[<>] contains no name; write <logs-{now/d}>");
+    if (template === "") throw parseError("[<>] contains no name; write <logs-{now/d}>");
     length += name.length;
     if (length > dateMathLengthMax) {
       const max = String(dateMathLengthMax);
-      throw rejection(`the date math is too long; use at most ${max} characters`);
+      throw parseError(`the date math is too long; use at most ${max} characters`);
     }
     return resolveTemplate(template, nowMs);
   });
@@ -52,7 +52,7 @@ function resolveTemplate(template: string, nowMs: number): string {
       const [escaped, math, formatPart, formatAndZone = defaultFormat] = groups;
       if (escaped !== undefined) return escaped;
       if (math === undefined || (formatPart !== undefined && formatAndZone === "")) {
-        throw rejection(
+        throw parseError(
           `[<${template}>] contains an invalid [${part}]; ` +
             "write {now/d{yyyy.MM.dd}}, and \\{ or \\} for a brace in the name",
         );
@@ -125,9 +125,5 @@ function invalidMath(math: string, details: RestError["details"] = {}): RestErro
   const text =
     `invalid date math [${math}]; use [now] or a date in the format of the name with [||], ` +
     "and then steps such as [-1d] and [/M]";
-  return new RestError(400, "parse_exception", text, details);
-}
-
-function rejection(reason: string): RestError {
-  return new RestError(400, "parse_exception", reason);
+  return parseError(text, details);
 }

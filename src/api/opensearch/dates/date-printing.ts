@@ -1,6 +1,6 @@
 /** Prints a time with a Java date pattern. Weeks follow ISO 8601, as in OpenSearch. */
 import type { PatternPart } from "../../../state/mappings/date-patterns.js";
-import { RestError } from "../../rest/errors.js";
+import { parseError } from "../../rest/errors.js";
 import { dayMs, remainder, startOfDayMs, type ZonedTime } from "./zoned-time.js";
 
 /** Numeric fields by their letter. The argument is a local time. */
@@ -64,7 +64,7 @@ function fieldText({ local, offsetMs }: ZonedTime, letter: string, count: number
     const name = nameOf(letter, local);
     if (name !== undefined && count < 5) return count === 4 ? name : name.slice(0, 3);
     const text = `date format [${letter.repeat(count)}] is not supported; use a format such as [yyyy.MM.dd]`;
-    throw new RestError(400, "parse_exception", text);
+    throw parseError(text);
   }
   return numberText(value, count, "yuY".includes(letter));
 }

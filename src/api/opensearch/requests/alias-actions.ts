@@ -1,5 +1,6 @@
 /** Turns the actions of a request into those of a command: resolves patterns, and checks aliases. */
-import { MasterError } from "../../../base/errors.js";
+import { throwIfRejected } from "../../../base/errors.js";
+import type { Steps } from "../../../base/steps.js";
 import { type AliasAction, aliasChangesProblem } from "../../../state/commands/aliases.js";
 import { fieldsTreeOf } from "../../../state/mappings/mapping.js";
 import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
@@ -17,7 +18,6 @@ import {
 } from "./index-selection.js";
 import { requireFilter } from "./query-check.js";
 
-type Steps<Result> = Generator<undefined, Result>;
 type RequestOf<Kind> = Extract<RequestedAction, { readonly kind: Kind }>;
 
 /** An action, whose `indexName` is not set yet, and its indices. */
@@ -47,7 +47,7 @@ export function* resolveActions(
       if (group !== undefined && group.indices.length > 0) {
         groups.push(group);
         changesCount += group.indices.length;
-        requireFewChanges(changesCount, state);
+        throwIfRejected(aliasChangesProblem(changesCount, state.featureVersion));
       }
       yield;
     }
@@ -59,11 +59,6 @@ export function* resolveActions(
   if (groups.length === 0 && !allowsNoActions) throw missingAliases(requests.flatMap(aliasesIn));
   yield* requireValidGroups(groups, state);
   return groups.flatMap((group) => commandActions(group, state));
-}
-
-function requireFewChanges(count: number, { featureVersion }: ClusterState): void {
-  const problem = aliasChangesProblem(count, featureVersion);
-  if (problem !== undefined) throw new MasterError(problem.code, problem.message, problem.details);
 }
 
 /**

@@ -4,14 +4,12 @@ import { parseJson } from "../../../base/exact-number.js";
 import { keysOf } from "../../../base/large-json.js";
 import { mapSteps, type Steps, withConvertedErrors } from "../../../base/steps.js";
 import type { GivenAlias } from "../../../state/indices/requested-aliases.js";
-import { parseError } from "../../rest/body.js";
-import { RestError } from "../../rest/errors.js";
+import { illegalArgument, parseError, RestError } from "../../rest/errors.js";
 import {
   anyObject,
   type Field,
   type Fields,
   flagField,
-  illegalArgument,
   parseFailure,
   parseObject,
   textsField,

@@ -1,6 +1,6 @@
 /** Parses the `wait_for_` parameters of `/_cluster/health`. */
 import type { HealthStatus, ShardTotals } from "../../../state/health.js";
-import { RestError } from "../../rest/errors.js";
+import { illegalArgument, RestError } from "../../rest/errors.js";
 import { choiceOf, flagOf, type Query } from "../../rest/parameters.js";
 
 /** The `wait_for_*` conditions, which must hold at the same time. Named indices must also exist. */
@@ -65,5 +65,5 @@ function activeShardsOf(text: string): number {
   const reason = `[wait_for_active_shards] must be a non-negative integer or [all], not [${text}]`;
   const cause = { type: "number_format_exception", reason };
   const details = /^-\d+$/.test(text) ? {} : { caused_by: cause };
-  throw new RestError(400, "illegal_argument_exception", reason, details);
+  throw illegalArgument(reason, details);
 }

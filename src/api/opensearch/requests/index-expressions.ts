@@ -5,7 +5,7 @@
 import { MasterError } from "../../../base/errors.js";
 import { globOf } from "../../../base/glob.js";
 import { indexPatternsMax } from "../../limits.js";
-import { RestError } from "../../rest/errors.js";
+import { invalidRequest, RestError } from "../../rest/errors.js";
 import { flagOf, type Query } from "../../rest/parameters.js";
 
 export interface CatalogIndex {
@@ -102,10 +102,7 @@ function* select(
 /** Ignores commas at the end of the list. @throws RestError if the list is empty */
 function partsOf(expression: string): readonly string[] {
   const list = expression.replace(/(?<!,),+$/, "");
-  if (list === "") {
-    const text = "Validation Failed: 1: index / indices is missing;";
-    throw new RestError(400, "action_request_validation_exception", text);
-  }
+  if (list === "") throw invalidRequest("index / indices is missing");
   const parts = list.split(",");
   const patterns = list.includes("*") ? parts.filter((part) => part.includes("*")) : [];
   if (patterns.length <= indexPatternsMax) return parts;
@@ -207,7 +204,7 @@ function nothingSelected(parts: readonly string[], resourceType: string): RestEr
   return new RestError(404, "index_not_found_exception", text, details);
 }
 
-function startsWithUnderscore(name: string): RestError {
+export function startsWithUnderscore(name: string): RestError {
   const text = `Invalid index name [${name}], must not start with '_'.`;
   const details = { index: name, index_uuid: "_na_" };
   return new RestError(400, "invalid_index_name_exception", text, details);

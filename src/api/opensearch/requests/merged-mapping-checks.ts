@@ -2,6 +2,7 @@
 import type { JsonObject } from "../../../base/canonical-json.js";
 import { MasterError } from "../../../base/errors.js";
 import { entriesOf } from "../../../base/large-json.js";
+import type { Steps } from "../../../base/steps.js";
 import {
   bestTemplate,
   bodyOf,
@@ -22,15 +23,14 @@ import type { ClusterState } from "../../../state/model/model.js";
 import { fieldAt, mappingOfTemplate, overlaid } from "../../../state/mappings/requested-mapping.js";
 import { listOf } from "../../../state/settings/setting-values.js";
 import type { Template } from "../../../state/model/template.js";
+import { illegalArgument } from "../../rest/errors.js";
 import { analysisWarnings } from "./analysis-warnings.js";
-import { illegalArgument } from "./object-parser.js";
 import {
   requireValidReferences,
   withMappingErrorAsCause,
   withRestErrors,
 } from "./requested-mappings.js";
 import { requireSortable } from "./sort-fields.js";
-import type { Steps } from "./template-composer.js";
 
 const sortKey = "index.sort.field";
 
@@ -73,7 +73,7 @@ export function* requireValidMergedMapping(
  * OpenSearch merges the fields of legacy templates parameter by parameter. So if a field gets
  * another type, that type must accept the parameters of the overridden definition.
  */
-function* requireLegacyTypesFit(own: MappingTree, templates: readonly Template[]): Steps {
+function* requireLegacyTypesFit(own: MappingTree, templates: readonly Template[]): Steps<void> {
   const sources = [{ label: "the request", mapping: own }];
   let above = own;
   for (const template of templates.toReversed()) {
@@ -96,7 +96,7 @@ function* requireParametersFit(
   below: JsonObject,
   above: JsonObject,
   adviceFor: (path: readonly string[]) => string,
-): Steps {
+): Steps<void> {
   const overridden = propertiesOf(below);
   for (const [name, field] of entriesOf(propertiesOf(above))) {
     yield;

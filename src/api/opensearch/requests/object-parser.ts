@@ -7,7 +7,7 @@ import { errorTable, MasterError } from "../../../base/errors.js";
 import { isJsonNumber, parseJson } from "../../../base/exact-number.js";
 import { keysOf } from "../../../base/large-json.js";
 import { shown } from "../../rest/body.js";
-import { RestError, type ErrorCause } from "../../rest/errors.js";
+import { illegalArgument, RestError, type ErrorCause } from "../../rest/errors.js";
 
 type Kind = "text" | "number" | "flag" | "object" | "list" | "null";
 
@@ -78,10 +78,6 @@ export function rootReasonOf(thrown: unknown): string {
 
 function rootReason({ reason, caused_by: cause }: ErrorCause): string {
   return cause === undefined ? reason : rootReason(cause);
-}
-
-export function illegalArgument(reason: string): RestError {
-  return new RestError(400, "illegal_argument_exception", reason);
 }
 
 function kindOf(value: unknown): Kind {

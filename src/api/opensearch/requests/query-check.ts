@@ -11,12 +11,11 @@ import { limits } from "../../../state/limits.js";
 import { type MappingTree, typeOf } from "../../../state/mappings/mapping.js";
 import { fieldAt } from "../../../state/mappings/requested-mapping.js";
 import { shown } from "../../rest/body.js";
-import { RestError, type ErrorCause } from "../../rest/errors.js";
+import { illegalArgument, RestError, type ErrorCause } from "../../rest/errors.js";
 import {
   failureBecauseOf,
   type Fields,
   flagField,
-  illegalArgument,
   parseFailure,
   parseObject,
   textOrNumberField,

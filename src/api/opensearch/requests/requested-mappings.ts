@@ -1,6 +1,6 @@
 /** Parses and checks the mappings in requests, with the error types and messages of OpenSearch. */
 import { isJsonObject } from "../../../base/canonical-json.js";
-import { MasterError } from "../../../base/errors.js";
+import { invalidField, MasterError } from "../../../base/errors.js";
 import { keysOf } from "../../../base/large-json.js";
 import { type Steps, withConvertedErrors } from "../../../base/steps.js";
 import { aliasProblem, parseMapping } from "../../../state/mappings/requested-mapping.js";
@@ -16,7 +16,7 @@ import { RestError } from "../../rest/errors.js";
 export function* mappingOf(given: unknown): Steps<string> {
   if (isJsonObject(given) && isJsonObject(given["_doc"]) && keysOf(given).length === 1) {
     const text = "The mapping definition cannot be nested under a type [_doc]; remove that level";
-    throw new MasterError("invalid_argument", text, { field: "mappings" });
+    throw invalidField("mappings", text);
   }
   return yield* withRestErrors(parseMapping(given));
 }

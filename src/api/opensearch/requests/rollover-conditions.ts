@@ -1,6 +1,6 @@
 /** Parses the body of a rollover request, with its conditions on age, documents and size. */
 import type { JsonObject } from "../../../base/canonical-json.js";
-import { RestError } from "../../rest/errors.js";
+import { parseError, RestError } from "../../rest/errors.js";
 import { durationText, sizeText } from "../../rest/human.js";
 import { anyObject, integerField, parseObject, type Field } from "./object-parser.js";
 import { durationMsOf } from "../../rest/parameters.js";
@@ -92,5 +92,5 @@ function bytesOf(given: string): number {
     "with a unit, such as [5gb]";
   const isNumber = /^\s*[\d.]+\s*[kmgtp]?b?\s*$/i.test(given);
   const cause = { type: "number_format_exception", reason: `[${given}] is not an integer` };
-  throw new RestError(400, "parse_exception", reason, isNumber ? { caused_by: cause } : {});
+  throw parseError(reason, isNumber ? { caused_by: cause } : {});
 }

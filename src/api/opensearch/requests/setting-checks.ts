@@ -11,10 +11,9 @@ import {
 } from "../../../state/settings/requested-settings.js";
 import { knownSetting, knownSettingsOf } from "../../../state/opensearch/known-settings.js";
 import { valueProblem, type ValueProblem } from "../../../state/opensearch/setting-kinds.js";
+import type { SettingScope } from "../../../state/settings/setting-names.js";
 import type { FlatSettings } from "../../../state/settings/setting-values.js";
 import { RestError } from "../../rest/errors.js";
-
-type Scope = "cluster" | "index";
 
 /** Limits the time for the suggestions, which compare a name with all known ones. */
 const listedProblemsMax = 10;
@@ -115,7 +114,7 @@ function invalid({ reason, cause }: ValueProblem, others: readonly ValueProblem[
 }
 
 interface SettingsTarget {
-  readonly scope: Scope;
+  readonly scope: SettingScope;
   /** `persistent`, `transient` or the name of the index, for error messages. */
   readonly kind: string;
   /**

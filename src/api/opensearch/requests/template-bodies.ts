@@ -13,13 +13,12 @@ import { parseAlias } from "../../../state/indices/requested-aliases.js";
 import { withEmptyForNull, indexSettingsOf } from "../../../state/settings/setting-values.js";
 import type { Template, TemplateKind } from "../../../state/model/template.js";
 import { shownAlias } from "./alias-bodies.js";
-import { objectAt, parseError, requireKnown, shown } from "../../rest/body.js";
-import { RestError } from "../../rest/errors.js";
+import { objectAt, requireKnown, shown } from "../../rest/body.js";
+import { illegalArgument, invalidRequest, parseError, RestError } from "../../rest/errors.js";
 import {
   anyObject,
   failureBecauseOf,
   type Fields,
-  illegalArgument,
   integerField,
   parseObject,
   textsField,
@@ -87,11 +86,6 @@ export function* templateBodyOf(
   }
   if (Number(priority) < 0) throw invalidRequest("index template priority must be >= 0");
   return template === undefined ? body : { composed_of: [], ...body };
-}
-
-export function invalidRequest(problem: string): RestError {
-  const text = `Validation Failed: 1: ${problem};`;
-  return new RestError(400, "action_request_validation_exception", text);
 }
 
 /** @throws MasterError if the template is too long, or nested too deeply */

@@ -5,7 +5,7 @@
  */
 import type { JsonObject } from "../../../base/canonical-json.js";
 import { MasterError } from "../../../base/errors.js";
-import { filterSteps } from "../../../base/steps.js";
+import { filterSteps, type Steps } from "../../../base/steps.js";
 import {
   emptyTemplate,
   parsedTemplate,
@@ -22,12 +22,12 @@ import { newIndexSettings } from "../../../state/settings/requested-settings.js"
 import { indexSettingsOf } from "../../../state/settings/setting-values.js";
 import { outlineOf, type Template, templateKey } from "../../../state/model/template.js";
 import { requireAliasName, requireNewAliases } from "./alias-checks.js";
-import { RestError } from "../../rest/errors.js";
-import { failureBecauseOf, rootReasonOf, illegalArgument } from "./object-parser.js";
+import { illegalArgument, RestError } from "../../rest/errors.js";
+import { failureBecauseOf, rootReasonOf } from "./object-parser.js";
 import { doOverlap } from "./pattern-overlap.js";
 import { mappingOf, requireValidReferences, withRestErrors } from "./requested-mappings.js";
 import { newSettings } from "./setting-checks.js";
-import { readOutlines, type Steps, TemplateComposer } from "./template-composer.js";
+import { readOutlines, TemplateComposer } from "./template-composer.js";
 import { exceededLimit } from "./template-limits.js";
 
 const illegalArgumentType = "illegal_argument_exception";
@@ -39,7 +39,7 @@ export function requireTemplateName(name: string): void {
 }
 
 /** @throws MasterError or RestError */
-export function* requireValidTemplate(template: Template, state: ClusterState): Steps {
+export function* requireValidTemplate(template: Template, state: ClusterState): Steps<void> {
   yield* readOutlines(state);
   const { kind, name } = template;
   const problem = patternProblem(template);
@@ -78,7 +78,7 @@ function* requireIndicesWithinLimits(
   { name }: Template,
   composed: ResolvedTemplate,
   state: ClusterState,
-): Steps {
+): Steps<void> {
   const problem = yield* exceededLimit(composed, state);
   if (problem !== undefined) throw invalidTemplate(name, problem);
 }
@@ -98,7 +98,11 @@ function patternProblem(template: Template): string | undefined {
   );
 }
 
-function* requireAliasNames(template: Template, part: JsonObject, state: ClusterState): Steps {
+function* requireAliasNames(
+  template: Template,
+  part: JsonObject,
+  state: ClusterState,
+): Steps<void> {
   const { indexPatterns } = outlineOf(template);
   for (const alias of Object.keys(part["aliases"] ?? {})) {
     yield;
@@ -121,7 +125,7 @@ function requireSettings({ kind, name }: Template, settings: unknown): void {
   }
 }
 
-function* requireUniquePriority(template: Template, state: ClusterState): Steps {
+function* requireUniquePriority(template: Template, state: ClusterState): Steps<void> {
   const { name } = template;
   const { indexPatterns, priority } = outlineOf(template);
   const conflicting = (yield* overlappingTemplates("index", indexPatterns, state)).filter(
@@ -140,7 +144,7 @@ function* requireUniquePriority(template: Template, state: ClusterState): Steps 
   throw new MasterError("invalid_argument", text, { template: name });
 }
 
-function* requireComponents(template: Template, { templates }: ClusterState): Steps {
+function* requireComponents(template: Template, { templates }: ClusterState): Steps<void> {
   const { composedOf } = outlineOf(template);
   const isMissing = (name: string): boolean => !templates.has(templateKey("component", name));
   const missing = yield* filterSteps(composedOf, isMissing);
@@ -150,7 +154,7 @@ function* requireComponents(template: Template, { templates }: ClusterState): St
   throw invalidTemplate(template.name, text);
 }
 
-function* requireValidComposition(template: Template, state: ClusterState): Steps {
+function* requireValidComposition(template: Template, state: ClusterState): Steps<void> {
   const { name } = template;
   const what = `composable template [${name}] template after composition is invalid`;
   const composed = yield* inErrorContext(
@@ -169,7 +173,7 @@ function* requireValidComposition(template: Template, state: ClusterState): Step
   yield* requireIndicesWithinLimits(template, composed, state);
 }
 
-function* requireComposedAliases(composed: ResolvedTemplate, state: ClusterState): Steps {
+function* requireComposedAliases(composed: ResolvedTemplate, state: ClusterState): Steps<void> {
   for (const [name, definition] of Object.entries(composed.aliases)) {
     yield;
     const { aliases } = parseAliases(Object.fromEntries([[name, definition]]));
@@ -196,7 +200,7 @@ function composition(
 }
 
 /** Checks the references in `own`, and the limits that the settings put on the whole mapping. */
-function* requireUsableMapping(own: MappingTree, whole: ResolvedTemplate): Steps {
+function* requireUsableMapping(own: MappingTree, whole: ResolvedTemplate): Steps<void> {
   const settings = Object.fromEntries(whole.settings);
   yield* requireValidReferences(own, whole.mapping, settings);
   yield* withRestErrors(requireWithinLimits(whole.mapping, settings));
@@ -206,9 +210,9 @@ function* requireUsableMapping(own: MappingTree, whole: ResolvedTemplate): Steps
  * Checks the references of a component or legacy template. Unlike in OpenSearch, another stored
  * template of the same kind may define them, because earlier releases accepted such pairs.
  */
-function* requireDefinedSomewhere(template: Template, { templates }: ClusterState): Steps {
+function* requireDefinedSomewhere(template: Template, { templates }: ClusterState): Steps<void> {
   const own = yield* parsedTemplate(template);
-  function* requireUsableOver(below: ResolvedTemplate): Steps {
+  function* requireUsableOver(below: ResolvedTemplate): Steps<void> {
     yield* requireUsableMapping(own.mapping, yield* withPart(below, own));
   }
   try {
@@ -223,7 +227,7 @@ function* requireDefinedSomewhere(template: Template, { templates }: ClusterStat
   }
 }
 
-function* requireMapping(mappings: unknown): Steps {
+function* requireMapping(mappings: unknown): Steps<void> {
   const type = "mapper_parsing_exception";
   try {
     yield* mappingOf(mappings);
@@ -248,11 +252,11 @@ function rejectGlobalHidden(
  * Checks that the index templates that use this component template stay valid with its new version.
  * Skips index templates that are already invalid, which earlier releases may have accepted.
  */
-function* requireValidDependents(component: Template, state: ClusterState): Steps {
+function* requireValidDependents(component: Template, state: ClusterState): Steps<void> {
   const { name } = component;
   const templates = state.templates.set(templateKey("component", name), component);
   const composer = new TemplateComposer();
-  function* requireValid(dependent: Template, within: ClusterState): Steps {
+  function* requireValid(dependent: Template, within: ClusterState): Steps<void> {
     const composed = yield* composition(dependent, within, composer);
     yield* requireIndicesWithinLimits(dependent, composed, within);
   }

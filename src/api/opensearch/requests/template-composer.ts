@@ -1,4 +1,5 @@
 /** Merges templates in steps, so that many or large templates do not block the event loop. */
+import type { Steps } from "../../../base/steps.js";
 import {
   emptyTemplate,
   type ParsedPart,
@@ -8,9 +9,6 @@ import {
 } from "../../../state/indices/apply-templates.js";
 import type { ClusterState } from "../../../state/model/model.js";
 import { outlineOf, type Template, templateKey } from "../../../state/model/template.js";
-
-/** Work that yields wherever other work may run. `Slicer.runAll` runs it. */
-export type Steps<Result = void> = Generator<undefined, Result>;
 
 /** Serves one request, and parses each component template only once. */
 export class TemplateComposer {
@@ -35,7 +33,7 @@ export class TemplateComposer {
 }
 
 /** Fills the cache of `outlineOf`, which is empty after a start. */
-export function* readOutlines({ templates }: ClusterState): Steps {
+export function* readOutlines({ templates }: ClusterState): Steps<void> {
   for (const template of templates.values()) {
     outlineOf(template);
     yield;

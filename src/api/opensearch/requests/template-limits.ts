@@ -1,4 +1,5 @@
 /** Rejects a template whose indices would exceed a limit of the cluster state. */
+import type { Steps } from "../../../base/steps.js";
 import type { ResolvedTemplate } from "../../../state/indices/apply-templates.js";
 import { newAliasesProblem } from "../../../state/commands/aliases.js";
 import { mappingsProblem } from "../../../state/commands/mappings.js";
@@ -9,7 +10,6 @@ import { parseAliases } from "../../../state/indices/requested-aliases.js";
 import { indexFields } from "../../../state/settings/settings-table.js";
 import { recordProblem } from "../../../state/validation.js";
 import { valueLimits } from "../../../state/value-limits.js";
-import type { Steps } from "./template-composer.js";
 
 /** Of the command that creates an index, in addition to what it has from the template. */
 const otherFieldsBytes = 512;

@@ -9,6 +9,7 @@ import { compareStrings, sortSteps } from "../../../base/sorted.js";
 import { mapSteps, type Steps } from "../../../base/steps.js";
 import { rowsPerRunCount, sortedRowsMax } from "../../limits.js";
 import { RestError } from "../../rest/errors.js";
+import { durationUnits, sizeUnits } from "../../rest/human.js";
 import { LazyJson, TextRun, type Member } from "../../rest/lazy-json.js";
 import { flagOf, type Query } from "../../rest/parameters.js";
 import {
@@ -87,7 +88,9 @@ export interface Table<T = Row> {
   readonly parameters?: readonly string[];
   /** A string is shorthand for `left(string)`. */
   readonly columns: readonly (string | Column<T>)[];
-  readonly defaultColumns: readonly string[];
+  /** Default: all columns except `hiddenColumns`, which are only shown on request. */
+  readonly defaultColumns?: readonly string[];
+  readonly hiddenColumns?: readonly string[];
   readonly find: (request: ReadRequest, deps: HttpDeps) => Rows<T> | Promise<Rows<T>>;
 }
 
@@ -128,7 +131,7 @@ export function listed<T>(rows: readonly T[]): Rows<T> {
 
 /** With the parameter `help`, the body lists the columns. @throws MasterError or RestError */
 export async function tableBody<T>(
-  table: Pick<Table<T>, "columns" | "defaultColumns" | "find">,
+  table: Omit<Table<T>, "paths" | "summary">,
   request: ReadRequest,
   deps: HttpDeps,
 ): Promise<PlainText | LazyJson> {
@@ -137,7 +140,10 @@ export async function tableBody<T>(
   if (flagOf(query, "help")) return new PlainText(helpPieces(known));
   // Extra columns would shift the cells of plain text, which scripts read by position.
   const extras = format === undefined ? [] : known.filter(({ isExtra }) => isExtra === true);
-  const defaults = [...table.defaultColumns, ...extras.map(({ name }) => name)];
+  const usual = known
+    .map(({ name }) => name)
+    .filter((name) => !table.hiddenColumns?.includes(name));
+  const defaults = [...(table.defaultColumns ?? usual), ...extras.map(({ name }) => name)];
   const columns = await slicer.runAll(shownColumns(known, defaults, query));
   const formatQuantity = quantityText(query);
   const { s: order = "" } = query;
@@ -160,7 +166,6 @@ function* helpPieces<T>(columns: readonly Column<T>[]): Generator<string, undefi
   for (const [name, aliases, description] of lines) {
     yield `${name.padEnd(nameWidth)} | ${aliases.padEnd(aliasesWidth)} | ${description}\n`;
   }
-  return undefined;
 }
 
 interface ShownColumn<T> {
@@ -319,7 +324,6 @@ function* rowRuns<T>(
     batch = [];
   }
   if (batch.length > 0) yield runOf(batch);
-  return undefined;
 }
 
 function runOf(rows: readonly object[]): TextRun {
@@ -328,7 +332,6 @@ function runOf(rows: readonly object[]): TextRun {
 
 function* membersOf(rows: readonly object[]): Generator<Member, undefined> {
   for (const row of rows) yield ["", row];
-  return undefined;
 }
 
 /**
@@ -362,7 +365,6 @@ function* textPieces<T>(
       ? ""
       : lineOf(columns, ({ cellOf }) => textOf(cellOf(row), formatQuantity));
   }
-  return undefined;
 }
 
 function lineOf<C extends { readonly width: number; readonly isRightAligned: boolean }>(
@@ -391,35 +393,18 @@ export class Quantity {
 
 type QuantityText = (quantity: Quantity) => string;
 
-const byteUnits: readonly (readonly [string, number])[] = [
-  ["pb", 2 ** 50],
-  ["tb", 2 ** 40],
-  ["gb", 2 ** 30],
-  ["mb", 2 ** 20],
-  ["kb", 2 ** 10],
-  ["b", 1],
-];
-
-/** Each unit with its length in milliseconds, largest first. */
-const durationUnits: readonly (readonly [string, number])[] = [
-  ["d", 86_400_000],
-  ["h", 3_600_000],
-  ["m", 60_000],
-  ["s", 1_000],
-  ["ms", 1],
-  ["micros", 1e-3],
-  ["nanos", 1e-6],
-];
+const byteUnits: typeof sizeUnits = [...sizeUnits, ["b", 1]];
+const timeUnits: typeof durationUnits = [...durationUnits, ["nanos", 1e-6]];
 
 /** If the query names no valid unit, each value uses the largest unit that does not exceed it. */
 function quantityText({ bytes: byteUnit, time: durationUnit }: Query): QuantityText {
   // The first letter of a size unit is enough: `k` means `kb`.
   const bytes = byteUnits.find(([unit]) => unit === byteUnit || unit[0] === byteUnit)?.[1];
-  const durationSize = durationUnits.find(([unit]) => unit === durationUnit)?.[1];
+  const durationSize = timeUnits.find(([unit]) => unit === durationUnit)?.[1];
   return ({ kind, value }) => {
     const unit = kind === "bytes" ? bytes : durationSize;
     if (unit !== undefined) return String(Math.floor(value / unit));
-    return kind === "bytes" ? inUnits(value, byteUnits, "b") : inUnits(value, durationUnits, "s");
+    return kind === "bytes" ? inUnits(value, byteUnits, "b") : inUnits(value, timeUnits, "s");
   };
 }
 

@@ -27,7 +27,7 @@ const uploadOfTranslog = {
   total_upload_size: zeros("started_bytes failed_bytes succeeded_bytes"),
 };
 
-const idleStatistics: Readonly<Record<string, object>> = {
+export const idleStatistics: Readonly<Record<string, object>> = {
   indexing: {
     ...zeros(`index_total index_time_in_millis index_current index_failed delete_total
       delete_time_in_millis delete_current noop_update_total`),
@@ -99,7 +99,7 @@ interface IndexStatisticsOptions {
 }
 
 /** OpenSearch's `max_unsafe_auto_id_timestamp` if there are no copies. */
-const noTimestamp = new ExactNumber("-9223372036854775808");
+export const noTimestamp: ExactNumber = new ExactNumber("-9223372036854775808");
 
 export class IndexStatistics {
   readonly #hasDocs: boolean;

@@ -109,5 +109,4 @@ function* fieldsOf(parent: JsonObject): Generator<JsonObject, undefined> {
     yield field;
     yield* fieldsOf(field);
   }
-  return undefined;
 }

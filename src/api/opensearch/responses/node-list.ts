@@ -12,7 +12,7 @@ import { addressOf } from "../../../state/nodes/node-attributes.js";
 import type { ServerDeps } from "../../deps.js";
 import { globOf } from "../../../base/glob.js";
 import type { Steps } from "../../../base/steps.js";
-import { RestError } from "../../rest/errors.js";
+import { illegalArgument } from "../../rest/errors.js";
 
 export interface ListedNode {
   readonly id: string;
@@ -114,7 +114,7 @@ export function* soleNode(nodes: readonly ListedNode[], expression: string): Ste
     found === undefined
       ? `failed to resolve [${expression}], no matching nodes; use one of those in GET /_cat/nodes`
       : `[${expression}] selects ${counted(others.length + 1, "node")}; name only one`;
-  throw new RestError(400, "illegal_argument_exception", text);
+  throw illegalArgument(text);
 }
 
 /**
@@ -186,4 +186,8 @@ function selectionOf(part: string): NodeSelection {
       matches(node.address) ||
       (colon >= 0 && hasLabel(node)),
   };
+}
+
+export function portOf({ address }: ListedNode): number | null {
+  return address === "" ? null : splitAddress(address).port;
 }

@@ -86,7 +86,6 @@ export function* recoveriesOf(
       };
     }
   }
-  return undefined;
 }
 
 function runningRecovery(shard: ShardRecord, copy: InitializingCopy): RecoveryDetails {
@@ -156,4 +155,8 @@ function historyOf(
 function recordAt(seq: number, { moves }: ClusterState): MoveRecord | undefined {
   const move = seq === 0 ? undefined : moves.get(moveKey(seq));
   return move?.seq === seq ? move : undefined;
+}
+
+export function bytesToCopy({ source, bytes = 0 }: Recovery): number {
+  return source === undefined ? 0 : bytes;
 }

@@ -9,7 +9,6 @@ import type { SettingScope } from "../../../state/settings/setting-names.js";
 import { listOrText } from "../../../state/settings/setting-values.js";
 import { indexFields } from "../../../state/settings/settings-table.js";
 import { providedNameKey } from "../../operations/indices.js";
-import { RestError } from "../../rest/errors.js";
 import { flagOf, type Query } from "../../rest/parameters.js";
 import { flatSettingsOf } from "../../operations/flat-settings.js";
 
@@ -32,7 +31,6 @@ export function shownSettings(flat: Texts, query: Query): object {
 
 const defaultsOfScope = new Map<SettingScope, Texts>();
 
-/** Returns the default value of each setting that is missing from `explicit`. */
 export function unsetDefaults(explicit: Texts, scope: SettingScope): Texts {
   const defaults = defaultsOfScope.get(scope) ?? allDefaults(scope);
   defaultsOfScope.set(scope, defaults);
@@ -112,9 +110,4 @@ export function settableNames(custom: Readonly<Record<string, string>>): readonl
   const names = new Set([...Object.keys(custom), ...fields]);
   names.delete(providedNameKey);
   return [...names];
-}
-
-export function nothingToUpdate(): RestError {
-  const text = "Validation Failed: 1: no settings to update;";
-  return new RestError(400, "action_request_validation_exception", text);
 }

@@ -90,7 +90,6 @@ export function routingTable(indices: readonly IndexRecord[], texts: TextCache):
       const shards: Member = ["shards", new LazyJson("{}", shardsOf(index, texts))];
       yield [index.name, new LazyJson("{}", [shards])];
     }
-    return undefined;
   }
   return new LazyJson("{}", [["indices", new LazyJson("{}", members())]]);
 }
@@ -106,7 +105,6 @@ function* shardsOf(
     const cacheKey = `routing_table/${name}/${String(from)}`;
     yield new TextRun(members, () => texts.get(cacheKey, batch, () => compactText("{}", members)));
   }
-  return undefined;
 }
 
 function* copiesByShard(
@@ -116,7 +114,6 @@ function* copiesByShard(
   for (const shard of shards) {
     yield [String(shard.number), shard.copies.map((copy) => shardRouting(index, shard, copy))];
   }
-  return undefined;
 }
 
 /** Returns the section `routing_nodes`, which also lists data nodes without copies. */
@@ -134,7 +131,6 @@ export function routingNodes(
     for (const [at, id] of copiesByNode.nodeIds.entries()) {
       yield [id, new LazyJson("[]", copiesOn(id, copiesByNode.shardsOf(at), texts))];
     }
-    return undefined;
   }
   return new LazyJson("{}", [
     ["unassigned", new LazyJson("[]", unassignedOf(indices))],
@@ -156,7 +152,6 @@ function* copiesOn(
     const cacheKey = `routing_nodes/${nodeId}/${String(from)}`;
     yield new TextRun(members, () => texts.get(cacheKey, batch, () => compactText("[]", members)));
   }
-  return undefined;
 }
 
 function* unassignedOf(indices: readonly IndexRecord[]): Generator<Step, undefined> {
@@ -166,7 +161,6 @@ function* unassignedOf(indices: readonly IndexRecord[]): Generator<Step, undefin
     if (indexHealth(index).unassignedShards === 0) continue;
     yield* copiesOf(index.shards, isUnassigned, () => index.name);
   }
-  return undefined;
 }
 
 function* copiesOf(
@@ -179,7 +173,6 @@ function* copiesOf(
       if (isSelected(copy)) yield ["", shardRouting(indexNameAt(at), shard, copy)];
     }
   }
-  return undefined;
 }
 
 /** Shards and the names of their indices, at the same positions. */

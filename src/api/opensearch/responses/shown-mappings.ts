@@ -124,5 +124,4 @@ function* fieldsIn(
       `${path}${name}.`,
     );
   }
-  return undefined;
 }

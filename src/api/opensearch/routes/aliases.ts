@@ -167,7 +167,6 @@ async function aliasesResponse(request: ReadRequest): Promise<RouteResponse> {
   const withError = (function* (): Generator<Step, undefined> {
     yield* head;
     yield* members;
-    return undefined;
   })();
   return { ...response, body: new LazyJson("{}", withError), status: 404 };
 }

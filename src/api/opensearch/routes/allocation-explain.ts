@@ -207,10 +207,6 @@ function copyOf(
 }
 
 function clusterInfoBody(stats: NodeStatsById): object {
-  return { nodes: disksOf(stats), shard_sizes: {}, shard_paths: {}, reserved_sizes: [] };
-}
-
-function disksOf(stats: NodeStatsById): object {
   const disks = [...stats].flatMap(([nodeId, node]) => {
     const { disk_total_bytes: total = 0, disk_used_bytes: used = 0 } = node;
     if (total === 0) return [];
@@ -225,7 +221,7 @@ function disksOf(stats: NodeStatsById): object {
     const body = { node_name: nodeId, least_available: disk, most_available: disk };
     return [[nodeId, body] as const];
   });
-  return Object.fromEntries(disks);
+  return { nodes: Object.fromEntries(disks), shard_sizes: {}, shard_paths: {}, reserved_sizes: [] };
 }
 
 const canAllocateByCode: Readonly<Record<string, string>> = {

@@ -7,8 +7,8 @@ import { isJsonObject } from "../../../base/canonical-json.js";
 import { entriesOf, keysOf } from "../../../base/large-json.js";
 import { allocationSettings } from "../../../state/settings/allocation-settings.js";
 import type { ClusterState } from "../../../state/model/model.js";
-import { parseError, shown } from "../../rest/body.js";
-import { RestError } from "../../rest/errors.js";
+import { shown } from "../../rest/body.js";
+import { invalidRequest, parseError, RestError } from "../../rest/errors.js";
 import { changeRoute, readRoute, type ApiRoute, type RouteResponse } from "../../rest/route.js";
 import {
   acknowledged,
@@ -30,7 +30,6 @@ export const awarenessRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_cluster/decommission/awareness/:attribute/_status"],
     summary: "Decommissioning status of a zone. Always empty",
-    parameters: [],
     response: responseBody("Decommissioning", open),
     respond: () => ({ body: {} }),
   }),
@@ -56,18 +55,16 @@ export const awarenessRoutes: readonly ApiRoute[] = [
     paths: ["/_cluster/decommission/awareness"],
     operation: "UpdateClusterSettings",
     summary: "Recommissioning has no effect, because zones are never decommissioned",
-    parameters: [],
     response: acknowledged,
     respond: () => Promise.resolve({ acknowledged: true }),
   }),
   readRoute({
     paths: [weightsPath],
     summary: "Weights of zones for searches. Always empty",
-    parameters: [],
     response: responseBody("Weights", open),
     respond: ({ part, view: { state } }): RouteResponse => {
       const problem = attributeProblem(part("attribute"), state);
-      if (problem !== undefined) throw invalid(problem);
+      if (problem !== undefined) throw invalidRequest(problem);
       return { body: {} };
     },
   }),
@@ -76,17 +73,13 @@ export const awarenessRoutes: readonly ApiRoute[] = [
     paths: [weightsPath],
     operation: "UpdateClusterSettings",
     summary: "Not supported. Coordination nodes distribute searches",
-    parameters: [],
     body: weightsBody,
     response: acknowledged,
     respond: async ({ part, body, read }) => {
       requireWeights(body);
       const { state } = await read();
       const problem = attributeProblem(part("attribute"), state);
-      if (problem !== undefined) {
-        const text = `Validation Failed: 1: ${problem};`;
-        throw new RestError(400, "action_request_validation_exception", text);
-      }
+      if (problem !== undefined) throw invalidRequest(problem);
       throw unsupported("coordination nodes distribute searches, and they do not use weights");
     },
   }),
@@ -95,7 +88,6 @@ export const awarenessRoutes: readonly ApiRoute[] = [
     paths: [weightsPath, "/_cluster/routing/awareness/weights"],
     operation: "UpdateClusterSettings",
     summary: "Delete the weights of zones. There are none",
-    parameters: [],
     body: weightsBody,
     response: acknowledged,
     respond: ({ body }) => {
@@ -110,11 +102,6 @@ export const awarenessRoutes: readonly ApiRoute[] = [
 function attributeProblem(attribute: string, { settings }: ClusterState): string | undefined {
   if (allocationSettings(settings).awarenessAttributes.includes(attribute)) return undefined;
   return `invalid awareness attribute ${attribute} requested for weighted routing`;
-}
-
-function invalid(problem: string): RestError {
-  const text = `Validation Failed: 1: ${problem};`;
-  return new RestError(400, "action_request_validation_exception", text);
 }
 
 function unsupported(alternative: string): MasterError {
@@ -142,6 +129,6 @@ function requireWeights(body: unknown): void {
     const text = `${place} must be a number, not ${shown(weight)}`;
     throw new RestError(400, "number_format_exception", text);
   }
-  if (keysOf(weights).length === 0) throw invalid("Weights are missing");
-  if (version === undefined) throw invalid("Version is missing");
+  if (keysOf(weights).length === 0) throw invalidRequest("Weights are missing");
+  if (version === undefined) throw invalidRequest("Version is missing");
 }

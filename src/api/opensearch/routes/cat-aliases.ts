@@ -19,7 +19,6 @@ export const catAliases: ApiRoute = tableRoute({
     "routing.search rs routingSearch: routing of searches",
     "is_write_index w isWriteIndex: true if documents are written to this index",
   ],
-  defaultColumns: ["alias", "index", "filter", "routing.index", "routing.search", "is_write_index"],
   find: async (request) => {
     const { part, slicer } = request;
     const isSelected = aliasMatcher(aliasNamesIn(part("alias")));
@@ -34,7 +33,6 @@ export const catAliases: ApiRoute = tableRoute({
           }
           yield;
         }
-        return undefined;
       })(),
     );
     return listed(rows);

@@ -24,17 +24,6 @@ export const catAllocation: ApiRoute = tableRoute({
     "ip: address of the node",
     "node n: name of the node",
   ],
-  defaultColumns: [
-    "shards",
-    "disk.indices",
-    "disk.used",
-    "disk.avail",
-    "disk.total",
-    "disk.percent",
-    "host",
-    "ip",
-    "node",
-  ],
   find: async (request, deps) => {
     const { view, context, part } = request;
     const stats = await deps.stats.nodes(context);

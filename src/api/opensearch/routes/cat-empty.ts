@@ -15,26 +15,24 @@ import {
   type Row,
   type Table,
 } from "../responses/cat-table.js";
-import { RestError } from "../../rest/errors.js";
+import { invalidRequest, RestError } from "../../rest/errors.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import { selectedIndices, selectedOpenIndices } from "../requests/index-selection.js";
 import { flagOf } from "../../rest/parameters.js";
 import { readRoute, type ApiRoute } from "../../rest/route.js";
 import { object, open, optionalBody } from "../../rest/schema.js";
 
-type EmptyTable = Pick<Table, "columns" | "defaultColumns" | "find">;
+type EmptyTable = Pick<Table, "columns" | "hiddenColumns" | "find">;
 
-/** Columns in `hidden` are only shown on request, and `check` throws if a request is invalid. */
+/** `check` throws if a request is invalid. */
 function emptyTable(
   columns: readonly (string | Column<Row>)[],
-  hidden: readonly string[] = [],
+  hiddenColumns: readonly string[] = [],
   check: (request: Parameters<Table["find"]>[0]) => unknown = () => undefined,
 ): EmptyTable {
-  const names = columns.map((one) => (typeof one === "string" ? one : one.name));
-  const defaultColumns = names.map((text) => text.split(/[ :]/, 1)[0] ?? "");
   return {
     columns,
-    defaultColumns: defaultColumns.filter((name) => !hidden.includes(name)),
+    hiddenColumns,
     find: async (request) => {
       await check(request);
       return listed([]);
@@ -102,7 +100,7 @@ const snapshots = emptyTable(
   ["reason"],
   ({ part }) => {
     const repository = part("repository");
-    if (repository === "") throw invalid("repository is missing");
+    if (repository === "") throw invalidRequest("repository is missing");
     const text = `[${repository}] missing: index snapshots are not supported`;
     throw new RestError(404, "repository_missing_exception", text);
   },
@@ -111,17 +109,12 @@ const snapshots = emptyTable(
 const pointInTimeSegments = emptyTable(segmentColumns, ["id"], ({ body }) => {
   const { pit_id: given = [] } = (body ?? {}) as { readonly pit_id?: unknown };
   const [id] = (Array.isArray(given) ? given : [given]) as readonly unknown[];
-  if (id === undefined) throw invalid("no pit ids specified");
+  if (id === undefined) throw invalidRequest("no pit ids specified");
   throw new MasterError(
     "invalid_argument",
     `invalid id: ${jsonStart(id, 1_000)}; masters have no PITs`,
   );
 });
-
-function invalid(problem: string): RestError {
-  const text = `Validation Failed: 1: ${problem};`;
-  return new RestError(400, "action_request_validation_exception", text);
-}
 
 export const catEmptyRoutes: readonly ApiRoute[] = [
   tableRoute({

@@ -23,23 +23,6 @@ export const catHealth: ApiRoute = tableRoute({
     right("max_task_wait_time mtwt maxTaskWaitTime: never set"),
     right("active_shards_percent asp activeShardsPercent: percentage of active copies"),
   ],
-  defaultColumns: [
-    "epoch",
-    "timestamp",
-    "cluster",
-    "status",
-    "node.total",
-    "node.data",
-    "discovered_cluster_manager",
-    "shards",
-    "pri",
-    "relo",
-    "init",
-    "unassign",
-    "pending_tasks",
-    "max_task_wait_time",
-    "active_shards_percent",
-  ],
   find: ({ view: { state, leader } }, { clock }) => {
     const health = clusterHealth(state);
     const { totalShards, activeShards } = health;

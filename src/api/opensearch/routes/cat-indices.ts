@@ -111,7 +111,6 @@ export async function indexRows(
       const isShown = filter === undefined || health === filter;
       yield isShown ? { index, health, totals: shownTotals(index, known) } : undefined;
     }
-    return undefined;
   };
 }
 
@@ -131,7 +130,6 @@ export const catCount: ApiRoute = tableRoute({
     "timestamp ts hms hhmmss: time of day in UTC",
     "count dc docs.count docsCount: number of documents",
   ],
-  defaultColumns: ["epoch", "timestamp", "count"],
   find: async (request, { stats, clock, coordinationUrl }) => {
     const { q = "*" } = request.query;
     if (!["", "*", "*:*"].includes(q)) {

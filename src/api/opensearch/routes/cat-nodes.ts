@@ -2,8 +2,8 @@
  * `/_cat/nodes`, `/_cat/master` and `/_cat/nodeattrs`: masters, and the nodes that have registered
  * with them, such as data nodes.
  */
-import { splitAddress } from "../../../base/host-port.js";
 import type { DataNode__Output } from "../../../generated/quidditch/master/DataNode.js";
+import type { DiskStats } from "../../../placement/view/leader-stats.js";
 import { statisticColumns } from "../responses/cat-statistics.js";
 import {
   Figure,
@@ -15,7 +15,7 @@ import {
   type Cell,
   type Column,
 } from "../responses/cat-table.js";
-import { attributesOf, listedNodes, type ListedNode } from "../responses/node-list.js";
+import { attributesOf, listedNodes, type ListedNode, portOf } from "../responses/node-list.js";
 import { measureProcess, type ProcessStats } from "../responses/process-stats.js";
 import type { ApiRoute, HttpDeps } from "../../rest/route.js";
 
@@ -51,20 +51,15 @@ function withTwoDecimals(value: number): Figure {
   return new Figure(value, value.toFixed(2));
 }
 
-interface Disk {
-  readonly totalBytes: number;
-  readonly usedBytes: number;
-}
-
 /** Leaves the cell empty if the disk usage is unknown: 0 free bytes would look like a full disk. */
-function ofDisk(cellOf: (disk: Disk) => Cell): (row: NodeRow) => Cell {
+function ofDisk(cellOf: (disk: DiskStats) => Cell): (row: NodeRow) => Cell {
   return (row) => {
     const disk = diskOf(row);
     return disk === undefined ? null : cellOf(disk);
   };
 }
 
-function diskOf({ stats, own }: NodeRow): Disk | undefined {
+function diskOf({ stats, own }: NodeRow): DiskStats | undefined {
   if (own?.disk !== undefined) {
     const { totalBytes, freeBytes } = own.disk;
     return { totalBytes, usedBytes: totalBytes - freeBytes };
@@ -202,7 +197,6 @@ export const catNodes: ApiRoute = tableRoute<NodeRow>({
         const stats = node.isSelf ? own : undefined;
         yield { node, stats: reported.get(node.id), own: stats, self, nowMs };
       }
-      return undefined;
     };
   },
 });
@@ -211,7 +205,6 @@ export const catMaster: ApiRoute = tableRoute({
   paths: ["/_cat/cluster_manager", "/_cat/master"],
   summary: "The current leader",
   columns: ["id: node id", "host h: host name", "ip: address", "node n: name of the node"],
-  defaultColumns: ["id", "host", "ip", "node"],
   find: ({ view }, deps) => {
     const leaders = listedNodes(view, deps).filter(({ isLeader }) => isLeader);
     return listed(leaders.map(({ id, host }) => ({ id, host, ip: host, node: id })));
@@ -244,10 +237,6 @@ export const catNodeAttributes: ApiRoute = tableRoute({
 });
 
 const roleLetters: Readonly<Record<string, string>> = { data: "d", ingest: "i", master: "m" };
-
-function portOf({ address }: ListedNode): number | null {
-  return address === "" ? null : splitAddress(address).port;
-}
 
 function versionOf({ node, self }: NodeRow): string {
   return node.record?.attributes.version ?? (node.isSelf ? self.version : "unknown");

@@ -4,7 +4,7 @@ import { recoveryKey } from "../../rest/stats.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import { selectedIndices } from "../requests/index-selection.js";
 import { flagOf } from "../../rest/parameters.js";
-import { recoveriesOf, type Recovery } from "../responses/recoveries.js";
+import { bytesToCopy, recoveriesOf, type Recovery } from "../responses/recoveries.js";
 import type { ApiRoute } from "../../rest/route.js";
 
 interface RecoveryRow extends Recovery {
@@ -54,30 +54,7 @@ export const catRecovery: ApiRoute = tableRoute<RecoveryRow>({
       return isDone ? "100.0%" : "-1.0%";
     }),
   ],
-  defaultColumns: [
-    "index",
-    "shard",
-    "time",
-    "type",
-    "stage",
-    "source_host",
-    "source_node",
-    "target_host",
-    "target_node",
-    "repository",
-    "snapshot",
-    "files",
-    "files_recovered",
-    "files_percent",
-    "files_total",
-    "bytes",
-    "bytes_recovered",
-    "bytes_percent",
-    "bytes_total",
-    "translog_ops",
-    "translog_ops_recovered",
-    "translog_ops_percent",
-  ],
+  hiddenColumns: ["start_time", "start_time_millis", "stop_time", "stop_time_millis"],
   find: async (request, deps) => {
     const indices = await selectedIndices(request, "read");
     const stats = await deps.stats.shards(request.context);
@@ -94,14 +71,9 @@ export const catRecovery: ApiRoute = tableRoute<RecoveryRow>({
         }
         yield undefined;
       }
-      return undefined;
     };
   },
 });
-
-function bytesToCopy({ source, bytes = 0 }: Recovery): number {
-  return source === undefined ? 0 : bytes;
-}
 
 function copiedBytes(recovery: RecoveryRow): number {
   const bytes = bytesToCopy(recovery);

@@ -144,7 +144,6 @@ export async function shardRows(
         }
       }
     }
-    return undefined;
   };
 }
 

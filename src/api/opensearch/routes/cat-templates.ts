@@ -15,7 +15,6 @@ export const catTemplates: ApiRoute = tableRoute({
     "version v: version",
     "composed_of c: component templates",
   ],
-  defaultColumns: ["name", "index_patterns", "order", "version", "composed_of"],
   find: ({ view: { state }, part }) => {
     const isSelected = globOf(part("name") || "*");
     const all = state.templates.sortedValues();
@@ -24,7 +23,6 @@ export const catTemplates: ApiRoute = tableRoute({
     );
     return function* (): Generator<Row, undefined> {
       for (const template of templates) yield templateRow(template);
-      return undefined;
     };
   },
 });

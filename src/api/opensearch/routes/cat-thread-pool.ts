@@ -1,9 +1,8 @@
 /** `/_cat/thread_pool`: OpenSearch's thread pools for each registered node, without statistics. */
 import { globOf } from "../../../base/glob.js";
-import { splitAddress } from "../../../base/host-port.js";
 import { left, Quantity, right, tableRoute } from "../responses/cat-table.js";
 import { namesIn } from "../requests/metric-selection.js";
-import { listedNodes, type ListedNode } from "../responses/node-list.js";
+import { listedNodes, type ListedNode, portOf } from "../responses/node-list.js";
 import type { ApiRoute } from "../../rest/route.js";
 import { hasWaitTime, threadPools, type ThreadPool } from "../responses/thread-pools.js";
 
@@ -23,9 +22,7 @@ export const catThreadPool: ApiRoute = tableRoute<PoolRow>({
     left("pid p: process ID", () => 0),
     left("host h: host name", ({ node }) => node.host),
     left("ip i: address", ({ node }) => node.host),
-    left("port po: port of the node", ({ node }) => {
-      return node.address === "" ? null : splitAddress(node.address).port;
-    }),
+    left("port po: port of the node", ({ node }) => portOf(node)),
     left("name n: name of the pool", ({ name }) => name),
     left("type t: type of the pool", ({ pool }) => pool.type),
     right("active a: busy threads", () => 0),
@@ -53,7 +50,6 @@ export const catThreadPool: ApiRoute = tableRoute<PoolRow>({
     const nodes = listedNodes(view, deps).filter(({ record }) => record !== undefined);
     return function* (): Generator<PoolRow, undefined> {
       for (const node of nodes) for (const [name, pool] of pools) yield { node, name, pool };
-      return undefined;
     };
   },
 });

@@ -28,7 +28,7 @@ import {
   healthWaitersMax,
   healthWaitMaxMs,
 } from "../../limits.js";
-import { RestError } from "../../rest/errors.js";
+import { invalidRequest } from "../../rest/errors.js";
 import { LazyJson, type Member } from "../../rest/lazy-json.js";
 import { durationMsOf, flagOf, type Query } from "../../rest/parameters.js";
 import {
@@ -116,8 +116,7 @@ function levelOf(query: Query, expression: string): string {
           ? "ensure_node_weighed_in requires local=true"
           : undefined;
   if (problem === undefined) return level;
-  const text = `Validation Failed: 1: ${problem};`;
-  throw new RestError(400, "action_request_validation_exception", text);
+  throw invalidRequest(problem);
 }
 
 interface WaiterCount {
@@ -260,7 +259,6 @@ function* recordsOf(state: ClusterState, scope: Scope): Generator<IndexRecord, u
     const record = state.indices.get(name);
     if (record !== undefined) yield record;
   }
-  return undefined;
 }
 
 /**
@@ -432,12 +430,10 @@ function* indexMembers(
     const members = [...Object.entries(body), shards];
     yield [record.name, withShards ? new LazyJson("{}", members) : body];
   }
-  return undefined;
 }
 
 function* shardMembers(record: IndexRecord): Generator<Member, undefined> {
   for (const shard of record.shards) yield [String(shard.number), shardBody(shard)];
-  return undefined;
 }
 
 function shardBody(shard: ShardRecord): object {

@@ -11,7 +11,7 @@ import { primaryOf, type ClusterState, type ShardRecord } from "../../../state/m
 import { shown } from "../../rest/body.js";
 import { contentError, flagField, integerField, textField } from "../requests/content-fields.js";
 import { shownDeciders } from "../responses/deciders.js";
-import { RestError, type ErrorCause } from "../../rest/errors.js";
+import { illegalArgument, RestError, type ErrorCause } from "../../rest/errors.js";
 import { LazyJson } from "../../rest/lazy-json.js";
 import { knownNodes, soleNode, type ListedNode } from "../responses/node-list.js";
 import { flagOf } from "../../rest/parameters.js";
@@ -147,13 +147,9 @@ async function execute(
 
 function rejection({ command: { name, parameters }, answer }: Result): RestError {
   const { index, shard } = parameters;
-  return illegalArgumentError(
+  return illegalArgument(
     `[${name}] is not allowed for [${index}][${String(shard)}]: ${answer.text}`,
   );
-}
-
-function illegalArgumentError(reason: string): RestError {
-  return new RestError(400, "illegal_argument_exception", reason);
 }
 
 function localRefusalOf(
@@ -200,7 +196,7 @@ function primaryRefusal(
   const text =
     `[cancel] can't cancel [${index}][${String(shard)}] on node [${node}]: ` +
     "it is a recovering primary; to cancel it anyway, set [allow_primary]";
-  return { error: illegalArgumentError(text), isExplained: true };
+  return { error: illegalArgument(text), isExplained: true };
 }
 
 /** For each node expression in the commands, the ID of its node, or the error. */

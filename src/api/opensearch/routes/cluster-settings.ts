@@ -17,7 +17,7 @@ import { permanentSettings } from "../../../state/settings/settings-history.js";
 import { forcePrefix } from "../../../state/settings/settings-table.js";
 import { isEnabled } from "../../../state/versions.js";
 import { isExclusionKey } from "../../../state/settings/voting-exclusions.js";
-import { parseError } from "../../rest/body.js";
+import { invalidRequest, parseError } from "../../rest/errors.js";
 import { flagOf } from "../../rest/parameters.js";
 import { requireSmallSettings } from "../requests/request-sizes.js";
 import {
@@ -29,7 +29,7 @@ import {
 } from "../../rest/route.js";
 import { flag, object, open, requiredBody, responseBody } from "../../rest/schema.js";
 import { changeableSettings, requireOneKindOfWatermark } from "../requests/setting-checks.js";
-import { unsetDefaults, nothingToUpdate, shownSettings } from "../responses/settings.js";
+import { unsetDefaults, shownSettings } from "../responses/settings.js";
 
 export const clusterSettingsRoutes: readonly ApiRoute[] = [
   readRoute({
@@ -91,7 +91,8 @@ async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promis
     transient: flatSettings(transient, "transient"),
     persistent: flatSettings(persistent, "persistent"),
   };
-  if (given.transient.size + given.persistent.size === 0) throw nothingToUpdate();
+  if (given.transient.size + given.persistent.size === 0)
+    throw invalidRequest("no settings to update");
   const { state } = await request.read();
   await request.slicer.begin();
   const { settings } = state;

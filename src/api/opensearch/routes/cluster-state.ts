@@ -11,7 +11,7 @@ import { isBlockOn } from "../../../state/settings/protections.js";
 import { protectiveSettings } from "../../../state/settings/settings-table.js";
 import { awaitState } from "../../await-state.js";
 import { healthWaitDefaultMs, healthWaitMaxMs } from "../../limits.js";
-import { RestError } from "../../rest/errors.js";
+import { illegalArgument } from "../../rest/errors.js";
 import { expandWildcardsOf, selectionParameters } from "../requests/index-expressions.js";
 import { selectIndices } from "../requests/index-selection.js";
 import {
@@ -127,7 +127,6 @@ export const clusterStateRoutes: readonly ApiRoute[] = [
       function* members(): Generator<Step, undefined> {
         yield* head;
         yield* stateMembers(view, selected, deps);
-        return undefined;
       }
       return { body: new LazyJson("{}", members()) };
     },
@@ -188,7 +187,6 @@ export function* stateMembers(
     yield undefined;
     yield* parts[metric]();
   }
-  return undefined;
 }
 
 const nodeMetrics: readonly StateMetric[] = ["nodes", "master_node", "cluster_manager_node"];
@@ -200,7 +198,7 @@ function awaitedVersion({ wait_for_metadata_version: given }: Query): number | u
   const text = `[wait_for_metadata_version] must be a positive integer, not [${given}]`;
   const cause = { type: "number_format_exception", reason: `[${given}] is not a number` };
   const details = version === undefined ? { caused_by: cause } : {};
-  throw new RestError(400, "illegal_argument_exception", text, details);
+  throw illegalArgument(text, details);
 }
 
 async function reachedVersion(
@@ -227,42 +225,18 @@ const readAndWrite = ["read", "write"];
  * Blocks that an index setting enables, with their numeric IDs in OpenSearch. Masters also report
  * the blocks 2 (no leader) and 4 (index closed), which have no setting.
  */
-const blockDefinitions: readonly (readonly [setting: string, id: string, block: object])[] = [
-  [
-    "index.blocks.read_only",
-    "5",
-    { description: "index read-only (api)", retryable: false, levels: ["write", "metadata_write"] },
-  ],
-  [
-    "index.blocks.read",
-    "7",
-    { description: "index read (api)", retryable: false, levels: ["read"] },
-  ],
-  [
-    "index.blocks.write",
-    "8",
-    { description: "index write (api)", retryable: false, levels: ["write"] },
-  ],
-  [
-    "index.blocks.metadata",
-    "9",
-    {
-      description: "index metadata (api)",
-      retryable: false,
-      levels: ["metadata_read", "metadata_write"],
-    },
-  ],
+const blockDefinitions = [
+  ["index.blocks.read_only", "5", "index read-only (api)", ["write", "metadata_write"]],
+  ["index.blocks.read", "7", "index read (api)", ["read"]],
+  ["index.blocks.write", "8", "index write (api)", ["write"]],
+  ["index.blocks.metadata", "9", "index metadata (api)", ["metadata_read", "metadata_write"]],
   [
     "index.blocks.read_only_allow_delete",
     "12",
-    {
-      description:
-        "disk usage exceeded flood-stage watermark, index has read-only-allow-delete block",
-      retryable: false,
-      levels: ["write", "metadata_write"],
-    },
+    "disk usage exceeded flood-stage watermark, index has read-only-allow-delete block",
+    ["write", "metadata_write"],
   ],
-];
+] as const;
 
 const { readOnly, readOnlyAllowDelete, createIndexBlock } = protectiveSettings;
 const globalBlocks = [
@@ -280,18 +254,19 @@ const globalBlocks = [
 function blocksBody({ leader, state }: ReadView): LazyJson {
   const noLeader = { description: "no cluster-manager", retryable: true, levels: readAndWrite };
   const members: Member[] = [];
-  const global = globalBlocks
-    .filter(([row]) => isBlockOn(state, row))
-    .map(([, id, description, levels]): [string, object] => [
-      id,
-      { description, retryable: false, levels },
-    ]);
+  const global = globalBlocks.filter(([row]) => isBlockOn(state, row)).map(blockMember);
   if (leader.nodeId === "") global.unshift(["2", noLeader]);
   if (global.length > 0) members.push(["global", Object.fromEntries(global)]);
   const found = [...state.indices.values()].filter(isBlocked);
   const blocked = found.map((index) => [index.name, blocksOf(index)] as const);
   if (blocked.length > 0) members.push(["indices", new LazyJson("{}", blocked)]);
   return new LazyJson("{}", members);
+}
+
+type Block = readonly [setting: unknown, id: string, description: string, levels: object];
+
+function blockMember([, id, description, levels]: Block): [string, object] {
+  return [id, { description, retryable: false, levels }];
 }
 
 function isBlocked({ state, settings }: IndexRecord): boolean {
@@ -303,7 +278,7 @@ function blocksOf({ state, settings }: IndexRecord): object {
   const set = blockDefinitions.filter(([key]) => settings.custom[key] === "true");
   return {
     ...(state === "closed" ? { 4: closed } : {}),
-    ...Object.fromEntries(set.map(([, id, block]) => [id, block])),
+    ...Object.fromEntries(set.map(blockMember)),
   };
 }
 
@@ -341,7 +316,6 @@ function metadataBody(
       // `texts` caches the JSON text of an index until the index changes.
       yield new TextRun(members, () => texts.get(part, [index], () => compactText("{}", members)));
     }
-    return undefined;
   }
   return new LazyJson("{}", [
     ["cluster_uuid", clusterUuid],
@@ -377,7 +351,6 @@ function composableTemplateMembers(state: ClusterState): readonly Member[] {
 
 function* indexMember(index: IndexRecord, query: Query): Generator<Member, undefined> {
   yield [index.name, lazyIfLarge(runToEnd(indexBody(index, query)))];
-  return undefined;
 }
 
 /** The text of a large index is not cached, because the cache builds a text without a pause. */

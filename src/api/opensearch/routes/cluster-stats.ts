@@ -2,11 +2,11 @@
  * `/_cluster/stats`: totals of indices, shards, documents and nodes, from the cluster state and the
  * statistics that data nodes report.
  */
-import { ExactNumber } from "../../../base/exact-number.js";
 import { clusterHealth, indexHealth } from "../../../state/health.js";
 import { isActive, type IndexRecord } from "../../../state/model/model.js";
-import { RestError } from "../../rest/errors.js";
+import { illegalArgument } from "../../rest/errors.js";
 import { indexTotals, type NodeStatsById, type ShardStatsByIndex } from "../../rest/stats.js";
+import { idleStatistics, noTimestamp } from "../responses/index-statistics.js";
 import { MappingStats } from "../responses/mapping-stats.js";
 import { listedNodes, selectNodes, type ListedNode } from "../responses/node-list.js";
 import { measureProcess, type ProcessStats } from "../responses/process-stats.js";
@@ -144,7 +144,7 @@ function selectedMetrics({ part }: Pick<ReadRequest, "part">): {
   const given = part("index_metric");
   const hasIndices = names.delete("indices");
   if (!hasIndices && given !== "") {
-    throw illegalArgumentError(`index metrics [${given}] require the metric [indices]`);
+    throw illegalArgument(`index metrics [${given}] require the metric [indices]`);
   }
   const ofIndices = hasIndices ? namesOf("index metric", given, indexMetrics) : new Set<string>();
   return { ofIndices, ofNodes: names };
@@ -154,19 +154,13 @@ function namesOf(kind: string, given: string, known: readonly string[]): Set<str
   const names = new Set((given || "_all").split(","));
   if (names.has("_all")) {
     if (names.size === 1) return new Set(known);
-    throw illegalArgumentError(
-      `[${given}] contains _all and a single ${kind}; use one or the other`,
-    );
+    throw illegalArgument(`[${given}] contains _all and a single ${kind}; use one or the other`);
   }
   const unknown = [...names].filter((name) => !known.includes(name));
   if (unknown.length === 0) return names;
-  throw illegalArgumentError(
+  throw illegalArgument(
     `unrecognized ${kind} [${unknown.join(", ")}]; use [_all, ${known.join(", ")}]`,
   );
-}
-
-function illegalArgumentError(reason: string): RestError {
-  return new RestError(400, "illegal_argument_exception", reason);
 }
 
 interface MinMaxSum {
@@ -211,14 +205,19 @@ function* indicesBody(
     }
     yield;
   }
+  // Clients expect these fields, but only data nodes know their values.
+  const { fielddata, query_cache, completion, segments } = idleStatistics;
   const parts: Readonly<Record<string, unknown>> = {
     shards: nodeIds?.size === 0 || indices.length === 0 ? {} : shardsBody(distributions, count),
     docs: { count: docsCount, deleted: 0 },
     store: { size_in_bytes: bytes, reserved_in_bytes: 0 },
-    fielddata: { memory_size_in_bytes: 0, evictions: 0 },
-    query_cache: noQueryCache,
-    completion: { size_in_bytes: 0 },
-    segments: distributions.shards.sum === 0 ? { ...noSegments, ...noTimestamp } : noSegments,
+    fielddata,
+    query_cache,
+    completion,
+    segments:
+      distributions.shards.sum === 0
+        ? { ...segments, max_unsafe_auto_id_timestamp: noTimestamp }
+        : segments,
     mappings: mappings.mappings(),
     analysis: mappings.analysis(),
   };
@@ -249,51 +248,6 @@ function shardsBody(
     },
   };
 }
-
-/**
- * This and the next constants are placeholders for fields that clients expect, but whose values
- * only data nodes know.
- */
-const noQueryCache = {
-  memory_size_in_bytes: 0,
-  total_count: 0,
-  hit_count: 0,
-  miss_count: 0,
-  cache_size: 0,
-  cache_count: 0,
-  evictions: 0,
-};
-const noTransfer = { started_bytes: 0, succeeded_bytes: 0, failed_bytes: 0 };
-const noSegments = {
-  count: 0,
-  memory_in_bytes: 0,
-  terms_memory_in_bytes: 0,
-  stored_fields_memory_in_bytes: 0,
-  term_vectors_memory_in_bytes: 0,
-  norms_memory_in_bytes: 0,
-  points_memory_in_bytes: 0,
-  doc_values_memory_in_bytes: 0,
-  index_writer_memory_in_bytes: 0,
-  version_map_memory_in_bytes: 0,
-  fixed_bit_set_memory_in_bytes: 0,
-  max_unsafe_auto_id_timestamp: -1,
-  remote_store: {
-    upload: {
-      total_upload_size: noTransfer,
-      refresh_size_lag: { total_bytes: 0, max_bytes: 0 },
-      max_refresh_time_lag_in_millis: 0,
-      total_time_spent_in_millis: 0,
-      pressure: { total_rejections: 0 },
-    },
-    download: { total_download_size: noTransfer, total_time_spent_in_millis: 0 },
-  },
-  segment_replication: { max_bytes_behind: 0, total_bytes_behind: 0, max_replication_lag: 0 },
-  file_sizes: {},
-};
-/** OpenSearch reports the minimum 64-bit integer if there are no active copies. */
-const noTimestamp = {
-  max_unsafe_auto_id_timestamp: new ExactNumber("-9223372036854775808"),
-};
 
 /** As in OpenSearch, `shards` and `primaries` count only active copies. */
 interface IndexCounts {

@@ -30,7 +30,6 @@ export const danglingRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_dangling"],
     summary: "Shards on data nodes that the cluster state neither lists nor marks for deletion",
-    parameters: [],
     response: responseBody(
       "DanglingShards",
       object({
@@ -100,7 +99,6 @@ function* entryMembers(entries: ReadonlyMap<string, DanglingIndex>): Generator<M
     const entry = entries.get(key);
     if (entry !== undefined) yield ["", entryBody(entry)];
   }
-  return undefined;
 }
 
 function entryBody(entry: DanglingIndex): object {

@@ -3,7 +3,7 @@
  * Clients call them anyway, so the responses are empty.
  */
 import { RestError } from "../../rest/errors.js";
-import { selectionParameters } from "../requests/index-expressions.js";
+import { noSuchIndex, selectionParameters } from "../requests/index-expressions.js";
 import { plainNames } from "../requests/index-selection.js";
 import { readRoute, type ApiRoute } from "../../rest/route.js";
 import {
@@ -23,14 +23,12 @@ export const emptyRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_cluster/pending_tasks"],
     summary: noPendingTasks,
-    parameters: [],
     response: responseBody("PendingTasks", object({ tasks: listOf(open) })),
     respond: () => ({ body: { tasks: [] } }),
   }),
   readRoute({
     paths: ["/_snapshot", "/_snapshot/:repository"],
     summary: "Snapshot repositories. There are none",
-    parameters: [],
     response: responseBody("Repositories", mapOf(open)),
     respond: ({ part }) => {
       const repository = part("repository");
@@ -92,14 +90,12 @@ export const emptyRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_remote/info"],
     summary: "Remote clusters. Always empty",
-    parameters: [],
     response: responseBody("RemoteClusters", mapOf(open)),
     respond: () => ({ body: {} }),
   }),
   readRoute({
     paths: ["/_ingest/pipeline", "/_ingest/pipeline/:id"],
     summary: "Ingest pipelines. Masters have none: coordination nodes manage them",
-    parameters: [],
     status: 404,
     response: responseBody("Pipelines", mapOf(open)),
     respond: () => ({ body: {} }),
@@ -107,7 +103,6 @@ export const emptyRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_search/pipeline", "/_search/pipeline/:id"],
     summary: "Search pipelines. There are none",
-    parameters: [],
     status: 404,
     response: responseBody("Pipelines", mapOf(open)),
     respond: () => ({ body: {} }),
@@ -115,7 +110,6 @@ export const emptyRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_scripts/:id"],
     summary: "A stored script. There are none",
-    parameters: [],
     status: 404,
     response: responseBody("StoredScript", object({ _id: text, found: flag })),
     respond: ({ part }) => ({ body: { _id: part("id"), found: false } }),
@@ -123,7 +117,6 @@ export const emptyRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_script_language"],
     summary: "Script languages. There are none",
-    parameters: [],
     response: responseBody(
       "ScriptLanguages",
       object({ types_allowed: listOf(text), language_contexts: listOf(open) }),
@@ -140,8 +133,5 @@ function repositoryMissing(repository: string): RestError {
 /** There are no data streams, so any name that is not a pattern is missing. @throws RestError */
 function rejectStreams(expression: string): void {
   const [name] = plainNames(expression);
-  if (name === undefined) return;
-  const resource = { "resource.type": "index_or_alias", "resource.id": name };
-  const details = { index: name, index_uuid: "_na_", ...resource };
-  throw new RestError(404, "index_not_found_exception", `no such index [${name}]`, details);
+  if (name !== undefined) throw noSuchIndex(name);
 }

@@ -3,7 +3,7 @@
  * such calls, so the routes only count the copies, and warn that they have no effect.
  */
 import { indexHealth } from "../../../state/health.js";
-import { RestError } from "../../rest/errors.js";
+import { invalidRequest, RestError } from "../../rest/errors.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import { selectedIndices, withDefaultWildcards } from "../requests/index-selection.js";
 import { flagOf } from "../../rest/parameters.js";
@@ -14,7 +14,6 @@ import {
   type RouteResponse,
 } from "../../rest/route.js";
 import { object, outcomeCountsSchema, responseBody } from "../../rest/schema.js";
-import { invalidRequest } from "../requests/template-bodies.js";
 
 function countingRoute(path: string, parameters: readonly string[] = []): ApiRoute {
   return readRoute({

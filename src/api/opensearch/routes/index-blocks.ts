@@ -1,6 +1,6 @@
 /** `/{index}/_block`: blocks requests to indices. `PUT /{index}/_settings` removes the block. */
 import { MasterError } from "../../../base/errors.js";
-import { RestError } from "../../rest/errors.js";
+import { invalidRequest } from "../../rest/errors.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import {
   changeEach,
@@ -61,10 +61,8 @@ function blockOf(name: string): (typeof blocks)[number] {
   const found = blocks.find((one) => one === name);
   if (found !== undefined) return found;
   if (name === "read_only_allow_delete") {
-    const text =
-      `Validation Failed: 1: ${name} block is for internal use only; masters set it while a disk ` +
-      "is too full;";
-    throw new RestError(400, "action_request_validation_exception", text);
+    const reason = "masters set it while a disk is too full";
+    throw invalidRequest(`${name} block is for internal use only; ${reason}`);
   }
   const text = `No block found with name ${name}; use one of [${blocks.join(", ")}]`;
   throw new MasterError("invalid_argument", text);

@@ -9,7 +9,7 @@ import {
   indexSettingsOf,
 } from "../../../state/settings/setting-values.js";
 import type { IndexRecord } from "../../../state/model/model.js";
-import { parseError } from "../../rest/body.js";
+import { invalidRequest, parseError } from "../../rest/errors.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import {
   changeEach,
@@ -47,7 +47,6 @@ import {
 } from "../requests/setting-checks.js";
 import {
   unsetDefaults,
-  nothingToUpdate,
   openSearchSettingsOf,
   settableNames,
   shownSettings,
@@ -131,7 +130,7 @@ async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<un
   const inner = isJsonObject(body) && isJsonObject(body["settings"]) ? body["settings"] : body;
   await change.slicer.runAll(requireSmallSettings(inner));
   const given = isJsonObject(inner) ? indexSettingsOf(inner, "settings") : new Map();
-  if (given.size === 0) throw nothingToUpdate();
+  if (given.size === 0) throw invalidRequest("no settings to update");
   const keepsExisting = flagOf(query, "preserve_existing");
   const { state } = deps.controlPlane.local();
   const indices = await selectedIndices({

@@ -7,6 +7,7 @@ import type { IndexRecord } from "../../../state/model/model.js";
 import { joinedMembers } from "../responses/joined-properties.js";
 import { RestError } from "../../rest/errors.js";
 import {
+  emptyStats,
   indexTotals,
   type CopyStats,
   type IndexTotals,
@@ -38,8 +39,7 @@ import {
   text,
 } from "../../rest/schema.js";
 
-const none: CopyStats = { docsCount: 0, bytes: 0 };
-const noTotals: IndexTotals = { primaries: none, total: none };
+const noTotals: IndexTotals = { primaries: emptyStats, total: emptyStats };
 const usage = object({ "docs?": docs, "store?": store });
 
 export const indexStatsRoutes: readonly ApiRoute[] = [
@@ -185,7 +185,6 @@ function* indexBodies(
     const hasActiveCopies = indexHealth(index).activeShards > 0;
     yield hasActiveCopies ? [index.name, new LazyJson("{}", toMembers(index))] : undefined;
   }
-  return undefined;
 }
 
 function shardsOf(
@@ -196,11 +195,10 @@ function shardsOf(
   const ofIndex = shardStats.get(name);
   function* members(): Generator<Step, undefined> {
     for (const shard of shards) {
-      const copies = statistics.ofShard(shard, ofIndex?.get(shard.number) ?? none);
+      const copies = statistics.ofShard(shard, ofIndex?.get(shard.number) ?? emptyStats);
       if (copies.length === 0) yield undefined;
       else yield* joinedMembers([[String(shard.number), new LazyJson("[]", copies)]]);
     }
-    return undefined;
   }
   return ["shards", new LazyJson("{}", members())];
 }

@@ -1,6 +1,6 @@
 /** `/{index}`: reads, creates, deletes, opens and closes indices. */
 import type { JsonObject } from "../../../base/canonical-json.js";
-import { MasterError } from "../../../base/errors.js";
+import { hasErrorCode, MasterError } from "../../../base/errors.js";
 import type { Steps } from "../../../base/steps.js";
 import { withEmptyForNull, indexSettingsOf } from "../../../state/settings/setting-values.js";
 import { parseAliases, requireExactFilters } from "../../../state/indices/requested-aliases.js";
@@ -24,7 +24,7 @@ import {
 import { activeShardsWaitMaxMs } from "../../limits.js";
 import { aliasConflictOf, requireNewAliases } from "../requests/alias-checks.js";
 import { objectAt, requireKnown } from "../../rest/body.js";
-import { RestError } from "../../rest/errors.js";
+import { illegalArgument, RestError } from "../../rest/errors.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import {
   changeEach,
@@ -192,7 +192,7 @@ async function removeIndices(change: ChangeRequest, deps: HttpDeps): Promise<unk
       await deps.api.call("DeleteIndex", request, change.context);
     } catch (thrown) {
       // If several indices are selected, it is no error that another request has just deleted one.
-      if (indices.length === 1 || !isIndexNotFound(thrown)) throw thrown;
+      if (indices.length === 1 || !hasErrorCode(thrown, "index_not_found")) throw thrown;
     }
   });
   return { acknowledged: true };
@@ -272,7 +272,7 @@ export function copiesMinOf(query: Query): number | "all" {
   const text = `invalid value [${given}] for [${waitParameter}]; use a number of copies or [all]`;
   const cause = { type: "number_format_exception", reason: `[${given}] is not a number` };
   const details = /^-\d+$/.test(given) ? {} : { caused_by: cause };
-  throw new RestError(400, "illegal_argument_exception", text, details);
+  throw illegalArgument(text, details);
 }
 
 /** @throws MasterError or RestError for an invalid name, or one that exists. */
@@ -295,10 +295,6 @@ function nameProblem(name: string, state: ClusterState): Error | undefined {
   if (problem === undefined) return undefined;
   const details = { index: name, index_uuid: "_na_" };
   return new RestError(400, "invalid_index_name_exception", problem, details);
-}
-
-function isIndexNotFound(thrown: unknown): boolean {
-  return thrown instanceof MasterError && thrown.code === "index_not_found";
 }
 
 function requireIndexFields(body: unknown): JsonObject {

@@ -11,7 +11,7 @@ import {
   type Rows,
   type Table,
 } from "../responses/cat-table.js";
-import { RestError } from "../../rest/errors.js";
+import { illegalArgument, parseError } from "../../rest/errors.js";
 import { selectedIndices } from "../requests/index-selection.js";
 import { LazyJson } from "../../rest/lazy-json.js";
 import { flagOf, type Query } from "../../rest/parameters.js";
@@ -49,18 +49,18 @@ function pageSizeOf({ size: given }: Query, { usual, least, most }: PageSizes): 
   if (!/^[+-]?\d{1,9}$/.test(given)) {
     const cause = { type: "number_format_exception", reason: `For input string: "${given}"` };
     const text = `Failed to parse int parameter [size] with value [${given}]`;
-    throw new RestError(400, "illegal_argument_exception", text, { caused_by: cause });
+    throw illegalArgument(text, { caused_by: cause });
   }
   const size = Number(given);
   if (size >= least && size <= most) return size;
   const text = `size must be between [${String(least)}] and [${String(most)}]`;
-  throw new RestError(400, "illegal_argument_exception", text);
+  throw illegalArgument(text);
 }
 
 function orderOf({ sort = "asc" }: Query): (one: SortKey, other: SortKey) => number {
   if (sort !== "asc" && sort !== "desc") {
     const text = `value of sort can either be asc or desc, not [${sort}]`;
-    throw new RestError(400, "illegal_argument_exception", text);
+    throw illegalArgument(text);
   }
   const sign = sort === "asc" ? 1 : -1;
   return (one, other) =>
@@ -76,7 +76,7 @@ function tokenParts({ next_token: token }: Query, form: RegExp): readonly string
   const parts = form.exec(Buffer.from(token, "base64").toString());
   if (parts !== null) return parts.slice(1);
   const text = `Parameter [next_token] is incorrect: [${token}]; use the token of the previous page`;
-  throw new RestError(400, "parse_exception", text);
+  throw parseError(text);
 }
 
 function tokenOf(...parts: readonly (string | number)[]): string {
@@ -177,7 +177,6 @@ async function pageBody<T>(
   function* withToken({ pieces }: PlainText): Generator<string, undefined> {
     yield* pieces;
     yield `next_token ${next ?? "null"}\n`;
-    return undefined;
   }
   return new PlainText(withToken(body));
 }

@@ -16,8 +16,7 @@ import {
 import { requireDefined, requireWithinLimits } from "../../../state/mappings/mapping-references.js";
 import type { IndexRecord } from "../../../state/model/model.js";
 import { writeOptions } from "../../operations/indices.js";
-import { parseError } from "../../rest/body.js";
-import { RestError } from "../../rest/errors.js";
+import { parseError, RestError } from "../../rest/errors.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import {
   changeEach,

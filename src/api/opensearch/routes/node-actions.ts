@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { isJsonObject } from "../../../base/canonical-json.js";
 import { keysOf } from "../../../base/large-json.js";
-import { RestError } from "../../rest/errors.js";
+import { illegalArgument, RestError } from "../../rest/errors.js";
 import { threadTimes } from "../responses/machine-stats.js";
 import { namedMetrics } from "../requests/metric-selection.js";
 import { listedNodes, selectNodes, type ListedNode } from "../responses/node-list.js";
@@ -154,7 +154,7 @@ function countOf(query: Query, name: string, fallback: number): number {
   if (/^\d{1,9}$/.test(given)) return Number(given);
   const reason = `Failed to parse int parameter [${name}] with value [${given}]; use a number such as 3`;
   const cause = { type: "number_format_exception", reason: `For input string: "${given}"` };
-  throw new RestError(400, "illegal_argument_exception", reason, { caused_by: cause });
+  throw illegalArgument(reason, { caused_by: cause });
 }
 
 function nodeText({ id, host, address, roles }: ListedNode): string {

@@ -5,7 +5,7 @@
 import { MasterError } from "../../../base/errors.js";
 import type { DataNode__Output } from "../../../generated/quidditch/master/DataNode.js";
 import { isActive, type ShardRecord } from "../../../state/model/model.js";
-import { sumsByNode, type CopyStats, type ShardStatsByIndex } from "../../rest/stats.js";
+import { emptyStats, sumsByNode, type ShardStatsByIndex } from "../../rest/stats.js";
 import { hasFields, indexMetrics, IndexStatistics } from "../responses/index-statistics.js";
 import { joinedMembers } from "../responses/joined-properties.js";
 import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
@@ -158,8 +158,6 @@ function reportedMeasures(node: DataNode__Output | undefined): NodeMeasures {
   };
 }
 
-const none: CopyStats = { docsCount: 0, bytes: 0 };
-
 /**
  * Returns a function that builds the field `indices` of a node: the totals of its copies and,
  * depending on `level`, the statistics of each index or shard.
@@ -175,7 +173,7 @@ async function indicesOfNodes(
   const statistics = new IndexStatistics(metrics, { hasCopies, hasFields: hasFields(query) });
   const details = level === "node" ? undefined : await detailsOf();
   return (nodeId) => {
-    const members = statistics.ofNode(sums.get(nodeId) ?? none);
+    const members = statistics.ofNode(sums.get(nodeId) ?? emptyStats);
     return ["indices", new LazyJson("{}", [...members, ...(details?.(nodeId) ?? [])])];
   };
 
@@ -215,7 +213,7 @@ function indexBody(
   const sum = { docsCount: 0, bytes: 0 };
   for (const { number, copies } of shards) {
     if (!copies.some((copy) => copy.nodeId === nodeId && isActive(copy))) continue;
-    const { docsCount, bytes } = known?.get(number) ?? none;
+    const { docsCount, bytes } = known?.get(number) ?? emptyStats;
     sum.docsCount += docsCount;
     sum.bytes += bytes;
   }
@@ -228,7 +226,7 @@ function shardBodies(
 ): LazyJson {
   const bodies = shards.flatMap((shard) =>
     statistics
-      .ofShard(shard, known?.get(shard.number) ?? none)
+      .ofShard(shard, known?.get(shard.number) ?? emptyStats)
       .filter(([id]) => id === nodeId)
       .map(([, body]): Member => ["", new LazyJson("{}", [[String(shard.number), body]])]),
   );

@@ -127,7 +127,6 @@ export async function nodesResponse(
   const nodes = await slicer.runAll(selectNodes(listedNodes(view, deps), expression));
   function* bodies(): Generator<Step, undefined> {
     for (const node of nodes) yield [node.id, new LazyJson("{}", toMembers(node))];
-    return undefined;
   }
   const { length: total } = nodes;
   return {

@@ -4,7 +4,12 @@ import { selectionParameters } from "../requests/index-expressions.js";
 import { selectedIndices } from "../requests/index-selection.js";
 import { LazyJson, type Step } from "../../rest/lazy-json.js";
 import { flagOf } from "../../rest/parameters.js";
-import { recoveriesOf, type Recovery, type RecoveryNode } from "../responses/recoveries.js";
+import {
+  bytesToCopy,
+  recoveriesOf,
+  type Recovery,
+  type RecoveryNode,
+} from "../responses/recoveries.js";
 import { readRoute, type ApiRoute } from "../../rest/route.js";
 import { count, listOf, mapOf, object, responseBody, text } from "../../rest/schema.js";
 
@@ -36,7 +41,6 @@ export const recoveryRoutes: readonly ApiRoute[] = [
           const shards = found.map((recovery) => recoveryBody(recovery, recoveryContext));
           yield shards.length === 0 ? undefined : [index.name, { shards }];
         }
-        return undefined;
       }
       return { body: new LazyJson("{}", members()) };
     },
@@ -56,7 +60,7 @@ function recoveryBody(
   const { index, shard, source, target, isDone, startMs } = recovery;
   const stopMs = Math.max(startMs, isDone ? recovery.stopMs : nowMs);
   const totalMs = stopMs - startMs;
-  const bytes = source === undefined ? 0 : (recovery.bytes ?? 0);
+  const bytes = bytesToCopy(recovery);
   const doneBytes = isDone ? bytes : (recovered.get(recoveryKey(index, shard, target.id)) ?? 0);
   return {
     id: recovery.shard,

@@ -4,7 +4,6 @@ import { filterSteps } from "../../../base/steps.js";
 import { aliasNames, indexNamesOfAlias } from "../../../state/health.js";
 import type { ClusterState, IndexRecord } from "../../../state/model/model.js";
 import { resolveNames } from "../dates/date-math.js";
-import { RestError } from "../../rest/errors.js";
 import {
   isHidden,
   isVisibleTo,
@@ -15,6 +14,7 @@ import { isHiddenAlias } from "../requests/index-selection.js";
 import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
 import { readRoute, type ApiRoute } from "../../rest/route.js";
 import { listOf, object, open, responseBody, text } from "../../rest/schema.js";
+import { missingIndex } from "../responses/shard-errors.js";
 
 export const resolveIndexRoutes: readonly ApiRoute[] = [
   readRoute({
@@ -79,7 +79,7 @@ function* selectedNames(
     isAfterPattern ||= isPattern;
     // `given` differs from `name` if it contains date math.
     const mustExist = isPattern ? names.length === 0 && !allowsNone : given !== name;
-    if (mustExist && !exists(name, state)) throw noSuchName(name);
+    if (mustExist && !exists(name, state)) throw missingIndex(name);
     for (const one of names) {
       if (isExcluded) selected.delete(one);
       else selected.add(one);
@@ -111,11 +111,6 @@ function exists(name: string, state: ClusterState): boolean {
   return state.indices.has(name) || indexNamesOfAlias(state, name).length > 0;
 }
 
-function noSuchName(name: string): RestError {
-  const details = { index: name, index_uuid: "_na_" };
-  return new RestError(404, "index_not_found_exception", `no such index [${name}]`, details);
-}
-
 function* listOfIndices(
   names: readonly string[],
   { indices }: ClusterState,
@@ -124,7 +119,6 @@ function* listOfIndices(
     const index = indices.get(name);
     if (index !== undefined) yield ["", indexBody(index)];
   }
-  return undefined;
 }
 
 function indexBody(index: IndexRecord): object {
@@ -141,5 +135,4 @@ function* listOfAliases(names: readonly string[], state: ClusterState): Generato
     const indices = [...indexNamesOfAlias(state, name)].sort();
     if (indices.length > 0 && !state.indices.has(name)) yield ["", { name, indices }];
   }
-  return undefined;
 }

@@ -7,7 +7,6 @@ export const rootRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/"],
     summary: "Name, cluster and version. Clients that accept text/html get the dashboard",
-    parameters: [],
     response: responseBody(
       "Greeting",
       object({

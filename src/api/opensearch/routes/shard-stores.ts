@@ -63,7 +63,6 @@ function* storesOf(
     );
     yield found.length === 0 ? undefined : [name, { shards: Object.fromEntries(stores) }];
   }
-  return undefined;
 }
 
 const sortRanks = { primary: 0, replica: 1, unused: 2 } as const;

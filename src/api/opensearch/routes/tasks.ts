@@ -1,6 +1,6 @@
 /** `/_tasks`: masters do not track requests as tasks, so all lists are empty. */
 import { MasterError } from "../../../base/errors.js";
-import { RestError } from "../../rest/errors.js";
+import { illegalArgument, invalidRequest, RestError } from "../../rest/errors.js";
 import { namesIn } from "../requests/metric-selection.js";
 import { listedNodes } from "../responses/node-list.js";
 import { durationMsOf, type Query } from "../../rest/parameters.js";
@@ -53,8 +53,7 @@ export const taskRoutes: readonly ApiRoute[] = [
       if (taskId === "") return { body: list };
       const { id, nodeId } = parseTaskId(taskId);
       if (namesIn(request.query["nodes"] ?? "").length > 0) {
-        const text = "Validation Failed: 1: task id cannot be used together with node ids;";
-        throw new RestError(400, "action_request_validation_exception", text);
+        throw invalidRequest("task id cannot be used together with node ids");
       }
       const isKnown = listedNodes(request.view, deps).some((node) => node.id === nodeId);
       const cause = isKnown
@@ -93,7 +92,7 @@ function parseTaskId(id: string): { readonly id: string; readonly nodeId: string
   if (colon < 0) throw new MasterError("invalid_argument", reason);
   if (!/^-?\d+$/.test(number)) {
     const cause = { type: "number_format_exception", reason: `For input string: "${number}"` };
-    throw new RestError(400, "illegal_argument_exception", reason, { caused_by: cause });
+    throw illegalArgument(reason, { caused_by: cause });
   }
   return { id, nodeId: id.slice(0, colon) };
 }

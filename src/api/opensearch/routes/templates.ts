@@ -1,6 +1,7 @@
 /** `/_index_template`, `/_component_template` and legacy `/_template`, and their simulation. */
 import { MasterError } from "../../../base/errors.js";
 import { globOf } from "../../../base/glob.js";
+import type { Steps } from "../../../base/steps.js";
 import {
   bestTemplate,
   type ResolvedTemplate,
@@ -16,9 +17,8 @@ import {
   type TemplateKind,
 } from "../../../state/model/template.js";
 import { writeOptions } from "../../operations/indices.js";
-import { RestError } from "../../rest/errors.js";
+import { illegalArgument, invalidRequest, RestError } from "../../rest/errors.js";
 import { LazyJson, membersInSteps } from "../../rest/lazy-json.js";
-import { illegalArgument } from "../requests/object-parser.js";
 import { flagOf } from "../../rest/parameters.js";
 import {
   changeRoute,
@@ -48,7 +48,6 @@ import { nestedSettings } from "../responses/settings.js";
 import { tidyMapping } from "../responses/shown-mappings.js";
 import {
   aliasesOf,
-  invalidRequest,
   shownTemplate,
   templateBodyOf,
   templateText,
@@ -58,7 +57,7 @@ import {
   requireTemplateName,
   requireValidTemplate,
 } from "../requests/template-checks.js";
-import { readOutlines, type Steps, TemplateComposer } from "../requests/template-composer.js";
+import { readOutlines, TemplateComposer } from "../requests/template-composer.js";
 
 const template = { "template?": object(indexParts), "version?": count, "_meta?": open };
 const indexTemplate = object({

@@ -13,7 +13,6 @@ export const undeleteRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_undelete"],
     summary: "Deleted indices that can be restored",
-    parameters: [],
     response: responseBody("DeletedIndices", object({ indices: listOf(deletedIndex) })),
     respond: ({ view }) => Promise.resolve({ body: { indices: deletedIndices(view.state) } }),
   }),

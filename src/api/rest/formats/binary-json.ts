@@ -5,7 +5,7 @@ import { ExactNumber } from "../../../base/exact-number.js";
 import { longNumberText } from "../../../base/json-fault.js";
 import { bodyLevelsCountMax, bodyNumberLengthMax, httpBodyBytesMax } from "../../limits.js";
 import { type Decimal, decimalOf, decimalText, floatText } from "./binary-numbers.js";
-import { bodyTooLarge, RestError } from "../errors.js";
+import { bodyTooLarge, parseError } from "../errors.js";
 import { collectionOf, withoutRuns, type Piece } from "../lazy-json.js";
 
 export interface BinaryEncoding {
@@ -29,7 +29,6 @@ export function* binaryPieces(
 ): Generator<Piece, undefined> {
   yield encoding.header;
   yield* piecesOf(value, encoding);
-  return undefined;
 }
 
 function* piecesOf(value: unknown, encoding: BinaryEncoding): Generator<Piece, undefined> {
@@ -50,7 +49,6 @@ function* piecesOf(value: unknown, encoding: BinaryEncoding): Generator<Piece, u
     yield* piecesOf(member, encoding);
   }
   yield end;
-  return undefined;
 }
 
 function scalarBytes(value: unknown, encoding: BinaryEncoding): Uint8Array {
@@ -120,7 +118,7 @@ export class ByteReader {
   fault(reason: string): Error {
     const at = String(Math.max(this.#at - 1, 0));
     const text = `the request body is not ${this.#formatName}: byte ${at}: ${reason}`;
-    return new RestError(400, "parse_exception", text);
+    return parseError(text);
   }
 
   decode(bytes: Buffer): string {

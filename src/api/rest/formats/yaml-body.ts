@@ -3,13 +3,26 @@
  * then checks it and "composes" its values. It cannot pause while it composes, so it receives the
  * tree in parts: some items of one collection, whose nested collections are empty placeholders.
  */
-import { Composer, CST, isAlias, isCollection, isPair, isScalar, isSeq } from "yaml";
-import { Lexer, LineCounter, type Node, Parser, type YAMLMap, type YAMLSeq } from "yaml";
+import {
+  Composer,
+  CST,
+  isAlias,
+  isCollection,
+  isPair,
+  isScalar,
+  isSeq,
+  Lexer,
+  LineCounter,
+  type Node,
+  Parser,
+  type YAMLMap,
+  type YAMLSeq,
+} from "yaml";
 
 import { faultText } from "../../../base/json-fault.js";
 import type { Steps } from "../../../base/steps.js";
 import { bodyLevelsCountMax, yamlBodyBytesMax } from "../../limits.js";
-import { RestError } from "../errors.js";
+import { parseError, type RestError } from "../errors.js";
 import { scalarToJson } from "./yaml-scalars.js";
 
 type CollectionToken = CST.BlockMap | CST.BlockSequence | CST.FlowCollection;
@@ -24,7 +37,7 @@ const ignoredErrors: ReadonlySet<string> = new Set(["TAG_RESOLVE_FAILED", "KEY_O
 /** @throws RestError `parse_exception` */
 export function* yamlToJson(text: string): Steps<string> {
   if (Buffer.byteLength(text) > yamlBodyBytesMax) {
-    throw rejection(`a YAML body can have at most ${String(yamlBodyBytesMax)} bytes; send JSON`);
+    throw parseError(`a YAML body can have at most ${String(yamlBodyBytesMax)} bytes; send JSON`);
   }
   return yield* new YamlBody().toJson(text);
 }
@@ -157,7 +170,7 @@ class YamlBody {
 
   #fault(offset: number, text: string): RestError {
     const { line, col: column } = this.#lines.linePos(offset);
-    return rejection(`the request body is not YAML: ${faultText({ line, column, text })}`);
+    return parseError(`the request body is not YAML: ${faultText({ line, column, text })}`);
   }
 }
 
@@ -185,9 +198,5 @@ function startOf({ range }: Node): number {
 }
 
 function tooDeep(): RestError {
-  return rejection(`the request body nests deeper than ${String(bodyLevelsCountMax)} levels`);
-}
-
-function rejection(reason: string): RestError {
-  return new RestError(400, "parse_exception", reason);
+  return parseError(`the request body nests deeper than ${String(bodyLevelsCountMax)} levels`);
 }
