@@ -477,7 +477,10 @@ describe("cluster findings", () => {
     const state = { ...controlPlane.state, clusterUuid: "" };
     const waitsBecause = "this member is in no cluster yet: no response from 10.0.0.2:9300";
     expect(clusterFindings(factsNow({ state, waitsBecause }))).toMatchObject([
-      { text: "This master is not part of a cluster yet: no response from 10.0.0.2:9300" },
+      {
+        kind: "no_cluster",
+        text: "This master is not part of a cluster yet: no response from 10.0.0.2:9300",
+      },
     ]);
   });
 

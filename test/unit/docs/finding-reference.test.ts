@@ -44,14 +44,7 @@ it("each documented kind of finding is reported somewhere in src/", () => {
   expect(kinds.filter((kind) => !reported.includes(kind))).toEqual([]);
 });
 
-/** Older kinds that no test names. Do not extend this list. */
-const unnamedKinds = `no_cluster older_release master_not_restored master_behind
-  master_api_unreachable master_waiting master_data_distrusted master_state_differs old_master
-  master_disk_nearly_full master_warning master_report peer_distrusted node_unhealthy
-  node_of_other_cluster data_disk_nearly_full node_address_changed data_disk_full
-  shards_unusable copies_unassigned copy_failed node_loss_risk loss_check_incomplete`.split(/\s+/);
-
-it("each new kind of finding is named in a test", () => {
+it("each kind of finding is named in a test", () => {
   const words = new Set(
     readdirSync(join(root, "test"), { recursive: true, encoding: "utf8" })
       .filter((file) => file.endsWith(".test.ts") && !file.endsWith("finding-reference.test.ts"))
@@ -60,8 +53,8 @@ it("each new kind of finding is named in a test", () => {
           readFileSync(join(root, "test", file), "utf8").match(/\b[a-z]+(?:_[a-z]+)*\b/g) ?? [],
       ),
   );
-  const untested = kinds.filter((kind) => !words.has(kind) && !unnamedKinds.includes(kind));
-  expect(untested, "add a case to `rows` in test/unit/api/findings.test.ts").toEqual([]);
+  const untested = kinds.filter((kind) => !words.has(kind));
+  expect(untested, "add a row to test/unit/api/findings/kinds.test.ts").toEqual([]);
 });
 
 it("the remedies of findings use only commands and flags that exist", () => {

@@ -103,6 +103,12 @@ describe("the warning that a data node has changed its address", () => {
     return cluster;
   }
 
+  it("has the kind node_address_changed, and names the node", () => {
+    expect(addressFindings(moved())).toMatchObject([
+      { kind: "node_address_changed", subjects: ["e1"] },
+    ]);
+  });
+
   it("survives node restarts, and clears once a coordination node calls the new address", () => {
     const cluster = moved();
     cluster.ok({ kind: "node.unregister", nodeId: "e1" });

@@ -7,3 +7,36 @@ it("the finding cluster_moving suggests no command", () => {
   const found = ownFindings(deps as unknown as Parameters<typeof ownFindings>[0]);
   expect(found).toMatchObject([{ kind: "cluster_moving", commands: [] }]);
 });
+
+const oldMasters = (rejoins: boolean): object => ({
+  selfCheck: { oldMasters: [{ nodeId: "m9", address: "m9:9300", rejoins }] },
+});
+
+it.each([
+  ["master_data_distrusted", "its data is suspect", { isSuspect: true }, {}],
+  ["master_waiting", "it waits to take part", { waitsBecause: "no peer responds" }, {}],
+  [
+    "master_state_differs",
+    "another master has a different state",
+    { selfCheck: { differingMembersCount: 1 } },
+    {},
+  ],
+  ["old_master", "it has rejected an old master", oldMasters(false), { severity: "critical" }],
+  ["old_master", "an old master will rejoin", oldMasters(true), { severity: "warning" }],
+])("a master reports %s if %s", (kind, _situation, status, rest) => {
+  const deps = { memberStatus: () => status };
+  const found = ownFindings(deps as unknown as Parameters<typeof ownFindings>[0]);
+  expect(found).toMatchObject([{ kind, ...rest }]);
+});
+
+it("a warning about a distrusted peer has a different kind than other warnings", () => {
+  const deps = {
+    memberStatus: () => ({}),
+    warnings: () => ["m2 has an unknown CA", "the clock is wrong"],
+    distrustedPeers: () => ["m2 has an unknown CA"],
+  };
+  expect(ownFindings(deps as unknown as Parameters<typeof ownFindings>[0])).toMatchObject([
+    { kind: "peer_distrusted", text: "m2 has an unknown CA" },
+    { kind: "master_warning", text: "the clock is wrong" },
+  ]);
+});

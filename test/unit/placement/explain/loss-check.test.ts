@@ -50,6 +50,11 @@ function linesOf(cluster: FillingCluster, checksCountMax?: number): string[] {
   return findings.map(({ severity, text }) => `${severity}: ${text}`);
 }
 
+function kindsOf(cluster: FillingCluster, checksCountMax?: number): string[] {
+  const findings = lossFindings({ ...reportOf(cluster, checksCountMax), checkedMs: 0 });
+  return findings.map(({ kind }) => kind);
+}
+
 function watchOf({ life }: FillingCluster): LossWatch {
   return new LossWatch({ view: () => life.view, leaderStats: () => life.leaderStats });
 }
@@ -114,6 +119,7 @@ describe("the simulation of node and zone losses", () => {
     limited.configure({ [`${allocation}.total_shards_per_node`]: "14" });
     for (const cluster of [full, limited]) {
       expect(cluster.unassignedAfterLoss(["a0"])).toBe(8);
+      expect(kindsOf(cluster)).toEqual(["node_loss_risk"]);
       expect(linesOf(cluster)).toEqual([
         "warning: If data node a0 is lost, 8 shards cannot be placed",
       ]);
@@ -170,6 +176,7 @@ describe("the simulation of node and zone losses", () => {
   });
 
   it("reports an info finding if it reaches its limit of checks", () => {
+    expect(kindsOf(clusterOf({ percent: 50 }), 30)).toEqual(["loss_check_incomplete"]);
     expect(linesOf(clusterOf({ percent: 50 }), 30)).toEqual([
       "info: The hourly simulation of losses reached its limit, so it skipped some nodes or zones",
     ]);

@@ -1,0 +1,120 @@
+/** The kind and the subjects of the finding for one problem in an otherwise healthy cluster. */
+import { beforeEach, expect, it } from "vitest";
+
+import { clusterFindings } from "../../../../src/api/findings/cluster-findings.js";
+import { findDanglingShards } from "../../../../src/api/findings/dangling-findings.js";
+import type { ClusterFacts, MasterFacts } from "../../../../src/api/findings/facts.js";
+import { groupMissingCopies } from "../../../../src/api/findings/missing-copies.js";
+import { AllocationScene } from "../../../support/api/allocation-scene.js";
+import { FakeControlPlane } from "../../../support/fake-control-plane.js";
+import { indexCreate } from "../../../support/state/commands.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
+
+/** One hour after the start of the clock that stamps commands. */
+const nowMs = 1_700_003_600_000;
+
+let controlPlane: FakeControlPlane;
+let scene: AllocationScene;
+
+beforeEach(() => {
+  controlPlane = new FakeControlPlane(new VirtualClock());
+  scene = new AllocationScene(controlPlane);
+  scene.nodes("n1", "n2", "n3");
+});
+
+function resultOf<Result>(steps: Generator<undefined, Result>): Result {
+  let step = steps.next();
+  while (step.done !== true) step = steps.next();
+  return step.value;
+}
+
+/** Returns three healthy masters, with changes to m3. */
+function mastersWith(changes: Partial<MasterFacts>): MasterFacts[] {
+  return ["m1", "m2", "m3"].map((nodeId) => ({
+    nodeId,
+    isVoter: true,
+    isSpare: false,
+    isResponding: true,
+    silence: "",
+    hasSilentApi: false,
+    isPlaceholder: false,
+    lagEntriesCount: 0,
+    disk: "ok",
+    own: [],
+    ...(nodeId === "m3" && changes),
+  }));
+}
+
+/** Returns the kind and the subjects of each finding. */
+function found(changes: Partial<ClusterFacts> = {}): string[] {
+  const { state } = controlPlane;
+  const findings = clusterFindings({
+    state,
+    nowMs,
+    missing: resultOf(groupMissingCopies(state, nowMs)),
+    dangling: resultOf(findDanglingShards(state)),
+    advice: new Map(),
+    dataNodes: new Map(),
+    leaderId: "m1",
+    leaderLostMs: undefined,
+    backend: "raft",
+    movedTo: undefined,
+    waitsBecause: undefined,
+    masters: mastersWith({}),
+    canFinishUpgrade: false,
+    ...changes,
+  });
+  return findings.map(({ kind, subjects }) => [kind, ...subjects].join(" "));
+}
+
+it.each<[Partial<MasterFacts>, string[]]>([
+  [{ isPlaceholder: true, isResponding: false }, ["master_not_restored m3"]],
+  [{ lagEntriesCount: 1_000 }, []],
+  [{ lagEntriesCount: 1_001 }, ["master_behind m3"]],
+  [{ hasSilentApi: true }, ["master_api_unreachable m3"]],
+  [{ disk: "low" }, ["master_disk_nearly_full m3"]],
+])("a master with %j causes the findings %j", (changes, findings) => {
+  expect(found({ masters: mastersWith(changes) })).toEqual(findings);
+});
+
+it.each([
+  ["unhealthy", "silent", "node_unhealthy"],
+  ["offline", "wrong_cluster: the node belongs to cluster other", "node_of_other_cluster"],
+] as const)("a data node that is %s with the reason %j causes %s", (status, reason, kind) => {
+  scene.lose("n2", { status, reason });
+  expect(found()).toEqual([`${kind} n2`]);
+});
+
+it.each([
+  [89, 1, []],
+  [91, 1, ["data_disk_nearly_full n1"]],
+  [96, 0, ["data_disk_nearly_full n1"]],
+  [96, 1, ["data_disk_full n1"]],
+])(
+  "a data disk that is %i percent full with %i copies causes %j",
+  (percent, copiesCount, findings) => {
+    const disk = { totalBytes: 100 * 2 ** 30, usedBytes: percent * 2 ** 30 };
+    const dataNodes = new Map([["n1", { lastSeenMs: undefined, disk, copiesCount }]]);
+    expect(found({ dataNodes })).toEqual(findings);
+  },
+);
+
+it("a copy that has had no node for an hour causes copies_unassigned", () => {
+  scene.commit(indexCreate("logs"));
+  expect(found()).toEqual(["copies_unassigned logs"]);
+});
+
+it("a copy that has failed the maximum number of times causes copy_failed", () => {
+  const custom = { "index.allocation.max_retries": "1" };
+  scene.commit(indexCreate("logs", { custom }));
+  scene.assign("logs", 0, "n1");
+  scene.fail("logs", 0);
+  expect(found()).toEqual(["copy_failed logs"]);
+});
+
+it("a red shard causes shards_unusable only if no other finding is critical", () => {
+  scene.startedIndex("logs", ["n1"]);
+  scene.lose("n1");
+  expect(found()).toEqual(["node_lost n1"]);
+  expect(found({ missing: [] })).toEqual(["shards_unusable", "node_lost n1"]);
+});
