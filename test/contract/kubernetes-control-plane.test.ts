@@ -1,5 +1,6 @@
 /** The control plane on the Kubernetes API keeps the port's contract. */
-import { it } from "vitest";
+import { afterAll, beforeAll, describe, it } from "vitest";
+import { assertDefined } from "../../src/base/assert.js";
 import { KubernetesCluster } from "../support/kubernetes/kubernetes-cluster.js";
 import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
 import { ModelWorld, RealWorld, type KubernetesWorld } from "../support/kubernetes/worlds.js";
@@ -32,15 +33,15 @@ controlPlaneContract("kubernetes (log of 8 slots)", (size) =>
 );
 
 if (noApiServer === undefined) {
-  let server: RealServer;
-  it("starts an API server", async () => {
-    server = await RealServer.start();
-  }, 90_000);
-  controlPlaneContract("kubernetes, real API server", (size) =>
-    fixtureOf(new RealWorld(server), { size }),
-  );
-  it("stops the API server", async () => {
-    await server.close();
+  describe("with a real API server", () => {
+    let server: RealServer | undefined;
+    beforeAll(async () => {
+      server = await RealServer.start();
+    }, 90_000);
+    afterAll(() => server?.close(), 30_000);
+    controlPlaneContract("kubernetes", (size) =>
+      fixtureOf(new RealWorld(assertDefined(server, "the API server")), { size }),
+    );
   });
 } else {
   it("the control plane contract holds on a real Kubernetes API server", (context) => {

@@ -208,6 +208,7 @@ describe("a master in Kubernetes mode", () => {
     }
     await masters.world.pass(2000);
     const { state } = await masters.settle(masters.plane(0).read("linearizable", caller));
+    expect(refused).not.toEqual([]);
     expect(refused.filter((name) => state.indices.has(name))).toEqual([]);
   });
 

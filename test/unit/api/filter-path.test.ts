@@ -1,5 +1,5 @@
 /** `filter_path` includes and excludes the same fields as in OpenSearch. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 
 import { filtered } from "../../../src/api/rest/filter-path.js";
 import { jsonPieces, LazyJson, type Member } from "../../../src/api/rest/lazy-json.js";
@@ -81,13 +81,18 @@ describe("filter_path", () => {
     expect(() => filtered(answer, { filter_path: path })).toThrow("[filter_path] can have at most");
   });
 
-  it("matches many wildcards without taking exponential time", () => {
+  it("matches many wildcards with at most one comparison per wildcard and level", () => {
     let deep: unknown = "end";
     for (let level = 0; level < 200; level += 1) deep = { a: deep };
-    const startMs = performance.now();
-    for (const part of ["**.", "**.*."]) {
-      expect(filtered(deep, { filter_path: `${part.repeat(190)}b` })).toEqual({});
-    }
-    expect(performance.now() - startMs).toBeLessThan(2_000);
+    // A wildcard compares a name with `startsWith`.
+    const comparisons = vi.spyOn(String.prototype, "startsWith");
+    const results = ["**.", "**.*."].map((part) =>
+      filtered(deep, { filter_path: `${part.repeat(190)}b` }),
+    );
+    const comparisonsCount = comparisons.mock.calls.length;
+    comparisons.mockRestore();
+    expect(results).toEqual([{}, {}]);
+    expect(comparisonsCount).toBeGreaterThan(200);
+    expect(comparisonsCount).toBeLessThanOrEqual(200 * 190);
   });
 });

@@ -737,7 +737,7 @@ describe("unsupported requests", () => {
 describe("the error for an OpenSearch API that the master does not serve", () => {
   it.each([
     ["POST", "/logs/_clone/copy", "PUT /{index}"],
-    ["POST", "/logs/_clone/copy", "PUT /{index}"],
+    ["POST", "/logs/_shrink/copy", "PUT /{index}"],
     ["PUT", "/logs/_split/copy", "PUT /{index}"],
     ["PUT", "/_ingest/pipeline/p", "coordination nodes manage pipelines at /api/v1/pipelines"],
     ["PUT", "/_snapshot/r", "'quidditch-admin backup create'"],

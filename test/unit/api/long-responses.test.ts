@@ -76,8 +76,9 @@ it("a request gets status 429 if too many long responses are waiting", async () 
   const count = longResponsesMax + longResponsesWaitingCountMax;
   const asked = Array.from({ length: count }, () => fetch(url, { signal }).catch(() => undefined));
   await arrived(count);
-  let refused = await fetch(url);
-  while (refused.status !== 429) refused = await fetch(url);
+  const refused = await fetch(url, { headers: { "accept-encoding": "identity" } });
+  expect(refused.status).toBe(429);
+  expect(await refused.text()).toContain("too many large responses");
   aborter.abort();
   await Promise.all(asked);
 });

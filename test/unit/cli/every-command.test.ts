@@ -4,8 +4,9 @@ import { createServer, type AddressInfo, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { Channel } from "@grpc/grpc-js";
 import { parseAllDocuments } from "yaml";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 
 import { assert } from "../../../src/base/assert.js";
 import type { Clock } from "../../../src/base/clock.js";
@@ -25,6 +26,7 @@ import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { AllocationScene } from "../../support/api/allocation-scene.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
+import { VirtualClock } from "../../support/virtual-clock.js";
 
 let directory: string;
 let harness: GrpcHarness;
@@ -183,6 +185,39 @@ function requireForm(stdout: readonly string[], form: OutputForm): void {
   if (form === "name") expect(text).toMatch(/^\S+(\n\S+)*$/);
 }
 
+/** Runs a command whose calls fail at once, and advance a virtual clock to their deadline. */
+async function runInVirtualTime(
+  args: readonly string[],
+): Promise<{ readonly failure: unknown; readonly elapsedMs: number }> {
+  const clock = VirtualClock.skippingWaits();
+  // gRPC compares deadlines with the real time, so all of them have passed.
+  clock.wallOffsetMs = -3_600_000;
+  const createCall = Reflect.get(Channel.prototype, "createCall");
+  const calls = vi.spyOn(Channel.prototype, "createCall");
+  calls.mockImplementation(function (this: Channel, ...call) {
+    // Calls that start together wait at the same time.
+    queueMicrotask(() => {
+      clock.stall(Math.max(0, Number(call[1]) - clock.wallMs()));
+    });
+    return createCall.apply(this, call);
+  });
+  // HTTP requests end through such a signal.
+  const signals = vi.spyOn(AbortSignal, "timeout").mockImplementation((delayMs) => {
+    clock.stall(delayMs);
+    return AbortSignal.abort();
+  });
+  onTestFinished(() => {
+    vi.restoreAllMocks();
+  });
+  const invocation = parseAdminArguments(args, adminVariables());
+  assert(invocation.kind === "command", "the arguments name a command");
+  const deps = { clock, terminal: new RecordedTerminal(), userName: "" };
+  const failure = await runCommand(invocation, deps).catch((thrown: unknown) => thrown);
+  calls.mockRestore();
+  signals.mockRestore();
+  return { failure, elapsedMs: clock.nowMs };
+}
+
 describe("--timeout", () => {
   // `status` has its own test; a restore needs a backup, see restore.test.ts.
   const timed = commands.filter(
@@ -221,19 +256,18 @@ describe("--timeout", () => {
 
   it("every command ends at the timeout if no master responds", async () => {
     const { port } = silent.address() as AddressInfo;
-    const startMs = performance.now();
-    const elapsed = await Promise.all(
-      timed.map(async (spec) => {
-        const { failure } = await run(spec, port, ["--timeout", "400ms"]);
-        // A bundle says what is missing.
-        const isExpected = failure instanceof FatalError || spec.group === "debug";
-        const call = `${spec.group} ${spec.name}`;
-        return { call, isExpected, ms: performance.now() - startMs };
-      }),
-    );
+    const elapsed = [];
+    for (const command of timed) {
+      const { failure, elapsedMs } = await runInVirtualTime([
+        ...argumentsOf(command, port),
+        "--timeout",
+        "400ms",
+      ]);
+      // A bundle says what is missing.
+      const isExpected = failure instanceof FatalError || command.group === "debug";
+      elapsed.push({ call: `${command.group} ${command.name}`, isExpected, elapsedMs });
+    }
     expect(elapsed.filter(({ isExpected }) => !isExpected)).toEqual([]);
-    // Relative to the fastest, because the machine can be busy.
-    const fastestMs = Math.min(...elapsed.map(({ ms }) => ms));
-    expect(elapsed.filter(({ ms }) => ms > fastestMs + 900)).toEqual([]);
+    expect(elapsed.filter(({ elapsedMs }) => elapsedMs === 0 || elapsedMs > 400)).toEqual([]);
   });
 });

@@ -141,7 +141,6 @@ const table: readonly (readonly [string, Reader, string, unknown, string, string
   ["data_dir", (c) => c.dataDir, "/d", "/d", '""', 'data_dir: "" is not a path'],
   ["disk_low_bytes", (c) => c.diskLowBytes, "1GiB", 1_073_741_824, "1MiB", "a size from"],
   ["log_level", (c) => c.logLevel, "WARN", "warn", "trace", "one of debug, info, warn, error"],
-  ["log_format", () => "json", "json", "json", "text", "no other format exists"],
   [
     "peers",
     (c) => c.peers,
@@ -224,6 +223,24 @@ describe.each(raftTable)("the key raft.%s", (...row) => {
   });
 });
 
+describe("log_format", () => {
+  it.each([
+    { yaml: "log_format: json" },
+    { yaml: "log_format:" },
+    { env: { QUIDDITCH_LOG_FORMAT: "json" } },
+  ])("accepts %j without a warning", (given) => {
+    expect(warnings(given)).toEqual(warnings({}));
+  });
+
+  it.each([
+    [{ yaml: "# first\nlog_format: text" }, /^m\.yml:2: .*no other format exists/],
+    [{ yaml: "log_format: {a: 1}" }, /^m\.yml:1: .* (a map|this) is not /],
+    [{ env: { QUIDDITCH_LOG_FORMAT: "text" } }, /^QUIDDITCH_LOG_FORMAT: .*no other format exists/],
+  ])("rejects %j", (given, message) => {
+    expect(refusal(given)).toEqual([expect.stringMatching(message)]);
+  });
+});
+
 describe("http_writes", () => {
   it("is a boolean in the file, in a variable and as a flag", () => {
     expect(serve({ yaml: "http_writes: yes" }).httpWrites).toBe(true);
@@ -247,7 +264,7 @@ describe("http.coordination_url", () => {
 });
 
 describe("command-line flags", () => {
-  it.each(table.filter(([key]) => !/_uuid|metrics|format|kubernetes|low_bytes/.test(key)))(
+  it.each(table.filter(([key]) => !/_uuid|metrics|kubernetes|low_bytes/.test(key)))(
     "the flag for %s sets the key, and rejects an invalid value",
     (...[key, read, written, loaded, wrong]) => {
       const flag = `--${key.replaceAll("_", "-")}`;

@@ -53,6 +53,10 @@ describe("a new index in an upgraded cluster", () => {
     const creation = harness.createIndex("logs", tenByTwo);
     harness.node("n4").kill();
     await creation;
+    const chosen = proposed(harness, "index.create").flatMap((command) =>
+      command.kind === "index.create" ? (command.places ?? []) : [],
+    );
+    expect(chosen.map(({ nodeId }) => nodeId)).toContain("n4");
     await harness.clock.advance(10_000);
     expect(harness.states("logs")).toBe("STARTED 20");
     expect(harness.perNode("logs")[3]).toBe(0);

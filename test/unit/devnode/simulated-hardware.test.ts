@@ -1,7 +1,8 @@
 import { status } from "@grpc/grpc-js";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 
 import type { DevNodeHandle } from "../../../src/devnode/node.js";
+import { nodeClock } from "../../../src/node-library/async.js";
 import {
   LocalDevNodes,
   createEmpty,
@@ -146,9 +147,21 @@ describe("a slowed recovery", () => {
   it("is throttled to recoveryBytesPerSec", async () => {
     const from = await withPrimary();
     await from.client.put("d1", "x".repeat(10_000));
-    const startMs = performance.now();
+    // While the time stands still, the recovery waits for its whole duration with one timer.
+    const after = nodeClock.after.bind(nodeClock);
+    const firedDelaysMs: number[] = [];
+    vi.spyOn(nodeClock, "monotonicMs").mockReturnValue(nodeClock.monotonicMs());
+    vi.spyOn(nodeClock, "after").mockImplementation((delayMs, callback) =>
+      after(delayMs, () => {
+        firedDelaysMs.push(delayMs);
+        callback();
+      }),
+    );
+    onTestFinished(() => {
+      vi.restoreAllMocks();
+    });
     const replica = await replicate(from, { equipment: { recoveryBytesPerSec: 50_000 } });
-    expect(performance.now() - startMs).toBeGreaterThan(200);
+    expect(firedDelaysMs).toContainEqual(expect.closeTo(200, -1));
     expect(await replica.list()).toEqual(["d1"]);
     expect(harness.master.failed).toEqual([]);
   });

@@ -40,6 +40,7 @@ describe("a cluster under random faults", () => {
 
   const groups = Array.from({ length: groupCount }, (_, at) => at);
   it.each(groups)("keeps the Raft invariants and recovers (seed group %i)", (group) => {
+    let electionsCount = 0;
     for (let seed = group + 1; seed <= seedCount; seed += groupCount) {
       const chaos = new Chaos(seed);
       try {
@@ -48,11 +49,12 @@ describe("a cluster under random faults", () => {
       } catch (error) {
         throw new Error(`seed ${String(seed)}`, { cause: error });
       }
+      electionsCount += chaos.counts["became-leader"] ?? 0;
       for (const [what, count] of Object.entries(chaos.counts)) {
         total[what] = (total[what] ?? 0) + count;
       }
     }
-    expect(total["became-leader"]).toBeGreaterThan(0);
+    expect(electionsCount).toBeGreaterThan(0);
   });
 
   it("reaches every expected kind of event across the seeds", () => {

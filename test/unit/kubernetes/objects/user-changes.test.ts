@@ -141,12 +141,26 @@ describe("a new QuidditchIndex", () => {
     await kubectl.pass(2_000);
     expect(kubectl.names()).toEqual(["logs"]);
     kubectl.create("other", { index: "logs", shards: 2, replicas: 1 });
-    kubectl.create("wrong", { index: "logs", shards: 3 });
+    kubectl.create("second", { index: "logs", shards: 2 });
     await kubectl.pass(3_000);
-    expect(kubectl.names()).toEqual(["other", "wrong"]);
+    expect(kubectl.names()).toEqual(["other", "second"]);
     expect(kubectl.status("other")).toMatchObject({ state: "ACTIVE", replicas: 1 });
     expect(kubectl.events("other").at(-1)).toMatch(/^Normal TakenOver: .* is also deleted/);
-    expect(kubectl.status("wrong").message).toMatch(/already has the object other/);
+    expect(kubectl.status("second").message).toMatch(/already has the object other/);
+    kubectl.delete("second");
+    await kubectl.pass(1_000);
+    expect(hasIndex("logs")).toBe(true);
+  });
+
+  it("does not adopt an existing index that has a different number of shards", async () => {
+    await kubectl.leader.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 0 });
+    await kubectl.pass(2_000);
+    kubectl.create("wrong", { index: "logs", shards: 3, replicas: 1 });
+    await kubectl.pass(3_000);
+    expect(kubectl.condition("wrong", "Synced")).toBe("False Refused");
+    expect(kubectl.status("wrong").message).toMatch(/shards/);
+    const { settings } = kubectl.leader.plane.cluster.index("logs");
+    expect(settings).toMatchObject({ numberOfShards: 2, numberOfReplicas: 0 });
     kubectl.delete("wrong");
     await kubectl.pass(1_000);
     expect(hasIndex("logs")).toBe(true);

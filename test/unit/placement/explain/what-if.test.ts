@@ -245,6 +245,7 @@ describe("applying a plan", () => {
     const applied = applyPlan(world.view, plan, () => world.cluster.freshId());
     if (!applied.ok) throw new Error(applied.problem);
     for (const command of applied.commands) world.ok(command);
+    expect(world.cluster.index("logs").settings.numberOfReplicas).toBe(Number(replicas));
     const assignments = applied.batches[0]?.assignments ?? [];
     expect(assignments).not.toEqual([]);
     world.ok({
