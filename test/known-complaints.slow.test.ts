@@ -118,7 +118,7 @@ describe("node maintenance", patient, () => {
     for (const id of ["n1", "n2", "n3", "n4", "n5", "n6"]) {
       harness.node(id).kill();
       await harness.clock.advance(40_000);
-      expect(harness.plane.cluster.state.nodes.get(id)?.status).toBe("offline");
+      expect(harness.plane.fixture.state.nodes.get(id)?.status).toBe("offline");
       await comeBack(harness, id);
       await harness.clock.advance(20_000);
     }
@@ -136,12 +136,12 @@ describe("node maintenance", patient, () => {
     for (const id of together) harness.node(id).kill();
     for (let seconds = 0; seconds < 40; seconds += 1) {
       await harness.clock.advance(1_000);
-      expect(clusterHealth(harness.plane.cluster.state).status).not.toBe("RED");
+      expect(clusterHealth(harness.plane.fixture.state).status).not.toBe("RED");
     }
     expect(harness.states("docs")).toContain("UNASSIGNED");
     for (const id of together) await comeBack(harness, id);
     await harness.clock.advance(20_000);
-    expect(clusterHealth(harness.plane.cluster.state).status).toBe("GREEN");
+    expect(clusterHealth(harness.plane.fixture.state).status).toBe("GREEN");
     expect(placesOf(harness)).toEqual(places);
   });
 
@@ -184,7 +184,7 @@ describe("node maintenance", patient, () => {
     }
     expect(explained(harness, 2).next).toEqual({ kind: "place", nodeId: advice.nodeId });
     await harness.clock.advance(5_000);
-    expect(harness.plane.cluster.copy("docs", 2)).toMatchObject({
+    expect(harness.plane.fixture.copy("docs", 2)).toMatchObject({
       state: "STARTED",
       nodeId: advice.nodeId,
     });
@@ -197,12 +197,12 @@ describe("shard recovery", patient, () => {
     harness.recoveryMs = Infinity;
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(minuteMs);
-    const { nodeId } = harness.plane.cluster.copy("docs", 1);
+    const { nodeId } = harness.plane.fixture.copy("docs", 1);
     expect(harness.states("docs")).toBe("INITIALIZING 1, STARTED 1");
     harness.recoveryMs = 50;
     await harness.clock.advance(limits.recoveryIdleMs);
     expect(harness.states("docs")).toBe("STARTED 2");
-    expect(harness.plane.cluster.copy("docs", 1).nodeId).not.toBe(nodeId);
+    expect(harness.plane.fixture.copy("docs", 1).nodeId).not.toBe(nodeId);
     expect(harness.node(nodeId).shards).toEqual([]);
   });
 
@@ -215,7 +215,7 @@ describe("shard recovery", patient, () => {
     await harness.clock.advance(2.5 * harness.recoveryMs);
     expect(harness.perNode("docs")).toEqual([2, 2, 2, 2]);
     expect(actionsOf(harness).filter((action) => action === "relocate")).toHaveLength(2);
-    expect(harness.plane.proposed.some(({ kind }) => kind === "shard.failed")).toBe(false);
+    expect(harness.plane.appliedCommands.some(({ kind }) => kind === "shard.failed")).toBe(false);
   });
 
   it("rebalancing does not delay a new index (pd#5465, tikv/tikv#14214)", async () => {
@@ -285,7 +285,7 @@ describe("the rebalancing planner", patient, () => {
     expect(harness.states("docs")).toBe("STARTED 40");
     await harness.createIndex("new", { numberOfShards: 10 });
     await harness.clock.advance(50);
-    expect(harness.orders().filter((order) => order.includes("create new/"))).toHaveLength(10);
+    expect(harness.shardRequests().filter((order) => order.includes("create new/"))).toHaveLength(10);
     harness.node("n1").kill();
     await harness.clock.advance(3_000);
     expect(harness.primariesPerNode("docs").reduce((a, b) => a + b)).toBe(20);
@@ -295,7 +295,7 @@ describe("the rebalancing planner", patient, () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await createMany(harness, 20);
     const random = createRandom(1);
-    const { version } = harness.plane.cluster.state;
+    const { version } = harness.plane.fixture.state;
     for (let seconds = 0; seconds < 1_200; seconds += 1) {
       for (const id of ["n1", "n2", "n3", "n4"]) {
         const cpuPercent = 45 + random.below(30);
@@ -309,7 +309,7 @@ describe("the rebalancing planner", patient, () => {
       }
       await harness.clock.advance(1_000);
     }
-    expect(harness.plane.cluster.state.version).toBe(version);
+    expect(harness.plane.fixture.state.version).toBe(version);
   });
 });
 
@@ -368,7 +368,7 @@ describe("the masters", patient, () => {
       const created = indexCreate(`i${String(n)}`, { numberOfShards: 1_000 });
       await members.settle(members.plane(0).propose(created, call));
     }
-    await members.agreement();
+    await members.waitForAgreement();
     const cpuMicros: number[] = [];
     for (let round = 0; round < 3; round += 1) {
       const old = await members.leader();
@@ -381,7 +381,7 @@ describe("the masters", patient, () => {
       const { user, system } = process.threadCpuUsage(started);
       cpuMicros.push(user + system);
       members.network.heal();
-      await members.agreement();
+      await members.waitForAgreement();
     }
     // Three members work in this thread, and the test; elections there were over after 500 ms. A
     // busy machine slows down some runs, but processing the whole state would slow down all.
@@ -403,7 +403,7 @@ describe("the masters", patient, () => {
     for (const at of members.members) await members.restart(at, { peers: [] });
     await members.leader();
     await members.settle(members.plane(1).propose(indexCreate("after"), call));
-    await members.agreement();
+    await members.waitForAgreement();
     expect(members.plane(2).local().state.indices.sortedKeys()).toEqual(["after", "before"]);
   });
 });
@@ -520,7 +520,7 @@ async function comeBack(harness: LeaderFixture, nodeId: string): Promise<void> {
 
 /** The nodes of each shard of `docs`, whatever the roles. */
 function placesOf(harness: LeaderFixture): string[] {
-  const { shards } = harness.plane.cluster.index("docs");
+  const { shards } = harness.plane.fixture.index("docs");
   return shards.map(({ copies }) =>
     copies
       .map(({ nodeId }) => nodeId)
@@ -531,7 +531,7 @@ function placesOf(harness: LeaderFixture): string[] {
 
 /** Kinds of all decisions about copies so far. */
 function actionsOf(harness: LeaderFixture): string[] {
-  return harness.plane.proposed.flatMap((command) =>
+  return harness.plane.appliedCommands.flatMap((command) =>
     command.kind === "shard.assign" ? command.assignments.map(({ action }) => action) : [],
   );
 }

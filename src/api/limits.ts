@@ -130,7 +130,7 @@ export const indicesPerPageCount: number = 500;
  * Number of shards at which a page of ListShardFigures ends. An index is never split across pages.
  */
 export const shardStatsPerPageCount = 2_000;
-export const statsRestorableMs: number = 5_000;
+export const statsTtlMs: number = 5_000;
 /** Time that HTTP routes wait for the leader's statistics before they use the last known ones. */
 export const statsWaitMs: number = 2_000;
 /** Page size with which HTTP routes list data nodes. Larger pages take too long to decode. */

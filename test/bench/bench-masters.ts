@@ -88,7 +88,7 @@ export class BenchMasters implements Cluster<MasterClient> {
         if (!process.isRunning) continue;
         const client = this.clients(member)[0];
         const named = await client?.leaderId(3000);
-        const at = this.cluster.places.findIndex((place) => place.nodeId === named);
+        const at = this.cluster.configs.findIndex((place) => place.nodeId === named);
         if (at !== -1) return at;
       }
       return undefined;

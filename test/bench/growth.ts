@@ -121,7 +121,7 @@ class Filled {
     body?: object,
     member = this.#member,
   ): Promise<string | undefined> {
-    const port = String(this.#masters.cluster.place(member).httpPort);
+    const port = String(this.#masters.cluster.config(member).httpPort);
     const response = await fetch(`http://127.0.0.1:${port}${path}`, {
       method,
       headers: { "content-type": "application/json" },
@@ -157,7 +157,7 @@ class Filled {
     cluster.startAll();
     const isReady = async (): Promise<true | undefined> => {
       if (!this.areAllRunning) return true;
-      const failures = cluster.places.map((_, member) =>
+      const failures = cluster.configs.map((_, member) =>
         this.ask("GET", "/ready", undefined, member),
       );
       return (await Promise.all(failures)).every((one) => one === undefined) || undefined;

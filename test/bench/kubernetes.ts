@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
+import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
 import { tableOf, type Run } from "./compare.js";
 import { contenderOf, contest, type Contender } from "./contest.js";
 import type { Lifetime } from "./lifetime.js";
@@ -28,7 +28,7 @@ interface Side {
 }
 
 export async function benchKubernetes(run: Run): Promise<Part> {
-  if (noApiServer !== undefined) throw new Error(noApiServer);
+  if (apiServerSkipReason !== undefined) throw new Error(apiServerSkipReason);
   run.say("starting the API server and two clusters");
   const server = await RealServer.start();
   run.lifetime.add({ close: () => server.close() });

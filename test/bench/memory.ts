@@ -31,7 +31,7 @@ export async function benchMemory(run: Run): Promise<Part> {
   const filled = residents(masters);
   const leader = await masters.leader();
   const rows = filled.map((one, member) => [
-    `${masters.cluster.place(member).nodeId}${member === leader ? " (leader)" : ""}`,
+    `${masters.cluster.config(member).nodeId}${member === leader ? " (leader)" : ""}`,
     ...[empty[member]?.nowMib, one.nowMib, one.peakMib].map((mib) => (mib ?? 0).toFixed(0)),
   ]);
   const worstMib = Math.max(...filled.map((one) => one.nowMib));

@@ -218,7 +218,7 @@ function loseNode(): Verdict[] {
   for (let i = 0; i < lossesCount; i += 1) {
     const nodeId = `n${String(100 + i)}`;
     const lost = cluster.copiesPerNode().get(nodeId) ?? 0;
-    planner.feed(cluster.lose(nodeId));
+    planner.feed(cluster.loseNode(nodeId));
     cluster.nowMs += 60_000;
     const beganMs = performance.now();
     const { moves } = planAll(planner, undefined, cluster.nowMs);
@@ -262,7 +262,7 @@ function startCosts(shardsCount: number): readonly number[] {
   cluster.addNodes(nodesCount);
   const indicesCount = shardsCount / 500;
   for (let i = 0; i < indicesCount; i += 1) cluster.addIndex(`index-${String(i)}`, 500);
-  cluster.beginAll();
+  cluster.initializePrimaries();
   let state: ClusterState = cluster.state;
   const view = new ClusterView(state, 0);
   const random = createRandom(seed);

@@ -98,7 +98,7 @@ export class ChaosCluster {
     if (first === undefined) throw new Error("there is no place");
     const client = new AllocationClient(grpcAddress(first));
     try {
-      await client.set({ "cluster.masters.replace_lost_after": "0" });
+      await client.setClusterSettings({ "cluster.masters.replace_lost_after": "0" });
     } finally {
       client.close();
     }

@@ -77,7 +77,7 @@ async function killOnce(
   const gap = longestGap(writer.acknowledgedNs, fromNs, now());
   cluster.master(leader).start();
   await eventually("the restarted member has caught up", async () => {
-    const statuses = await Promise.all(cluster.places.map((place) => memberStatus(place.httpPort)));
+    const statuses = await Promise.all(cluster.configs.map((place) => memberStatus(place.httpPort)));
     const newest = Math.max(...statuses.map((status) => status.appliedLogIndex));
     const own = statuses[leader]?.appliedLogIndex ?? 0;
     // Writes continue, so there is always some lag.
@@ -97,7 +97,7 @@ class FailoverWriter {
 
   constructor(cluster: ProcessCluster) {
     this.#cluster = cluster;
-    this.#clients = cluster.places.map((_, i) => new MasterClient(cluster.grpcAddress(i)));
+    this.#clients = cluster.configs.map((_, i) => new MasterClient(cluster.grpcAddress(i)));
   }
 
   /** Writes through this member from the next call on, until one fails. */
@@ -114,7 +114,7 @@ class FailoverWriter {
       for (const client of this.#clients) {
         const state = await client.state("CONSISTENCY_LINEARIZABLE", 2000).catch(() => undefined);
         const named = state?.master_node?.node_id;
-        const at = this.#cluster.places.findIndex((place) => place.nodeId === named);
+        const at = this.#cluster.configs.findIndex((place) => place.nodeId === named);
         if (at !== -1) return at;
       }
       return undefined;

@@ -11,7 +11,7 @@ import { status, type ServiceError } from "@grpc/grpc-js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import type { AdminRun } from "../support/admin-program.js";
 import { MasterClient } from "../support/master-client.js";
-import { type MasterPlace, ProcessCluster } from "../support/process-cluster.js";
+import { type MasterProcessConfig, ProcessCluster } from "../support/process-cluster.js";
 import { eventually, type ManagedProcess } from "../support/processes.js";
 import type { Surroundings } from "./fault-run.js";
 import { longestGap } from "./recorder.js";
@@ -38,7 +38,7 @@ export interface Loss {
 }
 
 interface Master {
-  readonly place: MasterPlace;
+  readonly place: MasterProcessConfig;
   readonly process: ManagedProcess;
 }
 
@@ -96,7 +96,7 @@ export class LostMasters {
 
   private constructor(cluster: ProcessCluster) {
     this.cluster = cluster;
-    this.#masters = cluster.places.map((place, i) => ({ place, process: cluster.master(i) }));
+    this.#masters = cluster.configs.map((place, i) => ({ place, process: cluster.master(i) }));
   }
 
   /** Prepares the cluster without starting it. */
@@ -117,13 +117,13 @@ export class LostMasters {
       `cluster.masters.replace_lost_after=${replaceLostAfter}`,
     );
     for (const nodeId of spares) {
-      const { place, master } = await this.cluster.newcomer(nodeId);
+      const { config, master } = await this.cluster.prepareJoiningMaster(nodeId);
       master.start();
-      this.#masters.push({ place, process: master });
+      this.#masters.push({ place: config, process: master });
       await eventually(`${nodeId} has started`, () =>
         master.log().includes('"event":"started"') ? true : undefined,
       );
-      await this.#succeed("member", "add", `127.0.0.1:${String(place.raftPort)}`, "--spare");
+      await this.#succeed("member", "add", `127.0.0.1:${String(config.raftPort)}`, "--spare");
     }
     for (const { place } of this.#masters) {
       this.#writers.set(place.nodeId, new MasterWriter(place, this.#acknowledged));
@@ -137,7 +137,7 @@ export class LostMasters {
 
   /** Kills a voter of the start, if possible the leader, and waits for its replacement. */
   async loseOne(): Promise<Loss> {
-    const founders = this.cluster.places.map(({ nodeId }) => nodeId);
+    const founders = this.cluster.configs.map(({ nodeId }) => nodeId);
     const voters = (await this.members()).filter(
       ({ node_id: id, suffrage }) => suffrage === "SUFFRAGE_VOTER" && founders.includes(id),
     );
@@ -179,7 +179,7 @@ export class LostMasters {
   }
 
   /** Running masters. */
-  get places(): readonly MasterPlace[] {
+  get places(): readonly MasterProcessConfig[] {
     return this.#masters.map(({ place }) => place);
   }
 
@@ -235,7 +235,7 @@ class MasterWriter {
   readonly #done: Promise<void>;
   #isStopped = false;
 
-  constructor(place: MasterPlace, acknowledged: string[]) {
+  constructor(place: MasterProcessConfig, acknowledged: string[]) {
     this.#done = this.#run(place, acknowledged);
   }
 
@@ -244,7 +244,7 @@ class MasterWriter {
     return this.#done;
   }
 
-  async #run({ nodeId, grpcPort }: MasterPlace, acknowledged: string[]): Promise<void> {
+  async #run({ nodeId, grpcPort }: MasterProcessConfig, acknowledged: string[]): Promise<void> {
     const client = new MasterClient(`127.0.0.1:${String(grpcPort)}`);
     for (let n = 0; !this.#isStopped;) {
       const name = `${nodeId}-${String(n)}`;

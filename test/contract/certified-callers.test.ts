@@ -30,7 +30,7 @@ type Client = InstanceType<typeof wire.MasterService>;
 async function startGrpc(
   clock = systemClock,
 ): Promise<{ readonly tls: DaemonTls; readonly clientOf: (holder?: Holder) => Client }> {
-  const tls = await certificates.daemon("required", { clock, log: new FakeLog() });
+  const tls = await certificates.openDaemonTls("required", { clock, log: new FakeLog() });
   const harness = new GrpcHarness({ security: tls.of("grpc") });
   await harness.start();
   ends.push(() => {
@@ -38,7 +38,7 @@ async function startGrpc(
   });
   ends.push(() => harness.stop());
   const clientOf = (holder?: Holder): Client => {
-    const { ca, cert, key } = certificates.shown(holder);
+    const { ca, cert, key } = certificates.clientCredentials(holder);
     const [root, own, secret] = [ca, cert, key].map((text) => (text ? Buffer.from(text) : null));
     const secured = ChannelCredentials.createSsl(root, secret, own);
     const options = { "grpc.use_local_subchannel_pool": 1 };
@@ -120,7 +120,7 @@ describe("client certificates over gRPC", () => {
 });
 
 it("over HTTP a caller has the permissions of its certificate", async () => {
-  const tls = await certificates.daemon("required", { clock: systemClock, log: new FakeLog() });
+  const tls = await certificates.openDaemonTls("required", { clock: systemClock, log: new FakeLog() });
   const { deps } = new GrpcHarness();
   const security = tls.of("http");
   const server = createHttpServer({ host: "127.0.0.1", port: 0, security }, deps);
@@ -131,7 +131,7 @@ it("over HTTP a caller has the permissions of its certificate", async () => {
   ends.push(() => server.stop(1_000));
   const ask = (path: string, holder?: Holder): Promise<string> =>
     new Promise((resolve, reject) => {
-      const target = { host: "127.0.0.1", port, path, agent: false, ...certificates.shown(holder) };
+      const target = { host: "127.0.0.1", port, path, agent: false, ...certificates.clientCredentials(holder) };
       const request = get(target, (response) => {
         response.resume();
         const { statusCode = 0, headers } = response;

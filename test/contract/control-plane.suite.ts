@@ -9,13 +9,13 @@ import type { LeaderView, WatchSink } from "../../src/cluster/control-plane.js";
 import type { StateDelta } from "../../src/state/changes.js";
 import type { Command } from "../../src/state/commands.js";
 import type { ClusterState } from "../../src/state/model/model.js";
-import type { BudgetedPlane } from "../support/cluster/budgeted.js";
+import type { PlaneWithTimeouts } from "../support/cluster/budgeted.js";
 import { indexCreate } from "../support/state/commands.js";
 
 /** One cluster under test. */
 export interface ControlPlaneFixture {
   /** One plane per member. */
-  readonly planes: readonly BudgetedPlane[];
+  readonly planes: readonly PlaneWithTimeouts[];
   /** Lets time pass until `call` is settled. */
   settle<T>(call: Promise<T>): Promise<T>;
   /** Lets time pass until `probe` is true. */
@@ -298,7 +298,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
         command.kind === "index.create" ? { ...command, aliases } : command,
       );
     });
-    const aliasesOf = async (proposer: BudgetedPlane, name: string): Promise<string[]> => {
+    const aliasesOf = async (proposer: PlaneWithTimeouts, name: string): Promise<string[]> => {
       await fixture.settle(proposer.propose(create(name), caller));
       await fixture.until("the leader knows", () => plane.local().state.indices.has(name));
       return Object.keys(plane.local().state.indices.get(name)?.aliases ?? {});
@@ -382,7 +382,7 @@ function describeFailures(start: () => Promise<ControlPlaneFixture>): void {
   });
 }
 
-function planeOf(fixture: ControlPlaneFixture, at: number): BudgetedPlane {
+function planeOf(fixture: ControlPlaneFixture, at: number): PlaneWithTimeouts {
   const plane = fixture.planes[at % fixture.planes.length];
   if (plane === undefined) throw new Error("a fixture has a plane");
   return plane;

@@ -2,12 +2,12 @@
 import { afterAll, beforeAll, describe, it } from "vitest";
 import { assertDefined } from "../../src/base/assert.js";
 import { KubernetesCluster } from "../support/kubernetes/kubernetes-cluster.js";
-import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
-import { ModelWorld, RealWorld, type KubernetesWorld } from "../support/kubernetes/worlds.js";
+import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
+import { ModelEnvironment, RealEnvironment, type KubernetesEnvironment } from "../support/kubernetes/worlds.js";
 import { controlPlaneContract, type ControlPlaneFixture } from "./control-plane.suite.js";
 
 async function fixtureOf(
-  world: KubernetesWorld,
+  world: KubernetesEnvironment,
   options: { readonly size: number; readonly ringSize?: number },
 ): Promise<ControlPlaneFixture> {
   const cluster = await KubernetesCluster.start(world, options);
@@ -26,13 +26,13 @@ async function fixtureOf(
   };
 }
 
-controlPlaneContract("kubernetes", (size) => fixtureOf(new ModelWorld(), { size }));
+controlPlaneContract("kubernetes", (size) => fixtureOf(new ModelEnvironment(), { size }));
 // With so few slots, the log fills up in each test, and slow members need snapshots.
 controlPlaneContract("kubernetes (log of 8 slots)", (size) =>
-  fixtureOf(new ModelWorld(), { size, ringSize: 8 }),
+  fixtureOf(new ModelEnvironment(), { size, ringSize: 8 }),
 );
 
-if (noApiServer === undefined) {
+if (apiServerSkipReason === undefined) {
   describe("with a real API server", () => {
     let server: RealServer | undefined;
     beforeAll(async () => {
@@ -40,11 +40,11 @@ if (noApiServer === undefined) {
     }, 90_000);
     afterAll(() => server?.close(), 30_000);
     controlPlaneContract("kubernetes", (size) =>
-      fixtureOf(new RealWorld(assertDefined(server, "the API server")), { size }),
+      fixtureOf(new RealEnvironment(assertDefined(server, "the API server")), { size }),
     );
   });
 } else {
   it("the control plane contract holds on a real Kubernetes API server", (context) => {
-    context.skip(noApiServer);
+    context.skip(apiServerSkipReason);
   });
 }

@@ -10,13 +10,13 @@ import type {
   MembersView,
   MemberView,
 } from "../../src/cluster/member.js";
-import type { BudgetedAdmin } from "../support/cluster/budgeted.js";
+import type { AdminWithTimeouts } from "../support/cluster/budgeted.js";
 import { codeOf } from "./control-plane.suite.js";
 
 /** One cluster under test. */
 export interface MemberAdminFixture {
   /** One per member. */
-  readonly admins: readonly BudgetedAdmin[];
+  readonly admins: readonly AdminWithTimeouts[];
   /** Starts a member that waits to be added; returns its peer address. */
   newcomer(): Promise<string>;
   /** Lets time pass until `call` is settled. */
@@ -157,7 +157,7 @@ function describeRefusals(start: () => Promise<MemberAdminFixture>): void {
   });
 }
 
-function adminOf({ admins }: MemberAdminFixture, at: number): BudgetedAdmin {
+function adminOf({ admins }: MemberAdminFixture, at: number): AdminWithTimeouts {
   const admin = admins[at];
   if (admin === undefined) throw new Error("the fixture has three members");
   return admin;

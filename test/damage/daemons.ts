@@ -72,11 +72,11 @@ export class DaemonTrials {
     const random = createRandom(seed);
     const victim = random.below(memberCount);
     for (let at = 0; at < memberCount; at += 1) {
-      const { dataDir, nodeId } = this.#cluster.place(at);
+      const { dataDir, nodeId } = this.#cluster.config(at);
       rmSync(dataDir, { recursive: true, force: true });
       cpSync(join(this.#kept, nodeId), dataDir, { recursive: true });
     }
-    const { dataDir } = this.#cluster.place(victim);
+    const { dataDir } = this.#cluster.config(victim);
     const flip = chooseFlip(dataDir, random);
     applyFlip(dataDir, flip);
     const text = `daemons, seed ${String(seed)}, m${String(victim + 1)}/${flipText(flip)}`;
@@ -106,7 +106,7 @@ export class DaemonTrials {
       });
     }
     for (const master of this.#cluster.masters) await master.stop();
-    for (const { dataDir, nodeId } of this.#cluster.places) {
+    for (const { dataDir, nodeId } of this.#cluster.configs) {
       cpSync(dataDir, join(this.#kept, nodeId), { recursive: true });
     }
   }
@@ -135,7 +135,7 @@ export class DaemonTrials {
       const fatal = said.findLast(({ event }) => event === "fatal");
       return judgeExit(end.code, String(fatal?.["msg"]), flip);
     }
-    const dataDir = join(this.#kept, this.#cluster.place(victim).nodeId);
+    const dataDir = join(this.#kept, this.#cluster.config(victim).nodeId);
     return judgeRunning(said, flip) ?? judgeUnnoticed(dataDir, flip);
   }
 

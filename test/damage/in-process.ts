@@ -44,10 +44,10 @@ export async function prepareBase(seed: number): Promise<Base> {
       const { result } = await cluster.settle(cluster.plane(at).propose(command, caller));
       if (!result.ok) throw new Error(`not acknowledged: ${JSON.stringify(result)}`);
     }
-    await cluster.agreement();
+    await cluster.waitForAgreement();
     const indices = indicesOf(cluster.plane(0).local().state);
     for (const at of cluster.members) await cluster.stop(at);
-    cluster.keep(folder);
+    cluster.copyDataTo(folder);
     const remove = (): void => {
       rmSync(join(folder, ".."), { recursive: true, force: true });
     };
@@ -63,7 +63,7 @@ export async function judgeFlip(
   seed: number,
 ): Promise<{ readonly flip: Flip; readonly verdict: Verdict; readonly text: string }> {
   const random = createRandom(seed);
-  const cluster = SimCluster.prepared({ size: 3, seed, snapshot: policy, from: base.folder });
+  const cluster = SimCluster.create({ size: 3, seed, snapshot: policy, from: base.folder });
   const victim = random.below(3);
   const dataDir = cluster.paths(victim).directory;
   const flip = chooseFlip(dataDir, random);
@@ -108,13 +108,13 @@ class Trial {
     await this.#cluster.until("the damaged member runs or has ended", () => this.#isDecided());
     await this.#restartWhenAsked();
     const running = this.#ended === undefined ? this.#cluster.members : others;
-    await this.#cluster.agreement(running);
+    await this.#cluster.waitForAgreement(running);
     const name = `after-${String(this.#of.random.below(1000))}`;
     const at = running[this.#of.random.below(running.length)] ?? 0;
     const call = this.#cluster.plane(at).propose(indexCreate(name), caller);
     const { result } = await this.#cluster.settle(call);
     if (!result.ok) return failed("a write after it was refused");
-    await this.#cluster.agreement(running);
+    await this.#cluster.waitForAgreement(running);
     for (const one of running) {
       const { state } = this.#cluster.plane(one).local();
       if (indicesOf(state, name) !== base.indices) {

@@ -53,7 +53,7 @@ export class DashboardScene {
     }
     await eventually(
       "all nodes are ready",
-      async () => ((await this.admin.readyCount()) === this.#nodes.size ? true : undefined),
+      async () => ((await this.admin.readyNodesCount()) === this.#nodes.size ? true : undefined),
       startMs,
     );
   }

@@ -23,7 +23,7 @@ beforeAll(async () => {
   await scene.addNodes({ n1: slow, n2: slow, n3: slow });
   await scene.addIndices([{ name: "orders", shards: 3 }]);
   pages = await Promise.all(
-    scene.cluster.places.map((place) => openDashboard(browser, place.httpPort)),
+    scene.cluster.configs.map((place) => openDashboard(browser, place.httpPort)),
   );
   for (const { page } of pages) {
     page.setDefaultTimeout(patienceMs);
@@ -81,7 +81,7 @@ it("every control has an accessible name, and Tab focuses the skip link", async 
 it("the top bar fits a 360 px screen, even with a long status message", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const viewport = { width: 360, height: 740 };
-  const { page } = await openDashboard(browser, scene.cluster.place(0).httpPort, { viewport });
+  const { page } = await openDashboard(browser, scene.cluster.config(0).httpPort, { viewport });
   const bar = page.locator(".top");
   const size = (): Promise<readonly [number, number]> =>
     bar.evaluate((element) => [element.scrollWidth, element.clientHeight] as const);
@@ -104,7 +104,7 @@ it("after a failed request, the page fetches the overview without a long poll", 
     isLongPoll.push(!route.request().url().endsWith("after="));
     return isLongPoll.length === 2 ? route.abort() : route.continue();
   });
-  await page.goto(`http://127.0.0.1:${String(scene.cluster.place(0).httpPort)}/`);
+  await page.goto(`http://127.0.0.1:${String(scene.cluster.config(0).httpPort)}/`);
   await expect.poll(() => isLongPoll.length, { timeout: patienceMs }).toBeGreaterThan(2);
   expect(isLongPoll.slice(0, 3)).toEqual([false, true, false]);
   await page.getByText("Live from").waitFor();
@@ -122,7 +122,7 @@ it("the page asks for a token after a 401, and keeps it across a reload", async 
     const reason = `no role for ${authorization ?? "nobody"}`;
     return route.fulfill({ status: 401, json: { error: { reason }, status: 401 } });
   });
-  await page.goto(`http://127.0.0.1:${String(scene.cluster.place(0).httpPort)}/`);
+  await page.goto(`http://127.0.0.1:${String(scene.cluster.config(0).httpPort)}/`);
   await page.getByText("no role for nobody").waitFor();
   await page.getByLabel("Access token").fill("wrong");
   await page.keyboard.press("Enter");
@@ -155,7 +155,7 @@ it("open pages keep updating through a drain, a lost node and a lost leader", as
   }
 
   const leaderId = await scene.master.leaderId(patienceMs);
-  const leader = cluster.places.findIndex((place) => place.nodeId === leaderId);
+  const leader = cluster.configs.findIndex((place) => place.nodeId === leaderId);
   const others = pages.filter((_, position) => position !== leader);
   await cluster.master(leader).kill();
   for (const { page } of others) {

@@ -11,7 +11,7 @@ import { createHttpServer } from "../../src/api/http/server.js";
 import { featureVersionMax } from "../../src/state/versions.js";
 import { indexCreate } from "../support/state/commands.js";
 import { runStatus } from "../support/cli/run-status.js";
-import { AllocationScene } from "../support/api/allocation-scene.js";
+import { AllocationSetup } from "../support/api/allocation-scene.js";
 import { FakeMemberAdmin } from "../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";
 import { healthySelfCheck } from "../support/api/healthy-self-check.js";
@@ -29,7 +29,7 @@ afterAll(async () => {
 
 interface Scenery {
   readonly harness: GrpcHarness;
-  readonly scene: AllocationScene;
+  readonly scene: AllocationSetup;
   readonly masters: FakeMemberAdmin;
   /** Findings of the master about itself. */
   readonly own: Finding[];
@@ -66,15 +66,15 @@ const copies: readonly State[] = [
     name: "a lost node with replicas elsewhere",
     heading: "attention",
     change: ({ scene }) => {
-      scene.lose("n2");
+      scene.loseNode("n2");
     },
   },
   {
     name: "a lost node with the only copy of an index",
     heading: "act now",
     change: ({ scene }) => {
-      scene.startedIndex("single", ["n3"]);
-      scene.lose("n3");
+      scene.createStartedIndex("single", ["n3"]);
+      scene.loseNode("n3");
     },
   },
   {
@@ -150,9 +150,9 @@ async function arrange(states: readonly State[]): Promise<{ port: number; httpPo
     ...{ memberAdmin: masters, selfCheck: healthySelfCheck(), ownFindings: () => own },
     clock: systemClock,
   });
-  const scene = new AllocationScene(harness.controlPlane);
-  scene.nodes("n1", "n2", "n3");
-  scene.startedIndex("logs", ["n1", "n2"]);
+  const scene = new AllocationSetup(harness.controlPlane);
+  scene.registerNodes("n1", "n2", "n3");
+  scene.createStartedIndex("logs", ["n1", "n2"]);
   for (const { change } of states) change({ harness, scene, masters, own });
   await harness.start();
   const http = createHttpServer({ host: "127.0.0.1", port: 0 }, harness.deps);

@@ -55,7 +55,7 @@ async function prepare(): Promise<void> {
 
 async function takeAll(chromium: Browser, into: string): Promise<void> {
   const options = { viewport: { width: 1100, height: 700 }, colorScheme: "light" } as const;
-  const { page } = await openDashboard(chromium, scene.cluster.place(1).httpPort, options);
+  const { page } = await openDashboard(chromium, scene.cluster.config(1).httpPort, options);
   await scene.admin.drain("node-3", "disk to be replaced");
   await scene.node("node-5").kill();
   await page.locator("#health").filter({ hasText: "Data node node-5 is offline" }).waitFor();

@@ -198,7 +198,7 @@ describe.runIf(runsSlowScenarios)("a rolling restart of data nodes", () => {
 
 /** A drain measures its progress in the bytes that were reported when it started. */
 function sizesKnown({ cluster }: Started): Promise<true> {
-  const url = `http://127.0.0.1:${cluster.place(0).httpPort}/_cat/shards?h=store&bytes=b&format=json`;
+  const url = `http://127.0.0.1:${cluster.config(0).httpPort}/_cat/shards?h=store&bytes=b&format=json`;
   const areKnown = async (): Promise<true | undefined> => {
     const rows = (await (await fetch(url)).json()) as readonly { readonly store: string | null }[];
     return rows.every(({ store }) => Number(store) >= 1_000_000) || undefined;
@@ -303,7 +303,7 @@ describe("forced awareness with three zones", () => {
     const started = await start(zones.map((zone) => ["--zone", zone]));
     const { asked, admin } = started;
     const awareness = "cluster.routing.allocation.awareness";
-    await admin.set({
+    await admin.setClusterSettings({
       [`${awareness}.attributes`]: "zone",
       [`${awareness}.force.zone.values`]: "a,b,c",
     });
@@ -348,7 +348,7 @@ describe("a fleet of 200 data nodes", () => {
         nodeId: "f",
         bindAddr: "127.0.0.1",
         grpcPort: 0,
-        masters: cluster.places.map((_, at) => cluster.grpcAddress(at)),
+        masters: cluster.configs.map((_, at) => cluster.grpcAddress(at)),
         dataDir: join(cluster.directory, "fleet"),
         tier: "",
         maxShards: 0,
@@ -364,7 +364,7 @@ describe("a fleet of 200 data nodes", () => {
     // Copies go only to nodes that have reported their copies.
     await eventually(
       "200 nodes are ready",
-      async () => ((await admin.readyCount()) === 200 ? true : undefined),
+      async () => ((await admin.readyNodesCount()) === 200 ? true : undefined),
       30_000,
     );
     await asked.createIndex("docs", { shards: 200, replicas: 1, delayedTimeoutMs: 1_000 });

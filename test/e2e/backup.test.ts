@@ -16,7 +16,7 @@ import { createDisk } from "../../src/storage/disk.js";
 import { runAdmin } from "../support/admin-program.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { DocumentClient } from "../support/document-client.js";
-import { runBlock, type BlockOutput, type BlockRun } from "../support/page-commands.js";
+import { runBlock, type BlockOutput, type BlockOptions } from "../support/page-commands.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts } from "../support/processes.js";
 
@@ -87,8 +87,8 @@ class MixedLoad {
 }
 
 /** Settings for running the page's commands on the first master's machine. */
-function here(backup = name): BlockRun {
-  const { dataDir, nodeId } = cluster.place(0);
+function here(backup = name): BlockOptions {
+  const { dataDir, nodeId } = cluster.config(0);
   return {
     before: machine,
     variables: {
@@ -108,7 +108,7 @@ function restore(backup?: string): Promise<BlockOutput> {
 }
 
 async function untilGreen(): Promise<void> {
-  const endpoints = cluster.places.flatMap((_, at) => ["--endpoint", cluster.grpcAddress(at)]);
+  const endpoints = cluster.configs.flatMap((_, at) => ["--endpoint", cluster.grpcAddress(at)]);
   await eventually(
     "the cluster is green",
     async () => {
@@ -153,7 +153,7 @@ beforeAll(async () => {
     60_000,
   );
   await untilGreen();
-  load = new MixedLoad(`http://localhost:${String(cluster.place(0).httpPort)}`);
+  load = new MixedLoad(`http://localhost:${String(cluster.config(0).httpPort)}`);
   backups = join(cluster.directory, "backups");
   mkdirSync(backups);
 }, 150_000);
@@ -181,7 +181,7 @@ describe(page, { timeout: 120_000 }, () => {
   it("refuses to restore over data, beside a running master, or from a damaged backup", async () => {
     await expect(restore()).rejects.toThrow(/is not empty .*Nothing was changed/);
     await cluster.master(0).kill();
-    rmSync(cluster.place(0).dataDir, { recursive: true });
+    rmSync(cluster.config(0).dataDir, { recursive: true });
     await expect(restore()).rejects.toThrow(/a master of this cluster answers at 127/);
     const whole = readFileSync(join(backups, name));
     const middle = whole.length >> 1;
@@ -195,7 +195,7 @@ describe(page, { timeout: 120_000 }, () => {
   it("restores the state after all masters are lost, and clones the cluster", async () => {
     for (const at of [1, 2]) {
       await cluster.master(at).kill();
-      rmSync(cluster.place(at).dataDir, { recursive: true });
+      rmSync(cluster.config(at).dataDir, { recursive: true });
     }
     await restore();
     cluster.startAll();

@@ -98,12 +98,12 @@ beforeAll(async () => {
   const [nobody = 0, ...ports] = await freePorts(4);
   for (const [at, port] of ports.entries()) cluster.addNode(`n${String(at + 1)}`, port);
   const [first, ...newcomers] = [
-    cluster.place(0),
+    cluster.config(0),
     ...(await Promise.all(
       ["m4", "m5"].map(async (nodeId) => {
-        const { place, master } = await cluster.newcomer(nodeId);
+        const { config, master } = await cluster.prepareJoiningMaster(nodeId);
         master.start();
-        return place;
+        return config;
       }),
     )),
   ];
@@ -132,9 +132,9 @@ afterAll(async () => {
 
 describe("each quidditch-admin command", () => {
   it("reports its result as text and as JSON", { timeout: 2 * patienceMs }, async () => {
-    for (const { line, says, exit = exitCode.clean, json = line } of liveCommands) {
+    for (const { line, output, exit = exitCode.clean, json = line } of liveCommands) {
       const told = await run(line);
-      expect([line, told.exit, says.test(told.text) || told.text]).toEqual([line, exit, true]);
+      expect([line, told.exit, output.test(told.text) || told.text]).toEqual([line, exit, true]);
       if (line.startsWith("plan --")) values["plan"] = /^plan (\w+)/.exec(told.text)?.[1] ?? "";
       if (specOf(line)?.flags.includes("json") === true) await expectJson(json, exit);
     }
@@ -293,7 +293,7 @@ describe("error handling of quidditch-admin", () => {
     onTestFinished(() => {
       certificates.remove();
     });
-    const tls = await certificates.daemon("required", { clock: systemClock, log: new FakeLog() });
+    const tls = await certificates.openDaemonTls("required", { clock: systemClock, log: new FakeLog() });
     const caller = { name: "prometheus", via: "token", roles: ["metrics"] } as const;
     const admission = new Admission({
       plainRoles: [],
@@ -365,12 +365,12 @@ describe("error handling of quidditch-admin", () => {
       const { stdout } = await runBlock("docs/members.md", "cluster revive", {
         // The test's user acts as the service's user.
         before: 'runuser() { shift 3; "$@"; }',
-        replaced: { "/var/lib/quidditch/master": cluster.place(1).dataDir },
+        replaced: { "/var/lib/quidditch/master": cluster.config(1).dataDir },
       });
       expect(stdout).toContain(
         "Nothing was changed. If no other member has a higher term or position",
       );
-      const revive = `cluster revive ${cluster.place(1).dataDir}`;
+      const revive = `cluster revive ${cluster.config(1).dataDir}`;
       const { exit, text } = await run(`${revive} --accept-data-loss`);
       expect([exit, text]).toEqual([0, expect.stringContaining("Start this member")]);
       expect((await run(revive)).text).toContain("is already prepared");

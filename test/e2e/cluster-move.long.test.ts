@@ -11,7 +11,7 @@ import { afterEach, expect, it } from "vitest";
 
 import { assertDefined } from "../../src/base/assert.js";
 import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
-import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
+import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
 import { DocumentClient } from "../support/document-client.js";
 import { MasterClient } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
@@ -189,8 +189,8 @@ function placesOf({ routing_table: table }: ClusterStateResponse__Output): strin
   return all.sort().join("\n");
 }
 
-it.skipIf(noApiServer !== undefined)(
-  noApiServer ?? "moves there and back, and no call waits a full second",
+it.skipIf(apiServerSkipReason !== undefined)(
+  apiServerSkipReason ?? "moves there and back, and no call waits a full second",
   async () => {
     const api = await RealServer.start();
     closing.push(() => api.close());

@@ -40,7 +40,7 @@ describe("a master with a damaged data directory", () => {
   beforeAll(async () => {
     cluster = await ProcessCluster.create(1);
     client = new MasterClient(cluster.grpcAddress(0));
-    paths = dataPaths(cluster.place(0).dataDir);
+    paths = dataPaths(cluster.config(0).dataDir);
     writeFileSync(join(cluster.directory, "master.yml"), settings);
     start();
     await eventually("it serves", () => namesAt(client), 60_000);

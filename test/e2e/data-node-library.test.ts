@@ -12,8 +12,8 @@ import { assembleNode } from "../../src/node-library/assembly.js";
 import { type DataNode, type Operation, startDataNode } from "../../src/node-library/data-node.js";
 import { createSqliteEngine } from "../../src/sqlite-node/sqlite/engine.js";
 import { silentLogger } from "../support/cluster/silent-logger.js";
-import { client, closeMasters, leaderOf, prepare } from "../support/masters.js";
-import { createManualProject } from "../support/node-library/manual.js";
+import { client, closeMasters, waitForLeader, prepareMasters } from "../support/masters.js";
+import { createExampleProject } from "../support/node-library/manual.js";
 import type { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 
@@ -30,9 +30,9 @@ afterEach(async () => {
 });
 
 async function startMasters(count: number): Promise<ProcessCluster> {
-  const cluster = await prepare(count);
+  const cluster = await prepareMasters(count);
   cluster.startAll();
-  await leaderOf(cluster);
+  await waitForLeader(cluster);
   // Whatever else fills the disk of this machine must not affect the placement.
   const persistent = { "cluster.routing.allocation.disk.threshold_enabled": false };
   await ask(cluster, "PUT /_cluster/settings", { persistent });
@@ -41,7 +41,7 @@ async function startMasters(count: number): Promise<ProcessCluster> {
 
 async function ask(cluster: ProcessCluster, request: string, body?: object): Promise<void> {
   const [method = "", path = ""] = request.split(" ");
-  const response = await fetch(`http://127.0.0.1:${cluster.place(0).httpPort}${path}`, {
+  const response = await fetch(`http://127.0.0.1:${cluster.config(0).httpPort}${path}`, {
     method,
     ...(body && { body: JSON.stringify(body), headers: { "content-type": "application/json" } }),
   });
@@ -49,7 +49,7 @@ async function ask(cluster: ProcessCluster, request: string, body?: object): Pro
 }
 
 async function startNode(cluster: ProcessCluster, nodeId: string): Promise<DataNode> {
-  const masters = cluster.places.map((_, at) => cluster.grpcAddress(at));
+  const masters = cluster.configs.map((_, at) => cluster.grpcAddress(at));
   const dataDir = join(cluster.directory, nodeId);
   const options = { nodeId, dataDir, masters, grpcPort: 0, engine, logger: silentLogger };
   const node = await startDataNode(options);
@@ -133,7 +133,7 @@ it("a node stores 4 MiB documents, and notices a closed, deleted or recreated in
 
 it("the manual's example runs with the built package, whose types catch a bad call", async () => {
   const cluster = await startMasters(1);
-  const cwd = createManualProject();
+  const cwd = createExampleProject();
   onTestFinished(() => {
     rmSync(cwd, { recursive: true });
   });

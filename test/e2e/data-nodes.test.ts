@@ -11,7 +11,7 @@ import type { ShardRouting__Output } from "../../src/generated/quidditch/master/
 import { runAdmin } from "../support/admin-program.js";
 import { DocumentClient } from "../support/document-client.js";
 import { MasterClient } from "../support/master-client.js";
-import { type MasterPlace, ProcessCluster } from "../support/process-cluster.js";
+import { type MasterProcessConfig, ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts, type ManagedProcess } from "../support/processes.js";
 
 let cluster: ProcessCluster | undefined;
@@ -91,7 +91,7 @@ function isBalanced(state: ClusterStateResponse__Output, index: string): boolean
   return nodes.length === 4 && nodes.every((node) => node.copies === 5) && spread;
 }
 
-async function metricsOf(place: MasterPlace): Promise<string> {
+async function metricsOf(place: MasterProcessConfig): Promise<string> {
   const response = await fetch(`http://127.0.0.1:${String(place.httpPort)}/metrics`);
   return response.text();
 }
@@ -151,7 +151,7 @@ describe("reference data nodes", () => {
     const green = await reached(asked, "GREEN");
     expect(isBalanced(green, "docs"), JSON.stringify(placed(green, "docs"))).toBe(true);
 
-    const metrics = await Promise.all(made.made.places.map(metricsOf));
+    const metrics = await Promise.all(made.made.configs.map(metricsOf));
     expect(metrics.join("\n")).toMatch(
       /shard_operations_total\{operation="create",status="\w+"\} \d/,
     );
@@ -253,7 +253,7 @@ describe("nodes like the existing Go data node", () => {
     if (node === undefined) throw new Error("no node");
     await node.kill();
     await Promise.all(first.made.masters.map((master) => master.kill()));
-    for (const place of first.made.places) rmSync(place.dataDir, { recursive: true });
+    for (const place of first.made.configs) rmSync(place.dataDir, { recursive: true });
     const logLength = node.log().length;
     first.made.startAll();
     await eventually("a fresh cluster", async () => {

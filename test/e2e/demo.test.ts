@@ -9,7 +9,7 @@ import { isLongRun } from "../support/cases.js";
 import { type DebianPackage, debianPackages } from "../support/debian-packages.js";
 import { loadWithJavaScript, loadWithPython } from "../support/node/client-loads.js";
 import { send } from "../support/node/node-cluster.js";
-import { needClients } from "../support/opensearch-clients.js";
+import { skipWithoutClients } from "../support/opensearch-clients.js";
 import { eventually } from "../support/processes.js";
 import { planWithFreePorts, RunningDemo } from "../support/running-demo.js";
 
@@ -30,7 +30,7 @@ describe("the demo", () => {
   it(
     "keeps every acknowledged document when a node is killed and erased under load",
     async (context) => {
-      needClients(context, "python");
+      skipWithoutClients(context, "python");
       const plan = await planWithFreePorts(3, 3);
       const demo = new RunningDemo(plan, isLongRun ? [] : ["--restart=2"]);
       const all = await debianPackages();

@@ -20,7 +20,7 @@ import { dataPaths } from "../../src/storage/data-directory.js";
 import { runAdmin } from "../support/admin-program.js";
 import { runsSlowScenarios } from "../support/cases.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
-import { damageTail, flip, logEnd, tearTail } from "../support/cluster/damage.js";
+import { damageTail, flipBit, logEnd, tearTail } from "../support/cluster/damage.js";
 import { MasterClient, unary } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, ManagedProcess, masterProgram } from "../support/processes.js";
@@ -111,7 +111,7 @@ describe("a full disk", () => {
     expect(refusal).toMatch(
       /RESOURCE_EXHAUSTED.*nearly full: \d+ bytes are free, writes require 50331648/,
     );
-    expect(refusal).toContain(made.place(0).dataDir);
+    expect(refusal).toContain(made.config(0).dataDir);
     expect(made.master(0).isRunning).toBe(true);
     const read = await asked.state("CONSISTENCY_LINEARIZABLE", 2000);
     expect(read.indices).toHaveLength(acknowledged.length);
@@ -150,7 +150,7 @@ describe("a full disk", () => {
     const asked = new MasterClient(made.grpcAddress(2));
     client = asked;
     const node = { node_id: "n1", node_type: "NODE_TYPE_DATA", grpc_port: 1 } as const;
-    const health = `http://127.0.0.1:${String(made.place(2).httpPort)}/_health`;
+    const health = `http://127.0.0.1:${String(made.config(2).httpPort)}/_health`;
     let count = 0;
     // If a busy machine delays its peers' messages, it accepts entries again.
     const through = await eventually(
@@ -187,14 +187,14 @@ describe("a member whose log ends in damage that a power cut cannot cause", () =
     await eventually("it serves", () => asked.state("CONSISTENCY_LINEARIZABLE", 2000));
     await asked.createIndex("before");
     await made.master(2).stop();
-    damageTail(dataPaths(made.place(2).dataDir));
+    damageTail(dataPaths(made.config(2).dataDir));
     await asked.createIndex("meanwhile");
     made.master(2).start();
     await eventually("it takes part as another one", () => {
       const [, after] = made.master(2).log().split('"event":"reborn"');
       return after?.includes('"event":"joined"') === true ? true : undefined;
     });
-    const [place] = readdirSync(join(made.place(2).dataDir, "set-aside"));
+    const [place] = readdirSync(join(made.config(2).dataDir, "set-aside"));
     expect(place).toMatch(/-suspect-tail$/);
     const other = new MasterClient(made.grpcAddress(2));
     try {
@@ -234,17 +234,17 @@ describe.runIf(runsSlowScenarios)("a cluster in which most logs have a damaged t
     await eventually("it serves", () => asked.state("CONSISTENCY_LINEARIZABLE", 2000));
     await asked.createIndex("before");
     for (const at of [0, 1, 2]) await made.master(at).stop();
-    for (const at of [1, 2]) damageTail(dataPaths(made.place(at).dataDir));
+    for (const at of [1, 2]) damageTail(dataPaths(made.config(at).dataDir));
     for (const at of [1, 2]) made.master(at).start();
     await eventually(
       "both wait",
       () => [1, 2].every((at) => made.master(at).log().includes('"event":"suspect"')) || undefined,
     );
-    const { dataDir } = made.place(0);
-    const inUse = await runAdmin("cluster", "revive", made.place(1).dataDir);
+    const { dataDir } = made.config(0);
+    const inUse = await runAdmin("cluster", "revive", made.config(1).dataDir);
     expect([inUse.code, inUse.stderr]).toEqual([
       1,
-      expect.stringContaining(`${made.place(1).dataDir} is running: stop it first`),
+      expect.stringContaining(`${made.config(1).dataDir} is running: stop it first`),
     ]);
     const asking = await runAdmin("cluster", "revive", dataDir);
     expect([asking.code, asking.stdout]).toEqual([
@@ -283,8 +283,8 @@ describe("a data directory", () => {
   it("causes exit status 79 and one line if a byte in the middle of the log is flipped", async () => {
     const { made } = await withIndices(20);
     await made.master(0).kill();
-    const { file, end } = logEnd(dataPaths(made.place(0).dataDir));
-    flip(file, Math.floor(end / 2));
+    const { file, end } = logEnd(dataPaths(made.config(0).dataDir));
+    flipBit(file, Math.floor(end / 2));
     const before = statSync(file).mtimeMs;
     const logLength = made.master(0).log().length;
     made.master(0).start();
@@ -300,7 +300,7 @@ describe("a data directory", () => {
   it("opens after a torn write at the log's end, and loses no acknowledged write", async () => {
     const { made, asked } = await withIndices(20);
     await made.master(0).kill();
-    tearTail(dataPaths(made.place(0).dataDir));
+    tearTail(dataPaths(made.config(0).dataDir));
     made.master(0).start();
     const { indices } = await eventually("it serves again", () =>
       asked.state("CONSISTENCY_LINEARIZABLE", 2000),
@@ -314,11 +314,11 @@ describe("a data directory", () => {
   it("cannot be opened by a second daemon", async () => {
     const { made, asked } = await withIndices(1);
     const other = await ProcessCluster.create(1);
-    const place = other.place(0);
+    const place = other.config(0);
     const args = [
       ...["--node-id", "twin", "--bind-addr", "127.0.0.1", "--peers", ""],
       ...["--raft-port", String(place.raftPort), "--grpc-port", String(place.grpcPort)],
-      ...["--http-port", String(place.httpPort), "--data-dir", made.place(0).dataDir],
+      ...["--http-port", String(place.httpPort), "--data-dir", made.config(0).dataDir],
     ];
     const log = join(made.directory, "twin.log");
     const twin = new ManagedProcess("twin", { program: masterProgram, args }, log);
@@ -333,7 +333,7 @@ describe("a data directory", () => {
   it("is rejected if its log was truncated", async () => {
     const { made } = await withIndices(20);
     await made.master(0).stop();
-    const { file, end } = logEnd(dataPaths(made.place(0).dataDir));
+    const { file, end } = logEnd(dataPaths(made.config(0).dataDir));
     truncateSync(file, Math.floor(end / 2));
     made.master(0).start();
     expect((await made.master(0).exit()).code).toBe(79);

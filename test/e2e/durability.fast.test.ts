@@ -1,7 +1,7 @@
 /** Three real masters keep every acknowledged write when they are killed with SIGKILL. */
 import { afterEach, describe, expect, it } from "vitest";
 
-import { client, closeMasters, converged, leaderOf, prepare } from "../support/masters.js";
+import { client, closeMasters, waitUntilConverged, waitForLeader, prepareMasters } from "../support/masters.js";
 import { eventually } from "../support/processes.js";
 
 afterEach(closeMasters);
@@ -13,9 +13,9 @@ async function indexNames(i: number): Promise<string[]> {
 
 describe("a cluster of three masters", () => {
   it("loses no acknowledged index when the leader is killed under load", async () => {
-    const made = await prepare();
+    const made = await prepareMasters();
     made.startAll();
-    const leader = await leaderOf(made);
+    const leader = await waitForLeader(made);
     const asked = [0, 1, 2].find((i) => i !== leader) ?? 0;
     const acknowledged: string[] = [];
     const unknown: string[] = [];
@@ -40,7 +40,7 @@ describe("a cluster of three masters", () => {
     stop = true;
     await Promise.all(writers);
     made.master(leader).start();
-    await converged(made, [0, 1, 2]);
+    await waitUntilConverged(made, [0, 1, 2]);
     for (const i of [0, 1, 2]) {
       const names = await indexNames(i);
       expect(new Set(names).size).toBe(names.length);
@@ -51,24 +51,24 @@ describe("a cluster of three masters", () => {
   }, 60_000);
 
   it("comes back with the same state after all members are killed at once", async () => {
-    const made = await prepare();
+    const made = await prepareMasters();
     made.startAll();
-    await leaderOf(made);
+    await waitForLeader(made);
     const names = Array.from({ length: 30 }, (_, n) => `index-${String(n).padStart(2, "0")}`);
     for (const [n, name] of names.entries()) {
       await client(n % 3).createIndex(name, { shards: 2, replicas: 1 });
     }
     // Without a data node, the leader marks each shard as red shortly after its index was created.
     await eventually("all shards are red", async () => {
-      const metrics = await fetch(`http://127.0.0.1:${String(made.place(0).httpPort)}/metrics`);
+      const metrics = await fetch(`http://127.0.0.1:${String(made.config(0).httpPort)}/metrics`);
       const isDone = /^quidditch_master_cluster_red_shards 60$/m.test(await metrics.text());
       return isDone || undefined;
     });
-    const before = (await converged(made, [0, 1, 2]))[0];
+    const before = (await waitUntilConverged(made, [0, 1, 2]))[0];
     await Promise.all(made.masters.map((master) => master.kill()));
     made.startAll();
-    await leaderOf(made);
-    for (const after of await converged(made, [0, 1, 2])) {
+    await waitForLeader(made);
+    for (const after of await waitUntilConverged(made, [0, 1, 2])) {
       expect(after.stateHash).toBe(before?.stateHash);
       expect(after.version).toBe(before?.version);
       expect(after.clusterUuid).toBe(before?.clusterUuid);

@@ -24,7 +24,7 @@ beforeAll(async () => {
 afterAll(() => cluster.close());
 
 function urlOf(path: string): string {
-  return `http://127.0.0.1:${String(cluster.place(0).httpPort)}${path}`;
+  return `http://127.0.0.1:${String(cluster.config(0).httpPort)}${path}`;
 }
 
 async function put(path: string, body: string): Promise<void> {
@@ -66,7 +66,7 @@ it("JSON numbers keep every digit through the log, a snapshot and a backup", asy
   for (let n = 0; n <= snapshotEntriesCount; n += 1) {
     await put("/_component_template/other", `{"template":{},"version":${String(n)}}`);
   }
-  const { dataDir } = cluster.place(0);
+  const { dataDir } = cluster.config(0);
   const snapshots = join(dataDir, "snapshots");
   const hasSnapshot = (): Promise<true | undefined> =>
     Promise.resolve((existsSync(snapshots) && readdirSync(snapshots).length > 0) || undefined);

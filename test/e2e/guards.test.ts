@@ -26,7 +26,7 @@ import {
 } from "../support/processes.js";
 import { scratchDirectory } from "../support/storage/scratch.js";
 import { Certificates } from "../support/security/tls/certificates.js";
-import { knock } from "../support/security/tls/try-connect.js";
+import { tryConnect } from "../support/security/tls/try-connect.js";
 
 const tokenCommands = blockText("docs/security.md", "quidditch-admin token create");
 
@@ -55,7 +55,7 @@ async function serving(yaml: string): Promise<{
   cluster = made;
   const master = made.master(0);
   master.start(["--config", config]);
-  const endpoint = `unix:${join(made.place(0).dataDir, "admin.sock")}`;
+  const endpoint = `unix:${join(made.config(0).dataDir, "admin.sock")}`;
   const admin = (...args: string[]): ReturnType<typeof runAdmin> =>
     runAdmin(...args, "--endpoint", endpoint);
   const isReady = (): true | undefined => master.log().includes('"event":"started"') || undefined;
@@ -100,7 +100,7 @@ it("a master reveals no secret for any request", async () => {
   const tls = `{mode: optional, ca_file: ${files[0] ?? ""}, cert_file: ${files[1] ?? ""}, key_file: ${files[2] ?? ""}}`;
   const yaml = `cluster_name: c\nlog_level: debug\ntls: ${tls}\naudit: {file: ${audit}}\n`;
   const { master, made, admin, typed } = await serving(yaml);
-  const http = `http://127.0.0.1:${String(made.place(0).httpPort)}`;
+  const http = `http://127.0.0.1:${String(made.config(0).httpPort)}`;
   const said: string[] = [];
   const ask = async (path: string, token?: string): Promise<number> => {
     const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
@@ -166,7 +166,7 @@ it.each(["optional", "required"] as const)(
     const { made, admin } = await serving(`cluster_name: c\ntls: ${tls}\n`);
     const read = (path: string): string => readFileSync(path, "utf8");
     const shown = { ca: read(ca), cert: read(cert), key: read(key) };
-    expect(await knock(made.place(0).grpcPort, "http2", shown)).toBe("refused");
+    expect(await tryConnect(made.config(0).grpcPort, "http2", shown)).toBe("refused");
     expect(await admin("settings", "set", "a.b=c")).toMatchObject({ code: 0 });
   },
   120_000,

@@ -90,7 +90,7 @@ it(
     // The node returns with one index renamed, and another index was created meanwhile.
     renameSync(join(old.folderOf(away), "Old"), join(old.folderOf(away), "old"));
     old.start(away);
-    await old.addLate();
+    await old.createLateIndex();
     // The node serves some calls earlier than others, so the command is repeated, as it advises.
     const isDone = async (): Promise<Report | undefined> => {
       const report = await importNow();

@@ -79,7 +79,7 @@ async function need(context: TestContext, program: string, args: readonly string
 }
 
 function httpAddress(): string {
-  return `127.0.0.1:${String(cluster.place(0).httpPort)}`;
+  return `127.0.0.1:${String(cluster.config(0).httpPort)}`;
 }
 
 describe("a certificate issued by quidditch-admin", () => {

@@ -11,7 +11,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { KubeClient } from "../../src/kubernetes/client/client.js";
 import { customPath } from "../../src/kubernetes/client/paths.js";
 import { systemClock } from "../../src/host/system-clock.js";
-import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
+import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
 import { MasterClient } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { adminProgram, eventually } from "../support/processes.js";
@@ -72,7 +72,7 @@ function describeDaemons(): void {
     const server = await RealServer.start();
     onTestFinished(() => server.close());
     const cluster = await startedOn(server);
-    const clients = cluster.places.map((_, i) => new MasterClient(cluster.grpcAddress(i)));
+    const clients = cluster.configs.map((_, i) => new MasterClient(cluster.grpcAddress(i)));
     onTestFinished(() => {
       for (const client of clients) client.close();
     });
@@ -89,7 +89,7 @@ function describeDaemons(): void {
     const { code, text: order } = await run(adminProgram, check);
     expect([code, order]).toEqual([0, expect.stringMatching(/^m\d can be stopped now; order:/)]);
     await first?.createIndex("a");
-    const killed = cluster.places.findIndex((place) => place.nodeId === leader);
+    const killed = cluster.configs.findIndex((place) => place.nodeId === leader);
     expect((await cluster.master(killed).kill()).signal).toBe("SIGKILL");
     const left = (killed + 1) % 3;
     const other = clients[left];
@@ -112,15 +112,15 @@ function describeDaemons(): void {
     expect(back.indices).toHaveLength(3);
     expect(cluster.master(killed).log()).not.toContain("log-lost");
     expect(await cluster.master(left).stop()).toEqual({ code: 0, signal: null });
-    expect(existsSync(cluster.place(left).dataDir)).toBe(false);
+    expect(existsSync(cluster.config(left).dataDir)).toBe(false);
   }, 120_000);
 }
 
 describe("daemons on a real Kubernetes API server", () => {
-  if (noApiServer === undefined) describeDaemons();
+  if (apiServerSkipReason === undefined) describeDaemons();
   else {
     it("are started if such a server is available", (context) => {
-      context.skip(noApiServer);
+      context.skip(apiServerSkipReason);
     });
   }
 });

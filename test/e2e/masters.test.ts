@@ -10,7 +10,7 @@ import { status } from "@grpc/grpc-js";
 
 import { runAdmin } from "../support/admin-program.js";
 import { runsSlowScenarios } from "../support/cases.js";
-import { client, closeMasters, converged, leaderOf, prepare } from "../support/masters.js";
+import { client, closeMasters, waitUntilConverged, waitForLeader, prepareMasters } from "../support/masters.js";
 import { eventually, masterProgram, type ManagedProcess } from "../support/processes.js";
 
 afterEach(closeMasters);
@@ -32,9 +32,9 @@ function codeOf(call: Promise<unknown>): Promise<number> {
 
 describe("a graceful stop of the leader", () => {
   it("transfers leadership without an error for clients of other members", async () => {
-    const made = await prepare();
+    const made = await prepareMasters();
     made.startAll();
-    const leader = await leaderOf(made);
+    const leader = await waitForLeader(made);
     const others = [0, 1, 2].filter((i) => i !== leader);
     const failures: unknown[] = [];
     let written = 0;
@@ -67,7 +67,7 @@ describe("a graceful stop of the leader", () => {
 
 describe("cluster formation", () => {
   it("gives a single cluster if the masters start one after the other", async () => {
-    const made = await prepare();
+    const made = await prepareMasters();
     made.master(0).start();
     const listening = await eventually("the first listens", () =>
       made.master(0).log().includes("formation-waiting") ? true : undefined,
@@ -82,8 +82,8 @@ describe("cluster formation", () => {
       made.master(1).log().includes("formation-waiting") ? true : undefined,
     );
     made.master(2).start();
-    await leaderOf(made);
-    const statuses = await converged(made, [0, 1, 2]);
+    await waitForLeader(made);
+    const statuses = await waitUntilConverged(made, [0, 1, 2]);
     expect(new Set(statuses.map((one) => one.clusterUuid)).size).toBe(1);
     // The call that came before there was a cluster waited for it, or ended with the one status
     // that existing clients repeat.
@@ -93,7 +93,7 @@ describe("cluster formation", () => {
   }, 60_000);
 
   it("can be interrupted: a master that waits for its peers stops with status 0", async () => {
-    const made = await prepare();
+    const made = await prepareMasters();
     const waiting = [made.master(0), made.master(1)];
     for (const master of waiting) {
       master.start();
@@ -111,11 +111,11 @@ describe("cluster formation", () => {
   it.runIf(runsSlowScenarios)(
     "rejects a member with a wiped disk if cluster.masters.replace_lost_after is 0",
     async () => {
-      const made = await prepare();
+      const made = await prepareMasters();
       made.startAll();
-      await leaderOf(made);
+      await waitForLeader(made);
       await client(0).createIndex("kept");
-      const { httpPort } = made.place(0);
+      const { httpPort } = made.config(0);
       const stored = await fetch(`http://127.0.0.1:${String(httpPort)}/_cluster/settings`, {
         method: "PUT",
         headers: { "content-type": "application/json" },
@@ -123,13 +123,13 @@ describe("cluster formation", () => {
       });
       expect(stored.status).toBe(200);
       await made.master(2).kill();
-      rmSync(made.place(2).dataDir, { recursive: true });
+      rmSync(made.config(2).dataDir, { recursive: true });
       made.master(2).start();
       expect((await made.master(2).exit()).code).toBe(79);
       expect(made.master(2).log()).toContain("replace");
 
       await made.master(1).kill();
-      rmSync(made.place(1).dataDir, { recursive: true });
+      rmSync(made.config(1).dataDir, { recursive: true });
       made.master(1).start();
       expect((await made.master(1).exit()).code).toBe(79);
       await expect(client(0).createIndex("lost", { timeoutMs: 1500 })).rejects.toThrow();
@@ -143,13 +143,13 @@ describe("cluster formation", () => {
   it.runIf(runsSlowScenarios)(
     "does not create a second cluster if two of three members restart with wiped disks",
     async () => {
-      const made = await prepare();
+      const made = await prepareMasters();
       made.startAll();
-      await leaderOf(made);
+      await waitForLeader(made);
       const [clusterUuid] = clustersJoined(made.master(0));
       expect(clusterUuid).toMatch(/^[0-9a-f-]{36}$/);
       await Promise.all(made.masters.map((master) => master.kill()));
-      for (const i of [1, 2]) rmSync(made.place(i).dataDir, { recursive: true });
+      for (const i of [1, 2]) rmSync(made.config(i).dataDir, { recursive: true });
       for (const i of [1, 2]) made.master(i).start();
       for (const i of [1, 2]) {
         await eventually("a wiped member waits for all addresses", () =>
@@ -172,8 +172,8 @@ describe("cluster formation", () => {
 
 describe("a cluster without a quorum", () => {
   it("the health command reports an unhealthy master, with the reason", async () => {
-    const made = await prepare();
-    const { httpPort } = made.place(0);
+    const made = await prepareMasters();
+    const { httpPort } = made.config(0);
     const ask = (): Promise<{ readonly code: number; readonly said: string }> =>
       new Promise((resolve) => {
         const args = ["health", "--http-addr", `127.0.0.1:${String(httpPort)}`];
@@ -198,11 +198,11 @@ describe("a cluster without a quorum", () => {
   }, 60_000);
 
   it("a default read returns the last state as stale; other reads and writes fail", async () => {
-    const made = await prepare();
+    const made = await prepareMasters();
     made.startAll();
-    const leader = await leaderOf(made);
+    const leader = await waitForLeader(made);
     await client(leader).createIndex("seen");
-    await converged(made, [0, 1, 2]);
+    await waitUntilConverged(made, [0, 1, 2]);
     const [last, ...stopped] = [0, 1, 2].sort((a) => (a === leader ? 1 : -1));
     if (last === undefined) throw new Error("three members");
     for (const i of stopped) await made.master(i).kill();

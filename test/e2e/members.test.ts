@@ -13,7 +13,7 @@ import { runsSlowScenarios } from "../support/cases.js";
 import { runAdminInProcess } from "../support/cli/admin-in-process.js";
 import { MasterClient } from "../support/master-client.js";
 import { memberStatus } from "../support/member-status.js";
-import { ProcessCluster, type MasterPlace } from "../support/process-cluster.js";
+import { ProcessCluster, type MasterProcessConfig } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 
 /** The default, which these daemons use. */
@@ -39,10 +39,10 @@ async function started(): Promise<{
   const made = await ProcessCluster.create(3);
   cluster = made;
   made.startAll();
-  const client = clientOf(made.place(0));
+  const client = clientOf(made.config(0));
   const leader = await eventually("a leader is named", async () => {
     const state = await client.state("CONSISTENCY_LINEARIZABLE", 2000);
-    const at = made.places.findIndex((place) => place.nodeId === state.master_node?.node_id);
+    const at = made.configs.findIndex((place) => place.nodeId === state.master_node?.node_id);
     return at === -1 ? undefined : at;
   });
   const [one = 0, other = 0] = [0, 1, 2].filter((i) => i !== leader);
@@ -50,26 +50,26 @@ async function started(): Promise<{
 }
 
 /** Starts one more master, which waits to be added; gives its place. */
-async function newcomer(made: ProcessCluster, nodeId: string): Promise<MasterPlace> {
-  const { place, master } = await made.newcomer(nodeId);
+async function newcomer(made: ProcessCluster, nodeId: string): Promise<MasterProcessConfig> {
+  const { config, master } = await made.prepareJoiningMaster(nodeId);
   master.start();
   await eventually("the new one listens", () =>
     master.log().includes('"event":"started"') ? true : undefined,
   );
-  return place;
+  return config;
 }
 
-function clientOf(place: MasterPlace): MasterClient {
+function clientOf(place: MasterProcessConfig): MasterClient {
   const client = new MasterClient(`127.0.0.1:${String(place.grpcPort)}`);
   clients.push(client);
   return client;
 }
 
-function endpoint(place: MasterPlace): readonly string[] {
+function endpoint(place: MasterProcessConfig): readonly string[] {
   return ["--endpoint", `127.0.0.1:${String(place.grpcPort)}`];
 }
 
-function peerAddress(place: MasterPlace): string {
+function peerAddress(place: MasterProcessConfig): string {
   return `127.0.0.1:${String(place.raftPort)}`;
 }
 
@@ -86,7 +86,7 @@ interface Listed {
 }
 
 /** The members as `member list` at one of them shows them. */
-async function listed(place: MasterPlace): Promise<Listed> {
+async function listed(place: MasterProcessConfig): Promise<Listed> {
   const run = await runAdminInProcess("member", "list", "--json", ...endpoint(place));
   expect(run).toMatchObject({ code: exitCode.clean, stderr: "" });
   return (JSON.parse(run.stdout) as { members: Listed }).members;
@@ -109,7 +109,7 @@ class IndexLoad {
   readonly #writers: Promise<void>[];
   #isOver = false;
 
-  constructor(places: readonly MasterPlace[], count: number) {
+  constructor(places: readonly MasterProcessConfig[], count: number) {
     loads.push(this);
     this.#writers = Array.from({ length: count }, async (_, writer) => {
       const place = places[writer % places.length];
@@ -141,7 +141,7 @@ class IndexLoad {
 }
 
 /** Waits until all given members have applied the same, and gives how many voters they see. */
-async function converged(places: readonly MasterPlace[]): Promise<void> {
+async function converged(places: readonly MasterProcessConfig[]): Promise<void> {
   await eventually("all members have applied the same", async () => {
     const all = await Promise.all(places.map((place) => memberStatus(place.httpPort)));
     const [first] = all;
@@ -151,7 +151,7 @@ async function converged(places: readonly MasterPlace[]): Promise<void> {
   });
 }
 
-async function expectHeld(place: MasterPlace, names: readonly string[]): Promise<void> {
+async function expectHeld(place: MasterProcessConfig, names: readonly string[]): Promise<void> {
   const state = await clientOf(place).state("CONSISTENCY_LOCAL");
   const held = new Set(state.indices.map((index) => index.index_name));
   expect(held.size).toBe(state.indices.length);
@@ -161,7 +161,7 @@ async function expectHeld(place: MasterPlace, names: readonly string[]): Promise
 describe("quidditch-admin member", () => {
   it("adds a voter, transfers leadership under load, and removes the leader", async () => {
     const { made, leader, followers } = await started();
-    const follower = made.place(followers[0]);
+    const follower = made.config(followers[0]);
     const place = await newcomer(made, "m4");
     const adding = startAdmin(["member", "add", peerAddress(place), ...endpoint(follower)]);
     await eventually("it waits for the vote", () =>
@@ -188,13 +188,13 @@ describe("quidditch-admin member", () => {
     await load.stop();
     expect(load.failures).toEqual([]);
 
-    const old = made.place(leader);
+    const old = made.config(leader);
     expect((await runAdmin("member", "transfer", old.nodeId, ...endpoint(place))).code).toBe(0);
     const removed = await runAdmin("member", "remove", old.nodeId, ...endpoint(follower));
     expect(removed.code, removed.stderr).toBe(exitCode.clean);
     expect((await made.master(leader).exit()).code).toBe(exitCode.dataRefused);
     const after = await listed(place);
-    expect(voters(after)).toEqual([follower.nodeId, made.place(followers[1]).nodeId, "m4"].sort());
+    expect(voters(after)).toEqual([follower.nodeId, made.config(followers[1]).nodeId, "m4"].sort());
     expect(after.removed).toHaveLength(1);
     await expectHeld(place, load.acknowledged);
   }, 60_000);
@@ -203,8 +203,8 @@ describe("quidditch-admin member", () => {
     const { made, leader, followers } = await started();
     const [one, other] = followers;
     const lastContactMs = async (): Promise<number | undefined> => {
-      const { members } = await listed(made.place(leader));
-      return members.find((member) => member.node_id === made.place(one).nodeId)?.last_contact_ms;
+      const { members } = await listed(made.config(leader));
+      return members.find((member) => member.node_id === made.config(one).nodeId)?.last_contact_ms;
     };
     // A leader needs only one follower, so the other one may not have joined yet.
     await eventually("the leader has heard from it", lastContactMs);
@@ -212,12 +212,12 @@ describe("quidditch-admin member", () => {
     await eventually("the leader misses it", async () =>
       ((await lastContactMs()) ?? 0) > electionTimeoutMs ? true : undefined,
     );
-    const needed = made.place(other).nodeId;
-    const refused = await runAdmin("member", "remove", needed, ...endpoint(made.place(leader)));
+    const needed = made.config(other).nodeId;
+    const refused = await runAdmin("member", "remove", needed, ...endpoint(made.config(leader)));
     expect(refused.code).toBe(1);
     expect(refused.stderr).toMatch(/^quidditch-admin: refused: .*2 of 2 are required/);
-    expect(voters(await listed(made.place(leader)))).toHaveLength(3);
-    const unknown = await runAdmin("member", "remove", "m9", ...endpoint(made.place(leader)));
+    expect(voters(await listed(made.config(leader)))).toHaveLength(3);
+    const unknown = await runAdmin("member", "remove", "m9", ...endpoint(made.config(leader)));
     expect(unknown).toMatchObject({ code: 1, stdout: "" });
     expect(unknown.stderr).toContain("there is no member m9; the members are m");
   }, 60_000);
@@ -240,12 +240,12 @@ describe("a master that waits to be added", () => {
 describe.runIf(runsSlowScenarios)("member replace", () => {
   it("replaces the leader without a failed write, and the old member cannot rejoin", async () => {
     const { made, leader, followers } = await started();
-    const stay = followers.map((i) => made.place(i));
+    const stay = followers.map((i) => made.config(i));
     const load = new IndexLoad(stay, 4);
     await load.progress(100);
     const place = await newcomer(made, "m4");
     const old = made.master(leader);
-    const args = [old.name, peerAddress(place), ...endpoint(made.place(followers[0]))];
+    const args = [old.name, peerAddress(place), ...endpoint(made.config(followers[0]))];
     const replaced = await runAdmin("member", "replace", ...args);
     expect(replaced.code, replaced.stderr).toBe(exitCode.clean);
     expect(replaced.stdout).toMatch(/^added m4 \(id \d+\) as a learner; it replaces m\d /);
@@ -295,8 +295,8 @@ describe("the admin program", () => {
   it("verifies the log of a running master, and detects a damaged or missing segment", async () => {
     const { made, followers } = await started();
     const [at] = followers;
-    const { dataDir } = made.place(at);
-    const client = clientOf(made.place(at));
+    const { dataDir } = made.config(at);
+    const client = clientOf(made.config(at));
     for (let n = 0; n < 20; n += 1) await client.createIndex(`index-${String(n)}`);
     const live = await runAdmin("wal", "verify", dataDir);
     expect(live.code, live.stdout).toBe(exitCode.clean);

@@ -10,7 +10,7 @@ import { replicationService, stateService } from "../../src/node-library/replica
 import { type Role, roles } from "../../src/security/tls/identity.js";
 import { routes } from "../../src/sqlite-node/http/routes.js";
 import type { StartedNode } from "../support/node/node-cluster.js";
-import { ask, SecuredCluster, type TestClient } from "../support/node/secured-cluster.js";
+import { sendAs, SecuredCluster, type TestClient } from "../support/node/secured-cluster.js";
 import { eventually } from "../support/processes.js";
 
 /** The table in docs/security.md. */
@@ -63,7 +63,7 @@ async function isAllowedRoute(
   to: Pick<StartedNode, "url">,
   line: string,
 ): Promise<boolean> {
-  const response = await ask(client, to, line);
+  const response = await sendAs(client, to, line);
   expect(response.status, `${line}: ${response.text}`).toBeLessThan(500);
   return ![401, 403].includes(response.status);
 }
@@ -119,7 +119,7 @@ describe("data nodes with TLS", () => {
     for (const client of clients) {
       const expected = lines.filter(having(client.role, rolesOfRoute));
       expect(await allowedRoutes(client, node), client.name).toEqual(expected);
-      expect((await ask(client, node, "GET /ready")).status).toBe(200);
+      expect((await sendAs(client, node, "GET /ready")).status).toBe(200);
     }
   });
 
@@ -148,14 +148,14 @@ describe("data nodes with TLS", () => {
     const headers = { "quidditch-client": "1.2.3.4:5", "quidditch-client-certificates": chain };
     const reader = { ...secured.client("curious", true, "reader"), headers };
     for (const target of [node, secured.cluster.master()]) {
-      expect((await ask(reader, target, "PUT /forged")).status).toBe(403);
+      expect((await sendAs(reader, target, "PUT /forged")).status).toBe(403);
     }
   });
 
   it("the audit log names the client whose write creates an index automatically", async () => {
     const token = secured.tokenClients(true).find(({ role }) => role === "operator");
     for (const client of [secured.client("ann", true, "coordination"), token ?? expect.fail()]) {
-      expect((await ask(client, node, `PUT /of-${client.name}/_doc/1`, {})).status).toBe(201);
+      expect((await sendAs(client, node, `PUT /of-${client.name}/_doc/1`, {})).status).toBe(201);
       const line = {
         ...{ caller: client.name, call: "PUT /:index", outcome: "allowed" },
         on_behalf_of: expect.stringMatching(/^127\.0\.0\.1:\d+$/) as unknown,
@@ -166,11 +166,11 @@ describe("data nodes with TLS", () => {
 
   it("a forwarded request gets 401 if only the master has revoked the certificate", async () => {
     const client = secured.client("leaver", true, "admin");
-    expect((await ask(client, node, "GET /_cat/indices")).status).toBe(200);
+    expect((await sendAs(client, node, "GET /_cat/indices")).status).toBe(200);
     secured.revoke("leaver");
     secured.cluster.masters.master(0).signal("SIGHUP");
     await eventually("the master rejects it", async () => {
-      return (await ask(client, node, "GET /_cat/indices")).status === 401 || undefined;
+      return (await sendAs(client, node, "GET /_cat/indices")).status === 401 || undefined;
     });
   });
 
@@ -178,7 +178,7 @@ describe("data nodes with TLS", () => {
     for (const client of clients.filter(({ role }) => role === undefined)) {
       const headers = { ...client.headers, "content-length": "1000", connection: "close" };
       for (const line of ["PUT /x", "POST /_bulk"]) {
-        expect((await ask({ ...client, headers }, node, line)).status, client.name).toBe(401);
+        expect((await sendAs({ ...client, headers }, node, line)).status, client.name).toBe(401);
       }
     }
   });
@@ -186,7 +186,7 @@ describe("data nodes with TLS", () => {
   it("neither port accepts plain text", async () => {
     const plain = secured.client("plain", false);
     expect(await allowedMethods(plain, node)).toEqual([]);
-    await expect(ask(plain, node, "GET /ready")).rejects.toThrow();
+    await expect(sendAs(plain, node, "GET /ready")).rejects.toThrow();
   });
 });
 
@@ -223,7 +223,7 @@ describe("data nodes whose masters accept both TLS and plain text", () => {
     expect(await allowedRoutes(client, node)).toEqual(lines.filter(having("reader", rolesOfRoute)));
     const allowed = (await allowedMethods(client, node)).filter((name) => name in documentRoles);
     expect(allowed).toEqual(["GetDocument", "Search", "Count"]);
-    expect((await ask(client, node, "PUT /denied")).status).toBe(403);
+    expect((await sendAs(client, node, "PUT /denied")).status).toBe(403);
   });
 });
 
@@ -255,9 +255,9 @@ describe("data nodes without TLS", () => {
     "a client with the headers %o gets 403 for creating an index, also through a node",
     async (headers) => {
       const client = { agent: undefined, headers };
-      expect((await ask(client, secured.cluster.master(), "PUT /remote")).status).toBe(403);
+      expect((await sendAs(client, secured.cluster.master(), "PUT /remote")).status).toBe(403);
       for (const line of ["PUT /remote", "PUT /remote/_doc/1"]) {
-        const response = await ask(client, node, line, {});
+        const response = await sendAs(client, node, line, {});
         expect(response).toEqual({
           status: 403,
           text: expect.stringContaining("http_writes") as unknown,
@@ -269,7 +269,7 @@ describe("data nodes without TLS", () => {
   it("a request with a foreign Origin header gets 403 on every route", async () => {
     const client = { agent: undefined, headers: { origin: "https://example.org" } };
     for (const line of [...lines, ...forwardedLines]) {
-      expect((await ask(client, node, line)).status, line).toBe(403);
+      expect((await sendAs(client, node, line)).status, line).toBe(403);
     }
   });
 });

@@ -9,9 +9,9 @@ import { join } from "node:path";
 import { Client, errors } from "@opensearch-project/opensearch";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
-import { dashboardCalls, problemsOf } from "../support/dashboard-calls.js";
+import { dashboardCalls, replayDashboardCall } from "../support/dashboard-calls.js";
 import { MasterClient } from "../support/master-client.js";
-import { needClients, programs, sharedCalls, type Call } from "../support/opensearch-clients.js";
+import { skipWithoutClients, clientPrograms, sharedCalls, type Call } from "../support/opensearch-clients.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts } from "../support/processes.js";
 
@@ -21,7 +21,7 @@ let urls: readonly string[];
 beforeAll(async () => {
   cluster = await ProcessCluster.create();
   cluster.startAll();
-  urls = cluster.places.map(({ httpPort }) => `http://127.0.0.1:${String(httpPort)}`);
+  urls = cluster.configs.map(({ httpPort }) => `http://127.0.0.1:${String(httpPort)}`);
   const master = new MasterClient(cluster.grpcAddress(0));
   await eventually(
     "a leader",
@@ -122,21 +122,21 @@ describe("OpenSearch client libraries", () => {
   });
 
   it("the Python client gets the expected response to every call", async (context) => {
-    needClients(context, "python");
-    expect(surprises(await throughAllMasters(() => programs.python(urls)))).toEqual([]);
+    skipWithoutClients(context, "python");
+    expect(surprises(await throughAllMasters(() => clientPrograms.python(urls)))).toEqual([]);
   });
 
   it("the Go client gets the expected response to every call", async (context) => {
-    needClients(context, "go");
-    expect(surprises(await throughAllMasters(() => programs.go(urls)))).toEqual([]);
+    skipWithoutClients(context, "go");
+    expect(surprises(await throughAllMasters(() => clientPrograms.go(urls)))).toEqual([]);
   }, 60_000);
 
   it("both Java clients get the expected response to every call", async (context) => {
-    needClients(context, "java");
+    skipWithoutClients(context, "java");
     // OpenSearch's response is text, too, but the typed client expects JSON.
     const unreadable = ["cat.help", "nodes.hotThreads"];
     const classes = join(cluster.directory, "java");
-    const clients = await throughAllMasters(() => programs.java(urls, classes));
+    const clients = await throughAllMasters(() => clientPrograms.java(urls, classes));
     for (const { main, lines: outcomes } of clients) {
       expect(surprises(outcomes, unreadable), main).toEqual([]);
     }
@@ -163,7 +163,7 @@ it.each(Object.entries(dashboardCalls))(
   async (_name, calls) => {
     const problems: string[] = [];
     for (const [position, call] of calls.entries()) {
-      problems.push(...(await problemsOf(urls[position % urls.length] ?? "", call)));
+      problems.push(...(await replayDashboardCall(urls[position % urls.length] ?? "", call)));
     }
     expect(problems).toEqual([]);
   },

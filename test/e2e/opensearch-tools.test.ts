@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { send } from "../opensearch/requests.js";
-import { needClients, tools } from "../support/opensearch-clients.js";
+import { skipWithoutClients, tools } from "../support/opensearch-clients.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts } from "../support/processes.js";
 
@@ -32,7 +32,7 @@ async function call<Body = unknown>(method: string, path: string, json?: object)
 beforeAll(async () => {
   cluster = await ProcessCluster.create();
   const realUrls = globalThis.process.env["OPENSEARCH"]?.split(",");
-  urls = realUrls ?? cluster.places.map(({ httpPort }) => `http://127.0.0.1:${String(httpPort)}`);
+  urls = realUrls ?? cluster.configs.map(({ httpPort }) => `http://127.0.0.1:${String(httpPort)}`);
   if (realUrls !== undefined) return;
   cluster.startAll();
   for (const [at, port] of (await freePorts(2)).entries()) {
@@ -74,7 +74,7 @@ async function dump(parts: Readonly<Record<string, string>>): Promise<() => Prom
 }
 
 it("elasticdump restores the settings, mappings and aliases of an index", async (context) => {
-  needClients(context, "elasticdump");
+  skipWithoutClients(context, "elasticdump");
   const settings = { number_of_shards: 2, refresh_interval: "5s", analysis };
   const aliases = {
     library: { is_write_index: true },
@@ -99,7 +99,7 @@ it("elasticdump restores the settings, mappings and aliases of an index", async 
 }, 120_000);
 
 it("elasticdump restores the three kinds of templates", async (context) => {
-  needClients(context, "elasticdump");
+  skipWithoutClients(context, "elasticdump");
   const part = { settings: { analysis }, mappings, aliases: { "{index}-all": {} } };
   const templates = {
     "/_template/shelf": { index_patterns: ["old-*"], order: 2, version: 3, ...part },
@@ -122,7 +122,7 @@ it("elasticdump restores the three kinds of templates", async (context) => {
 }, 120_000);
 
 it("Curator rolls over, moves, closes and deletes indices", async (context) => {
-  needClients(context, "curator");
+  skipWithoutClients(context, "curator");
   for (const day of ["01", "02", "03", "04"]) {
     const aliases = day === "03" ? { recent: {} } : { all: {} };
     await call("PUT", `/logs-2020.01.${day}`, { settings: { number_of_shards: 2 }, aliases });

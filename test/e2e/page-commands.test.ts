@@ -2,14 +2,14 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { runAdmin } from "../support/admin-program.js";
-import { runBlock, runPage, type BlockRun } from "../support/page-commands.js";
+import { runBlock, runPage, type BlockOptions } from "../support/page-commands.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts } from "../support/processes.js";
 
 const patienceMs = 60_000;
 let cluster: ProcessCluster;
-let curl: BlockRun;
-let admin: BlockRun;
+let curl: BlockOptions;
+let admin: BlockOptions;
 
 beforeAll(async () => {
   cluster = await ProcessCluster.create(1);
@@ -17,7 +17,7 @@ beforeAll(async () => {
   const [port = 0] = await freePorts(1);
   cluster.addNode("n1", port);
   const endpoint = cluster.grpcAddress(0);
-  curl = { replaced: { "localhost:9400": `localhost:${String(cluster.place(0).httpPort)}` } };
+  curl = { replaced: { "localhost:9400": `localhost:${String(cluster.config(0).httpPort)}` } };
   admin = { before: `quidditch-admin() { command quidditch-admin "$@" --endpoint ${endpoint}; }` };
   await eventually(
     "a master and a data node",
@@ -76,7 +76,7 @@ describe("docs/install.md", () => {
 });
 
 async function fetchJson(path: string): Promise<{ readonly body: unknown }> {
-  const { httpPort } = cluster.place(0);
+  const { httpPort } = cluster.config(0);
   const response = await fetch(`http://127.0.0.1:${String(httpPort)}${path}`);
   return { body: await response.json() };
 }

@@ -58,7 +58,7 @@ function fillPipe(path: string): void {
 
 /** The metric that counts lost lines. */
 async function lostLines(made: ProcessCluster): Promise<number> {
-  const response = await fetch(`http://127.0.0.1:${String(made.place(0).httpPort)}/metrics`);
+  const response = await fetch(`http://127.0.0.1:${String(made.config(0).httpPort)}/metrics`);
   const text = await response.text();
   return Number(/^quidditch_master_log_lines_dropped_total (\d+)$/m.exec(text)?.[1]);
 }
@@ -73,7 +73,7 @@ describe("a master that cannot write to stderr", () => {
 
   it("acknowledges writes and counts dropped log lines if the reader has exited", async () => {
     const made = await serving();
-    made.master(0).leaveLog();
+    made.master(0).closeStderr();
     const operator = new AllocationClient(made.grpcAddress(0));
     await operator.drain("n1");
     operator.close();

@@ -11,7 +11,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { MasterClient } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
-import { makePythonStubs, needPythonGrpc, python, pythonPrograms } from "../support/python-grpc.js";
+import { makePythonStubs, skipWithoutPythonGrpc, python, pythonPrograms } from "../support/python-grpc.js";
 
 const run = promisify(execFile);
 
@@ -24,7 +24,7 @@ afterEach(async () => {
 
 describe("a Python client", () => {
   it("can register a node, create an index, watch and reflect via a follower", async (context) => {
-    await needPythonGrpc(context);
+    await skipWithoutPythonGrpc(context);
     const made = await ProcessCluster.create();
     cluster = made;
     const stubs = await makePythonStubs(made.directory, ["master.proto", "reflection.proto"]);
@@ -35,7 +35,7 @@ describe("a Python client", () => {
     );
     client.close();
     const leader = state.master_node?.node_id;
-    const follower = made.places.findIndex((place) => place.nodeId !== leader);
+    const follower = made.configs.findIndex((place) => place.nodeId !== leader);
     const script = join(pythonPrograms, "client.py");
     const { stdout } = await run(python, [script, stubs, made.grpcAddress(follower)]);
     const seen = JSON.parse(stdout) as Record<string, unknown>;

@@ -12,7 +12,7 @@ import { wire } from "../../src/net/protocol/load.js";
 import { MasterClient, unary } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts, ManagedProcess } from "../support/processes.js";
-import { makePythonStubs, needPythonGrpc, python, pythonPrograms } from "../support/python-grpc.js";
+import { makePythonStubs, skipWithoutPythonGrpc, python, pythonPrograms } from "../support/python-grpc.js";
 
 /** One node's process, and the two services at its port. */
 class PythonNode {
@@ -113,7 +113,7 @@ async function contents({ copy, node }: Place): Promise<string> {
 
 describe("a data node written from the documentation", () => {
   it("keeps documents after kill -9, and rejects an order from an old epoch", async (context) => {
-    await needPythonGrpc(context);
+    await skipWithoutPythonGrpc(context);
     cluster = await ProcessCluster.create(1);
     const stubs = await makePythonStubs(cluster.directory, ["data.proto", "master.proto"]);
     cluster.startAll();

@@ -13,7 +13,7 @@ import { promisify, stripVTControlCharacters } from "node:util";
 import { afterAll, beforeAll, describe, expect, it, type TestContext } from "vitest";
 
 import { assertDefined } from "../../src/base/assert.js";
-import { blockText, outputsOf, runBlock, runPage } from "../support/page-commands.js";
+import { blockText, outputPatternsOf, runBlock, runPage } from "../support/page-commands.js";
 import { eventually } from "../support/processes.js";
 import { skipOptional } from "../support/optional-skips.js";
 
@@ -83,8 +83,8 @@ class TerminalSession {
 }
 
 const controlC = "\x03";
-const outputOfStart = assertDefined(outputsOf("README.md")[0], "the README shows an output");
-const outputOfTest = assertDefined(outputsOf("README.md")[1], "the README shows two outputs");
+const outputOfStart = assertDefined(outputPatternsOf("README.md")[0], "the README shows an output");
+const outputOfTest = assertDefined(outputPatternsOf("README.md")[1], "the README shows two outputs");
 
 async function needNamespaces(context: TestContext): Promise<void> {
   await run("unshare", [...apart, "sh", "-c", prepare]).catch(() =>
@@ -188,7 +188,7 @@ describe("the tutorial", () => {
         timeoutMs: patienceMs,
         before: `${prepare}\n${firstTerminal}`,
       });
-      const outputs = outputsOf("docs/tutorial.md");
+      const outputs = outputPatternsOf("docs/tutorial.md");
       expect(outputs.length).toBeGreaterThan(10);
       let rest = stdout;
       for (const output of outputs) {

@@ -9,7 +9,7 @@ import { afterEach, expect, it } from "vitest";
 import { LostMasters } from "../chaos/lost-masters.js";
 import { MasterClient } from "../support/master-client.js";
 import { memberStatus } from "../support/member-status.js";
-import type { MasterPlace } from "../support/process-cluster.js";
+import type { MasterProcessConfig } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 
 /** A busy machine can be slow. `npm run chaos -- --lost-masters N` has the real limit. */
@@ -23,7 +23,7 @@ afterEach(async () => {
   masters = undefined;
 });
 
-async function indicesOf({ grpcPort }: MasterPlace): Promise<Set<string>> {
+async function indicesOf({ grpcPort }: MasterProcessConfig): Promise<Set<string>> {
   const client = new MasterClient(`127.0.0.1:${String(grpcPort)}`);
   try {
     const { indices } = await client.state("CONSISTENCY_LINEARIZABLE");

@@ -186,7 +186,7 @@ it(
     const cluster = await Cluster.start();
     const security = await cluster.clientSecurity();
     const connect = (): MasterClient[] =>
-      cluster.processes.places.map(
+      cluster.processes.configs.map(
         (_, at) => new MasterClient(cluster.processes.grpcAddress(at), security),
       );
     const masters = connect();

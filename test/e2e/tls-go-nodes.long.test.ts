@@ -171,7 +171,7 @@ async function askFor(method: "GET" | "PUT", port: number, id: string): Promise<
 }
 
 async function termOf(cluster: ProcessCluster): Promise<number> {
-  const url = `http://127.0.0.1:${String(cluster.place(0).httpPort)}/metrics`;
+  const url = `http://127.0.0.1:${String(cluster.config(0).httpPort)}/metrics`;
   const text = await (await fetch(url)).text();
   return Number(/^quidditch_master_raft_term (\d+)/m.exec(text)?.[1]);
 }
@@ -228,7 +228,7 @@ it(
       documents = new CoordinatedWriter(restPorts);
     }
     const load = new SteadyLoad(
-      cluster.places.map((_, at) => new MasterClient(cluster.grpcAddress(at))),
+      cluster.configs.map((_, at) => new MasterClient(cluster.grpcAddress(at))),
     );
     const termBefore = await termOf(cluster);
 

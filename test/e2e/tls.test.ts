@@ -166,7 +166,7 @@ it(
     await runShell(commands.slice(0, certificatesEnd), made);
     const folder = join(made.directory, "quidditch-tls");
     const security = await switchingClient(join(folder, "admin"));
-    const clients = made.places.map((_, at) => new MasterClient(made.grpcAddress(at), security));
+    const clients = made.configs.map((_, at) => new MasterClient(made.grpcAddress(at), security));
     load = new SteadyLoad(clients, [retryFailed]);
 
     await runShell(commands.slice(certificatesEnd), made);
@@ -186,7 +186,7 @@ it(
     expect(status).toContain("masters  3 of 3 answering");
     const health = spawn(masterProgram, [
       ...["health", "--config", configFile(made, "m1")],
-      ...["--http-addr", `127.0.0.1:${String(made.place(0).httpPort)}`],
+      ...["--http-addr", `127.0.0.1:${String(made.config(0).httpPort)}`],
     ]);
     expect(await new Promise((resolve) => health.on("close", resolve))).toBe(0);
     await runBlock("docs/security.md", "quidditch-admin tls issue node data-1", {

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { runAdmin } from "../support/admin-program.js";
 import { runsSlowScenarios } from "../support/cases.js";
 import { DocumentClient } from "../support/document-client.js";
-import { client, closeMasters, converged, leaderOf, prepare } from "../support/masters.js";
+import { client, closeMasters, waitUntilConverged, waitForLeader, prepareMasters } from "../support/masters.js";
 import type { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts } from "../support/processes.js";
 
@@ -24,7 +24,7 @@ async function http(
   body?: object,
 ): Promise<{ readonly status: number; readonly body: unknown }> {
   const [method = "", path = ""] = request.split(" ");
-  const response = await fetch(`http://127.0.0.1:${String(cluster.place(0).httpPort)}${path}`, {
+  const response = await fetch(`http://127.0.0.1:${String(cluster.config(0).httpPort)}${path}`, {
     method,
     ...(body && { body: JSON.stringify(body), headers: { "content-type": "application/json" } }),
   });
@@ -35,9 +35,9 @@ async function http(
 async function start(
   ...argsOfNodes: readonly (readonly string[])[]
 ): Promise<{ readonly cluster: ProcessCluster; readonly nodes: readonly DocumentClient[] }> {
-  const cluster = await prepare();
+  const cluster = await prepareMasters();
   cluster.startAll();
-  await leaderOf(cluster);
+  await waitForLeader(cluster);
   const ports = await freePorts(argsOfNodes.length);
   const nodes = ports.map((port, at) => {
     cluster.addNode(`n${String(at + 1)}`, port, argsOfNodes[at]);
@@ -78,7 +78,7 @@ describe("a deleted index", () => {
 
     await Promise.all(all.map((i) => cluster.master(i).kill()));
     cluster.startAll();
-    await leaderOf(cluster);
+    await waitForLeader(cluster);
     expect((await http(cluster, "GET /_undelete")).body).toMatchObject({
       indices: [{ index_name: "logs", shards_count: 2 }],
     });
@@ -93,7 +93,7 @@ describe("a deleted index", () => {
       acknowledged: true,
     });
     expect((await http(cluster, "POST /logs/_undelete")).status).toBe(404);
-    await converged(cluster, all);
+    await waitUntilConverged(cluster, all);
   }, 90_000);
 
   // Faster: unit/data-nodes/deleted-indices
@@ -127,7 +127,7 @@ describe.runIf(runsSlowScenarios)("a setting", () => {
     const before = await settings();
     const set = await admin(cluster, `settings set ${enable}=none --expires 5s --owner ann`);
     expect(set).toMatch(/EXPIRES\n.* none /);
-    const lost = await leaderOf(cluster);
+    const lost = await waitForLeader(cluster);
     await cluster.master(lost).kill();
     await eventually("the setting expires", async () => (await settings()) === before || undefined);
     expect(await admin(cluster, "settings history")).toMatch(
@@ -139,7 +139,7 @@ describe.runIf(runsSlowScenarios)("a setting", () => {
     await admin(cluster, `settings revert ${String(version)}`);
     expect(await settings()).toBe(before);
     cluster.master(lost).start();
-    await converged(cluster, all);
+    await waitUntilConverged(cluster, all);
     // A transient value does not make a value that expires permanent.
     for (const values of [[null], ["all", null]]) {
       await admin(cluster, `settings set ${enable}=none --expires 1h`);

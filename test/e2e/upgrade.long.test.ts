@@ -21,7 +21,7 @@ let load: SteadyLoad | undefined;
 beforeAll(async () => {
   cluster = await ProcessCluster.create();
   cluster.startAll();
-  const clients = cluster.places.map((_, at) => new MasterClient(cluster.grpcAddress(at)));
+  const clients = cluster.configs.map((_, at) => new MasterClient(cluster.grpcAddress(at)));
   const [client] = clients;
   await eventually("the cluster has a leader", () => client?.leaderId(1000), 60_000);
   load = new SteadyLoad(clients);
@@ -54,7 +54,7 @@ function restartAll(): { readonly names: readonly string[]; readonly stop: () =>
 
 /** The admin program asks these masters. */
 function admin(): string {
-  const endpoints = cluster.places.map((_, at) => `--endpoint ${cluster.grpcAddress(at)}`);
+  const endpoints = cluster.configs.map((_, at) => `--endpoint ${cluster.grpcAddress(at)}`);
   return `quidditch-admin() { command quidditch-admin "$@" ${endpoints.join(" ")}; }`;
 }
 

@@ -6,18 +6,18 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { MasterError } from "../../src/base/errors.js";
 import { KubernetesCluster } from "../support/kubernetes/kubernetes-cluster.js";
-import { ModelWorld } from "../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../support/kubernetes/worlds.js";
 import { Writers } from "../support/kubernetes/writers.js";
 import { indexCreate } from "../support/state/commands.js";
 import { codeOf } from "../contract/control-plane.suite.js";
 
-type Cluster = KubernetesCluster<ModelWorld>;
+type Cluster = KubernetesCluster<ModelEnvironment>;
 
 const caller = { origin: "test", budgetMs: 8000 } as const;
 let cluster: Cluster | undefined;
 
 async function start(ringSize = 64): Promise<Cluster> {
-  cluster = await KubernetesCluster.start(new ModelWorld(), { size: 3, ringSize });
+  cluster = await KubernetesCluster.start(new ModelEnvironment(), { size: 3, ringSize });
   return cluster;
 }
 
@@ -71,7 +71,7 @@ describe("acknowledged writes in Kubernetes mode", () => {
     masters.resume(old);
     await world.pass(2000);
     await writers.finish();
-    expect(writers.doneCount).toBeGreaterThan(100);
+    expect(writers.acknowledgedCount).toBeGreaterThan(100);
   });
 
   it("are applied exactly once if the leader is killed and restarts", async () => {
@@ -107,8 +107,8 @@ describe("acknowledged writes in Kubernetes mode", () => {
 
   it("are applied exactly once if the API server rewrites all objects unchanged", async () => {
     const { world, masters, writers } = await begun(16);
-    await writers.pause();
-    await masters.agreement();
+    await writers.stop();
+    await masters.untilAgreed();
     for (const client of world.clients) client.silenceWatches();
     world.server.rewriteObjects();
     for (const client of world.clients) client.reset("the connection was reset");
@@ -138,7 +138,7 @@ describe("acknowledged writes in Kubernetes mode", () => {
 
   it("are applied exactly once if etcd is full for a while", async () => {
     const { world, masters, writers } = await begun();
-    await writers.pause();
+    await writers.stop();
     world.server.isFull = true;
     const full = codeOf(
       masters.plane(0).propose(indexCreate("full"), { ...caller, budgetMs: 2000 }),
@@ -157,15 +157,15 @@ describe("acknowledged writes in Kubernetes mode", () => {
     const masters = await start();
     await masters.leader();
     const done = masters.places.map(() => 0);
-    const endMs = masters.world.clock.monotonicMs() + 2000;
+    const endMs = masters.environment.clock.monotonicMs() + 2000;
     const lanes = masters.places.map(async (at) => {
-      for (let no = 0; masters.world.clock.monotonicMs() < endMs; no += 1) {
+      for (let no = 0; masters.environment.clock.monotonicMs() < endMs; no += 1) {
         await masters.propose(at, indexCreate(`storm-${String(at)}-${String(no)}`));
         done[at] = no + 1;
       }
     });
     await masters.settle(Promise.all(lanes));
-    await masters.agreement();
+    await masters.untilAgreed();
     const { state } = masters.plane(0).local();
     expect(state.indices.size).toBe(done.reduce((sum, one) => sum + one, 0));
     expect(Math.min(...done)).toBeGreaterThan(10);
@@ -187,7 +187,7 @@ describe("a master in Kubernetes mode", () => {
     expect(["not_leader", "leader_lost"]).toContain(await masters.settle(late));
     const confirmed = masters.plane(old).confirmLeadership(epoch, caller);
     expect(await masters.settle(confirmed)).toBe(false);
-    await masters.agreement();
+    await masters.untilAgreed();
     expect(next.local().state.indices.has("late")).toBe(false);
   });
 
@@ -195,18 +195,18 @@ describe("a master in Kubernetes mode", () => {
     const masters = await start();
     await masters.leader();
     const refused: string[] = [];
-    for (const client of masters.world.clients) {
+    for (const client of masters.environment.clients) {
       Object.assign(client.faults, { latencyMinMs: 50, repeatRate: 0.5 });
     }
     for (let no = 0; no < 60; no += 1) {
       // Otherwise a master would see its own write in the watch before the retry returns.
-      for (const client of masters.world.clients) client.silenceWatches();
+      for (const client of masters.environment.clients) client.silenceWatches();
       const name = `brief-${String(no)}`;
       const options = { origin: "test", budgetMs: 40 + no * 5 };
       const ended = codeOf(masters.plane(no % 3).propose(indexCreate(name), options));
       if ((await masters.settle(ended)) === "no_leader") refused.push(name);
     }
-    await masters.world.pass(2000);
+    await masters.environment.pass(2000);
     const { state } = await masters.settle(masters.plane(0).read("linearizable", caller));
     expect(refused).not.toEqual([]);
     expect(refused.filter((name) => state.indices.has(name))).toEqual([]);
@@ -215,12 +215,12 @@ describe("a master in Kubernetes mode", () => {
   it("waits for the Retry-After time before it retries a throttled write", async () => {
     const masters = await start();
     await masters.leader();
-    const { server, clock } = masters.world;
+    const { server, clock } = masters.environment;
     server.retryAfterMs = 3000;
     server.throttledCount = 1;
-    const answer = server.answer.bind(server);
+    const answer = server.respond.bind(server);
     const asked: number[] = [];
-    server.answer = (method, path, text) => {
+    server.respond = (method, path, text) => {
       if (path.includes("quidditchlogs") && method !== "GET") asked.push(clock.monotonicMs());
       return answer(method, path, text);
     };
@@ -234,9 +234,9 @@ describe("a master in Kubernetes mode", () => {
     masters.wallOffsetMs.set(0, 3_600_000);
     await masters.leader();
     await masters.settle(masters.plane(0).propose(indexCreate("ahead"), caller));
-    await masters.agreement();
+    await masters.untilAgreed();
     for (const at of masters.places) {
-      const { clock } = masters.world;
+      const { clock } = masters.environment;
       expect(Math.abs(masters.plane(at).nowMs() - clock.wallMs())).toBeLessThan(5000);
     }
   });
@@ -244,24 +244,24 @@ describe("a master in Kubernetes mode", () => {
   it("detects a dead watch, and serves linearizable reads without it", async () => {
     const masters = await start();
     await masters.leader();
-    masters.world.clients[2]?.silenceWatches();
+    masters.environment.clients[2]?.silenceWatches();
     await masters.settle(masters.plane(0).propose(indexCreate("one"), caller));
     const { state } = await masters.settle(masters.plane(2).read("linearizable", caller));
     expect(state.indices.has("one")).toBe(true);
     const { version } = await masters.settle(masters.plane(0).propose(indexCreate("two"), caller));
-    const before = masters.world.clock.monotonicMs();
-    await masters.world.until("it has it", () => masters.plane(2).local().state.version >= version);
-    expect(masters.world.clock.monotonicMs() - before).toBeLessThan(10_000);
+    const before = masters.environment.clock.monotonicMs();
+    await masters.environment.until("it has it", () => masters.plane(2).local().state.version >= version);
+    expect(masters.environment.clock.monotonicMs() - before).toBeLessThan(10_000);
   });
 
   it("rejects oversized writes before the server does", async () => {
     const masters = await start();
     await masters.leader();
-    const before = masters.world.server.version;
+    const before = masters.environment.server.version;
     const large = indexCreate("large", { custom: { "index.note": noise(1_200_000) } });
     const refused = codeOf(masters.plane(0).propose(large, caller));
     expect(await masters.settle(refused)).toBe("limit_exceeded");
-    expect(masters.world.server.version - before).toBeLessThan(20);
+    expect(masters.environment.server.version - before).toBeLessThan(20);
     await masters.settle(masters.plane(0).propose(indexCreate("small"), caller));
   });
 });
@@ -270,32 +270,32 @@ describe("masters with a damaged log", () => {
   it.each([
     [
       "the log objects were deleted",
-      ({ world, name }: Cluster): void => {
+      ({ environment, name }: Cluster): void => {
         const path = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
-        const { items = [] } = world.server.answer("GET", path).body;
+        const { items = [] } = environment.server.respond("GET", path).body;
         for (const { metadata } of items) {
           const object = metadata?.name ?? "";
-          if (object.startsWith(name)) world.server.answer("DELETE", `${path}/${object}`);
+          if (object.startsWith(name)) environment.server.respond("DELETE", `${path}/${object}`);
         }
       },
     ],
     [
       "the CustomResourceDefinition was deleted",
-      ({ world }: Cluster): void => {
-        world.server.removeDefinition("quidditchlogs");
+      ({ environment }: Cluster): void => {
+        environment.server.removeDefinition("quidditchlogs");
       },
     ],
     [
       "the namespace was deleted",
-      ({ world }: Cluster): void => {
-        world.server.removeNamespace("default");
+      ({ environment }: Cluster): void => {
+        environment.server.removeNamespace("default");
       },
     ],
   ])("reject writes and keep their state if %s", async (_, damage) => {
     const masters = await start();
     await masters.leader();
     await masters.settle(masters.plane(0).propose(indexCreate("kept"), caller));
-    await masters.agreement();
+    await masters.untilAgreed();
     damage(masters);
     await expectStopped(masters);
   });
@@ -303,12 +303,12 @@ describe("masters with a damaged log", () => {
   it("reject writes and keep their state if etcd was restored from a backup", async () => {
     const masters = await start();
     await masters.leader();
-    const backup = masters.world.server.backup();
+    const backup = masters.environment.server.backup();
     await masters.settle(masters.plane(0).propose(indexCreate("kept"), caller));
-    await masters.agreement();
-    masters.world.server.stop();
-    masters.world.server.restore(backup, 1_000_000);
-    masters.world.server.start();
+    await masters.untilAgreed();
+    masters.environment.server.stop();
+    masters.environment.server.restore(backup, 1_000_000);
+    masters.environment.server.start();
     await expectStopped(masters);
   });
 });
@@ -331,11 +331,11 @@ async function expectStopped(masters: Cluster): Promise<void> {
 
 async function begun(
   ringSize = 64,
-): Promise<{ world: ModelWorld; masters: Cluster; writers: Writers }> {
+): Promise<{ world: ModelEnvironment; masters: Cluster; writers: Writers }> {
   const masters = await start(ringSize);
   const writers = await Writers.start(masters);
-  await masters.world.pass(1000);
-  return { world: masters.world, masters, writers };
+  await masters.environment.pass(1000);
+  return { world: masters.environment, masters, writers };
 }
 
 /** Text that compression cannot make small. */

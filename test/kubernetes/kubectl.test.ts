@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
+import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
 import {
   devnodeProgram,
   eventually,
@@ -22,7 +22,7 @@ const manifests = fileURLToPath(
 );
 
 /** The reason that this cannot run here, or undefined. */
-const why = noApiServer ?? (hasKubectl() ? undefined : "skipped: no kubectl");
+const why = apiServerSkipReason ?? (hasKubectl() ? undefined : "skipped: no kubectl");
 
 function hasKubectl(): boolean {
   try {

@@ -140,12 +140,12 @@ describe("administration of the simulated API server", () => {
     const { server } = open();
     const lease = (name: string): string =>
       JSON.stringify({ apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata: { name } });
-    server.answer("POST", path, lease("kept"));
+    server.respond("POST", path, lease("kept"));
     const backup = server.backup();
-    server.answer("POST", path, lease("lost"));
+    server.respond("POST", path, lease("lost"));
     server.restore(backup);
-    expect(server.answer("GET", `${path}/lost`).status).toBe(404);
-    expect(server.answer("GET", `${path}/kept`).status).toBe(200);
+    expect(server.respond("GET", `${path}/lost`).status).toBe(404);
+    expect(server.respond("GET", `${path}/kept`).status).toBe(200);
     expect(server.version).toBe(backup.version);
     server.restore(backup, 1_000_000);
     expect(server.version).toBe(backup.version + 1_000_000);
@@ -155,9 +155,9 @@ describe("administration of the simulated API server", () => {
     const { server } = open();
     const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
     server.removeDefinition("quidditchlogs");
-    expect(server.answer("GET", logs).status).toBe(404);
+    expect(server.respond("GET", logs).status).toBe(404);
     server.removeNamespace("default");
     const lease = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata: { name: "a" } };
-    expect(server.answer("POST", path, JSON.stringify(lease)).status).toBe(404);
+    expect(server.respond("POST", path, JSON.stringify(lease)).status).toBe(404);
   });
 });

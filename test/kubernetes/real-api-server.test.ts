@@ -1,11 +1,11 @@
 import { it } from "vitest";
 import { KubeClient } from "../../src/kubernetes/client/client.js";
 import { systemClock } from "../../src/host/system-clock.js";
-import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
+import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
 import { realUntil } from "../support/kubernetes/real-time.js";
 import { apiServerContract } from "./api-server.suite.js";
 
-if (noApiServer === undefined) {
+if (apiServerSkipReason === undefined) {
   apiServerContract("real", async () => {
     const server = await RealServer.start();
     const api = new KubeClient(server.access, systemClock);
@@ -27,6 +27,6 @@ if (noApiServer === undefined) {
   });
 } else {
   it("the real API server behaves like the simulated API server", (context) => {
-    context.skip(noApiServer);
+    context.skip(apiServerSkipReason);
   });
 }

@@ -9,8 +9,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { systemClock } from "../../src/host/system-clock.js";
 import { KubeClient } from "../../src/kubernetes/client/client.js";
 import { KubernetesCluster } from "../support/kubernetes/kubernetes-cluster.js";
-import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
-import { RealWorld } from "../support/kubernetes/worlds.js";
+import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
+import { RealEnvironment } from "../support/kubernetes/worlds.js";
 import { Writers } from "../support/kubernetes/writers.js";
 import { indexCreate } from "../support/state/commands.js";
 import { codeOf } from "../contract/control-plane.suite.js";
@@ -18,21 +18,21 @@ import { codeOf } from "../contract/control-plane.suite.js";
 const caller = { origin: "test", budgetMs: 8000 } as const;
 const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
 
-if (noApiServer === undefined) describeFailures();
+if (apiServerSkipReason === undefined) describeFailures();
 else {
   it("masters lose no acknowledged write if a real API server or etcd fails", (context) => {
-    context.skip(noApiServer);
+    context.skip(apiServerSkipReason);
   });
 }
 
 function describeFailures(): void {
   let server: RealServer;
-  let world: RealWorld;
+  let world: RealEnvironment;
   let masters: KubernetesCluster;
 
   beforeAll(async () => {
     server = await RealServer.start();
-    world = new RealWorld(server);
+    world = new RealEnvironment(server);
   }, 60_000);
 
   afterEach(async () => {
@@ -55,7 +55,7 @@ function describeFailures(): void {
     masters = await KubernetesCluster.start(world, { size: 3, ringSize: 64 });
     await masters.leader();
     await masters.propose(0, indexCreate("kept"));
-    await masters.agreement();
+    await masters.untilAgreed();
   };
   const expectStopped = async (): Promise<void> => {
     for (const at of masters.places) {
@@ -108,15 +108,15 @@ function describeFailures(): void {
 
     it("stay readable while etcd is full and new writes fail", async () => {
       await kept();
-      await server.fill();
+      await server.exceedQuota();
       const full = masters.plane(0).propose(indexCreate("full"), { ...caller, budgetMs: 3000 });
       expect(["no_leader", "leader_lost"]).toContain(await codeOf(full));
       const { state } = await masters.plane(0).read("linearizable", caller);
       expect(state.indices.has("kept")).toBe(true);
-      await server.makeRoom();
+      await server.restoreQuota();
       await masters.leader();
       await masters.propose(0, indexCreate("free"));
-      await masters.agreement();
+      await masters.untilAgreed();
     }, 90_000);
   });
 

@@ -2,13 +2,13 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { ProcessLoop } from "../support/cluster/process-loop.js";
 import { KubernetesCluster } from "../support/kubernetes/kubernetes-cluster.js";
-import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
+import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
 import { RejectingProxy, type RecordedRequest } from "../support/kubernetes/rejecting-proxy.js";
-import { RealWorld, type Way } from "../support/kubernetes/worlds.js";
+import { RealEnvironment, type ApiConnection } from "../support/kubernetes/worlds.js";
 import { indexCreate } from "../support/state/commands.js";
 
 /** Gives each master its own proxy. */
-class ProxiedWorld extends RealWorld {
+class ProxiedWorld extends RealEnvironment {
   readonly proxies: RejectingProxy[] = [];
   readonly #server: RealServer;
 
@@ -17,7 +17,7 @@ class ProxiedWorld extends RealWorld {
     this.#server = server;
   }
 
-  override async connect(lane: ProcessLoop): Promise<Way> {
+  override async connect(lane: ProcessLoop): Promise<ApiConnection> {
     const proxy = await RejectingProxy.open(this.#server.access);
     this.proxies.push(proxy);
     const nothing = (): void => undefined;
@@ -29,10 +29,10 @@ class ProxiedWorld extends RealWorld {
   }
 }
 
-if (noApiServer === undefined) describeRejections();
+if (apiServerSkipReason === undefined) describeRejections();
 else {
   it("a leader keeps its Lease when a real API server rejects a request", (context) => {
-    context.skip(noApiServer);
+    context.skip(apiServerSkipReason);
   });
 }
 
@@ -69,10 +69,10 @@ async function expectOnlyOneToWait(
   masters: KubernetesCluster<ProxiedWorld>,
   kind: string,
 ): Promise<void> {
-  const { world } = masters;
+  const { environment } = masters;
   const leader = await masters.leader();
   const { epoch } = masters.plane(leader).leader();
-  const proxy = world.proxies[leader];
+  const proxy = environment.proxies[leader];
   if (proxy === undefined) throw new Error("the leader has no proxy");
   let rejected: RecordedRequest | undefined;
   proxy.isRejected = (request) => {
@@ -83,7 +83,7 @@ async function expectOnlyOneToWait(
   const writes: Promise<unknown>[] = [];
   for (let no = 0; no < 15; no += 1) {
     writes.push(masters.propose(leader, indexCreate(`index-${String(no)}`)));
-    await world.pass(500);
+    await environment.pass(500);
     expect(masters.plane(leader).leader()).toMatchObject({ isSelf: true, epoch });
   }
   await Promise.all(writes);

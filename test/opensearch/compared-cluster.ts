@@ -25,7 +25,7 @@ export async function startComparedCluster(
   for (const [position, port] of (await freePorts(dataNodesCount)).entries()) {
     cluster.addNode(`n${String(position + 1)}`, port, ["--disk-bytes", "100gb"]);
   }
-  const url = `http://127.0.0.1:${String(cluster.place(0).httpPort)}`;
+  const url = `http://127.0.0.1:${String(cluster.config(0).httpPort)}`;
   await eventually("all data nodes are registered", async () => {
     const response = await fetch(
       `${url}/_cluster/health?wait_for_nodes=${String(dataNodesCount)}&timeout=5s`,

@@ -10,7 +10,7 @@ import { parse } from "yaml";
 
 import { parseCommandLine } from "../../src/devnode/options.js";
 import { loadNodeConfig } from "../../src/sqlite-node/config/node-config.js";
-import { callsOf } from "../support/stub-programs.js";
+import { recordCalls } from "../support/stub-programs.js";
 import { scratchDirectory } from "../support/storage/scratch.js";
 
 interface Service {
@@ -51,7 +51,7 @@ async function start(
     else mkdirSync(join(volume, name));
   }
   let output = "";
-  const calls = await callsOf(programs, (variables) => {
+  const calls = await recordCalls(programs, (variables) => {
     const options = { env: { ...variables, ...service.environment }, encoding: "utf8" } as const;
     for (const words of [
       [...service.entrypoint, ...service.command],

@@ -11,16 +11,16 @@ import {
   chartFolder,
   helm,
   manifestsOf,
-  mastersOf,
-  noHelm,
+  masterWorkloadOf,
+  helmMissingReason,
   projectPath,
-  selectedBy,
+  podSelectorOf,
 } from "../support/manifests.js";
 import type { Manifest } from "../support/manifests.js";
 
 beforeEach((context) => {
   const { error } = spawnSync(helm, ["version"]);
-  if (error !== undefined) context.skip(noHelm);
+  if (error !== undefined) context.skip(helmMissingReason);
 });
 
 /** Renders the chart; values as `--set` takes them. */
@@ -65,7 +65,7 @@ describe("controlPlane.mode", () => {
     expect(Object.fromEntries(scales)).toEqual(replicas);
     const service = both.find(({ kind, spec }) => kind === "Service" && spec?.clusterIP !== "None");
     for (const { spec } of workloads) {
-      expect(spec?.template?.metadata.labels).toMatchObject(selectedBy(service) ?? {});
+      expect(spec?.template?.metadata.labels).toMatchObject(podSelectorOf(service) ?? {});
     }
   });
 
@@ -141,7 +141,7 @@ describe("the rendered chart", () => {
 
 describe("the Helm chart", () => {
   it("applies image.tag and env to the masters' container", () => {
-    const { container } = mastersOf(
+    const { container } = masterWorkloadOf(
       render("q", "image.tag=v7", "env[0].name=QUIDDITCH_BIND_ADDR", "env[0].value=::"),
     );
     expect(container.image).toBe("quidditch-master:v7");
@@ -151,7 +151,7 @@ describe("the Helm chart", () => {
   it.each(["k8s", "raft"])("mounts extra volumes in the masters in mode %s", (mode) => {
     const volume = ["volumes[0].name=tls", "volumes[0].secret.secretName=tls"];
     const mount = ["volumeMounts[0].name=tls", "volumeMounts[0].mountPath=/tls"];
-    const { pod, container } = mastersOf(
+    const { pod, container } = masterWorkloadOf(
       render("q", `controlPlane.mode=${mode}`, ...volume, ...mount),
     );
     expect(pod.volumes?.at(-1)).toEqual({ name: "tls", secret: { secretName: "tls" } });
@@ -160,7 +160,7 @@ describe("the Helm chart", () => {
 
   it.each(["k8s", "raft"])("gives masters in mode %s the certificate of a Secret", (mode) => {
     const secured = ["tls.existingSecret=masters", "tls.mode=optional"];
-    const { pod, container } = mastersOf(render("q", `controlPlane.mode=${mode}`, ...secured));
+    const { pod, container } = masterWorkloadOf(render("q", `controlPlane.mode=${mode}`, ...secured));
     const secret = { secretName: "masters", defaultMode: 0o440 };
     expect(pod.volumes?.at(-1)).toEqual({ name: "tls", secret });
     const mountPath = "/etc/quidditch/tls";
@@ -200,7 +200,7 @@ describe("the Helm chart", () => {
     const given = ["enabled=true", "replicas=5", "resources.memory=1Gi", "resources.cpu=2"];
     const mode = name === "raft" ? "raft" : "k8s";
     const values = given.map((value) => `controlPlane.${name}.${value}`);
-    const { workload, container } = mastersOf(render("q", `controlPlane.mode=${mode}`, ...values));
+    const { workload, container } = masterWorkloadOf(render("q", `controlPlane.mode=${mode}`, ...values));
     expect(workload.spec?.replicas).toBe(5);
     expect(container).toHaveProperty("resources", {
       requests: { cpu: 2, memory: "1Gi" },

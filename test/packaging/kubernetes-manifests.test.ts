@@ -8,10 +8,10 @@ import type { MasterConfig } from "../../src/config/model.js";
 import { createHttpServer } from "../../src/api/http/server.js";
 import {
   chartFolder,
-  mastersOf,
+  masterWorkloadOf,
   projectPath,
   renderedManifests,
-  selectedBy,
+  podSelectorOf,
   type Manifest,
 } from "../support/manifests.js";
 import { FakeControlPlane } from "../support/fake-control-plane.js";
@@ -34,7 +34,7 @@ const kinds = [
 
 /** Environment of the first pod's container: the image's variables, then its own. */
 function environmentOf(manifests: readonly Manifest[]): Record<string, string> {
-  const { container, workload } = mastersOf(manifests);
+  const { container, workload } = masterWorkloadOf(manifests);
   const fields: Readonly<Record<string, string>> = {
     "metadata.name": `${workload.metadata.name}-0`,
     "status.podIP": "10.1.2.3",
@@ -61,7 +61,7 @@ function environmentOf(manifests: readonly Manifest[]): Record<string, string> {
 
 describe.each(["kubernetes.yaml", "raft.yaml"] as const)("the manifest %s", (file) => {
   const manifests = renderedManifests(file);
-  const { labels, pod, container } = mastersOf(manifests);
+  const { labels, pod, container } = masterWorkloadOf(manifests);
 
   it("uses only supported kinds, and defines no object twice", () => {
     const names = manifests.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
@@ -70,9 +70,9 @@ describe.each(["kubernetes.yaml", "raft.yaml"] as const)("the manifest %s", (fil
   });
 
   it("has selectors that match the labels of the masters' pods", () => {
-    const selecting = manifests.filter((manifest) => selectedBy(manifest) !== undefined);
+    const selecting = manifests.filter((manifest) => podSelectorOf(manifest) !== undefined);
     expect(selecting.length).toBeGreaterThanOrEqual(3);
-    for (const manifest of selecting) expect(labels).toMatchObject(selectedBy(manifest) ?? {});
+    for (const manifest of selecting) expect(labels).toMatchObject(podSelectorOf(manifest) ?? {});
   });
 
   it("uses only ports that the container declares and the image exposes", () => {
@@ -151,7 +151,7 @@ describe("the masters' configuration", () => {
 
   it("lists all pods as peers in raft.yaml", () => {
     const manifests = renderedManifests("raft.yaml");
-    const { spec } = mastersOf(manifests).workload;
+    const { spec } = masterWorkloadOf(manifests).workload;
     const config = configOf(manifests);
     expect(config).toMatchObject({ controlPlaneMode: "raft", bindAddr: "0.0.0.0", join: false });
     expect(config.peers).toHaveLength(spec?.replicas ?? 0);

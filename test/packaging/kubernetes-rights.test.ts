@@ -13,12 +13,12 @@ import type { KubeAccess } from "../../src/kubernetes/client/credentials.js";
 import type { KubeResponse } from "../../src/kubernetes/client/types.js";
 import { systemClock } from "../../src/host/system-clock.js";
 import { runAdmin, type AdminRun } from "../support/admin-program.js";
-import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
+import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
 import {
   chartFolder,
   helm,
   manifestsOf,
-  noHelm,
+  helmMissingReason,
   renderedManifests,
   type Manifest,
 } from "../support/manifests.js";
@@ -170,7 +170,7 @@ function suite(): void {
       const sets = values.flatMap((value) => ["--set", value]);
       const args = ["template", "secured", chartFolder, "--kube-version", "1.33.0", ...sets];
       const { error, status, stdout, stderr } = spawnSync(helm, args, { encoding: "utf8" });
-      if (error !== undefined) context.skip(noHelm);
+      if (error !== undefined) context.skip(helmMissingReason);
       expect(status, stderr).toBe(0);
       for (const object of manifestsOf(stdout)) {
         await create(`${collectionOf(object)}?dryRun=All&fieldValidation=Strict`, object);
@@ -211,7 +211,7 @@ function suite(): void {
   });
 
   it("lets Helm check whether an upgrade needs a Job, or would stop the cluster", async (context) => {
-    if (spawnSync(helm, ["version"]).error !== undefined) context.skip(noHelm);
+    if (spawnSync(helm, ["version"]).error !== undefined) context.skip(helmMissingReason);
     const upgrade = (values: string, ...flags: readonly string[]): string => {
       const args = ["upgrade", "--install", "moving", chartFolder, "--namespace", namespace];
       const env = { KUBECONFIG: server.kubeconfig, HOME: tmpdir() };
@@ -346,10 +346,10 @@ function suite(): void {
   }
 }
 
-if (noApiServer === undefined) {
+if (apiServerSkipReason === undefined) {
   describe("a real API server", suite);
 } else {
   it("a real API server accepts the manifests", (context) => {
-    context.skip(noApiServer);
+    context.skip(apiServerSkipReason);
   });
 }

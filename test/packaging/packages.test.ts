@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runBlock } from "../support/page-commands.js";
-import { noOwnRoot, ownRoot } from "../support/tooling/packaging/own-root.js";
+import { overlayUnavailableReason, overlayCommand } from "../support/tooling/packaging/own-root.js";
 import { skipOptional } from "../support/optional-skips.js";
 
 const run = promisify(execFile);
@@ -176,12 +176,12 @@ describe("installation on a machine", () => {
 
   beforeAll(async () => {
     mkdirSync(work);
-    missing = await noOwnRoot(work, folder);
+    missing = await overlayUnavailableReason(work, folder);
   });
 
   /** Runs shell commands on a machine with this one's files, and returns all output. */
   async function onMachine(commands: string): Promise<string> {
-    const [program, ...words] = ownRoot(work, folder);
+    const [program, ...words] = overlayCommand(work, folder);
     const shell = ["bash", "-euc", `exec 2>&1 < /dev/null\ncd ${packages}\n${commands}`];
     const { stdout } = await run(program, [...words, ...shell]);
     return stdout;
@@ -236,7 +236,7 @@ describe("installation on a machine", () => {
         mkdir -p /usr/lib/quidditch-master
         touch /usr/lib/quidditch-master/old.js
         trap 'ls /usr/lib/quidditch-master; systemctl is-enabled quidditch-master; quidditch-master --version; ls /etc/quidditch' EXIT`,
-      within: ownRoot(work, folder),
+      within: overlayCommand(work, folder),
       timeoutMs: 60_000,
     });
     expect(stdout).toContain("2. systemctl start quidditch-master");

@@ -22,7 +22,7 @@ export async function startBuild(dist: string): Promise<ProbedBuild> {
   const cluster = await ProcessCluster.create(1);
   cluster.master(0).program = join(dist, "quidditch-master");
   cluster.nodeProgram = join(dist, "quidditch-devnode");
-  const url = `http://127.0.0.1:${String(cluster.place(0).httpPort)}`;
+  const url = `http://127.0.0.1:${String(cluster.config(0).httpPort)}`;
   try {
     cluster.startAll();
     for (const [at, port] of (await freePorts(2)).entries()) {

@@ -13,7 +13,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { hashOfSecret, newSecret } from "../../src/security/access/tokens.js";
 import { systemClock } from "../../src/host/system-clock.js";
 import { createHttpServer } from "../../src/api/http/server.js";
-import { runAdmin } from "../support/cli/run-admin.js";
+import { runAdminCommand } from "../support/cli/run-admin.js";
 import { RecordedTerminal } from "../support/cli/recorded-terminal.js";
 import { FakeMemberAdmin } from "../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";
@@ -41,8 +41,8 @@ it("a master's internal errors appear only in its log", async () => {
   const written = await harness.call("CreateIndex", { index_name: "a", settings });
   const read = await harness.call("GetClusterState", {});
   const watch = harness.watch({ from_version: 1 });
-  await watch.until(({ ended }) => ended !== undefined);
-  const errors = [written.error, read.error, watch.ended];
+  await watch.until(({ endError }) => endError !== undefined);
+  const errors = [written.error, read.error, watch.endError];
   expect(errors.map((error) => error?.code)).toEqual(errors.map(() => status.INTERNAL));
   const answer = await fetch(`http://127.0.0.1:${String(port)}/_cluster/state`);
   expect(answer.status).toBe(500);
@@ -77,7 +77,7 @@ it("a debug bundle contains no part of a token's secret", async () => {
 
   const file = join(scratchDirectory(), "bundle.json.gz");
   const words = ["debug", "bundle", file, "--endpoint", `unix:${localSocket}`];
-  await runAdmin(words, { clock: systemClock, terminal: new RecordedTerminal() });
+  await runAdminCommand(words, { clock: systemClock, terminal: new RecordedTerminal() });
   const bundle = gunzipSync(readFileSync(file)).toString();
   expect(bundle).toContain('"index_name":"logs"');
   for (const canary of [secret, hash]) expect(bundle).not.toContain(canary);

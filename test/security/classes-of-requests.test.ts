@@ -12,7 +12,7 @@ import { Admission } from "../../src/api/admission.js";
 import { AllocationOutcomeClient } from "../support/api/allocation-outcome-client.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";
 import { httpPermissions } from "../support/api/http-permissions.js";
-import { HttpWrites } from "../support/api/http-writes.js";
+import { HttpHarness } from "../support/api/http-writes.js";
 
 /** The equivalent gRPC calls for each route that changes something. */
 const callsOfRoutes: readonly (readonly [RegExp, string])[] = [
@@ -108,7 +108,7 @@ describe("authorization of composite requests", () => {
 });
 
 describe("authorization of composite HTTP requests", () => {
-  let http: HttpWrites;
+  let http: HttpHarness;
 
   /** Each caller has the role that its token names. */
   const admission = new Admission({
@@ -120,7 +120,7 @@ describe("authorization of composite HTTP requests", () => {
   });
 
   beforeEach(async () => {
-    http = new HttpWrites(undefined, admission);
+    http = new HttpHarness(undefined, admission);
     await http.start();
   });
 
@@ -130,7 +130,7 @@ describe("authorization of composite HTTP requests", () => {
 
   async function isTaken(role: AccessRole, request: string, body?: unknown): Promise<boolean> {
     const before = http.controlPlane.state;
-    const { status: code } = await http.ask(request, body, { authorization: `Bearer qm_${role}` });
+    const { status: code } = await http.sendJson(request, body, { authorization: `Bearer qm_${role}` });
     if (code === 403) expect(http.controlPlane.state).toBe(before);
     return code !== 403;
   }
@@ -157,7 +157,7 @@ describe("authorization of composite HTTP requests", () => {
 
   it("remove_index rejects patterns if action.destructive_requires_name is set", async () => {
     const asAdmin = (request: string, body?: unknown): Promise<{ readonly status: number }> =>
-      http.ask(request, body, { authorization: "Bearer qm_admin" });
+      http.sendJson(request, body, { authorization: "Bearer qm_admin" });
     for (const name of ["a", "b"]) {
       expect((await asAdmin(`PUT /${name}?wait_for_active_shards=0`)).status).toBe(200);
     }

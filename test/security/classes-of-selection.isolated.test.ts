@@ -15,7 +15,7 @@ import { Slicer } from "../../src/api/slicer.js";
 import type { IndexRecord } from "../../src/state/model/model.js";
 import { FakeControlPlane } from "../support/fake-control-plane.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";
-import { HttpWrites } from "../support/api/http-writes.js";
+import { HttpHarness } from "../support/api/http-writes.js";
 import { VirtualClock } from "../support/virtual-clock.js";
 import { indexCreate } from "../support/state/commands.js";
 
@@ -132,10 +132,10 @@ describe("an index expression in an HTTP request", () => {
 });
 
 describe("an HTTP request with an empty index name", () => {
-  let http: HttpWrites;
+  let http: HttpHarness;
 
   beforeEach(async () => {
-    http = new HttpWrites();
+    http = new HttpHarness();
     await http.start();
     addIndices(http.controlPlane);
   });
@@ -162,7 +162,7 @@ describe("an HTTP request with an empty index name", () => {
       "PUT //_settings": { number_of_replicas: 3 },
       "PUT //_mapping": { properties: { f: { type: "keyword" } } },
     };
-    expect((await http.ask(request, bodies[request])).status).toBe(expected);
+    expect((await http.sendJson(request, bodies[request])).status).toBe(expected);
     expect(http.controlPlane.state).toBe(state);
   });
 });

@@ -68,7 +68,7 @@ describe.each(listeners)("%s", (_, start) => {
   });
 
   function connect(): RawClient {
-    const client = RawClient.greeted(server.port);
+    const client = RawClient.withPreface(server.port);
     clients.push(client);
     return client;
   }
@@ -211,7 +211,7 @@ describe.each(listeners)("%s", (_, start) => {
       client.send(head(1, server.path, [["grpc-encoding", "gzip"]]));
       const body = message(bomb, { isCompressed: true });
       const size = 16 * kiB;
-      for (let at = 0; at < body.length && (await client.hasRoom(1, at + size)); at += size) {
+      for (let at = 0; at < body.length && (await client.waitForWindow(1, at + size)); at += size) {
         client.send(data(1, body.subarray(at, at + size), at + size >= body.length));
       }
       expect(await statusOf(client, 1)).toBe("8");

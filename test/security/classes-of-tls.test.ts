@@ -13,8 +13,8 @@ import { eventually } from "../support/processes.js";
 import { FakeLog } from "../support/api/grpc-harness.js";
 import { VirtualClock } from "../support/virtual-clock.js";
 import { Certificates, type Holder } from "../support/security/tls/certificates.js";
-import { knock } from "../support/security/tls/try-connect.js";
-import { started, type Running } from "../support/security/tls/started.js";
+import { tryConnect } from "../support/security/tls/try-connect.js";
+import { startTlsListener, type RunningListener } from "../support/security/tls/started.js";
 import * as members from "../support/net/peers/members.js";
 
 const certificates = new Certificates();
@@ -31,21 +31,21 @@ afterEach(async () => {
 
 const kinds = ["members", "gRPC", "HTTP"] as const;
 
-async function listener(kind: (typeof kinds)[number], clock = systemClock): Promise<Running> {
-  const tls = await certificates.daemon("required", { clock, log: new FakeLog() });
-  return started(kind, tls, (end) => ends.push(end));
+async function listener(kind: (typeof kinds)[number], clock = systemClock): Promise<RunningListener> {
+  const tls = await certificates.openDaemonTls("required", { clock, log: new FakeLog() });
+  return startTlsListener(kind, tls, (end) => ends.push(end));
 }
 
 /** Connects with a certificate, and with the session of an earlier connection if there is one. */
 async function open(
-  { port, protocol }: Running,
+  { port, protocol }: RunningListener,
   holder: Holder,
   session?: Buffer,
 ): Promise<TLSSocket> {
   const socket = connectSecured({
     host: "127.0.0.1",
     port,
-    ...certificates.shown(holder),
+    ...certificates.clientCredentials(holder),
     ...(session && { session }),
     ALPNProtocols: [protocol === "http" ? "http/1.1" : "h2"],
   });
@@ -79,7 +79,7 @@ describe.each(kinds)("TLS on the %s port", (kind) => {
       socket.write(Buffer.from(beginnings[n % beginnings.length] ?? "", "latin1"));
       if (n % 100 === 99) await once(socket, "connect").catch(() => undefined);
     }
-    expect(await knock(running.port, running.protocol, certificates.shown("m2"))).toBe("served");
+    expect(await tryConnect(running.port, running.protocol, certificates.clientCredentials("m2"))).toBe("served");
     const isOpen = (socket: Socket): boolean => !socket.destroyed;
     await eventually(
       "the oldest have made room",
@@ -91,8 +91,8 @@ describe.each(kinds)("TLS on the %s port", (kind) => {
 
   it("a client certificate from another CA is rejected", async () => {
     const { port, protocol } = await listener(kind);
-    expect(await knock(port, protocol, certificates.shown("stranger"))).toBe("refused");
-    expect(await knock(port, protocol, certificates.shown("m2"))).toBe("served");
+    expect(await tryConnect(port, protocol, certificates.clientCredentials("stranger"))).toBe("refused");
+    expect(await tryConnect(port, protocol, certificates.clientCredentials("m2"))).toBe("served");
   });
 
   it("no TLS session is resumed, because that would skip the certificate check", async () => {
@@ -130,8 +130,8 @@ describe("the Raft port", () => {
         if (!refused.closed) await once(refused, "close");
         expect(answers).toEqual([]);
       }
-      expect(await knock(port.port, "http2", certificates.shown(holder))).toBe("refused");
-      expect(await knock(port.port, "http2", certificates.shown("m2"))).toBe("served");
+      expect(await tryConnect(port.port, "http2", certificates.clientCredentials(holder))).toBe("refused");
+      expect(await tryConnect(port.port, "http2", certificates.clientCredentials("m2"))).toBe("served");
     },
   );
 });

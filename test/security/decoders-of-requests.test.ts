@@ -16,7 +16,7 @@ import { rerouteBodyOf } from "../../src/api/opensearch/routes/cluster-reroute.j
 import { templateBodyOf } from "../../src/api/opensearch/requests/template-bodies.js";
 import { apply } from "../../src/state/commands.js";
 import { initialState } from "../../src/state/model/model.js";
-import { disordered, disorderedJson, judge } from "../support/fuzz.js";
+import { corrupted, corruptedJson, fuzzDecoder } from "../support/fuzz.js";
 
 const isRefusal = (thrown: unknown): boolean =>
   thrown instanceof RestError || (thrown instanceof MasterError && thrown.code !== "internal");
@@ -51,7 +51,7 @@ const readers: readonly (readonly [string, unknown, (body: unknown) => unknown])
 
 describe("REST request parsers", () => {
   it.each(readers)("accept or cleanly reject a fuzzed body for %s", async (_name, sample, read) => {
-    await judge({ inputs: disorderedJson(fc.constant(sample)), read, isRefusal, runsCount: 200 });
+    await fuzzDecoder({ inputs: corruptedJson(fc.constant(sample)), read, isExpectedError: isRefusal, runsCount: 200 });
   });
 
   const text = Buffer.from(JSON.stringify(index));
@@ -62,10 +62,10 @@ describe("REST request parsers", () => {
     ["application/smile", encodedWhole(index, "smile", false)],
     [undefined, text],
   ])("accept or cleanly reject fuzzed bytes with the content type %s", async (type, sample) => {
-    await judge({
-      inputs: disordered(fc.constant(sample)),
+    await fuzzDecoder({
+      inputs: corrupted(fc.constant(sample)),
       read: (bytes) => runToEnd(bodySteps(bytes, type)),
-      isRefusal,
+      isExpectedError: isRefusal,
       runsCount: 200,
     });
   });
@@ -85,5 +85,5 @@ it("fuzzed access tokens are accepted or reported as unknown", async () => {
   const read = (text: string): void => {
     if (tokenAt(known, text, 2).kind === "unknown") throw new MasterError("invalid_argument", "no");
   };
-  await judge({ inputs, read, isRefusal, runsCount: 500 });
+  await fuzzDecoder({ inputs, read, isExpectedError: isRefusal, runsCount: 500 });
 });

@@ -12,7 +12,7 @@ import { KubeClient } from "../../src/kubernetes/client/client.js";
 import type { KubeBody } from "../../src/kubernetes/client/types.js";
 import { systemClock } from "../../src/host/system-clock.js";
 import { parseTlsFiles, readTexts } from "../../src/security/tls/tls-files.js";
-import { disordered, disorderedJson, jsonText, judge } from "../support/fuzz.js";
+import { corrupted, corruptedJson, jsonText, fuzzDecoder } from "../support/fuzz.js";
 import { StateFixture } from "../support/state/state-fixture.js";
 import { Certificates } from "../support/security/tls/certificates.js";
 
@@ -36,10 +36,10 @@ describe("the configuration loader", () => {
       "tls:\n  ca_file: /a\n  grpc: &all\n    mode: optional\n  http: *all\n  raft: {<<: *all}\n",
       "data_dir: ${HOME:-/data}\n# a comment\nhttp_port: 9400\n",
     ].map((text) => Buffer.from(text));
-    await judge({
-      inputs: disordered(fc.constantFrom(...files)),
+    await fuzzDecoder({
+      inputs: corrupted(fc.constantFrom(...files)),
       read: (bytes) => load(bytes.toString("utf8")),
-      isRefusal: isFatal,
+      isExpectedError: isFatal,
       runsCount: 100,
     });
   });
@@ -60,7 +60,7 @@ describe("the configuration loader", () => {
       "node_id: m1",
       ...texts.flatMap((text) => [`${text}\ntls: *a29`, `${text}\npeers: *a29`]),
     );
-    await judge({ inputs, read: load, isRefusal: isFatal, runsCount: 30 });
+    await fuzzDecoder({ inputs, read: load, isExpectedError: isFatal, runsCount: 30 });
   });
 });
 
@@ -78,14 +78,14 @@ describe("the parser of TLS files", () => {
       revoked: certificates.path("m1", "revoked"),
     };
     const texts = await readTexts(paths);
-    await judge({
+    await fuzzDecoder({
       inputs: fc
         .constantFrom(...(Object.keys(texts) as (keyof typeof texts)[]))
         .chain((file) =>
-          fc.tuple(fc.constant(file), disordered(fc.constant(Buffer.from(texts[file])))),
+          fc.tuple(fc.constant(file), corrupted(fc.constant(Buffer.from(texts[file])))),
         ),
       read: ([file, bytes]) => parseTlsFiles(paths, { ...texts, [file]: bytes.toString("utf8") }),
-      isRefusal: isFatal,
+      isExpectedError: isFatal,
       runsCount: 600,
     });
   });
@@ -94,14 +94,14 @@ describe("the parser of TLS files", () => {
     const paths = { ca: certificates.path("m1", "authority") };
     const { ca } = await readTexts(paths);
     const der = Buffer.from(ca.replace(/-----.*-----|\s/g, ""), "base64");
-    await judge({
-      inputs: disordered(fc.constant(der)),
+    await fuzzDecoder({
+      inputs: corrupted(fc.constant(der)),
       read: (bytes) => {
         const body = bytes.toString("base64");
         const text = `-----BEGIN CERTIFICATE-----\n${body}\n-----END CERTIFICATE-----\n`;
         return parseTlsFiles(paths, { ca: text, cert: "", key: "", revoked: "" });
       },
-      isRefusal: isFatal,
+      isExpectedError: isFatal,
       runsCount: 600,
     });
   });
@@ -133,16 +133,16 @@ describe("the Kubernetes client", () => {
   ];
 
   it("parses or cleanly rejects fuzzed responses", async () => {
-    const bodies = disorderedJson(fc.constant({ ...object, items: [object] }));
+    const bodies = corruptedJson(fc.constant({ ...object, items: [object] }));
     const texts = bodies.map((body) => Buffer.from(jsonText(body)));
-    await judge({
-      inputs: fc.tuple(fc.constantFrom(200, 404, 500), fc.oneof(texts, disordered(texts))),
+    await fuzzDecoder({
+      inputs: fc.tuple(fc.constantFrom(200, 404, 500), fc.oneof(texts, corrupted(texts))),
       read: async ([status, bytes]) => {
         answer = (response) => response.writeHead(status).end(bytes);
         const { body } = await client.call("GET", "/things", { timeoutMs: 5000 });
         return use(body);
       },
-      isRefusal: isExpected,
+      isExpectedError: isExpected,
     });
   });
 
@@ -152,10 +152,10 @@ describe("the Kubernetes client", () => {
       object,
     }));
     const lines = fc
-      .array(disorderedJson(event), { maxLength: 4 })
+      .array(corruptedJson(event), { maxLength: 4 })
       .map((all) => Buffer.from(all.map((one) => `${jsonText(one)}\n`).join("")));
-    await judge({
-      inputs: fc.oneof(lines, disordered(lines)),
+    await fuzzDecoder({
+      inputs: fc.oneof(lines, corrupted(lines)),
       read: async (bytes) => {
         answer = (response) => response.writeHead(200).end(bytes);
         const why = await new Promise<number | string>((resolve) => {
@@ -163,7 +163,7 @@ describe("the Kubernetes client", () => {
         });
         if (why !== "closed by the server") throw new MasterError("no_leader", String(why));
       },
-      isRefusal: isExpected,
+      isExpectedError: isExpected,
     });
   });
 
@@ -178,11 +178,11 @@ describe("the Kubernetes client", () => {
       mappings: { properties: { title: { type: "text", properties: { raw: { type: "text" } } } } },
     };
     const base = { name: "logs", version: "1", metadata: { name: "logs" }, status: undefined };
-    await judge({
+    await fuzzDecoder({
       // The schema in the API server has seen to the types of all but settings and mappings.
       inputs: fc.record({
-        settings: disorderedJson(fc.constant(spec.settings)),
-        mappings: disorderedJson(fc.constant(spec.mappings)),
+        settings: corruptedJson(fc.constant(spec.settings)),
+        mappings: corruptedJson(fc.constant(spec.mappings)),
       }),
       read: (given) => {
         const isObject = typeof given.settings === "object" && given.settings !== null;
@@ -194,7 +194,7 @@ describe("the Kubernetes client", () => {
         const asked = { ...spec, ...given, settings: Object.fromEntries(texts) as object };
         return creationOf({ ...base, spec: asked } as never, state);
       },
-      isRefusal: isExpected,
+      isExpectedError: isExpected,
     });
   });
 });

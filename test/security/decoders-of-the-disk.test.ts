@@ -26,7 +26,7 @@ import {
 import { readSmallFile, writeSmallFile } from "../../src/storage/small-file.js";
 import { SnapshotStore, snapshotId } from "../../src/storage/snapshot/snapshot-store.js";
 import { openLog } from "../../src/storage/wal/recovery.js";
-import { disordered, disorderedJson, jsonText, judge } from "../support/fuzz.js";
+import { corrupted, corruptedJson, jsonText, fuzzDecoder } from "../support/fuzz.js";
 import { commandArbitraries } from "../support/state/command-arbitrary.js";
 import { indexCreate, nodeRegister } from "../support/state/commands.js";
 import { StateFixture } from "../support/state/state-fixture.js";
@@ -60,8 +60,8 @@ describe("snapshot decoders", () => {
     const disk = new MemoryDisk();
     await writeSnapshot(storeOn(disk), { ...id, meta: metaOf(state, clusterUuid) }, cluster);
     const whole = disk.bytesOf(`/snapshots/${snapshotId(id)}.snap`);
-    await judge({
-      inputs: fc.tuple(disordered(fc.constant(whole)), fc.nat(whole.length)),
+    await fuzzDecoder({
+      inputs: fc.tuple(corrupted(fc.constant(whole)), fc.nat(whole.length)),
       read: ([bytes, cut]) => {
         const pieces = (async function* (): AsyncGenerator<Uint8Array> {
           yield await Promise.resolve(bytes.subarray(0, cut));
@@ -69,7 +69,7 @@ describe("snapshot decoders", () => {
         })();
         return receiveSnapshot(storeOn(new MemoryDisk()), id, { founders, pause, pieces });
       },
-      isRefusal: isRefused,
+      isExpectedError: isRefused,
     });
   });
 
@@ -79,10 +79,10 @@ describe("snapshot decoders", () => {
     const { directory, ...rest } = meta;
     const { membership, ...names } = directory;
     const described = { ...rest, membership, directory: names };
-    await judge({
+    await fuzzDecoder({
       inputs: fc.record({
-        description: disorderedJson(fc.constant(described)),
-        items: disorderedJson(fc.constant(lines)),
+        description: corruptedJson(fc.constant(described)),
+        items: corruptedJson(fc.constant(lines)),
       }),
       read: async ({ description, items }) => {
         const store = storeOn(new MemoryDisk());
@@ -94,17 +94,17 @@ describe("snapshot decoders", () => {
         await writer.finish();
         return readSnapshot(store, id, { founders, pause });
       },
-      isRefusal: isRefused,
+      isExpectedError: isRefused,
     });
   });
 
   it("read or cleanly reject a fuzzed snapshot in Kubernetes objects", async () => {
     const texts: string[] = [];
     for await (const text of textsOf(cluster, pause)) texts.push(text);
-    await judge({
-      inputs: disordered(fc.constantFrom(...texts.map((text) => Buffer.from(text)))),
+    await fuzzDecoder({
+      inputs: corrupted(fc.constantFrom(...texts.map((text) => Buffer.from(text)))),
       read: (bytes) => [...pagesOf(bytes.toString("latin1"))],
-      isRefusal: isRefused,
+      isExpectedError: isRefused,
     });
   });
 });
@@ -123,11 +123,11 @@ describe("file decoders", () => {
     const paths = segmentPaths(written);
     const { directory, identity, smallSegmentBytes: segmentBytes } = wal;
     const sizes = paths.map((path) => written.bytesOf(path).length);
-    await judge({
+    await fuzzDecoder({
       inputs: fc.nat(paths.length - 1).chain((at) =>
         fc.record({
           path: fc.constant(paths[at] ?? ""),
-          bytes: disordered(fc.constant(written.bytesOf(paths[at] ?? ""))),
+          bytes: corrupted(fc.constant(written.bytesOf(paths[at] ?? ""))),
           keepsLength: fc.boolean(),
           length: fc.constant(sizes[at] ?? 0),
         }),
@@ -138,7 +138,7 @@ describe("file decoders", () => {
         disk.damage(path, () => (keepsLength ? padded : bytes));
         openLog({ disk, directory, identity, segmentBytes, witnesses: [], snapshot: undefined });
       },
-      isRefusal: isRefused,
+      isExpectedError: isRefused,
     });
   });
 
@@ -146,13 +146,13 @@ describe("file decoders", () => {
     const disk = new MemoryDisk();
     const kind = { name: "identity", version: 1, remedy: "restore it" };
     writeSmallFile(disk, "/identity", kind, { memberId: 7, nodeId: "m1" });
-    await judge({
-      inputs: disordered(fc.constant(disk.bytesOf("/identity"))),
+    await fuzzDecoder({
+      inputs: corrupted(fc.constant(disk.bytesOf("/identity"))),
       read: (bytes) => {
         disk.damage("/identity", () => bytes);
         return readSmallFile(disk, "/identity", kind);
       },
-      isRefusal: isRefused,
+      isExpectedError: isRefused,
     });
   });
 
@@ -162,8 +162,8 @@ describe("file decoders", () => {
       ["applied", sealedApplied(applied, 2)],
       ...[["a", "1"] as const, ["b", "2"] as const].map(sealedItem),
     ] as const;
-    await judge({
-      inputs: disorderedJson(fc.constant(pairs)).map((given) => jsonText(given)),
+    await fuzzDecoder({
+      inputs: corruptedJson(fc.constant(pairs)).map((given) => jsonText(given)),
       read: async (text) => {
         const given: unknown = text === "" ? [] : JSON.parse(text);
         // The store below gives pairs of texts, whatever happened to them.
@@ -174,7 +174,7 @@ describe("file decoders", () => {
         const reading = new ItemReading(store, { isHashed: false });
         for await (const page of reading.pages()) expect(page).toBeDefined();
       },
-      isRefusal: (thrown) => thrown instanceof UntrustedStoreError,
+      isExpectedError: (thrown) => thrown instanceof UntrustedStoreError,
     });
   });
 });
@@ -205,13 +205,13 @@ describe("the state machine", () => {
     ["a new leader epoch", "normal", epoch],
     ["a membership change", "membership", membership],
   ] as const)("applies or cleanly rejects a fuzzed log entry for %s", async (_, kind, sample) => {
-    await judge({
-      inputs: disordered(fc.constant(sample)),
+    await fuzzDecoder({
+      inputs: corrupted(fc.constant(sample)),
       read: (data) => {
         const machine = new Machine(emptyMachineState(founders), hashText);
         machine.applyEntry({ logIndex: 1, term: 1, kind, data });
       },
-      isRefusal: (thrown) => thrown instanceof FatalError,
+      isExpectedError: (thrown) => thrown instanceof FatalError,
       runsCount: 1000,
     });
   });
@@ -221,27 +221,27 @@ describe("the state machine", () => {
     const all = fc.oneof(...(Object.values(commandArbitraries) as fc.Arbitrary<object>[]));
     const near = fc.constantFrom(nodeRegister("n1"), indexCreate("logs"), indexCreate("more"));
     const state = { ...emptyMachineState(founders), cluster, hash: hashState(cluster, hashText) };
-    await judge({
-      inputs: disorderedJson(fc.oneof(all, near)),
+    await fuzzDecoder({
+      inputs: corruptedJson(fc.oneof(all, near)),
       read: (given) => {
         const payload = Buffer.from(jsonText(given));
         const data = encodeEnvelope({ ...head, kind: "command", payload });
         new Machine(state, hashText).applyEntry({ logIndex: 1, term: 1, kind: "normal", data });
       },
-      isRefusal: (thrown) => thrown instanceof FatalError,
+      isExpectedError: (thrown) => thrown instanceof FatalError,
       runsCount: 1500,
     });
   });
 
   it("decodes or cleanly rejects fuzzed entry batches from the Kubernetes API", async () => {
     const batch = Buffer.from(encodeBatch([command, epoch]));
-    await judge({
-      inputs: disordered(fc.constant(batch)),
+    await fuzzDecoder({
+      inputs: corrupted(fc.constant(batch)),
       read: (bytes) => {
         if (decodeBatch(bytes.toString("latin1")) === undefined)
           throw new UntrustedStoreError("no batch");
       },
-      isRefusal: (thrown) => thrown instanceof UntrustedStoreError,
+      isExpectedError: (thrown) => thrown instanceof UntrustedStoreError,
     });
   });
 });

@@ -39,14 +39,14 @@ import {
 } from "../../src/net/peers/direct/records.js";
 import type { MemberRequest } from "../../src/net/peers/types.js";
 import { wire } from "../../src/net/protocol/load.js";
-import { disordered, judge } from "../support/fuzz.js";
+import { corrupted, fuzzDecoder } from "../support/fuzz.js";
 import { EchoServer } from "../support/net/http2/echo-server.js";
 import { frame, preface, request, requestHeaders } from "../support/net/http2/raw-client.js";
-import { ScriptedServer, answer, goodHead } from "../support/net/http2/scripted-server.js";
+import { ScriptedServer, grpcResponse, okHeaders } from "../support/net/http2/scripted-server.js";
 import { headers, settled } from "../support/net/http2/scripted-server.js";
 import { VirtualClock } from "../support/virtual-clock.js";
 import { anyMessage } from "../support/net/peers/messages.js";
-import { anyFields } from "../support/wire-bytes.js";
+import { anyProtobufMessage } from "../support/wire-bytes.js";
 
 const probeRequest = {
   nonce: 1,
@@ -73,8 +73,8 @@ describe("the HTTP/2 server", () => {
       ),
       { maxLength: 20 },
     );
-    await judge({
-      inputs: disordered(calls.map((frames) => Buffer.concat(frames))),
+    await fuzzDecoder({
+      inputs: corrupted(calls.map((frames) => Buffer.concat(frames))),
       read: async (bytes) => {
         server.failures.length = 0;
         const socket = new Duplex({
@@ -93,7 +93,7 @@ describe("the HTTP/2 server", () => {
         if (failure instanceof Error) throw failure;
         expect(failure).toBeUndefined();
       },
-      isRefusal: (thrown) => thrown instanceof ConnectionError,
+      isExpectedError: (thrown) => thrown instanceof ConnectionError,
     });
   });
 
@@ -106,13 +106,13 @@ describe("the HTTP/2 server", () => {
         .array(fc.tuple(fc.constantFrom("a", "te", "x-bin"), fc.string({ maxLength: 20 })))
         .map((more) => encodeHeaders([...requestHeaders, ...more])),
     );
-    await judge({
-      inputs: fc.array(disordered(blocks), { minLength: 1, maxLength: 3 }),
+    await fuzzDecoder({
+      inputs: fc.array(corrupted(blocks), { minLength: 1, maxLength: 3 }),
       read: (all) => {
         const heads = new RequestHeads();
         for (const bytes of all) heads.read(bytes, 0, bytes.length);
       },
-      isRefusal: (thrown) => thrown instanceof ConnectionError,
+      isExpectedError: (thrown) => thrown instanceof ConnectionError,
       runsCount: 400,
     });
   });
@@ -132,8 +132,8 @@ describe("fuzzed gRPC input", () => {
         prefix.writeUInt32BE(packed.length, 1);
         return Buffer.concat([prefix, packed]);
       });
-    await judge({
-      inputs: fc.tuple(fc.constantFrom(...encodings, "other"), disordered(message), fc.nat(9000)),
+    await fuzzDecoder({
+      inputs: fc.tuple(fc.constantFrom(...encodings, "other"), corrupted(message), fc.nat(9000)),
       read: ([encoding, bytes, cut]) => {
         const reader = new MessageReader({
           name: "request",
@@ -144,7 +144,7 @@ describe("fuzzed gRPC input", () => {
         const messages = pieces.flatMap((piece) => reader.read(piece));
         for (const one of messages) expect(one.length).toBeLessThanOrEqual(bytesMax);
       },
-      isRefusal: (thrown) => thrown instanceof MessageError,
+      isExpectedError: (thrown) => thrown instanceof MessageError,
     });
   });
 });
@@ -157,8 +157,8 @@ describe("the gRPC client of a leader", () => {
   it("ends each call and leaks no connection if the response frames are fuzzed", async () => {
     const ids = fc.constantFrom(1, 1, 1, 3, 5);
     const frames = fc.oneof(
-      { weight: 3, arbitrary: ids.map((id) => answer(id, "an answer")) },
-      ids.map((id) => headers(id, goodHead)),
+      { weight: 3, arbitrary: ids.map((id) => grpcResponse(id, "an answer")) },
+      ids.map((id) => headers(id, okHeaders)),
       ids.map((id) => headers(id, [["grpc-status", "5"]], true)),
       ids.map((id) => resetFrame(id, 7)),
       ids.map((id) => windowUpdateFrame(id, 100)),
@@ -168,8 +168,8 @@ describe("the gRPC client of a leader", () => {
     );
     const greeted = fc.array(frames, { minLength: 1, maxLength: 6 });
     const bytes = greeted.map((all) => Buffer.concat([settingsFrame([]), ...all]));
-    await judge({
-      inputs: disordered(bytes),
+    await fuzzDecoder({
+      inputs: corrupted(bytes),
       read: async (sent) => {
         const server = new ScriptedServer();
         server.greeting = sent;
@@ -182,13 +182,13 @@ describe("the gRPC client of a leader", () => {
         await settled();
         clock.advanceSync(deadlineMs);
         const results = await Promise.all(calls);
-        expect(server.links.length).toBeLessThanOrEqual(1 + results.length);
+        expect(server.connections.length).toBeLessThanOrEqual(1 + results.length);
         client.close();
         await settled();
-        expect(server.links.every(({ socket }) => socket.destroyed)).toBe(true);
+        expect(server.connections.every(({ socket }) => socket.destroyed)).toBe(true);
         if (!results.some(({ ok }) => ok)) throw new MessageError(0, "no answer");
       },
-      isRefusal: (thrown) => thrown instanceof MessageError,
+      isExpectedError: (thrown) => thrown instanceof MessageError,
     });
   });
 });
@@ -242,7 +242,7 @@ describe("decoders of messages between members", () => {
       ],
       [
         "Probe response",
-        anyFields,
+        anyProtobufMessage,
         (bytes) => decodeProbe(decoded(service.Probe.responseDeserialize, bytes)),
       ],
       [
@@ -258,14 +258,14 @@ describe("decoders of messages between members", () => {
       ],
       [
         "Administer response",
-        anyFields,
+        anyProtobufMessage,
         (bytes) => decodeAdministered(decoded(service.Administer.responseDeserialize, bytes)),
       ],
     ];
 
   it.each(readers)("decode or cleanly reject a fuzzed %s", async (_, samples, read) => {
-    const inputs = disordered(fc.oneof(samples, anyFields));
-    await judge({ inputs, read, isRefusal: isInvalid, runsCount: 600 });
+    const inputs = corrupted(fc.oneof(samples, anyProtobufMessage));
+    await fuzzDecoder({ inputs, read, isExpectedError: isInvalid, runsCount: 600 });
   });
 
   it("decode or cleanly reject fuzzed direct-protocol frames, with any checksum", async () => {
@@ -284,8 +284,8 @@ describe("decoders of messages between members", () => {
           sent.reduce((sum, one) => sum + bytesOf(one), 0),
         );
       });
-    await judge({
-      inputs: fc.tuple(disordered(records), fc.boolean(), fc.nat(200)),
+    await fuzzDecoder({
+      inputs: fc.tuple(corrupted(records), fc.boolean(), fc.nat(200)),
       read: ([bytes, isSealed, cut]) => {
         if (isSealed && bytes.length > frameHeadBytes) {
           bytes.writeUInt32LE(bytes.length - frameHeadBytes, 0);
@@ -295,7 +295,7 @@ describe("decoders of messages between members", () => {
         const pieces = [bytes.subarray(0, cut), bytes.subarray(cut)];
         return pieces.flatMap((piece) => cutter.push(piece)).map((body) => decodeBody(body, ends));
       },
-      isRefusal: isInvalid,
+      isExpectedError: isInvalid,
       runsCount: 1500,
     });
   });

@@ -30,7 +30,7 @@ import { FakeLog } from "../support/api/grpc-harness.js";
 import { httpPermissions } from "../support/api/http-permissions.js";
 import { StateFixture } from "../support/state/state-fixture.js";
 import { Certificates, type Holder } from "../support/security/tls/certificates.js";
-import { started, type Running } from "../support/security/tls/started.js";
+import { startTlsListener, type RunningListener } from "../support/security/tls/started.js";
 import * as members from "../support/net/peers/members.js";
 
 /** Permissions as documented in docs/security.md. The product has its own table. */
@@ -98,12 +98,12 @@ interface Caller {
 
 const ofHolder = (holder: Holder): Caller => ({
   name: holder,
-  shown: certificates.shown(holder),
+  shown: certificates.clientCredentials(holder),
   permissions: undefined,
 });
 const callers: readonly Caller[] = [
   { name: "plain text", shown: undefined, permissions: undefined },
-  { name: "no certificate", shown: certificates.shown(undefined), permissions: undefined },
+  { name: "no certificate", shown: certificates.clientCredentials(undefined), permissions: undefined },
   ...(["expired", "revoked", "stranger"] as const).map(ofHolder),
   ...accessRoles.map((role) => ({ name: role, shown: filesOf(role), permissions: may[role] })),
   ...(["client", "master"] as const).map((role) => ({
@@ -117,7 +117,7 @@ const callers: readonly Caller[] = [
 const tokenCallers: readonly Caller[] = [...secrets].map(([name, token]) => ({
   name: `token ${name}`,
   token,
-  shown: certificates.shown(undefined),
+  shown: certificates.clientCredentials(undefined),
   permissions: name in may ? may[name as AccessRole] : undefined,
 }));
 
@@ -146,10 +146,10 @@ async function wrongCells(
   mode: TlsMode,
   rows: ReadonlyMap<string, Permission>,
 ): Promise<readonly string[]> {
-  const tls = await certificates.daemon(mode, { clock: systemClock, log: new FakeLog() });
+  const tls = await certificates.openDaemonTls(mode, { clock: systemClock, log: new FakeLog() });
   const tokenOfState = (secret: string): TokenVerdict => tokenAt(withTokens.state, secret, 2e6);
   const admission = new Admission({ plainRoles, tokenOf: tokenOfState });
-  const running = await started(kind, tls, (end) => ends.push(end), admission);
+  const running = await startTlsListener(kind, tls, (end) => ends.push(end), admission);
   const session = mode === "off" ? undefined : await sessionOfAdmin(running);
   const wrong: string[] = [];
   for (const caller of [...callers, ...tokenCallers]) {
@@ -175,7 +175,7 @@ type Shown = (Files & { readonly session: Buffer | undefined }) | undefined;
 const host = "127.0.0.1";
 
 /** A session with which a client may try to be an administrator. */
-async function sessionOfAdmin({ port, protocol }: Running): Promise<Buffer | undefined> {
+async function sessionOfAdmin({ port, protocol }: RunningListener): Promise<Buffer | undefined> {
   const protocols = { ALPNProtocols: [protocol === "http" ? "http/1.1" : "h2"] };
   const socket = connectSecured({ host, port, ...protocols, ...filesOf("admin") });
   ends.push(() => socket.destroy());
@@ -189,7 +189,7 @@ function shownToken(token: string | undefined): { authorization?: string } {
   return token === undefined ? {} : { authorization: `Bearer ${token}` };
 }
 
-async function overGrpc({ port }: Running, shown: Shown): Promise<Ask> {
+async function overGrpc({ port }: RunningListener, shown: Shown): Promise<Ask> {
   const socket = await opened(port, shown);
   if (socket === undefined) return () => Promise.resolve("no connection");
   const client = connectHttp2(`http://${host}`, { createConnection: () => socket });
@@ -250,7 +250,7 @@ function askGrpc(client: ClientHttp2Session, path: string, token?: string): Prom
 
 const httpCodes: Readonly<Record<number, Outcome>> = { 401: "unauthenticated", 403: "denied" };
 
-async function overHttp({ port }: Running, shown: Shown): Promise<Ask> {
+async function overHttp({ port }: RunningListener, shown: Shown): Promise<Ask> {
   const pool = { keepAlive: true, maxSockets: 4 };
   const { session, ...files } = shown ?? { session: undefined };
   const secured = { ...pool, ...files, ...(session && { session }) };
@@ -312,8 +312,8 @@ describe("authorization of API calls", () => {
 
 describe("authorization between members", () => {
   it.each(modes)("the Raft port in TLS mode %s accepts only masters", async (mode) => {
-    const tls = await certificates.daemon(mode, { clock: systemClock, log: new FakeLog() });
-    const running = await started("members", tls, (end) => ends.push(end));
+    const tls = await certificates.openDaemonTls(mode, { clock: systemClock, log: new FakeLog() });
+    const running = await startTlsListener("members", tls, (end) => ends.push(end));
     const paths = Object.values(wire.PeerService.service).map(({ path }) => path);
     for (const caller of callers) {
       const shown = caller.shown && { ...caller.shown, session: undefined };

@@ -4,7 +4,7 @@
  */
 import { MasterError } from "../../src/base/errors.js";
 import type { ControlPlane } from "../../src/cluster/control-plane.js";
-import { budgetedPlane, type BudgetedPlane } from "../support/cluster/budgeted.js";
+import { planeWithTimeouts, type PlaneWithTimeouts } from "../support/cluster/budgeted.js";
 import { readRetryMs } from "../../src/cluster/limits.js";
 import type { Command } from "../../src/state/commands.js";
 import { withMappingSource } from "../../src/state/mappings/mapping-source.js";
@@ -100,7 +100,7 @@ export class Clients {
     this.#open.set(request.no, place);
     const { clock } = master.loop;
     master.loop.run(() => {
-      this.#serve(request, place, budgetedPlane(plane, clock));
+      this.#serve(request, place, planeWithTimeouts(plane, clock));
     });
   }
 
@@ -112,7 +112,7 @@ export class Clients {
     for (const watch of this.#watches) if (watch.place === place) watch.lost();
   }
 
-  #serve(request: Request, place: number, plane: BudgetedPlane): void {
+  #serve(request: Request, place: number, plane: PlaneWithTimeouts): void {
     const { checker, coverage } = this.#deps;
     switch (request.kind) {
       case "get":
@@ -135,7 +135,7 @@ export class Clients {
     }
   }
 
-  #read(request: Request, plane: BudgetedPlane): void {
+  #read(request: Request, plane: PlaneWithTimeouts): void {
     const { checker, coverage, nowMs } = this.#deps;
     const begun = checker.invoke();
     const begunMs = nowMs();
@@ -153,7 +153,7 @@ export class Clients {
     );
   }
 
-  #write(request: Request, plane: BudgetedPlane, command: Command): void {
+  #write(request: Request, plane: PlaneWithTimeouts, command: Command): void {
     const { checker, writeBudgetMs = () => budgetMs } = this.#deps;
     const begun = checker.invoke();
     const options = { budgetMs: writeBudgetMs(request.no), origin: originOf(request.no) };

@@ -27,7 +27,7 @@ export abstract class ControllerRun<Config> extends Run {
   }
 
   get state(): ClusterState {
-    return this.cluster.plane.cluster.state;
+    return this.cluster.plane.fixture.state;
   }
 
   wait(delayMs: number): Promise<void> {
@@ -53,6 +53,6 @@ export async function openCluster(seed: number): Promise<DevNodeCluster> {
   // Times in the state are whole numbers.
   clock.wallMs = () => 1_700_000_000_000 + Math.floor(clock.monotonicMs());
   plane.useClock(clock);
-  plane.cluster.isThorough = false;
+  plane.fixture.isThorough = false;
   return cluster;
 }

@@ -25,7 +25,7 @@ function electInBothHalves(): void {
   ];
   node.proposeMembership({ transition: "jointExplicit", steps, context: new Uint8Array() });
   cluster.member(1).settle();
-  for (const message of cluster.wire.splice(0)) cluster.deliver(message);
+  for (const message of cluster.inFlight.splice(0)) cluster.deliver(message);
   for (const old of [2, 3]) {
     cluster.setCut(1, old, "cut");
     for (const next of [4, 5]) {

@@ -31,7 +31,7 @@ import type { WalOptions } from "../../src/storage/wal/engine.js";
 import { FakeTransport } from "../support/cluster/fake-transport.js";
 import type { NetworkCall } from "../support/devnode/node-network.js";
 import { suspectedDamageEvents } from "../support/suspected-damage-events.js";
-import { mustMakeLine } from "../support/log-lines.js";
+import { assertValidLogCall } from "../support/log-lines.js";
 import type { DirectCall } from "../support/api/direct-service.js";
 import { DiskCrash, MemoryDisk, type CrashStyle } from "../support/storage/memory-disk.js";
 import { bootIdPath, processDisk, type DiskConditions, type ProcessDisk } from "./disk.js";
@@ -641,13 +641,13 @@ export class SimMaster {
   /** Gives the machine a new boot ID. */
   #markBoot(): void {
     const name = `boot ${String(this.place)} ${String(this.#deps.world.eventsCount)}`;
-    this.#disk.plant(bootIdPath, Buffer.from(name, "latin1"));
+    this.#disk.putFile(bootIdPath, Buffer.from(name, "latin1"));
   }
 
   #logger(): Logger {
     const { coverage, world } = this.#deps;
     const note = (fields: LogFields, text: string): void => {
-      mustMakeLine(fields, text);
+      assertValidLogCall(fields, text);
       const { event } = fields;
       world.trace.addText(event);
       coverage.count(`log: ${event}`);

@@ -8,7 +8,7 @@ import type { MemberId, Message } from "../../src/raft/types.js";
 import type { ForwardRequest } from "../../src/net/peers/types.js";
 import { FakeNetwork } from "../support/cluster/fake-network.js";
 import type { FakeTransport } from "../support/cluster/fake-transport.js";
-import { throughWire } from "../support/cluster/through-wire.js";
+import { messagesThroughWire } from "../support/cluster/through-wire.js";
 import { chance, exponential } from "./seeded.js";
 import type { Coverage } from "./violation.js";
 import type { World } from "./world.js";
@@ -47,7 +47,7 @@ export class SimNetwork extends FakeNetwork<FakeTransport> {
   /** Called when the process at a place handles a message of a member. */
   onReceived: (place: number, from: MemberId, sender: FakeTransport) => void = () => undefined;
   /** Only runs with erased disks need searches. */
-  override hasSearches = false;
+  override tracksConnections = false;
 
   constructor(deps: {
     readonly world: World;
@@ -137,7 +137,7 @@ export class SimNetwork extends FakeNetwork<FakeTransport> {
   }
 
   onReceive(from: FakeTransport, to: FakeTransport, frame: readonly Message[]): readonly Message[] {
-    const received = chance(this.random, wireSampleRate) ? throughWire(frame) : frame;
+    const received = chance(this.random, wireSampleRate) ? messagesThroughWire(frame) : frame;
     for (const message of received) {
       this.world.trace.add(message.term);
       this.world.trace.add(message.kind.length);

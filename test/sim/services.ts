@@ -69,7 +69,7 @@ export function openServices(deps: ServicesDeps): Services {
       throw new Error("nobody asks for figures");
     },
     advertiseHost: deps.grpcAddress.replace(/:.*$/, ""),
-    passOn: (call, address) => routes.call(place, loop, { ...call, to: address }),
+    forwardToLeader: (call, address) => routes.call(place, loop, { ...call, to: address }),
   });
   return { controller, service };
 }

@@ -109,7 +109,7 @@ class Simulation extends StormRun<SwarmConfig, SimMaster, FaultKind> {
       lostAfterMs,
       zoneOf: (place) => this.#zoneOf(place),
     });
-    this.network.hasSearches = true;
+    this.network.tracksConnections = true;
     this.network.onReceived = (place, from) => {
       votes.onReceived(place, from);
     };

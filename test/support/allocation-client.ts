@@ -29,7 +29,7 @@ export class AllocationClient {
   }
 
   /** Number of data nodes that have reported their shards and can therefore receive copies. */
-  async readyCount(): Promise<number> {
+  async readyNodesCount(): Promise<number> {
     const { nodes } = await unary<ListDataNodesResponse__Output>((deadline, callback) => {
       this.#client.ListDataNodes({ page_size: 1_000 }, { deadline }, callback);
     });
@@ -53,7 +53,7 @@ export class AllocationClient {
     return moves;
   }
 
-  set(settings: Readonly<Record<string, string>>): Promise<unknown> {
+  setClusterSettings(settings: Readonly<Record<string, string>>): Promise<unknown> {
     const changes = Object.entries(settings).map(([key, value]) => ({ key, value }));
     return unary((deadline, callback) => {
       this.#client.UpdateClusterSettings({ changes }, { deadline }, callback);

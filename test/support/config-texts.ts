@@ -31,7 +31,7 @@ export async function configurationPage(page: string): Promise<string> {
 }
 
 /** Keeps the first paragraph of config/master.yml, and generates the rest. */
-export function sampleFile(file: string): string {
+export function masterSampleFile(file: string): string {
   const [head = ""] = file.split("\n\n", 1);
   return `${[head, ...topics.map(topicLines)].join("\n\n")}\n`;
 }

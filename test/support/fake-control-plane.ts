@@ -25,7 +25,7 @@ import { StateFixture } from "./state/state-fixture.js";
 
 export class FakeControlPlane implements ControlPlane {
   /** Holds the cluster state. */
-  cluster: StateFixture = new StateFixture();
+  fixture: StateFixture = new StateFixture();
   leaderView: LeaderView = {
     epoch: 1,
     nodeId: "master-1",
@@ -38,17 +38,17 @@ export class FakeControlPlane implements ControlPlane {
   /** If true, the disk is full, and only other members have the newest state. */
   fallsBehind = false;
   /** If false, the quorum does not confirm the leadership. */
-  confirms = true;
+  confirmsLeadership = true;
   /** Thrown by the next proposals, oldest first. */
   readonly failures: MasterError[] = [];
   /** All proposals, including those that failed. */
   readonly proposals: { readonly command: Command; readonly options: ProposeOptions }[] = [];
   /** The applied commands, after the callback of `completeCommands` has changed them. */
-  readonly proposed: Command[] = [];
+  readonly appliedCommands: Command[] = [];
   /** Number of reads and proposals that wait for a leader. */
-  waiting = 0;
+  waitingCount = 0;
   /** A watch that starts before this version receives a snapshot instead of deltas. */
-  historyFrom = 0;
+  historyStartVersion = 0;
   readonly #history: StateDelta[] = [];
   readonly #sinks = new Set<WatchSink>();
   readonly #leaderListeners = new Set<(leader: LeaderView) => void>();
@@ -71,25 +71,25 @@ export class FakeControlPlane implements ControlPlane {
   }
 
   /** A follower with an empty state and no history. {@link StateFixture} checks each command. */
-  static checked(): FakeControlPlane {
+  static withInvariantChecks(): FakeControlPlane {
     const plane = new FakeControlPlane(undefined);
-    plane.historyFrom = Infinity;
-    plane.lead(false);
+    plane.historyStartVersion = Infinity;
+    plane.setLeading(false);
     return plane;
   }
 
   get state(): ClusterState {
-    return this.cluster.state;
+    return this.fixture.state;
   }
 
   /** Replaces the state without notifying watchers. */
   set state(state: ClusterState) {
-    this.cluster.state = state;
+    this.fixture.state = state;
   }
 
   /** Takes the timestamps of later commands from `clock`, as a real leader does. */
   useClock(clock: Clock): void {
-    const lastStampMs = (): number => this.cluster.nowMs;
+    const lastStampMs = (): number => this.fixture.nowMs;
     const state = {
       get timeMs() {
         return lastStampMs();
@@ -105,7 +105,7 @@ export class FakeControlPlane implements ControlPlane {
     this.#time?.update();
     if (state !== before) {
       const delta = { before, after: state, changes };
-      if (state.version >= this.historyFrom) this.#history.push(delta);
+      if (state.version >= this.historyStartVersion) this.#history.push(delta);
       for (const sink of [...this.#sinks]) sink.onDelta(delta);
     }
     return result;
@@ -122,22 +122,22 @@ export class FakeControlPlane implements ControlPlane {
   install(state: ClusterState): void {
     this.state = state;
     this.#history.length = 0;
-    this.historyFrom = state.version;
+    this.historyStartVersion = state.version;
     for (const sink of [...this.#sinks]) sink.onSnapshot(state);
   }
 
   /** Loses all members: proposals fail until {@link restoreAsFollower}. */
-  lose(): void {
+  loseAllMembers(): void {
     this.#isLost = true;
-    this.lead(false);
+    this.setLeading(false);
   }
 
   /** Continues as a follower with another state, as after a restore from a backup. */
-  replace(state: ClusterState): void {
+  restoreAsFollower(state: ClusterState): void {
     this.#isLost = false;
-    this.lead(false);
-    const { epoch, nowMs, isThorough } = this.cluster;
-    this.cluster = Object.assign(StateFixture.from(state, this.cluster), {
+    this.setLeading(false);
+    const { epoch, nowMs, isThorough } = this.fixture;
+    this.fixture = Object.assign(StateFixture.from(state, this.fixture), {
       epoch,
       nowMs,
       isThorough,
@@ -145,8 +145,8 @@ export class FakeControlPlane implements ControlPlane {
   }
 
   /** Resolves when a read or a proposal waits for a leader. */
-  async someoneWaits(): Promise<void> {
-    if (this.waiting > 0) return;
+  async untilCallWaits(): Promise<void> {
+    if (this.waitingCount > 0) return;
     await new Promise<void>((resolve) => {
       this.#waitingListeners.push(resolve);
     });
@@ -163,13 +163,13 @@ export class FakeControlPlane implements ControlPlane {
 
   setLeader(leader: LeaderView): void {
     this.leaderView = leader;
-    this.cluster.epoch = leader.epoch;
+    this.fixture.epoch = leader.epoch;
     for (const listener of this.#leaderListeners) listener(leader);
   }
 
   /** Makes this member the leader in a new epoch, or a follower. */
-  lead(isSelf: boolean): void {
-    const epoch = this.cluster.epoch + (isSelf ? 1 : 0);
+  setLeading(isSelf: boolean): void {
+    const epoch = this.fixture.epoch + (isSelf ? 1 : 0);
     const nodeId = isSelf ? "m1" : "m2";
     this.setLeader({ epoch, nodeId, grpcAddress: "127.0.0.1:9301", electedAtMs: 0, isSelf });
   }
@@ -196,7 +196,7 @@ export class FakeControlPlane implements ControlPlane {
     if (options.epoch !== undefined && !this.#leadsIn(options.epoch)) {
       throw new MasterError("not_leader", "this epoch is over");
     }
-    this.proposed.push(command);
+    this.appliedCommands.push(command);
     const result = this.commit(command);
     return { version: this.state.version, result };
   }
@@ -213,7 +213,7 @@ export class FakeControlPlane implements ControlPlane {
 
   watch(fromVersion: number | undefined, sink: WatchSink): Subscription {
     const from = fromVersion ?? this.state.version;
-    if (fromVersion !== undefined && (from === 0 || from < this.historyFrom)) {
+    if (fromVersion !== undefined && (from === 0 || from < this.historyStartVersion)) {
       sink.onSnapshot(this.state);
     } else {
       for (const delta of this.#history) if (delta.after.version > from) sink.onDelta(delta);
@@ -227,7 +227,7 @@ export class FakeControlPlane implements ControlPlane {
   }
 
   nowMs(): number {
-    return this.#time?.nowMs() ?? this.#clock?.wallMs() ?? this.cluster.nowMs;
+    return this.#time?.nowMs() ?? this.#clock?.wallMs() ?? this.fixture.nowMs;
   }
 
   leader(): LeaderView {
@@ -244,7 +244,7 @@ export class FakeControlPlane implements ControlPlane {
   }
 
   confirmLeadership(epoch: number): Promise<boolean> {
-    return Promise.resolve(this.hasLeader && this.confirms && this.#leadsIn(epoch));
+    return Promise.resolve(this.hasLeader && this.confirmsLeadership && this.#leadsIn(epoch));
   }
 
   #leadsIn(epoch: number): boolean {
@@ -253,8 +253,8 @@ export class FakeControlPlane implements ControlPlane {
 
   #apply(command: Command): Applied {
     if (this.#clock === undefined) {
-      this.cluster.nowMs = this.nowMs();
-      return this.cluster.apply(command);
+      this.fixture.nowMs = this.nowMs();
+      return this.fixture.apply(command);
     }
     this.#commandsCount += 1;
     const uuid = `uuid-${String(this.#commandsCount).padStart(17, "0")}`;
@@ -274,7 +274,7 @@ export class FakeControlPlane implements ControlPlane {
 
   /** Waits until the call is aborted or times out, and then throws `no_leader`. */
   async #waitAndFail(options: CallOptions): Promise<never> {
-    this.waiting += 1;
+    this.waitingCount += 1;
     for (const resolve of this.#waitingListeners.splice(0)) resolve();
     try {
       await new Promise<void>((resolve) => {
@@ -288,7 +288,7 @@ export class FakeControlPlane implements ControlPlane {
       });
       throw new MasterError("no_leader", "there is no leader");
     } finally {
-      this.waiting -= 1;
+      this.waitingCount -= 1;
     }
   }
 }

@@ -31,7 +31,7 @@ const edit: fc.Arbitrary<Edit> = fc.record({
 });
 
 /** Corrupts the samples. One result in eight is intact, and one in eight is pure noise. */
-export function disordered(samples: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Buffer> {
+export function corrupted(samples: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Buffer> {
   const changed = fc
     .tuple(samples, fc.array(edit, { minLength: 1, maxLength: 5 }))
     .map(([sample, edits]) => edits.reduce(applyEdit, Buffer.from(sample)));
@@ -87,7 +87,7 @@ const invalidValues: fc.Arbitrary<unknown> = fc.oneof(
 );
 
 /** Generates JSON in which some values, at any depth, are wrong or missing. */
-export function disorderedJson(samples: fc.Arbitrary<unknown>): fc.Arbitrary<unknown> {
+export function corruptedJson(samples: fc.Arbitrary<unknown>): fc.Arbitrary<unknown> {
   const change = fc.tuple(fc.nat(), fc.option(invalidValues, { nil: undefined, freq: 5 }));
   return fc.tuple(samples, fc.array(change, { maxLength: 3 })).map(([sample, changes]) =>
     changes.reduce((value, [at, replacement]) => {
@@ -129,14 +129,14 @@ export interface Decoder<T> {
   readonly inputs: fc.Arbitrary<T>;
   readonly read: (input: T) => unknown;
   /** Returns true for the errors that callers expect. Any other error would end a process. */
-  readonly isRefusal: (thrown: unknown) => boolean;
+  readonly isExpectedError: (thrown: unknown) => boolean;
   /** Number of inputs in CI. Default: 300. */
   readonly runsCount?: number;
 }
 
 /** Fails with the seed and the smallest input that a decoder neither accepts nor rejects. */
-export async function judge<T>(decoder: Decoder<T>): Promise<void> {
-  const { inputs, read, isRefusal, runsCount = 300 } = decoder;
+export async function fuzzDecoder<T>(decoder: Decoder<T>): Promise<void> {
+  const { inputs, read, isExpectedError, runsCount = 300 } = decoder;
   const counts = { accepted: 0, rejected: 0 };
   await fc.assert(
     fc.asyncProperty(inputs, async (input) => {
@@ -145,7 +145,7 @@ export async function judge<T>(decoder: Decoder<T>): Promise<void> {
         await read(input);
         counts.accepted += 1;
       } catch (thrown) {
-        if (!isRefusal(thrown)) throw thrown;
+        if (!isExpectedError(thrown)) throw thrown;
         counts.rejected += 1;
       }
       const after = resourceUsage();

@@ -15,7 +15,7 @@ const eventName = /^[a-z0-9]+(-[a-z0-9]+)*$/;
  *
  * @throws Error if the line would not be machine-readable.
  */
-export function mustMakeLine(fields: LogFields, text: string): void {
+export function assertValidLogCall(fields: LogFields, text: string): void {
   const hidden = ["level", "time", "msg"].filter((key) => Object.hasOwn(fields, key));
   if (hidden.length > 0) throw new Error(`${fields.event} has keys of the line: ${hidden.join()}`);
   if (!eventName.test(fields.event)) throw new Error(`${fields.event} is no kebab-case name`);

@@ -15,7 +15,7 @@ export const chartFolder: string = projectPath("config/kubernetes");
 
 export const helm: string = globalThis.process.env["HELM"] ?? "helm";
 /** Reason for skipping a test without Helm. */
-export const noHelm = "needs Helm; HELM=/path/to/helm names it";
+export const helmMissingReason = "needs Helm; HELM=/path/to/helm names it";
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -92,7 +92,7 @@ export function renderedManifests(file: "kubernetes.yaml" | "raft.yaml"): readon
 }
 
 /** Returns the only workload of a rendered chart, which runs the masters, and its pod template. */
-export function mastersOf(manifests: readonly Manifest[]): {
+export function masterWorkloadOf(manifests: readonly Manifest[]): {
   readonly workload: Manifest;
   readonly labels: Labels;
   readonly pod: Pod;
@@ -108,7 +108,7 @@ export function mastersOf(manifests: readonly Manifest[]): {
 }
 
 /** The labels that an object selects pods by; undefined when it selects none. */
-export function selectedBy(manifest: Manifest | undefined): Labels | undefined {
+export function podSelectorOf(manifest: Manifest | undefined): Labels | undefined {
   const selector = manifest?.spec?.selector;
   if (selector === undefined) return undefined;
   return typeof selector["matchLabels"] === "object"

@@ -19,10 +19,10 @@ export async function closeMasters(): Promise<void> {
 }
 
 /** Prepares a cluster of `size` masters, and a client for each. It starts no process. */
-export async function prepare(size = 3): Promise<ProcessCluster> {
+export async function prepareMasters(size = 3): Promise<ProcessCluster> {
   const cluster = await ProcessCluster.create(size);
   currentCluster = cluster;
-  clients = cluster.places.map((_, i) => new MasterClient(cluster.grpcAddress(i)));
+  clients = cluster.configs.map((_, i) => new MasterClient(cluster.grpcAddress(i)));
   return cluster;
 }
 
@@ -34,21 +34,21 @@ export function client(i: number): MasterClient {
 }
 
 /** Waits until member `i` knows a leader, and returns the index of that leader in the cluster. */
-export async function leaderOf(cluster: ProcessCluster, i = 0): Promise<number> {
+export async function waitForLeader(cluster: ProcessCluster, i = 0): Promise<number> {
   return eventually("a leader is named", async () => {
     const state = await client(i).state("CONSISTENCY_LINEARIZABLE", 2000);
-    const index = cluster.places.findIndex((place) => place.nodeId === state.master_node?.node_id);
+    const index = cluster.configs.findIndex((place) => place.nodeId === state.master_node?.node_id);
     return index === -1 ? undefined : index;
   });
 }
 
 /** Waits until all given members have applied the same version; returns their statuses. */
-export function converged(
+export function waitUntilConverged(
   cluster: ProcessCluster,
   members: readonly number[],
 ): Promise<MemberStatus[]> {
   return eventually("all members have applied the same", async () => {
-    const statuses = await Promise.all(members.map((i) => memberStatus(cluster.place(i).httpPort)));
+    const statuses = await Promise.all(members.map((i) => memberStatus(cluster.config(i).httpPort)));
     const first = statuses[0];
     const areEqual = statuses.every(
       (status) => status.version === first?.version && status.stateHash === first.stateHash,

@@ -36,7 +36,7 @@ export function sharedCalls(): readonly Call[] {
 }
 
 /** Skips a test if the clients of the language, or the tool, are not installed. */
-export function needClients(context: TestContext, name: keyof typeof downloads): void {
+export function skipWithoutClients(context: TestContext, name: keyof typeof downloads): void {
   const [manifest, prerequisites] = downloads[name];
   // The installation copies the manifest into the cache. A copy that differs is out of date.
   const copy = join(cache, name, basename(manifest));
@@ -65,7 +65,7 @@ interface JavaLines {
 }
 
 /** Each function returns a line for each call: its name, and the status or the error. */
-export const programs = {
+export const clientPrograms = {
   python: (urls: readonly string[]): Promise<readonly string[]> =>
     runForLines("python3", ["-W", "ignore", "calls.py", ...urls], pythonVariables),
   go: (urls: readonly string[]): Promise<readonly string[]> =>

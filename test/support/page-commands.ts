@@ -24,7 +24,7 @@ export interface Block {
 }
 
 /** Options for running the commands of a page. */
-export interface BlockRun {
+export interface BlockOptions {
   /** Maps texts in the commands to their replacements. Each text must occur. */
   readonly replaced?: Readonly<Record<string, string>>;
   /** Shell code that runs first, to define functions that imitate programs. */
@@ -54,13 +54,13 @@ const searchPath = [
 export async function runBlock(
   page: string,
   part: string,
-  options: BlockRun = {},
+  options: BlockOptions = {},
 ): Promise<BlockOutput> {
   return await runShell([blockOf(page, part)], options);
 }
 
 /** Runs all blocks of a page in one shell, in their order. @throws Error as {@link runBlock}. */
-export async function runPage(page: string, options: BlockRun = {}): Promise<BlockOutput> {
+export async function runPage(page: string, options: BlockOptions = {}): Promise<BlockOutput> {
   return await runShell(blocksOf(page), options);
 }
 
@@ -86,7 +86,7 @@ export function blockOf(page: string, part: string): Block {
   throw new Error(`${page} has ${String(found.length)} blocks with ${JSON.stringify(part)}, not 1`);
 }
 
-async function runShell(blocks: readonly Block[], options: BlockRun): Promise<BlockOutput> {
+async function runShell(blocks: readonly Block[], options: BlockOptions): Promise<BlockOutput> {
   const [first] = blocks;
   if (first === undefined) throw new Error("the page has no commands");
   const commands = replacedIn(blocks.map(({ text }) => text).join("\n"), options.replaced ?? {});
@@ -140,7 +140,7 @@ function replacedIn(text: string, replaced: Readonly<Record<string, string>>): s
  * Returns a pattern for each fenced `text` block of a page, which shows the output of a command.
  * `...` stands for any text in a line. Alone in a line, it stands for any lines.
  */
-export function outputsOf(page: string): readonly RegExp[] {
+export function outputPatternsOf(page: string): readonly RegExp[] {
   const text = readFileSync(join(root, page), "utf8");
   return [...text.matchAll(/^```text\n(.*?)\n```$/gms)].map(([, output = ""]) => {
     const lines = output.split("\n").map((line) => {

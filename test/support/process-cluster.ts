@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { devnodeProgram, freePorts, ManagedProcess, masterProgram } from "./processes.js";
 
 /** Ports and directory of one master. */
-export interface MasterPlace {
+export interface MasterProcessConfig {
   readonly nodeId: string;
   readonly raftPort: number;
   readonly grpcPort: number;
@@ -18,7 +18,7 @@ export interface MasterPlace {
 
 export class ProcessCluster {
   readonly directory: string;
-  readonly places: readonly MasterPlace[];
+  readonly configs: readonly MasterProcessConfig[];
   readonly masters: readonly ManagedProcess[];
   readonly #addedProcesses: ManagedProcess[] = [];
   /** Program of the data nodes that are added from now on. */
@@ -26,32 +26,32 @@ export class ProcessCluster {
 
   private constructor(
     directory: string,
-    places: readonly MasterPlace[],
+    places: readonly MasterProcessConfig[],
     discoveryFlags: readonly string[] | undefined,
   ) {
     this.directory = directory;
-    this.places = places;
+    this.configs = places;
     const peers = ["--peers", places.length === 1 ? "" : this.#peerAddresses()];
     this.masters = places.map((place) => this.#createMaster(place, discoveryFlags ?? peers));
   }
 
   /** Prepares one more master, which waits to be added to this cluster; it does not run yet. */
-  async newcomer(
+  async prepareJoiningMaster(
     nodeId: string,
-  ): Promise<{ readonly place: MasterPlace; readonly master: ManagedProcess }> {
+  ): Promise<{ readonly config: MasterProcessConfig; readonly master: ManagedProcess }> {
     const [raftPort = 0, grpcPort = 0, httpPort = 0] = await freePorts(3);
     const dataDir = join(this.directory, nodeId);
     const place = { nodeId, raftPort, grpcPort, httpPort, dataDir };
     const master = this.#createMaster(place, ["--peers", this.#peerAddresses(), "--join"]);
     this.#addedProcesses.push(master);
-    return { place, master };
+    return { config: place, master };
   }
 
   #peerAddresses(): string {
-    return this.places.map((place) => `127.0.0.1:${String(place.raftPort)}`).join(",");
+    return this.configs.map((place) => `127.0.0.1:${String(place.raftPort)}`).join(",");
   }
 
-  #createMaster(place: MasterPlace, discoveryFlags: readonly string[]): ManagedProcess {
+  #createMaster(place: MasterProcessConfig, discoveryFlags: readonly string[]): ManagedProcess {
     const args = [
       ...["--node-id", place.nodeId, "--bind-addr", "127.0.0.1"],
       ...["--raft-port", String(place.raftPort), "--grpc-port", String(place.grpcPort)],
@@ -93,19 +93,19 @@ export class ProcessCluster {
     return master;
   }
 
-  place(i: number): MasterPlace {
-    const place = this.places[i];
+  config(i: number): MasterProcessConfig {
+    const place = this.configs[i];
     if (place === undefined) throw new Error(`there is no master ${String(i)}`);
     return place;
   }
 
   grpcAddress(i: number): string {
-    return `127.0.0.1:${String(this.place(i).grpcPort)}`;
+    return `127.0.0.1:${String(this.config(i).grpcPort)}`;
   }
 
   /** Starts a reference data node with its own data directory. */
   addNode(nodeId: string, port: number, extraArgs: readonly string[] = []): ManagedProcess {
-    const addresses = this.places.map((_, i) => this.grpcAddress(i)).join(",");
+    const addresses = this.configs.map((_, i) => this.grpcAddress(i)).join(",");
     const args = [
       ...["--node-id", nodeId, "--bind-addr", "127.0.0.1", "--grpc-port", String(port)],
       ...["--master", addresses, "--data-dir", join(this.directory, nodeId), ...extraArgs],

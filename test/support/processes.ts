@@ -81,7 +81,7 @@ export class ManagedProcess {
   }
 
   /** Closes the pipe of standard error, so that the process cannot write its log. */
-  leaveLog(): void {
+  closeStderr(): void {
     this.#child?.stderr?.destroy();
   }
 

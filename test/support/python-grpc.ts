@@ -19,7 +19,7 @@ export const python = "/usr/bin/python3";
 export const pythonPrograms: string = fileURLToPath(new URL("../e2e/python", import.meta.url));
 
 /** Skips a test with a reason if a package is missing. */
-export async function needPythonGrpc(context: TestContext): Promise<void> {
+export async function skipWithoutPythonGrpc(context: TestContext): Promise<void> {
   const hasCompiler = existsSync(protoc) && existsSync(grpcPlugin);
   const hasModules = run(python, ["-c", "import grpc, google.protobuf"]).then(
     () => true,

@@ -18,7 +18,7 @@ echo quidditchindex/books
 `;
 
 /** Calls `run` with a PATH that has stubs for `programs` first. Returns the words of each call. */
-export async function callsOf(
+export async function recordCalls(
   programs: readonly string[],
   run: (variables: Readonly<Record<string, string>>) => Promise<unknown>,
 ): Promise<readonly (readonly string[])[]> {

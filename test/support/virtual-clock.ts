@@ -12,7 +12,7 @@ export class VirtualClock implements Clock {
   /** Added to the wall clock only, to imitate a system time that was set wrongly. */
   wallOffsetMs = 0;
   /** If true, each read of the monotonic time takes 1 ms, so that time-sliced work yields. */
-  ticks = false;
+  ticksOnRead = false;
   /** The default is the real time, so that certificates and deadlines of calls are valid. */
   #wallStartMs = Date.now();
   #skipsWaits = false;
@@ -45,7 +45,7 @@ export class VirtualClock implements Clock {
   }
 
   monotonicMs(): number {
-    if (this.ticks) this.advanceSync(1);
+    if (this.ticksOnRead) this.advanceSync(1);
     return this.nowMs;
   }
 

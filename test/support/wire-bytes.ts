@@ -40,7 +40,7 @@ function tagged(number: number, type: number, ...parts: readonly Uint8Array[]): 
   return Buffer.concat([varint(BigInt(Math.max(1, number) * 8 + type)), ...parts]);
 }
 
-export const anyFields: fc.Arbitrary<Buffer> = fc.letrec<{ fields: Buffer }>((tie) => ({
+export const anyProtobufMessage: fc.Arbitrary<Buffer> = fc.letrec<{ fields: Buffer }>((tie) => ({
   fields: fc
     .array(field(fc.oneof({ depthSize: "small" }, fc.constant(Buffer.alloc(0)), tie("fields"))), {
       maxLength: 6,

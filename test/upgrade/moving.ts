@@ -7,7 +7,7 @@ import { join } from "node:path";
 
 import type { Backend } from "../../src/state/model/model.js";
 import { runAdmin } from "../support/admin-program.js";
-import { noApiServer, RealServer } from "../support/kubernetes/real-server.js";
+import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
 import { RejectingProxy } from "../support/kubernetes/rejecting-proxy.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, masterProgram } from "../support/processes.js";
@@ -29,7 +29,7 @@ export async function upgradeMoves({
   say,
   onExit,
 }: RollingOptions): Promise<readonly string[]> {
-  if (noApiServer !== undefined) return [noApiServer];
+  if (apiServerSkipReason !== undefined) return [apiServerSkipReason];
   const api = await RealServer.start();
   const proxy = await RejectingProxy.open(api.access);
   const problems: string[] = [];
@@ -151,7 +151,7 @@ async function closeKubernetes({ pod, flags, oldProgram }: Scene): Promise<void>
 
 async function untilClosed(side: ProcessCluster): Promise<void> {
   const isClosed = async (): Promise<true | undefined> => {
-    const response = await fetch(`http://127.0.0.1:${String(side.place(0).httpPort)}/ready`);
+    const response = await fetch(`http://127.0.0.1:${String(side.config(0).httpPort)}/ready`);
     return (await response.text()).includes("has moved") || undefined;
   };
   await eventually("the old side is closed", isClosed, patienceMs);
@@ -172,7 +172,7 @@ async function statusOf(
   method: string,
   path: string,
 ): Promise<number> {
-  const url = `http://127.0.0.1:${String(side.place(at).httpPort)}${path}`;
+  const url = `http://127.0.0.1:${String(side.config(at).httpPort)}${path}`;
   const response = await fetch(url, { method, signal: AbortSignal.timeout(3000) }).catch(
     () => undefined,
   );

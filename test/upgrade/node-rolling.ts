@@ -42,7 +42,7 @@ async function rollThrough(
   cluster.nodeProgram = oldNode;
   const nodes = ports.map((port, at) => cluster.addNode(`n${String(at + 1)}`, port));
   const clients = new DocumentWriters({
-    masters: cluster.places.map((_, at) => cluster.grpcAddress(at)),
+    masters: cluster.configs.map((_, at) => cluster.grpcAddress(at)),
     nodes: new Map(nodes.map(({ name }, at) => [name, ports[at] ?? 0])),
   });
   const isGreen = async (): Promise<true | undefined> => {

@@ -78,7 +78,7 @@ class Rolling {
   constructor(cluster: ProcessCluster, options: RollingOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    this.#addresses = cluster.places.map((_, at) => cluster.grpcAddress(at));
+    this.#addresses = cluster.configs.map((_, at) => cluster.grpcAddress(at));
     this.#configFile = join(cluster.directory, "master.yml");
     writeFileSync(this.#configFile, settings);
   }
@@ -199,7 +199,7 @@ class Rolling {
   }
 
   #named(name: string): number {
-    return this.#cluster.places.findIndex(({ nodeId }) => nodeId === name);
+    return this.#cluster.configs.findIndex(({ nodeId }) => nodeId === name);
   }
 
   /** Stops one member as soon as that is safe, and restarts it with another build. */
@@ -228,7 +228,7 @@ class Rolling {
         "members are at the same position",
         async () => {
           const all = await Promise.all(
-            this.#cluster.places.map(({ httpPort }) => memberStatus(httpPort)),
+            this.#cluster.configs.map(({ httpPort }) => memberStatus(httpPort)),
           );
           const positions = new Set(all.map(({ appliedLogIndex }) => appliedLogIndex));
           return positions.size === 1 ? all.map(({ stateHash }) => stateHash) : undefined;
@@ -299,7 +299,7 @@ class Rolling {
         const state = await client.state("CONSISTENCY_LINEARIZABLE", 2000).catch(() => undefined);
         client.close();
         const named = state?.master_node?.node_id;
-        const found = this.#cluster.places.findIndex((place) => place.nodeId === named);
+        const found = this.#cluster.configs.findIndex((place) => place.nodeId === named);
         if (found !== -1 && found !== gone) return found;
       }
       return undefined;
@@ -315,7 +315,7 @@ class Rolling {
       "all members are equal",
       async () => {
         const all = await Promise.all(
-          this.#cluster.places.map(({ httpPort }) => memberStatus(httpPort)),
+          this.#cluster.configs.map(({ httpPort }) => memberStatus(httpPort)),
         );
         return new Set(all.map((status) => JSON.stringify(status))).size === 1 ? true : undefined;
       },

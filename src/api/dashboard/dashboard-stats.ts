@@ -14,7 +14,7 @@ import type { CallContext } from "../call-context.js";
 import { listNodes, type NodeStatsById } from "../rest/stats.js";
 import type { HttpDeps } from "../rest/route.js";
 import {
-  statsRestorableMs,
+  statsTtlMs,
   leaderBudgetMs,
   movesListedMax,
   leaderLoadPercentMax,
@@ -38,7 +38,7 @@ class LeaderValue<T> {
     this.#clock = clock;
     this.#load = load;
     this.#cache = new Cache(clock, {
-      ttlMs: statsRestorableMs,
+      ttlMs: statsTtlMs,
       loadPercentMax: leaderLoadPercentMax,
     });
   }

@@ -19,8 +19,8 @@ export const exampleShardsMax = 5;
 export const filterTextLengthMax = 256;
 
 /** Identical requests within this time get the same response. */
-export const responseRestorableMs: number = 1_000;
-export const responsesRestorableCount = 128;
+export const responseTtlMs: number = 1_000;
+export const cachedResponsesCountMax = 128;
 /**
  * Maximum time that a long poll for the overview (the summary of the cluster) waits for a change.
  */
@@ -30,12 +30,12 @@ export const overviewLeaderWaitMs: number = 300;
 export const overviewWaitersMax = 256;
 
 /** Time after which data from the leader is requested again. */
-export const statsRestorableMs: number = 2_000;
+export const statsTtlMs: number = 2_000;
 /** Timeout of one call to the leader. */
 export const leaderBudgetMs: number = 1_500;
 /**
  * Maximum share of time spent on reloading one value from the leader: a slow value is cached for
- * longer than `statsRestorableMs`.
+ * longer than `statsTtlMs`.
  */
 export const leaderLoadPercentMax = 5;
 

@@ -20,7 +20,7 @@ import { dataNodeRows, nodeTotals } from "./data-nodes.js";
 import type { NodeStatsById } from "../rest/stats.js";
 import type { DashboardStats } from "./dashboard-stats.js";
 import {
-  responseRestorableMs,
+  responseTtlMs,
   kubernetesMasterSilentMs,
   leadersKeptCount,
   masterSilentMs,
@@ -97,7 +97,7 @@ export class OverviewFeed {
   #newest(): Promise<TaggedContent> {
     const nowMs = this.#deps.clock.monotonicMs();
     const latest = this.#cached;
-    if (latest !== undefined && nowMs - this.#builtAtMs < responseRestorableMs) {
+    if (latest !== undefined && nowMs - this.#builtAtMs < responseTtlMs) {
       return Promise.resolve(this.#tagged(latest));
     }
     this.#building ??= this.#build(nowMs).finally(() => {
@@ -202,7 +202,7 @@ export class OverviewFeed {
         signal.removeEventListener("abort", wake);
         resolve();
       };
-      const timer = this.#deps.clock.after(responseRestorableMs, wake);
+      const timer = this.#deps.clock.after(responseTtlMs, wake);
       this.#wakers.add(wake);
       signal.addEventListener("abort", wake, { once: true });
     });

@@ -20,8 +20,8 @@ import { dataNodeRows, orderedNodes } from "./data-nodes.js";
 import { LatencySamples } from "./latency.js";
 import { DashboardStats } from "./dashboard-stats.js";
 import {
-  responseRestorableMs,
-  responsesRestorableCount,
+  responseTtlMs,
+  cachedResponsesCountMax,
   filterTextLengthMax,
   gridShardsCount,
   reasonsExplainedMax,
@@ -122,7 +122,7 @@ class Dashboard {
     this.overview = new OverviewFeed(deps, this.#stats, this.#leaders);
     this.#samples = new LatencySamples(deps);
     this.#samples.start();
-    const bounds = { ttlMs: responseRestorableMs, countMax: responsesRestorableCount };
+    const bounds = { ttlMs: responseTtlMs, countMax: cachedResponsesCountMax };
     this.responses = new Cache(clock, bounds);
   }
 

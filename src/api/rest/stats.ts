@@ -11,7 +11,7 @@ import { type ClusterState, type IndexRecord, isActive } from "../../state/model
 import { type CallContext, withLimits } from "../call-context.js";
 import {
   entriesPerPageCountMax,
-  statsRestorableMs,
+  statsTtlMs,
   statsWaitMs,
   nodesPerStatsPageCount,
 } from "../limits.js";
@@ -33,9 +33,9 @@ export class RestStats {
 
   constructor(deps: RestStatsDeps) {
     this.#deps = deps;
-    this.#shards = new Cache(deps.clock, { ttlMs: statsRestorableMs });
-    this.#nodes = new Cache(deps.clock, { ttlMs: statsRestorableMs });
-    this.#recoveries = new Cache(deps.clock, { ttlMs: statsRestorableMs });
+    this.#shards = new Cache(deps.clock, { ttlMs: statsTtlMs });
+    this.#nodes = new Cache(deps.clock, { ttlMs: statsTtlMs });
+    this.#recoveries = new Cache(deps.clock, { ttlMs: statsTtlMs });
   }
 
   /** Omits shards that no data node has reported. */
@@ -246,7 +246,7 @@ export interface KnownStats {
 }
 
 /** A new index without a report is shown as empty for this long after its creation. */
-const firstReportMs: number = 2 * statsRestorableMs;
+const firstReportMs: number = 2 * statsTtlMs;
 export const emptyStats: CopyStats = { docsCount: 0, bytes: 0 };
 
 /**

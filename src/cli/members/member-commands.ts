@@ -1,4 +1,4 @@
-/** Defines the help and arguments of the `status`, `member` and `upgrade` commands./ */
+/** Defines the help and arguments of the `status`, `member` and `upgrade` commands. */
 import { hostPortText } from "../../base/host-port.js";
 import { durationMs, hostPort } from "../../config/values.js";
 import { online, type Command, type CommandLine } from "../command-line/command.js";

@@ -1,4 +1,4 @@
-/** Defines the help and arguments of the `node` commands./ */
+/** Defines the help and arguments of the `node` commands. */
 import { durationMs, wholeNumber } from "../../config/values.js";
 import { online, type Command, type CommandLine } from "../command-line/command.js";
 import {

@@ -211,6 +211,7 @@ export async function clearIntents(
   show({ cleared, cluster_version: responses.at(-1)?.cluster_version }, () => [sentence], context);
 }
 
+/** Shows the intents of a node, or of all nodes if `nodeId` is empty. */
 export async function listIntents(nodeId: string, context: CommandContext): Promise<void> {
   const request = { node_id: nodeId };
   const response = await context.client.read("ListNodeIntents", request, callBudgetMs(context));

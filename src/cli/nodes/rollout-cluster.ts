@@ -182,6 +182,7 @@ export class RolloutCluster {
     );
   }
 
+  /** Stores the record, or removes it if `record` is undefined. */
   async store(record: RolloutRecord | undefined, { stored }: Snapshot): Promise<void> {
     const changes = recordChanges(record, stored);
     if (changes.length === 0) return;

@@ -1,4 +1,4 @@
-/** Defines the help and arguments of the `shard` and `plan` commands./ */
+/** Defines the help and arguments of the `shard` and `plan` commands. */
 import { sizeBytes, wholeNumber } from "../../config/values.js";
 import { limits } from "../../state/limits.js";
 import { online, type Command, type CommandLine } from "../command-line/command.js";

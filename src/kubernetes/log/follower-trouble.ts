@@ -37,6 +37,7 @@ export class FollowerTrouble {
     this.#failure = undefined;
   }
 
+  /** Returns the time for which the snapshot has been missing. */
   onSnapshotMissing(): number {
     const nowMs = this.#clock.monotonicMs();
     this.#missingSinceMs ??= nowMs;

@@ -17,6 +17,7 @@ interface Report extends MasterAddress {
 export interface ListCircumstances {
   readonly requestedMs: number;
   readonly nowMs: number;
+  /** Time at which the last outage ended, or this master started. */
   readonly outageEndMs: number;
   /** True if this master has checked the log since then, and has found no damage. */
   readonly isLogIntact: boolean;

@@ -53,6 +53,7 @@ export type OperatorRequest = {
 
 export interface RequestResult {
   readonly request: OperatorRequest;
+  /** Undefined if the request is rejected. */
   readonly assignment: Assignment | undefined;
   /** Reason for the rejection or, for an accepted request, a warning or an empty string. */
   readonly text: string;

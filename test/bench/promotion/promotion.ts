@@ -60,7 +60,7 @@ async function startOwn(lifetime: Lifetime): Promise<Pair> {
   const { cluster } = await BenchMasters.start({ lifetime });
   const nodes = (await freePorts(2)).map((port, at) => cluster.addNode(`n${String(at + 1)}`, port));
   killAtEnd(lifetime, nodes);
-  const pair = new Pair(`http://127.0.0.1:${String(cluster.place(0).httpPort)}`, nodes);
+  const pair = new Pair(`http://127.0.0.1:${String(cluster.config(0).httpPort)}`, nodes);
   await pair.createIndex();
   return pair;
 }

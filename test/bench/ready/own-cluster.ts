@@ -31,10 +31,10 @@ export async function startOwnCluster(start: Start): Promise<Site> {
   });
   await eventually(
     "all data nodes are ready",
-    async () => ((await allocation.readyCount()) === nodesCount ? true : undefined),
+    async () => ((await allocation.readyNodesCount()) === nodesCount ? true : undefined),
     readyWithinMs,
   );
-  const urls = cluster.places.map(({ httpPort }) => `http://127.0.0.1:${String(httpPort)}`);
+  const urls = cluster.configs.map(({ httpPort }) => `http://127.0.0.1:${String(httpPort)}`);
   const mastersPids = masters.pids;
   const nodesPids = nodes.map(({ pid }) => pid);
   let seenVersion = 0;

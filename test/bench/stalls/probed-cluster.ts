@@ -43,7 +43,7 @@ export class ProbedCluster {
     const masters = await BenchMasters.start({ lifetime }, { program: meter.program });
     const leader = await masters.leader();
     const { cluster } = masters;
-    const sender = new Sender(cluster.place(leader), cluster.place((leader + 1) % 3));
+    const sender = new Sender(cluster.config(leader), cluster.config((leader + 1) % 3));
     lifetime.add(sender);
     say("building a large state");
     const probed = new ProbedCluster(masters, meter, sender);

@@ -5,7 +5,7 @@ import { Client, credentials, status, type ServiceError } from "@grpc/grpc-js";
 
 import { mediaTypes } from "../../../src/api/rest/response-format.js";
 import { callBudgetMaxMs } from "../../../src/api/limits.js";
-import type { MasterPlace } from "../../support/process-cluster.js";
+import type { MasterProcessConfig } from "../../support/process-cluster.js";
 import { EncodedBody, type GrpcRequest, type HttpRequest, type Request } from "./input.js";
 
 /** Time after which the rest of a long response or of a stream is not read. */
@@ -21,8 +21,8 @@ export class Sender {
   readonly #leader: Client;
   readonly #follower: Client;
 
-  constructor(leader: MasterPlace, follower: MasterPlace) {
-    const connect = ({ grpcPort }: MasterPlace): Client =>
+  constructor(leader: MasterProcessConfig, follower: MasterProcessConfig) {
+    const connect = ({ grpcPort }: MasterProcessConfig): Client =>
       new Client(`127.0.0.1:${String(grpcPort)}`, credentials.createInsecure());
     this.#httpPort = leader.httpPort;
     this.#leader = connect(leader);

@@ -23,7 +23,7 @@ interface Result {
 
 export async function benchStalls(run: Run): Promise<Part> {
   const cluster = await ProbedCluster.start(run);
-  const all = allInputs(cluster.masters.cluster.place(0).grpcPort);
+  const all = allInputs(cluster.masters.cluster.config(0).grpcPort);
   const inputs = all.filter((input) => titleOf(input).includes(run.only ?? ""));
   const termBefore = await cluster.term();
   const results: Result[] = [];

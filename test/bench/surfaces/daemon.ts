@@ -111,7 +111,7 @@ async function allReady(grpcAddress: string, nodesCount: number): Promise<void> 
   const isReady = async (): Promise<true | undefined> => {
     // Listing all nodes costs as much as handling several reports.
     await pause(readyLookMs);
-    return (await client.readyCount()) === nodesCount ? true : undefined;
+    return (await client.readyNodesCount()) === nodesCount ? true : undefined;
   };
   try {
     await eventually("all nodes are ready", isReady, readyWithinMs);

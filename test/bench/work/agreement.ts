@@ -8,7 +8,7 @@ import { fileCalls } from "./file-calls.js";
 import type { Command } from "../../../src/state/commands.js";
 import { encodeMessage } from "../../../src/net/peers/message-codec.js";
 import { wire } from "../../../src/net/protocol/load.js";
-import type { BudgetedPlane } from "../../support/cluster/budgeted.js";
+import type { PlaneWithTimeouts } from "../../support/cluster/budgeted.js";
 import { SimCluster } from "../../support/cluster/sim-cluster.js";
 import type { WorkCounts } from "./budgets.js";
 
@@ -41,14 +41,14 @@ export async function countAgreement(): Promise<WorkCounts> {
   });
   const leader = await cluster.leader();
   const [follower = 0] = cluster.others(leader);
-  await cluster.agreement();
+  await cluster.waitForAgreement();
   const result: Record<string, number> = {};
   let writesCount = 0;
-  const write = (plane: BudgetedPlane): Promise<unknown> => {
+  const write = (plane: PlaneWithTimeouts): Promise<unknown> => {
     writesCount += 1;
     return plane.propose(creation(writesCount), { budgetMs: 60_000, origin: "work" });
   };
-  const read = (plane: BudgetedPlane): Promise<unknown> =>
+  const read = (plane: PlaneWithTimeouts): Promise<unknown> =>
     plane.read("linearizable", { budgetMs: 60_000 });
   const operations = [
     ["write", "leader", leader, write],

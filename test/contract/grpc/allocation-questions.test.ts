@@ -4,16 +4,16 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { drainWatchIntervalMs, plansKeptCountMax, planKeptMs } from "../../../src/api/limits.js";
 import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-client.js";
-import { AllocationScene } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-scene.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
 let harness: GrpcHarness;
-let scene: AllocationScene;
+let scene: AllocationSetup;
 let client: AllocationOutcomeClient;
 
 beforeEach(async () => {
   harness = new GrpcHarness();
-  scene = new AllocationScene(harness.controlPlane);
+  scene = new AllocationSetup(harness.controlPlane);
   await harness.start();
   client = new AllocationOutcomeClient(harness.port);
 });
@@ -30,10 +30,10 @@ async function drain(nodeId: string): Promise<void> {
 
 describe("the progress of a drain", () => {
   it("is returned by ListNodeIntents, with the remaining copies and bytes", async () => {
-    scene.nodes("n1", "n2", "n3");
-    scene.startedIndex("a", ["n1"]);
-    scene.startedIndex("b", ["n1", "n2"]);
-    harness.deps.leaderQueries.facts = { shardBytes: () => 1_000 };
+    scene.registerNodes("n1", "n2", "n3");
+    scene.createStartedIndex("a", ["n1"]);
+    scene.createStartedIndex("b", ["n1", "n2"]);
+    harness.deps.leaderQueries.statsOverrides = { shardBytes: () => 1_000 };
     await drain("n1");
     const { intents } = await client.ok("ListNodeIntents", {});
     expect(intents).toHaveLength(1);
@@ -44,8 +44,8 @@ describe("the progress of a drain", () => {
   });
 
   it("includes the fraction done and an ETA after the first copy has moved", async () => {
-    scene.nodes("n1", "n2");
-    for (const name of ["a", "b", "c", "d"]) scene.startedIndex(name, ["n1"]);
+    scene.registerNodes("n1", "n2");
+    for (const name of ["a", "b", "c", "d"]) scene.createStartedIndex(name, ["n1"]);
     await drain("n1");
     const noted = { intent: "drain", nodeId: "n1", copies: 4, bytes: 0, epoch: 1 } as const;
     scene.commit({ kind: "node.intentNoted", ...noted });
@@ -57,8 +57,8 @@ describe("the progress of a drain", () => {
   });
 
   it("reports what blocks a stuck copy and what would unblock it", async () => {
-    scene.nodes("n1");
-    scene.startedIndex("a", ["n1"]);
+    scene.registerNodes("n1");
+    scene.createStartedIndex("a", ["n1"]);
     await drain("n1");
     const { intents } = await client.ok("ListNodeIntents", { node_id: "n1" });
     const progress = intents[0]?.progress;
@@ -73,8 +73,8 @@ describe("the progress of a drain", () => {
 
 describe("WatchDrain", () => {
   it("reports changes, and ends when the node is empty", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("a", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("a", ["n1"]);
     await drain("n1");
     const watched = client.watchDrain("n1");
     await watched.until(1);
@@ -88,8 +88,8 @@ describe("WatchDrain", () => {
   });
 
   it("ends when the drain is cancelled", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("a", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("a", ["n1"]);
     await drain("n1");
     const watched = client.watchDrain("n1");
     await watched.until(1);
@@ -100,8 +100,8 @@ describe("WatchDrain", () => {
   });
 
   it("continues through a period without a leader", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("a", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("a", ["n1"]);
     await drain("n1");
     const watched = client.watchDrain("n1");
     await watched.until(1);
@@ -124,8 +124,8 @@ describe("WatchDrain", () => {
   });
 
   it("leaves the drain in place when the client cancels the watch", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("a", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("a", ["n1"]);
     await drain("n1");
     const watched = client.watchDrain("n1");
     await watched.until(1);
@@ -135,7 +135,7 @@ describe("WatchDrain", () => {
   });
 
   it("is rejected for a node that is not being drained", async () => {
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     const error = await client.watchDrain("n1").ended;
     expect(error?.code).toBe(status.ABORTED);
     expect(error?.details).toContain("node n1 is not being drained");
@@ -143,8 +143,8 @@ describe("WatchDrain", () => {
   });
 
   it("ends with UNAVAILABLE when the server stops", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("a", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("a", ["n1"]);
     await drain("n1");
     const watched = client.watchDrain("n1");
     await watched.until(1);
@@ -155,8 +155,8 @@ describe("WatchDrain", () => {
 
 describe("ExplainShard", () => {
   it("returns the decision of every allocation rule for every node, and advice", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     const answer = await client.ok("ExplainShard", { index_name: "logs" });
     expect(answer).toMatchObject({ index_name: "logs", shard_id: 0, primary_node: "n1" });
     expect(answer.in_sync).toHaveLength(1);
@@ -175,8 +175,8 @@ describe("ExplainShard", () => {
   });
 
   it("suggests the command node include if an exclusion blocks a replica", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     const exclude = { node_id: "n2", kind: "NODE_INTENT_KIND_EXCLUDE", owner: "eve" } as const;
     await client.ok("SetNodeIntent", exclude);
     const { advice } = await client.ok("ExplainShard", { index_name: "logs" });
@@ -192,18 +192,18 @@ describe("ExplainShard", () => {
   });
 
   it("describes the first shard with an unassigned copy if no index is named", async () => {
-    scene.nodes("n1");
-    scene.startedIndex("b", ["n1"]);
+    scene.registerNodes("n1");
+    scene.createStartedIndex("b", ["n1"]);
     const none = await client.refused("ExplainShard", {});
     expect(none).toMatchObject({ errorCode: "shard_not_found" });
-    scene.startedIndex("c", ["n1"], { numberOfReplicas: 1 });
-    scene.startedIndex("a", ["n1"], { numberOfReplicas: 1 });
+    scene.createStartedIndex("c", ["n1"], { numberOfReplicas: 1 });
+    scene.createStartedIndex("a", ["n1"], { numberOfReplicas: 1 });
     expect((await client.ok("ExplainShard", {})).index_name).toBe("a");
   });
 
   it("describes only the copy in the given slot, on at most nodes_max nodes", async () => {
-    scene.nodes("n1", "n2", "n3");
-    scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
+    scene.registerNodes("n1", "n2", "n3");
+    scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     const asked = { index_name: "logs", slot: 1, nodes_max: 1 };
     const { copies } = await client.ok("ExplainShard", asked);
     expect(copies.map((copy) => copy.slot)).toEqual([1]);
@@ -218,9 +218,9 @@ describe("ExplainShard", () => {
 
 describe("SafeToRestart", () => {
   it("reports a node as safe only if each of its shards has a copy elsewhere", async () => {
-    scene.nodes("n1", "n2", "n3");
-    scene.startedIndex("a", ["n1", "n2"]);
-    scene.startedIndex("b", ["n3"]);
+    scene.registerNodes("n1", "n2", "n3");
+    scene.createStartedIndex("a", ["n1", "n2"]);
+    scene.createStartedIndex("b", ["n3"]);
     const answer = await client.ok("SafeToRestart", {});
     expect(answer.together).toHaveLength(1);
     expect(answer.is_largest).toBe(true);
@@ -239,8 +239,8 @@ describe("SafeToRestart", () => {
 
 describe("the owner name of a shard move", () => {
   async function planDrain(): Promise<string> {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
     const index_settings = [{ index_name: "logs", key: "index.priority", value: "1" }];
     const hypothetical = { drain: ["n1"], index_settings };
     const { plan } = await client.ok("PlanAllocation", { hypothetical });
@@ -279,8 +279,8 @@ describe("the owner name of a shard move", () => {
 
 describe("an allocation plan", () => {
   it("changes nothing until ApplyPlan, and cannot be applied twice", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
     const before = harness.controlPlane.state.version;
     const { plan } = await client.ok("PlanAllocation", { hypothetical: { drain: ["n1"] } });
     expect(harness.controlPlane.state.version).toBe(before);
@@ -303,8 +303,8 @@ describe("an allocation plan", () => {
   });
 
   it("sets its hypothetical cluster settings when it is applied", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
     const key = "cluster.routing.allocation.enable";
     const hypothetical = { settings: [{ key, value: "primaries" }] };
     const { plan } = await client.ok("PlanAllocation", { hypothetical });
@@ -314,7 +314,7 @@ describe("an allocation plan", () => {
   });
 
   it("treats index names such as __proto__ as ordinary names", async () => {
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     for (const index_name of ["constructor", "__proto__"]) {
       const index_settings = [{ index_name, key: "index.priority", value: "1" }];
       const hypothetical = { index_settings };
@@ -326,8 +326,8 @@ describe("an allocation plan", () => {
   });
 
   it("cannot be applied if it assumes that nodes join or leave", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     scene.assign("logs", 1, "n2");
     scene.start("logs", 1);
     const hypothetical = { remove_nodes: ["n2"], add_nodes: [{ count: 2, tier: "hot" }] };
@@ -338,7 +338,7 @@ describe("an allocation plan", () => {
   });
 
   it("expires after a while, or when there are many newer plans", async () => {
-    scene.nodes("n1", "n2");
+    scene.registerNodes("n1", "n2");
     const make = async (value: string): Promise<string> => {
       const settings = [{ key: "team.note", value }];
       const { plan } = await client.ok("PlanAllocation", { hypothetical: { settings } });
@@ -355,7 +355,7 @@ describe("an allocation plan", () => {
   });
 
   it("is rejected if its assumptions are invalid", async () => {
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     const refused = (hypothetical: object): ReturnType<AllocationOutcomeClient["refused"]> =>
       client.refused("PlanAllocation", { hypothetical });
     expect((await client.refused("PlanAllocation", {})).text).toContain("hypothetical is required");

@@ -4,16 +4,16 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
 import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-client.js";
-import { AllocationScene } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-scene.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
 let harness: GrpcHarness;
-let scene: AllocationScene;
+let scene: AllocationSetup;
 let client: AllocationOutcomeClient;
 
 beforeEach(async () => {
   harness = new GrpcHarness();
-  scene = new AllocationScene(harness.controlPlane);
+  scene = new AllocationSetup(harness.controlPlane);
   await harness.start();
   client = new AllocationOutcomeClient(harness.port);
 });
@@ -29,7 +29,7 @@ function proposedKinds(): string[] {
 
 describe("node intents", () => {
   it("are set with owner, reason and expiry, listed, and cancelled", async () => {
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     const set = await client.ok("SetNodeIntent", {
       node_id: "n1",
       kind: "NODE_INTENT_KIND_RESTART",
@@ -148,8 +148,8 @@ describe("cluster settings", () => {
 
 describe("indices", () => {
   it("can be closed and reopened, and keep their copies while closed", async () => {
-    scene.nodes("n1");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1");
+    scene.createStartedIndex("logs", ["n1"]);
     const closed = await client.ok("CloseIndex", { index_name: "logs" });
     expect(closed.acknowledged).toBe(true);
     expect(harness.controlPlane.state.indices.get("logs")?.state).toBe("closed");
@@ -170,9 +170,9 @@ describe("indices", () => {
 
 describe("ListMoves", () => {
   it("lists the events of a shard, newest first", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1", "n2"]);
-    scene.lose("n1");
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1", "n2"]);
+    scene.loseNode("n1");
     const { moves, is_truncated } = await client.ok("ListMoves", { index_name: "logs" });
     expect(is_truncated).toBe(false);
     expect(moves.map((move) => move.event)).toContain("promoted");
@@ -188,8 +188,8 @@ describe("ListMoves", () => {
   });
 
   it("lists the events of all indices page by page, and rejects a bad token or shard", async () => {
-    scene.nodes("n1");
-    for (const name of ["a", "b", "c"]) scene.startedIndex(name, ["n1"]);
+    scene.registerNodes("n1");
+    for (const name of ["a", "b", "c"]) scene.createStartedIndex(name, ["n1"]);
     const seen: string[] = [];
     let token = "";
     do {
@@ -207,13 +207,13 @@ describe("ListMoves", () => {
 
 describe("recovering copies", () => {
   it("are listed with their source and progress", async () => {
-    scene.nodes("n1", "n2", "n3");
-    scene.startedIndex("logs", ["n1", "n2"]);
-    scene.startedIndex("shop", ["n1"]);
-    scene.sendCopy("logs", "n2", "n3");
-    scene.sendCopy("shop", "n1", "n2");
-    harness.deps.leaderQueries.recovered.set("n3 logs/0", 250);
-    harness.deps.leaderQueries.facts = { shardBytes: (key) => (key === "logs/0" ? 1_000 : 0) };
+    scene.registerNodes("n1", "n2", "n3");
+    scene.createStartedIndex("logs", ["n1", "n2"]);
+    scene.createStartedIndex("shop", ["n1"]);
+    scene.startMove("logs", "n2", "n3");
+    scene.startMove("shop", "n1", "n2");
+    harness.deps.leaderQueries.recoveredByCopy.set("n3 logs/0", 250);
+    harness.deps.leaderQueries.statsOverrides = { shardBytes: (key) => (key === "logs/0" ? 1_000 : 0) };
     const { recoveries, recoveries_count: count } = await client.ok("ListRecoveries", {});
     expect(count).toBe(2);
     const common = { shard_id: 0, source_node: "n1" };
@@ -236,10 +236,10 @@ function descending(a: number, b: number): number {
 
 describe("data nodes", () => {
   it("are listed with their copy counts, intents, disk usage and reachability", async () => {
-    scene.nodes("n1", "n2");
+    scene.registerNodes("n1", "n2");
     scene.commit({ ...nodeRegister("c1"), nodeType: "coordination" });
-    scene.startedIndex("logs", ["n1", "n2"]);
-    harness.deps.leaderQueries.figures.set("n1", {
+    scene.createStartedIndex("logs", ["n1", "n2"]);
+    harness.deps.leaderQueries.statsByNode.set("n1", {
       isReachable: true,
       isReady: true,
       lastSeenMs: 5_000,
@@ -277,7 +277,7 @@ describe("data nodes", () => {
   });
 
   it("are listed page by page", async () => {
-    scene.nodes("n3", "n1", "n2");
+    scene.registerNodes("n3", "n1", "n2");
     const first = await client.ok("ListDataNodes", { page_size: 2 });
     expect(first.nodes.map((one) => one.node_id)).toEqual(["n1", "n2"]);
     const page_token = first.next_page_token;
@@ -289,9 +289,9 @@ describe("data nodes", () => {
 
 describe("RemoveNode", () => {
   it("removes an offline node, unless it responds or has the only copy of a shard", async () => {
-    scene.nodes("n1", "n2", "n3");
-    scene.startedIndex("logs", ["n1", "n2"]);
-    scene.startedIndex("books", ["n1"]);
+    scene.registerNodes("n1", "n2", "n3");
+    scene.createStartedIndex("logs", ["n1", "n2"]);
+    scene.createStartedIndex("books", ["n1"]);
     const refused = async (node_id: string): Promise<string> => {
       const { code, text } = await client.refused("RemoveNode", { node_id });
       return `${String(code)} ${text}`;
@@ -300,25 +300,25 @@ describe("RemoveNode", () => {
     expect(await refused("n1")).toContain(
       "node [n1] may still be running: it is healthy, not offline",
     );
-    scene.lose("n1");
-    scene.lose("n2");
+    scene.loseNode("n1");
+    scene.loseNode("n2");
     // The primary of logs went to n2, so that n1 has the only copy of books alone.
     expect(await refused("n1")).toMatch(
       /node \[n1\] has the only complete copy of \[books\]\[0\]; start it again/,
     );
     expect(await refused("n2")).toContain("[logs][0]");
     harness.controlPlane.accept({ kind: "index.delete", name: "books" });
-    harness.deps.nodeReports.alive.add("n1");
+    harness.deps.nodeReports.respondingNodes.add("n1");
     expect(await refused("n1")).toContain("it responds at its address");
-    harness.deps.nodeReports.alive.clear();
+    harness.deps.nodeReports.respondingNodes.clear();
     await client.ok("RemoveNode", { node_id: "n1" });
     expect([...harness.controlPlane.state.nodes.keys()].sort()).toEqual(["n2", "n3"]);
   });
 
   it("fails with ABORTED if the node registers again during the call", async () => {
     harness.controlPlane.state = { ...harness.controlPlane.state, featureVersion: 6 };
-    scene.nodes("n1");
-    scene.lose("n1");
+    scene.registerNodes("n1");
+    scene.loseNode("n1");
     const { nodeReports } = harness.deps;
     nodeReports.responds = (nodeId) => {
       harness.controlPlane.accept(nodeRegister(nodeId));
@@ -333,8 +333,8 @@ describe("RemoveNode", () => {
 
 describe("Reroute commands", () => {
   it("move a copy, and return the decisions of the rules", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
     const move = { index_name: "logs", from_node: "n1", to_node: "n2" };
     const answer = await client.ok("Reroute", {
       commands: [{ move }],
@@ -352,8 +352,8 @@ describe("Reroute commands", () => {
   });
 
   it("change nothing in a dry run", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
     const move = { index_name: "logs", from_node: "n1", to_node: "n2" };
     const answer = await client.ok("Reroute", { commands: [{ move }], dry_run: true });
     expect(answer).toMatchObject({ is_accepted: true, dry_run: true });
@@ -362,9 +362,9 @@ describe("Reroute commands", () => {
   });
 
   it("are all discarded if one is rejected", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
-    scene.startedIndex("more", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
+    scene.createStartedIndex("more", ["n1"]);
     const move = { index_name: "logs", from_node: "n1", to_node: "n2" };
     const wrong = { index_name: "more", from_node: "n2", to_node: "n1" };
     const answer = await client.ok("Reroute", { commands: [{ move }, { move: wrong }] });
@@ -376,8 +376,8 @@ describe("Reroute commands", () => {
   });
 
   it("are rejected with the same_shard rule if the target already has a copy", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1", "n2"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1", "n2"]);
     const move = { index_name: "logs", from_node: "n1", to_node: "n2" };
     const { answers } = await client.ok("Reroute", { commands: [{ move }] });
     expect(answers[0]?.is_accepted).toBe(false);
@@ -387,8 +387,8 @@ describe("Reroute commands", () => {
   });
 
   it("may name each shard only once", async () => {
-    scene.nodes("n1", "n2", "n3");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2", "n3");
+    scene.createStartedIndex("logs", ["n1"]);
     const there = { index_name: "logs", from_node: "n1", to_node: "n2" };
     const elsewhere = { ...there, to_node: "n3" };
     const { answers } = await client.ok("Reroute", {
@@ -398,8 +398,8 @@ describe("Reroute commands", () => {
   });
 
   it("cancel a move if they name its source node or its target node", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
     for (const node_id of ["n1", "n2"]) {
       const move = { index_name: "logs", from_node: "n1", to_node: "n2" };
       await client.ok("Reroute", { commands: [{ move }] });
@@ -414,8 +414,8 @@ describe("Reroute commands", () => {
   });
 
   it("assign a failed replica immediately with allocate_replica", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     scene.assign("logs", 1, "n2");
     scene.fail("logs", 1);
     const allocate_replica = { index_name: "logs", node_id: "n2" };
@@ -427,8 +427,8 @@ describe("Reroute commands", () => {
   });
 
   it("promote a replica to primary", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1", "n2"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1", "n2"]);
     const swap_primary = { index_name: "logs" };
     const answer = await client.ok("Reroute", { commands: [{ swap_primary }] });
     expect(answer.answers).toMatchObject([{ from_node: "n1", to_node: "n2" }]);
@@ -441,12 +441,12 @@ describe("Reroute commands", () => {
   it.each(["allocate_stale_primary", "allocate_empty_primary"] as const)(
     "accept %s only for a lost primary and only with accept_data_loss",
     async (kind) => {
-      scene.nodes("n1", "n2");
-      scene.startedIndex("logs", ["n1"]);
+      scene.registerNodes("n1", "n2");
+      scene.createStartedIndex("logs", ["n1"]);
       const order = { index_name: "logs", node_id: "n2", accept_data_loss: true };
       const active = await client.ok("Reroute", { commands: [{ [kind]: order }] });
       expect(active.answers[0]?.text).toContain("the primary is not unassigned");
-      scene.lose("n1");
+      scene.loseNode("n1");
       const timid = { ...order, accept_data_loss: false };
       const refused = await client.ok("Reroute", { commands: [{ [kind]: timid }] });
       expect(refused.is_accepted).toBe(false);
@@ -481,7 +481,7 @@ describe("Reroute commands", () => {
 
 describe("RetryFailed", () => {
   function failing(name: string): void {
-    scene.startedIndex(name, ["n1"], { numberOfReplicas: 1 });
+    scene.createStartedIndex(name, ["n1"], { numberOfReplicas: 1 });
     scene.assign(name, 1, "n2");
     scene.fail(name, 1);
   }
@@ -492,9 +492,9 @@ describe("RetryFailed", () => {
   }
 
   it("clears the failures of the named shards, or of all shards", async () => {
-    scene.nodes("n1", "n2");
+    scene.registerNodes("n1", "n2");
     for (const name of ["a", "b", "c"]) failing(name);
-    scene.startedIndex("fine", ["n1"]);
+    scene.createStartedIndex("fine", ["n1"]);
     const named = [{ index_name: "b" }, { index_name: "fine" }];
     expect((await client.ok("RetryFailed", { shards: named })).shards_count).toBe(1);
     expect(["a", "b", "c"].map(attemptsOf)).toEqual([1, 0, 1]);

@@ -7,19 +7,19 @@ import { limits } from "../../../src/state/limits.js";
 import type { DanglingShard } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-client.js";
-import { AllocationScene } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-scene.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { nodeRegister } from "../../support/state/commands.js";
 
 let harness: GrpcHarness;
-let scene: AllocationScene;
+let scene: AllocationSetup;
 let client: AllocationOutcomeClient;
 
 beforeEach(async () => {
   harness = new GrpcHarness();
-  scene = new AllocationScene(harness.controlPlane);
+  scene = new AllocationSetup(harness.controlPlane);
   scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
-  scene.nodes("n1", "n2", "n3");
+  scene.registerNodes("n1", "n2", "n3");
   await harness.start();
   client = new AllocationOutcomeClient(harness.port);
 });
@@ -45,7 +45,7 @@ function show(
   listed?: readonly DanglingShard[],
 ): void {
   const keys = Object.entries(shown);
-  harness.deps.leaderQueries.shown.set(
+  harness.deps.leaderQueries.copiesByNode.set(
     nodeId,
     Object.fromEntries(keys.map(([key, one]) => [key, [one]])),
   );
@@ -111,7 +111,7 @@ describe("AdoptIndex", () => {
   it("fails if a node with a copy does not respond, unless accept_data_loss is set", async () => {
     show("n1", { "books/0": copy() });
     show("n2", { "books/0": copy({ primaryTerm: 2 }) });
-    harness.deps.leaderQueries.shown.delete("n2");
+    harness.deps.leaderQueries.copiesByNode.delete("n2");
     const request = { index_name: "books", settings: { number_of_shards: 1 } };
     const refused = await client.refused("AdoptIndex", request);
     expect(refused.text).toMatch(/also on node \[n2\], which does not answer/);
@@ -198,10 +198,10 @@ describe("DiscardIndex", () => {
   });
 
   it("discards a dangling copy of an existing index, and keeps the index", async () => {
-    scene.startedIndex("books", ["n1"]);
+    scene.createStartedIndex("books", ["n1"]);
     const indexUuid = harness.controlPlane.state.indices.get("books")?.uuid ?? "";
     const held = { "books/0": copy({ indexUuid, docsCount: 4 }) };
-    harness.deps.leaderQueries.shown.set("n1", { "books/0": [copy({ indexUuid, docsCount: 3 })] });
+    harness.deps.leaderQueries.copiesByNode.set("n1", { "books/0": [copy({ indexUuid, docsCount: 3 })] });
     show("n2", held);
     const asked = { index_name: "books", shard_id: 0 };
     const { unserved } = await client.ok("ExplainShard", asked);
@@ -242,7 +242,7 @@ describe("DiscardIndex", () => {
     show("n2", { "twice/0": copy({ indexUuid: "t" }) });
     show("g1", { "plain/0": copy({ indexUuid: "" }) });
     show("n3", { "away/0": copy() });
-    harness.deps.leaderQueries.shown.delete("n3");
+    harness.deps.leaderQueries.copiesByNode.delete("n3");
     const { code, text: said } = await client.refused("DiscardIndex", request);
     expect(said).toMatch(text);
     expect(code).not.toBe(status.INTERNAL);
@@ -252,7 +252,7 @@ describe("DiscardIndex", () => {
 
 describe("a dangling copy of a shard that already has started copies", () => {
   it("becomes the primary only if allocate_stale_primary sets replaces_active", async () => {
-    scene.startedIndex("books", ["n1", "n2"]);
+    scene.createStartedIndex("books", ["n1", "n2"]);
     const indexUuid = harness.controlPlane.state.indices.get("books")?.uuid ?? "";
     const stale = { index_name: "books", shard_id: 0, node_id: "n3", accept_data_loss: true };
     const reroute = async (more: object): Promise<string> => {

@@ -24,7 +24,7 @@ let client: RawClient;
 beforeEach(async () => {
   harness = new GrpcHarness();
   await harness.start();
-  client = RawClient.greeted(harness.port, [[settingId.initialWindowBytes, windowBytesMax]]);
+  client = RawClient.withPreface(harness.port, [[settingId.initialWindowBytes, windowBytesMax]]);
   client.send(windowUpdateFrame(0, windowBytesMax - windowBytesDefault));
 });
 

@@ -79,7 +79,7 @@ describe("a member that is not the leader", () => {
   it("forwards AllocateShard, so that the leader chooses a node that is ready", async () => {
     leader.controlPlane.accept(nodeRegister("n2"));
     leader.controlPlane.accept(indexCreate("logs"));
-    leader.deps.leaderQueries.facts = { isReady: (nodeId) => nodeId === "n2" };
+    leader.deps.leaderQueries.statsOverrides = { isReady: (nodeId) => nodeId === "n2" };
     const request = { index_name: "logs", is_primary: true, preferred_node_id: "n1" };
     const { node_id: nodeId } = await follower.ok("AllocateShard", request);
     expect(nodeId).toBe("n2");
@@ -92,7 +92,7 @@ describe("a member that is not the leader", () => {
     metadata.set("quidditch-forwarded", "10.0.0.7:5");
     const refused = await client.refused("ListDataNodes", {}, { metadata });
     expect(refused).toMatchObject({ code: status.FAILED_PRECONDITION, errorCode: "not_leader" });
-    expect(leader.deps.leaderQueries.looksCount).toBe(0);
+    expect(leader.deps.leaderQueries.viewReadsCount).toBe(0);
   });
 
   it("fails with no_leader if two members each consider the other the leader", async () => {
@@ -128,7 +128,7 @@ describe("a member that is not the leader", () => {
       follower.controlPlane.setLeader({ ...leaderView, isSelf: true });
     });
     expect((await answer).nodes).toEqual([]);
-    expect(leader.deps.leaderQueries.looksCount).toBe(0);
+    expect(leader.deps.leaderQueries.viewReadsCount).toBe(0);
   });
 
   it("fails Reroute with leader_lost if the leader is unreachable", async () => {
@@ -168,7 +168,7 @@ describe("a member that is not the leader", () => {
     await follower.server.stop(0);
     const refused = await client.refused("ListDataNodes", {}, { deadlineMs: 2_000 });
     expect(refused.code).not.toBe(status.INTERNAL);
-    expect(leader.deps.leaderQueries.looksCount).toBe(0);
+    expect(leader.deps.leaderQueries.viewReadsCount).toBe(0);
   });
 });
 
@@ -224,10 +224,10 @@ describe("a member whose disk accepts no more entries", () => {
 
 describe("the leader", () => {
   it("retries a query until its leader services have started after an election", async () => {
-    leader.deps.leaderQueries.absentCount = 2;
+    leader.deps.leaderQueries.missingViewsCount = 2;
     const { nodes } = await client.ok("ListDataNodes", {});
     expect(nodes).toHaveLength(1);
-    expect(leader.deps.leaderQueries.looksCount).toBe(3);
+    expect(leader.deps.leaderQueries.viewReadsCount).toBe(3);
   });
 
   it("responds only after a quorum confirms that it is still the leader", async () => {
@@ -237,8 +237,8 @@ describe("the leader", () => {
       direct.close();
     });
     const answer = direct.refused("ListDataNodes", {}, { deadlineMs: 700 });
-    await leader.controlPlane.someoneWaits();
-    expect(leader.deps.leaderQueries.looksCount).toBe(0);
+    await leader.controlPlane.untilCallWaits();
+    expect(leader.deps.leaderQueries.viewReadsCount).toBe(0);
     expect([status.DEADLINE_EXCEEDED, status.FAILED_PRECONDITION]).toContain((await answer).code);
   });
 

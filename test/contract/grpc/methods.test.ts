@@ -418,7 +418,7 @@ describe("RegisterNode", () => {
       grpcPort: 9303,
       capabilities: ["fencing", "peer_recovery"],
     });
-    expect(harness.deps.nodeReports.asked).toEqual([
+    expect(harness.deps.nodeReports.registrationChecks).toEqual([
       { nodeId: "n1", address: { host: "127.0.0.1", port: 9303 } },
     ]);
   });
@@ -430,7 +430,7 @@ describe("RegisterNode", () => {
     expect(await refused({ node_id: "" })).toMatchObject({ code: status.INVALID_ARGUMENT });
     expect(await refused({ grpc_port: 0 })).toMatchObject({ code: status.INVALID_ARGUMENT });
     expect(await refused({ grpc_port: -5 })).toMatchObject({ code: status.INVALID_ARGUMENT });
-    harness.deps.nodeReports.allow = false;
+    harness.deps.nodeReports.allowsRegistration = false;
     expect(await refused({})).toMatchObject({ code: status.ABORTED });
     expect(harness.controlPlane.state.nodes.size).toBe(0);
   });
@@ -541,7 +541,7 @@ describe("NodeHeartbeat", () => {
   it("fails with no_leader, instead of acknowledged=false, if there is no leader", async () => {
     harness.controlPlane.hasLeader = false;
     const asked = harness.refused("NodeHeartbeat", { node_id: "n1" });
-    await harness.controlPlane.someoneWaits();
+    await harness.controlPlane.untilCallWaits();
     harness.clock.advanceSync(2_000);
     expect(await asked).toMatchObject({
       code: status.FAILED_PRECONDITION,
@@ -642,7 +642,7 @@ describe("the time limit of a call", () => {
       { deadlineMs: 100 },
     );
     expect(error?.code).toBe(status.DEADLINE_EXCEEDED);
-    while (harness.controlPlane.waiting > 0) {
+    while (harness.controlPlane.waitingCount > 0) {
       await new Promise<void>((resolve) => {
         setImmediate(resolve);
       });

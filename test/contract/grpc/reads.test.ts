@@ -204,7 +204,7 @@ describe("read consistency", () => {
   it("returns the last applied state, marked stale, after 2 s without a leader", async () => {
     harness.controlPlane.hasLeader = false;
     const read = harness.call("GetClusterState", { include_routing: true });
-    await harness.controlPlane.someoneWaits();
+    await harness.controlPlane.untilCallWaits();
     harness.clock.advanceSync(2_000);
     const { response, trailer } = await read;
     expect(response).toMatchObject({ stale: true });
@@ -212,17 +212,17 @@ describe("read consistency", () => {
     expect(trailer.get("quidditch-stale")).toEqual(["true"]);
     const metrics = await harness.deps.metrics.registry.metrics();
     expect(metrics).toContain("quidditch_master_stale_reads_total 1");
-    expect(harness.controlPlane.waiting).toBe(0);
+    expect(harness.controlPlane.waitingCount).toBe(0);
   });
 
   it("waits only 100 ms after a stale read, and 2 s again once a leader was seen", async () => {
     harness.controlPlane.hasLeader = false;
     const first = harness.call("GetIndexMetadata", { index_name: "logs" });
-    await harness.controlPlane.someoneWaits();
+    await harness.controlPlane.untilCallWaits();
     harness.clock.advanceSync(2_000);
     expect((await first).response).toMatchObject({ stale: true });
     const second = harness.call("GetIndexMetadata", { index_name: "logs" });
-    await harness.controlPlane.someoneWaits();
+    await harness.controlPlane.untilCallWaits();
     harness.clock.advanceSync(100);
     expect((await second).response).toMatchObject({ stale: true });
     harness.controlPlane.hasLeader = true;
@@ -231,9 +231,9 @@ describe("read consistency", () => {
     expect(third.trailer.get("quidditch-stale")).toEqual([]);
     harness.controlPlane.hasLeader = false;
     const fourth = harness.call("GetIndexMetadata", { index_name: "logs" });
-    await harness.controlPlane.someoneWaits();
+    await harness.controlPlane.untilCallWaits();
     harness.clock.advanceSync(1_900);
-    expect(harness.controlPlane.waiting).toBe(1);
+    expect(harness.controlPlane.waitingCount).toBe(1);
     harness.clock.advanceSync(100);
     expect((await fourth).response).toMatchObject({ stale: true });
   });
@@ -258,10 +258,10 @@ describe("read consistency", () => {
     harness.controlPlane.hasLeader = false;
     harness.controlPlane.state = { ...harness.controlPlane.state, clusterUuid: "" };
     const read = harness.call("GetClusterState", {});
-    await harness.controlPlane.someoneWaits();
+    await harness.controlPlane.untilCallWaits();
     harness.clock.advanceSync(7_900);
     await harness.ok("GetClusterState", { consistency: "CONSISTENCY_LOCAL" });
-    expect(harness.controlPlane.waiting).toBe(1);
+    expect(harness.controlPlane.waitingCount).toBe(1);
     harness.clock.advanceSync(100);
     expect((await read).error?.code).toBe(status.FAILED_PRECONDITION);
   });

@@ -21,7 +21,7 @@ import { type Backend, backendField } from "../../../src/state/model/model.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
-import { runAdmin } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin.js";
 import { eventually } from "../../support/processes.js";
 import { indexCreate } from "../../support/state/commands.js";
 
@@ -109,8 +109,8 @@ describe.each(["raft", "kubernetes"] as const)("migration to the %s control plan
     move(to, "finished");
     passChecks();
     for (const watch of [first, old.watch({ from_version: version + 5 })]) {
-      await watch.until(({ ended }) => ended !== undefined);
-      expect(watch.ended).toMatchObject({ code: moved.code, details: moved.text });
+      await watch.until(({ endError }) => endError !== undefined);
+      expect(watch.endError).toMatchObject({ code: moved.code, details: moved.text });
     }
   });
 
@@ -189,7 +189,7 @@ it("quidditch-admin status reports the migration, even if its last call fails", 
   });
   const args = ["status", "--endpoint", `127.0.0.1:${String(old.port)}`];
   const context = { clock: VirtualClock.skippingWaits(), terminal: new RecordedTerminal() };
-  await expect(runAdmin(args, context)).rejects.toThrow("no longer serve the cluster");
+  await expect(runAdminCommand(args, context)).rejects.toThrow("no longer serve the cluster");
 });
 
 it("an old master answers HTTP writes with 503, and closes connections once retired", async () => {

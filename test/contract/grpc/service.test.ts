@@ -176,13 +176,13 @@ describe("the gRPC API", () => {
     it("aborts unfinished calls when its shutdown timeout expires", async () => {
       harness.controlPlane.hasLeader = false;
       const waiting = harness.call("DeleteIndex", { index_name: "logs" });
-      await harness.controlPlane.someoneWaits();
+      await harness.controlPlane.untilCallWaits();
       await harness.server.stop(20);
       expect((await waiting).error).toBeDefined();
     });
 
     it("keeps a connection on which thousands of calls are cancelled", async () => {
-      const client = RawClient.greeted(harness.port);
+      const client = RawClient.withPreface(harness.port);
       const type = ["content-type", "application/grpc"] as const;
       const path = [":path", "/quidditch.master.MasterService/GetClusterState"] as const;
       const calls = Array.from({ length: 3000 }, (_, n) => {
@@ -210,7 +210,7 @@ describe("the gRPC API", () => {
 it("a stopping server still answers a call that arrives just after its first GOAWAY", async () => {
   harness = new GrpcHarness();
   await harness.start();
-  const client = RawClient.greeted(harness.port);
+  const client = RawClient.withPreface(harness.port);
   const type = ["content-type", "application/grpc"] as const;
   const path = [":path", "/quidditch.master.MasterService/GetClusterState"] as const;
   const call = (id: number): Buffer =>

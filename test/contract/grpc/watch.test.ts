@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { watchersPerHostMax } from "../../../src/api/limits.js";
 import { initialState } from "../../../src/state/model/model.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
-import type { SeenEvent, TestWatch } from "../../support/api/grpc-harness.js";
+import type { ReceivedEvent, TestWatch } from "../../support/api/grpc-harness.js";
 import { indexCreate, intentSet, nodeRegister } from "../../support/state/commands.js";
 
 let harness: GrpcHarness;
@@ -19,7 +19,7 @@ afterEach(async () => {
   await harness.stop();
 });
 
-function typesOf(events: readonly SeenEvent[]): string[] {
+function typesOf(events: readonly ReceivedEvent[]): string[] {
   return events.map((event) => `${String(event.version)} ${event.type}`);
 }
 
@@ -116,7 +116,7 @@ describe("snapshots in a watch", () => {
       harness.controlPlane.accept(indexCreate(name, { numberOfShards: 500, numberOfReplicas: 1 }));
     }
     harness.controlPlane.accept(nodeRegister("n1"));
-    harness.controlPlane.historyFrom = 5;
+    harness.controlPlane.historyStartVersion = 5;
     const { version } = harness.controlPlane.state;
     const watch = harness.watch(request);
     await watch.untilVersion(version);
@@ -200,15 +200,15 @@ describe("a watch from a version that the member does not have", () => {
     const watch = harness.watch({ from_version: version + 100 });
     await untilWatched(1);
     harness.clock.advanceSync(8_000);
-    await watch.until(({ ended }) => ended !== undefined);
-    expect(watch.ended?.code).toBe(status.FAILED_PRECONDITION);
+    await watch.until(({ endError }) => endError !== undefined);
+    expect(watch.endError?.code).toBe(status.FAILED_PRECONDITION);
     expect(harness.controlPlane.watchCount).toBe(0);
   });
 
   it("fails with INVALID_ARGUMENT if the version is negative", async () => {
     const watch = harness.watch({ from_version: -1 });
-    await watch.until(({ ended }) => ended !== undefined);
-    expect(watch.ended?.code).toBe(status.INVALID_ARGUMENT);
+    await watch.until(({ endError }) => endError !== undefined);
+    expect(watch.endError?.code).toBe(status.INVALID_ARGUMENT);
   });
 });
 
@@ -235,8 +235,8 @@ describe("a watch", () => {
     const watch = harness.watch({ from_version: 0 });
     await watch.untilVersion(harness.controlPlane.state.version);
     const stopped = harness.server.stop(1_500);
-    await watch.until(({ ended }) => ended !== undefined);
-    expect(watch.ended?.code).toBe(status.UNAVAILABLE);
+    await watch.until(({ endError }) => endError !== undefined);
+    expect(watch.endError?.code).toBe(status.UNAVAILABLE);
     await stopped;
     expect(harness.controlPlane.watchCount).toBe(0);
   });
@@ -245,8 +245,8 @@ describe("a watch", () => {
     const watch = harness.watch({ from_version: 0 });
     await watch.untilVersion(harness.controlPlane.state.version);
     harness.controlPlane.endWatches();
-    await watch.until(({ ended }) => ended !== undefined);
-    expect(watch.ended?.code).toBe(status.UNAVAILABLE);
+    await watch.until(({ endError }) => endError !== undefined);
+    expect(watch.endError?.code).toBe(status.UNAVAILABLE);
   });
 
   it("ends with RESOURCE_EXHAUSTED if the client's host has too many watches", async () => {
@@ -255,9 +255,9 @@ describe("a watch", () => {
     );
     await Promise.all(held.map((watch) => watch.until(({ events }) => events.length > 0)));
     const refused = harness.watch({ from_version: 0 });
-    await refused.until(({ ended }) => ended !== undefined);
-    expect(refused.ended?.code).toBe(status.RESOURCE_EXHAUSTED);
-    expect(refused.ended?.details).toContain("close some of them first");
+    await refused.until(({ endError }) => endError !== undefined);
+    expect(refused.endError?.code).toBe(status.RESOURCE_EXHAUSTED);
+    expect(refused.endError?.details).toContain("close some of them first");
   });
 
   it("ends with RESOURCE_EXHAUSTED if the client is too slow, and can be resumed", async () => {
@@ -274,8 +274,8 @@ describe("a watch", () => {
       });
     }
     watch.resume();
-    await watch.until(({ ended }) => ended !== undefined);
-    expect(watch.ended?.code).toBe(status.RESOURCE_EXHAUSTED);
+    await watch.until(({ endError }) => endError !== undefined);
+    expect(watch.endError?.code).toBe(status.RESOURCE_EXHAUSTED);
     expectWhole(watch, version + 1);
     const last = watch.events.findLast((event) => event.last)?.version ?? version;
     const resumed = harness.watch({ from_version: last });

@@ -194,7 +194,7 @@ export class Job {
           waitsBecause: member.waitsBecause,
           selfCheck: undefined,
         }),
-        passOn: () => Promise.reject(new Error("AdminService forwards no call")),
+        forwardToLeader: () => Promise.reject(new Error("AdminService forwards no call")),
       });
     services.set(member, service);
     return service;

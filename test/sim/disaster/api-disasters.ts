@@ -268,7 +268,7 @@ class ApiDisasters {
       `deleted: ${victims.map(({ name, position }) => `${name}@${String(position)}`).join(" ")}`,
     );
     site.server.throttledCount = 0;
-    for (const { path } of victims) site.server.answer("DELETE", path);
+    for (const { path } of victims) site.server.respond("DELETE", path);
     if (kind === "deleteLogEndOffline") {
       site.world.after(step.lastsMs, () => {
         for (const pod of site.pods) pod.start();

@@ -181,7 +181,7 @@ export class ApiRemedies {
     const { server } = this.#site;
     const body = { metadata: { annotations: { "quidditch.io/on-raft": null } } };
     for (const { path } of new StoredObjects(server).of("leases"))
-      server.answer("PATCH", path, JSON.stringify(body));
+      server.respond("PATCH", path, JSON.stringify(body));
   }
 
   discardLog(): void {
@@ -190,7 +190,7 @@ export class ApiRemedies {
     const stored = new StoredObjects(site.server);
     const objects = [...stored.of("quidditchlogs"), ...stored.of("quidditchsnapshots")];
     site.isApiDamaged = true;
-    for (const { path } of objects) site.server.answer("DELETE", path);
+    for (const { path } of objects) site.server.respond("DELETE", path);
     // No master and no object has these entries any more.
     site.entries.forgetApiLog();
     this.#losses.onDestroyed();

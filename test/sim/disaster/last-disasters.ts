@@ -303,7 +303,7 @@ export class LastDisasters {
     const { pods, server } = this.#site;
     await this.#act(() => {
       for (const pod of pods) pod.kill();
-      for (const { path } of new StoredObjects(server).of("leases")) server.answer("DELETE", path);
+      for (const { path } of new StoredObjects(server).of("leases")) server.respond("DELETE", path);
       // A move that was under way during the restore may have finished since.
       if (this.#site.clients.side === "raft") this.#expectMark();
     });

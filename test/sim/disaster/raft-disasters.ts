@@ -177,7 +177,7 @@ class RaftDisasters {
     if (files.length === 0) return machine.start.bind(machine);
     const file = pick(random, files);
     this.#site.note(`${kind}: ${file} of ${machine.name}`);
-    if (kind === "removeFile") disk.vanish(file);
+    if (kind === "removeFile") disk.deleteFile(file);
     else disk.damage(file, (bytes) => withFlippedBit(bytes, random));
     const undo = this.#changeDisk(machine, disk);
     // Without one of these files, the disk is back at the time before that file was created.

@@ -120,7 +120,7 @@ export async function prepareRestore(
   restorer: { readonly memberId: number; readonly nodeId: string; readonly nowMs: number },
 ): Promise<void> {
   const file = "/backups/cluster.backup";
-  disk.plant(file, backup);
+  disk.putFile(file, backup);
   const { head, pages } = await openBackup(disk, file);
   while ((await pages.next()).done !== true);
   await restoreInto(disk, { file, head, directory: dataDir }, { ...restorer, copyUuid: undefined });

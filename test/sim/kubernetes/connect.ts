@@ -24,7 +24,7 @@ export function connect(loop: EventLoop, name: string, deps: ConnectDeps): Model
     run: (callback) => {
       loop.run(callback);
     },
-    wire: {
+    networkClock: {
       after: (delayMs, callback) => world.after(delayMs, callback),
       monotonicMs: () => world.nowMs,
     },

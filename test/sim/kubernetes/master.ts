@@ -16,7 +16,7 @@ import { handOverWaitMs } from "../../../src/cluster/limits.js";
 import type { KubeApi } from "../../../src/kubernetes/client/types.js";
 import type { ModelClient } from "../../support/kubernetes/model-client.js";
 import type { ModelServer } from "../../support/kubernetes/model-server.js";
-import { mustMakeLine } from "../../support/log-lines.js";
+import { assertValidLogCall } from "../../support/log-lines.js";
 import type { DirectCall } from "../../support/api/direct-service.js";
 import { EventLoop, type ClockFaults } from "../event-loop.js";
 import type { MasterPlace } from "../place.js";
@@ -288,7 +288,7 @@ export class KubernetesMaster implements MasterPlace {
     const noteAt =
       (level: LogLevel) =>
       (fields: LogFields, text: string): void => {
-        mustMakeLine(fields, text);
+        assertValidLogCall(fields, text);
         world.trace.addText(fields.event);
         coverage.count(`log: ${fields.event}`);
         this.checkLog(level, fields, text);
@@ -296,7 +296,7 @@ export class KubernetesMaster implements MasterPlace {
     const logger: Logger = {
       warn: noteAt("warn"),
       info: noteAt("info"),
-      debug: mustMakeLine,
+      debug: assertValidLogCall,
       error: noteAt("error"),
       child: () => logger,
     };

@@ -2,7 +2,7 @@
  * The mode `kubernetes`. In the calm, some masters run alone, then all. One master is enough,
  * because this mode needs no quorum.
  */
-import { calm } from "../../support/kubernetes/model-client.js";
+import { noFaults } from "../../support/kubernetes/model-client.js";
 import { ModelServer } from "../../support/kubernetes/model-server.js";
 import { calmRequestNoMin } from "../calm-requests.js";
 import { epochWallMs } from "../event-loop.js";
@@ -63,7 +63,7 @@ class KubernetesSimulation extends StormRun<
       intents,
       coverage,
       leader: () => this.leader(),
-      calm: { ...calm, latencyMinMs, latencyMeanMs },
+      calm: { ...noFaults, latencyMinMs, latencyMeanMs },
     });
   }
 

@@ -2,7 +2,7 @@
  * Losses of masters for good: their machines stay off, or their disks are erased. No loss goes
  * beyond what a cluster survives.
  */
-import { budgetedPlane } from "../../support/cluster/budgeted.js";
+import { planeWithTimeouts } from "../../support/cluster/budgeted.js";
 import type { SimMaster } from "../master.js";
 import type { RaftChecker } from "../raft-checker.js";
 import type { Reference } from "../reference.js";
@@ -45,7 +45,7 @@ export class Losses {
     if (loop === undefined || member === undefined) return;
     const changes = { [lostAfterSetting]: `${String(lostAfterMs / 1000)}s` };
     loop.run(() => {
-      budgetedPlane(member.controlPlane, loop.clock)
+      planeWithTimeouts(member.controlPlane, loop.clock)
         .propose({ kind: "cluster.settings", changes }, { budgetMs: 2000, origin: "operator" })
         .catch(() => undefined);
     });

@@ -96,7 +96,7 @@ async function removeFormation(site: Site, first: RaftMachine): Promise<void> {
   site.note(`the file formation of ${first.name} is removed`);
   const bytes = first.disk.bytesOf(paths.formation);
   const identity = first.disk.bytesOf(paths.identity);
-  first.disk.vanish(paths.formation);
+  first.disk.deleteFile(paths.formation);
   first.start();
   await site.pass(withoutFormationMs);
   if (first.exit?.message.includes("start it with --from-kubernetes") === true) {
@@ -110,7 +110,7 @@ async function removeFormation(site: Site, first: RaftMachine): Promise<void> {
   first.kill();
   const isSameMember = Buffer.compare(identity, first.disk.bytesOf(paths.identity)) === 0;
   if (isSameMember && first.disk.stat(paths.formation) === undefined) {
-    first.disk.plant(paths.formation, bytes);
+    first.disk.putFile(paths.formation, bytes);
   }
   first.start();
 }

@@ -108,16 +108,16 @@ const failures: Readonly<Record<string, FaultAction>> = {
   /** Messages overtake each other, and can arrive after their sender has restarted. */
   delay: async (scene, { amount, lastsMs }) => {
     const { cluster, config } = scene;
-    cluster.weather = { delayMsMax: amount < 0.5 ? 300 : 2500, lostOf1000: 20 };
+    cluster.networkConditions = { delayMsMax: amount < 0.5 ? 300 : 2500, lostOf1000: 20 };
     await scene.wait(lastsMs);
-    cluster.weather = { delayMsMax: config.delayMsMax, lostOf1000: 0 };
+    cluster.networkConditions = { delayMsMax: config.delayMsMax, lostOf1000: 0 };
   },
   changeLeader: async (scene, { lastsMs }) => {
     const { plane } = scene.cluster;
     if (!plane.leader().isSelf) return;
-    plane.lead(false);
+    plane.setLeading(false);
     await scene.wait(lastsMs);
-    plane.lead(true);
+    plane.setLeading(true);
   },
   slowDisk: async (scene, step) => {
     const node = anyNode(scene, step);

@@ -14,10 +14,10 @@ interface Observer {
   note(text: string): void;
 }
 
-export function watchNodes(scene: Observer): Pick<LibraryNodeOptions, "logger" | "onAnswer"> {
+export function watchNodes(scene: Observer): Pick<LibraryNodeOptions, "logger" | "onResponse"> {
   return {
     logger: loggerOf(scene, ""),
-    onAnswer: ({ nodeId }, method, request, response) => {
+    onResponse: ({ nodeId }, method, request, response) => {
       const event = eventOf(method, request, response);
       if (event === undefined) return;
       scene.coverage.count(event);

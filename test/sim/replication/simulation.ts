@@ -103,7 +103,7 @@ async function runUntil(scene: Scene, client: Client, endMs: number): Promise<vo
 async function openScene(seed: number, config: DocumentsConfig): Promise<Scene> {
   const cluster = await openCluster(seed);
   const { clock, plane } = cluster;
-  cluster.weather = { delayMsMax: config.delayMsMax, lostOf1000: 0 };
+  cluster.networkConditions = { delayMsMax: config.delayMsMax, lostOf1000: 0 };
   const scene = new Scene(cluster, config);
   plane.watch(undefined, {
     onDelta: ({ changes }) => {

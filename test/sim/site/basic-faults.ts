@@ -7,7 +7,7 @@ import type { Random } from "../../../src/base/random.js";
 import { emptyMembership } from "../../../src/raft/membership.js";
 import type { Membership } from "../../../src/raft/types.js";
 import { type ClusterState, initialState } from "../../../src/state/model/model.js";
-import { calm } from "../../support/kubernetes/model-client.js";
+import { noFaults } from "../../support/kubernetes/model-client.js";
 import { seenAs } from "../coverage.js";
 import { faultKinds, memberKinds } from "../fault-kinds.js";
 import { Faults } from "../faults.js";
@@ -88,7 +88,7 @@ function open(site: Site): ActivePart {
   const leader = (): number | undefined => site.raftLeader()?.place;
   const raft = new Faults({ ...shared, masters: machines, network, members, leader });
   const { latencyMinMs, latencyMeanMs } = config;
-  const api = { ...shared, server, calm: { ...calm, latencyMinMs, latencyMeanMs } };
+  const api = { ...shared, server, calm: { ...noFaults, latencyMinMs, latencyMeanMs } };
   const link = new ApiFaults({ ...api, masters: machines.map(asApiMaster), leader });
   const podLeader = (): number =>
     Math.max(

@@ -69,7 +69,7 @@ export class Site extends WorldRun<SiteConfig> implements SiteContext {
     const { world, findings, coverage, network, routes } = this;
     this.history = new History(findings);
     this.server = new ModelServer(() => epochWallMs + Math.floor(world.nowMs));
-    network.hasSearches = true;
+    network.tracksConnections = true;
     const shared = { seed, world, findings, coverage, network, routes };
     const machinePlaces = Array.from({ length: machinesCount }, (_, at) => at);
     const podPlaces = Array.from({ length: config.podsCount }, (_, at) => firstPodPlace + at);

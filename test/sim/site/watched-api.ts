@@ -22,7 +22,7 @@ export function watchedApi(
       if (loop.hasEnded) return new Promise(() => undefined);
       if (method !== "GET" && logPaths.test(path)) {
         master.onApiWrite();
-        client.spoilNext(site.faultOfWrite(master, kindOf(path, options.body)));
+        client.injectIntoNextCall(site.faultOfWrite(master, kindOf(path, options.body)));
       }
       return client.call(method, path, options);
     },

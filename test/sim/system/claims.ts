@@ -6,12 +6,12 @@ import type { PlanAllocationResponse__Output } from "../../../src/generated/quid
 import type { SafeToRestartResponse__Output } from "../../../src/generated/quidditch/master/SafeToRestartResponse.js";
 import { isActive } from "../../../src/state/model/model.js";
 import { recordPrefix } from "../../../src/state/model/rollout-record.js";
-import type { Acknowledged } from "../../support/devnode/dev-node-cluster.js";
+import type { AcknowledgedWrite } from "../../support/devnode/dev-node-cluster.js";
 import { pick } from "../seeded.js";
 import { type Action, type Scene, shardsOf, type Step } from "./scene.js";
 
 /** Acknowledged documents of existing and restorable indices, and of the `others`. */
-export function protectedDocuments(scene: Scene, others: readonly string[] = []): Acknowledged[] {
+export function protectedDocuments(scene: Scene, others: readonly string[] = []): AcknowledgedWrite[] {
   const { cluster, state } = scene;
   const uuids = new Set([
     ...[...state.indices.values()].map(({ uuid }) => uuid),

@@ -34,7 +34,7 @@ export class Delays {
   }
 
   onDelta({ before, after, changes }: StateDelta): void {
-    const command = this.#scene.cluster.plane.proposed.at(-1);
+    const command = this.#scene.cluster.plane.appliedCommands.at(-1);
     // Operators may place a copy at any time.
     if (command?.kind !== "shard.assign" || command.epoch === 0) return;
     for (const change of changes) {

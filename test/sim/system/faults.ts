@@ -67,9 +67,9 @@ export async function changeLeader(scene: Scene, electionMs: number): Promise<vo
   if (!scene.hasLeader) return;
   scene.note("the leader steps down");
   scene.machines.disturb();
-  scene.cluster.plane.lead(false);
+  scene.cluster.plane.setLeading(false);
   await scene.wait(electionMs);
-  scene.cluster.plane.lead(true);
+  scene.cluster.plane.setLeading(true);
 }
 
 export async function restoreBackup(scene: Scene, backup: ClusterState): Promise<void> {
@@ -119,9 +119,9 @@ export const faultActions: Readonly<Record<string, Action>> = {
   badNetwork: async (scene, { random, lastsMs }) => {
     const durationMs = Math.min(lastsMs, 15_000);
     scene.machines.disturb(durationMs);
-    scene.cluster.weather = { delayMsMax: pick(random, [20, 200, 1000]), lostOf1000: 20 };
+    scene.cluster.networkConditions = { delayMsMax: pick(random, [20, 200, 1000]), lostOf1000: 20 };
     await scene.wait(durationMs);
-    scene.cluster.weather = calmWeather;
+    scene.cluster.networkConditions = calmWeather;
   },
   limitMemory: (scene, step) => scene.memory.limit(step, indexNames),
   newLeader: (scene, { amount }) => changeLeader(scene, amount * 2000),

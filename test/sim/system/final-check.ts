@@ -55,7 +55,7 @@ function shardProblems(scene: Scene, index: IndexRecord, shard: ShardRecord): st
     [shard.copies.some((copy) => copy.state === "INITIALIZING"), "has a copy that does not start"],
     [free !== undefined, `has an unassigned copy, although ${free ?? ""} is free`],
     [!isUsable && returned !== undefined, `does not use its copy on ${returned?.nodeId ?? ""}`],
-    [isUsable && !isOnGo && !cluster.takesWrites(shard), "accepts no writes"],
+    [isUsable && !isOnGo && !cluster.acceptsWrites(shard), "accepts no writes"],
     [
       shard.superseded.some(
         ({ nodeId }) => (isUsable && deletesFiles(scene, nodeId)) || isRemoved(scene, nodeId),

@@ -8,7 +8,7 @@ import { attemptPauseMsMax } from "../../../src/node-library/replication/limits.
 import { shardOf } from "../../../src/node-library/routing/routing.js";
 import { type IndexRecord, isActive } from "../../../src/state/model/model.js";
 import { neverReturned } from "../../linearizability/model.js";
-import type { Acknowledged } from "../../support/devnode/dev-node-cluster.js";
+import type { AcknowledgedWrite } from "../../support/devnode/dev-node-cluster.js";
 import { Client, documentIds, type History, idsIn, readerNumber } from "../replication/clients.js";
 import { checkHistory } from "../replication/history-check.js";
 import { chance, exponential, pick } from "../seeded.js";
@@ -27,7 +27,7 @@ interface Scene extends World {
   readonly machines: Machines;
   readonly excuses: readonly Excuse[];
   readonly acknowledgedAtMs: ReadonlyMap<string, number>;
-  isExcused(document: Acknowledged): boolean;
+  isExcused(document: AcknowledgedWrite): boolean;
   run(what: string, work: () => unknown): void;
 }
 
@@ -179,7 +179,7 @@ export class LibraryClients {
 
   /** A primary has each document that was acknowledged before the routing has named it. */
   #checkFound(
-    { indexUuid, shard }: Pick<Acknowledged, "indexUuid" | "shard">,
+    { indexUuid, shard }: Pick<AcknowledgedWrite, "indexUuid" | "shard">,
     bytes: Uint8Array,
     routedAtMs: number,
   ): void {

@@ -7,7 +7,7 @@ import type { FindingsMonitor } from "../../../src/api/findings/monitor.js";
 import { type Heading, headingOf } from "../../../src/base/finding.js";
 import type { MembersView, MemberView, WaitingMaster } from "../../../src/cluster/member.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
-import { monitorOf } from "../../support/devnode/simulated-findings.js";
+import { findingsMonitorOf } from "../../support/devnode/simulated-findings.js";
 import type { World } from "./world.js";
 
 const emptiedId = "m3";
@@ -44,8 +44,8 @@ export class Masters {
   /** The first line of `status` on the emptied master, which has reached the leader. */
   async headingOfEmptied(): Promise<Heading> {
     const status = { waitsBecause: "its disk is empty", reachedLeaderId: "m1" };
-    this.#emptiedMonitor ??= monitorOf(this.#scene.cluster, {
-      controlPlane: FakeControlPlane.checked(),
+    this.#emptiedMonitor ??= findingsMonitorOf(this.#scene.cluster, {
+      controlPlane: FakeControlPlane.withInvariantChecks(),
       memberStatus: () => status as ReturnType<ServerDeps["memberStatus"]>,
     });
     const { findings } = await this.#emptiedMonitor.report(true);

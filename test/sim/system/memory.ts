@@ -54,7 +54,7 @@ export class Memory {
 
   onDelta({ after }: StateDelta): void {
     const { cluster, coverage, findings } = this.#scene;
-    const command = cluster.plane.proposed.at(-1);
+    const command = cluster.plane.appliedCommands.at(-1);
     if (command?.kind === "index.purge" && command.reasons?.[0]?.reason.includes("memory")) {
       coverage.count("purge for memory");
       const isReadOnly = after.settings["cluster.blocks.read_only"] === "true";

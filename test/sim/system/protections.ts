@@ -33,7 +33,7 @@ export function checkProtections(scene: Scene, delta: StateDelta): void {
     scene.blockedSinceMs = scene.nowMs;
     coverage.count("claim: read-only");
   }
-  const command = scene.cluster.plane.proposed.at(-1);
+  const command = scene.cluster.plane.appliedCommands.at(-1);
   const isByOperator =
     command?.kind === "index.purge" && command.reasons?.[0]?.reason.includes("operator") === true;
   const isForbidden =
@@ -49,7 +49,7 @@ function checkIndexChange(
   { before, after }: StateDelta,
   { name, before: old, after: index }: Extract<Change, { kind: "index" }>,
 ): void {
-  const command = scene.cluster.plane.proposed.at(-1);
+  const command = scene.cluster.plane.appliedCommands.at(-1);
   const isForbidden =
     (old === undefined && isClusterReadOnly(before)) ||
     (index === undefined && hasBlock(before, "read_only")) ||

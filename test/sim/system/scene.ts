@@ -15,8 +15,8 @@ import type {
 } from "../../../src/state/model/model.js";
 import type { DirectCall, DirectCaller } from "../../support/api/direct-service.js";
 import { serviceOf } from "../../support/cli/simulated-admin.js";
-import type { Acknowledged, DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
-import { monitorOf } from "../../support/devnode/simulated-findings.js";
+import type { AcknowledgedWrite, DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
+import { findingsMonitorOf } from "../../support/devnode/simulated-findings.js";
 import { ControllerRun } from "../controller-run.js";
 import type { Fault } from "../plan.js";
 import { pick } from "../seeded.js";
@@ -117,7 +117,7 @@ export class Scene extends ControllerRun<SystemConfig> {
   async status(isExplained = false): Promise<FindingsReport> {
     const monitor = isExplained
       ? (this.#explainingMonitor ??= this.#newExplainingMonitor())
-      : (this.#monitor ??= monitorOf(this.cluster, { memberAdmin: this.masters.admin }));
+      : (this.#monitor ??= findingsMonitorOf(this.cluster, { memberAdmin: this.masters.admin }));
     return monitor.report(true);
   }
 
@@ -154,7 +154,7 @@ export class Scene extends ControllerRun<SystemConfig> {
     }
   }
 
-  isExcused({ indexUuid, shard, id }: Acknowledged): boolean {
+  isExcused({ indexUuid, shard, id }: AcknowledgedWrite): boolean {
     const untilMs = this.#excusedUntilMs.get(`${indexUuid}/${String(shard)}`) ?? -1;
     return (this.writtenAtMs.get(id) ?? 0) <= untilMs;
   }
@@ -174,7 +174,7 @@ export class Scene extends ControllerRun<SystemConfig> {
     const explainShard = (request: object): Promise<never> =>
       this.#service("ExplainShard", request, newCaller()) as Promise<never>;
     const deps = { clock: cluster.clock, controlPlane: cluster.plane, explainShard };
-    return monitorOf(cluster, {
+    return findingsMonitorOf(cluster, {
       memberAdmin: masters.admin,
       advisor: { isSlow: false, of: (shard) => new ShardAdvisor(deps).of(shard) },
     });

@@ -90,12 +90,12 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
     scene.stepsCount += 1;
     scene.run(fault.kind, () => allActions[fault.kind]?.(scene, stepOf(fault)));
     if (fault.no % 3 === 0) scene.run("status", () => checkStatus(scene));
-    for (const text of cluster.rivals()) findings.add("one primary", text);
+    for (const text of cluster.duplicatePrimaries()) findings.add("one primary", text);
   }
   if (!findings.isFailed()) await finish(scene, seed);
   scene.clients.checkHistories();
   rolloutOf(scene)?.kill();
-  return scene.outcome(cluster.plane.proposed.length);
+  return scene.outcome(cluster.plane.appliedCommands.length);
 }
 
 async function openScene(seed: number, config: SystemConfig): Promise<Scene> {
@@ -119,7 +119,7 @@ function watch(scene: Scene): void {
   const { plane } = scene.cluster;
   plane.watch(undefined, {
     onDelta: (delta) => {
-      scene.coverage.count(`command: ${plane.proposed.at(-1)?.kind ?? ""}`);
+      scene.coverage.count(`command: ${plane.appliedCommands.at(-1)?.kind ?? ""}`);
       scene.delays.onDelta(delta);
       scene.memory.onDelta(delta);
       scene.kinds.onDelta(delta);

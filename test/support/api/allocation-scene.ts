@@ -20,7 +20,7 @@ type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K>
 type ShortAssignment = DistributiveOmit<Assignment, keyof ShardRef | "expectedShardVersion">;
 
 /** All indices have one shard. */
-export class AllocationScene {
+export class AllocationSetup {
   readonly #controlPlane: FakeControlPlane;
   #idsCount = 0;
 
@@ -34,7 +34,7 @@ export class AllocationScene {
   }
 
   /** Registers data nodes, each on a separate host. */
-  nodes(...nodeIds: readonly string[]): void {
+  registerNodes(...nodeIds: readonly string[]): void {
     const before = this.#controlPlane.state.nodes.size;
     for (const [position, nodeId] of nodeIds.entries()) {
       const bindAddr = `10.0.0.${String(before + position + 1)}`;
@@ -43,7 +43,7 @@ export class AllocationScene {
   }
 
   /** Creates an index with started copies. The primary is on the first node. */
-  startedIndex(
+  createStartedIndex(
     name: string,
     nodeIds: readonly string[],
     settings: Partial<IndexSettings> = {},
@@ -75,11 +75,11 @@ export class AllocationScene {
 
   /** Moves a copy to another node, and completes the move. */
   moveCopy(name: string, fromNode: string, toNode: string): void {
-    this.start(name, this.sendCopy(name, fromNode, toNode));
+    this.start(name, this.startMove(name, fromNode, toNode));
   }
 
   /** Starts a move, and returns the slot of the target copy. */
-  sendCopy(name: string, fromNode: string, toNode: string): number {
+  startMove(name: string, fromNode: string, toNode: string): number {
     const { slot } = assertDefined(
       this.shard(name).copies.find((copy) => copy.nodeId === fromNode),
       "a copy on the node",
@@ -98,7 +98,7 @@ export class AllocationScene {
   }
 
   /** Marks the node offline. */
-  lose(
+  loseNode(
     nodeId: string,
     verdict: Pick<NodeVerdict, "status" | "reason"> = { status: "offline", reason: "silent" },
   ): void {

@@ -33,7 +33,7 @@ export interface DirectServiceDeps extends Omit<ServerDeps, "whatIf" | "self"> {
   /** Version of the program that this member reports. */
   readonly release?: string;
   /** Sends a call to the leader at `address`, marked as `forwarded`. It may never settle. */
-  readonly passOn: (call: CallToLeader, address: string) => Promise<object>;
+  readonly forwardToLeader: (call: CallToLeader, address: string) => Promise<object>;
 }
 
 /** A call that is forwarded to another member. */
@@ -76,7 +76,7 @@ export function createDirectService(options: DirectServiceDeps): DirectCall {
       const { signal } = new AbortController();
       const call = { method: "NodeHeartbeat", request, deadlineMs: heartbeatForwardMs, signal };
       // The next heartbeat replaces a lost one.
-      deps.passOn(call, address).catch(() => undefined);
+      deps.forwardToLeader(call, address).catch(() => undefined);
     },
   };
   const handlerDeps = {
@@ -125,7 +125,7 @@ function leaderLinkOf(deps: DirectServiceDeps): LeaderLink {
         const timer = deps.clock.after(deadlineMs, () => {
           fail(new CallError(status.DEADLINE_EXCEEDED, "no answer in time"));
         });
-        deps.passOn(call, address).then((response) => {
+        deps.forwardToLeader(call, address).then((response) => {
           timer.cancel();
           resolve(response as Response);
         }, fail);

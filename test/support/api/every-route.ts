@@ -3,10 +3,10 @@
  * control plane with indices, recovering copies and templates. Tests compare the responses with
  * schemas.
  */
-import { HttpWrites } from "./http-writes.js";
+import { HttpHarness } from "./http-writes.js";
 import { assignCopy, startPrimary } from "./start-primary.js";
 
-export interface Answered {
+export interface RouteResponse {
   /** Method and path template, such as `GET /{index}/_settings`. */
   readonly route: string;
   readonly status: number;
@@ -16,7 +16,7 @@ export interface Answered {
 }
 
 /** The fields of the OpenAPI document that tests read. */
-export interface Document {
+export interface OpenApiDocument {
   readonly openapi: string;
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
   readonly components: Readonly<Record<string, Readonly<Record<string, ResponseSchema>>>>;
@@ -171,13 +171,13 @@ const writes: readonly (readonly [route: string, path: string, body?: object])[]
   ["POST /{index}/_undelete", "/logs/_undelete?without_aliases=true"],
 ];
 
-export async function askEveryRoute(): Promise<{
-  readonly document: Document;
-  readonly answers: readonly Answered[];
+export async function requestEveryRoute(): Promise<{
+  readonly document: OpenApiDocument;
+  readonly responses: readonly RouteResponse[];
 }> {
-  const server = new HttpWrites();
+  const server = new HttpHarness();
   await server.start();
-  const send = async (route: string, path: string, body?: object): Promise<Answered> => {
+  const send = async (route: string, path: string, body?: object): Promise<RouteResponse> => {
     const [method = ""] = route.split(" ");
     const response = await fetch(`http://127.0.0.1:${String(server.port)}${path}`, {
       method,
@@ -203,8 +203,8 @@ export async function askEveryRoute(): Promise<{
     await send("PUT ", "/logs?wait_for_active_shards=0", { ...index, mappings: mapping });
     startPrimary(server.controlPlane, "logs", { allocationId: "logs-n1" });
     assignCopy(server.controlPlane, "logs", { nodeId: "n2", allocationId: "logs-n2", slot: 1 });
-    const document = JSON.parse((await send("GET ", "/_openapi.json")).text) as Document;
-    const answers: Answered[] = [];
+    const document = JSON.parse((await send("GET ", "/_openapi.json")).text) as OpenApiDocument;
+    const answers: RouteResponse[] = [];
     for (const path of Object.keys(document.paths)) {
       if (document.paths[path]?.["get"] === undefined) continue;
       const filledPath =
@@ -214,10 +214,10 @@ export async function askEveryRoute(): Promise<{
     }
     // Dangling indices are added after the reads, because their list has fields that the types of
     // OpenSearch's client do not have.
-    server.showDangling("lost", "n1");
-    server.showDangling("stray", "n2");
+    server.reportDanglingIndex("lost", "n1");
+    server.reportDanglingIndex("stray", "n2");
     for (const write of writes) answers.push(await send(...write));
-    return { document, answers };
+    return { document, responses: answers };
   } finally {
     await server.stop();
   }

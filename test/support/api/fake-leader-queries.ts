@@ -17,17 +17,17 @@ import type { FakeControlPlane } from "../fake-control-plane.js";
 
 export class FakeLeaderQueries implements LeaderQueries {
   /** Overrides fields in the result of `leaderStats`. */
-  facts: Partial<LeaderStats> = {};
-  outlook: PendingMoves = noMoves;
-  readonly figures: Map<string, ReportedNodeStats> = new Map<string, ReportedNodeStats>();
+  statsOverrides: Partial<LeaderStats> = {};
+  plannedMoves: PendingMoves = noMoves;
+  readonly statsByNode: Map<string, ReportedNodeStats> = new Map<string, ReportedNodeStats>();
   /** Recovered bytes by node and shard, such as `n1 logs/0`. */
-  readonly recovered: Map<string, number> = new Map<string, number>();
+  readonly recoveredByCopy: Map<string, number> = new Map<string, number>();
   /** Reports of the responding nodes, by node ID and then shard key. */
-  readonly shown: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> = new Map();
+  readonly copiesByNode: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> = new Map();
   /** Number of reads of the view. */
-  looksCount = 0;
+  viewReadsCount = 0;
   /** Number of upcoming reads of the view that return undefined, as just after an election. */
-  absentCount = 0;
+  missingViewsCount = 0;
   readonly #controlPlane: FakeControlPlane;
 
   constructor(controlPlane: FakeControlPlane) {
@@ -35,9 +35,9 @@ export class FakeLeaderQueries implements LeaderQueries {
   }
 
   view(): ClusterView | undefined {
-    this.looksCount += 1;
-    if (this.absentCount > 0) {
-      this.absentCount -= 1;
+    this.viewReadsCount += 1;
+    if (this.missingViewsCount > 0) {
+      this.missingViewsCount -= 1;
       return undefined;
     }
     const { isSelf } = this.#controlPlane.leaderView;
@@ -49,23 +49,23 @@ export class FakeLeaderQueries implements LeaderQueries {
   }
 
   pendingMoves(): PendingMoves {
-    return this.outlook;
+    return this.plannedMoves;
   }
 
   leaderStats(): LeaderStats | undefined {
-    return { ...noLeaderStats, nowMs: 1_000, ...this.facts };
+    return { ...noLeaderStats, nowMs: 1_000, ...this.statsOverrides };
   }
 
   nodeStats(nodeId: string): ReportedNodeStats | undefined {
-    return this.figures.get(nodeId);
+    return this.statsByNode.get(nodeId);
   }
 
   recoveredBytes(nodeId: string, { key }: RecoveringCopy): number | undefined {
-    return this.recovered.get(`${nodeId} ${key}`);
+    return this.recoveredByCopy.get(`${nodeId} ${key}`);
   }
 
   reportedCopies(nodeId: string, key: string): readonly NodeReportedCopy[] | undefined {
-    const report = this.shown.get(nodeId);
+    const report = this.copiesByNode.get(nodeId);
     return report === undefined ? undefined : (report[key] ?? []);
   }
 

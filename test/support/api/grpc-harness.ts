@@ -36,7 +36,7 @@ import {
   type UnaryMethod,
 } from "../../../src/net/protocol/methods.js";
 import type { ConnectionSecurity } from "../../../src/net/protocol/security.js";
-import { mustMakeLine } from "../log-lines.js";
+import { assertValidLogCall } from "../log-lines.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
 import { FakeLeaderQueries } from "./fake-leader-queries.js";
 import { healthySelfCheck } from "./healthy-self-check.js";
@@ -52,18 +52,18 @@ export interface Outcome<T> {
 /** Replaces the controller of the data nodes, and records the server's calls to it. */
 export class FakeNodeReports {
   readonly heartbeats: { readonly nodeId: string; readonly stats: ReportedStats }[] = [];
-  readonly asked: { readonly nodeId: string; readonly address: NodeAddress }[] = [];
+  readonly registrationChecks: { readonly nodeId: string; readonly address: NodeAddress }[] = [];
   readonly lastSeen: Map<string, number> = new Map<string, number>();
-  allow: boolean = true;
+  allowsRegistration: boolean = true;
   /** Nodes that respond to a probe. */
-  readonly alive: Set<string> = new Set<string>();
-  figures: readonly ReportedShardStats[] = [
+  readonly respondingNodes: Set<string> = new Set<string>();
+  reportedShards: readonly ReportedShardStats[] = [
     { indexName: "logs", shard: 0, docsCount: 5, sizeBytes: 700 },
     { indexName: "logs", shard: 1, docsCount: 7, sizeBytes: 300 },
   ];
 
   shardStats(): Iterable<readonly ReportedShardStats[]> {
-    return [this.figures];
+    return [this.reportedShards];
   }
 
   heartbeat(nodeId: string, stats: ReportedStats): void {
@@ -75,12 +75,12 @@ export class FakeNodeReports {
   }
 
   responds(nodeId: string): Promise<boolean> {
-    return Promise.resolve(this.alive.has(nodeId));
+    return Promise.resolve(this.respondingNodes.has(nodeId));
   }
 
   mayRegister(nodeId: string, address: NodeAddress): Promise<boolean> {
-    this.asked.push({ nodeId, address });
-    return Promise.resolve(this.allow);
+    this.registrationChecks.push({ nodeId, address });
+    return Promise.resolve(this.allowsRegistration);
   }
 }
 
@@ -98,7 +98,7 @@ export class FakeLog implements Logger {
 
   #recorder(level: string): Logger["info"] {
     return (fields, text) => {
-      mustMakeLine(fields, text);
+      assertValidLogCall(fields, text);
       this.lines.push({ level, fields });
     };
   }
@@ -168,11 +168,11 @@ export function testDeps(
       metrics.staleRead();
     }),
   };
-  return withFindings(withLeaderLink(deps, security), silentMembers);
+  return withFindings(withLeaderLink(deps, security), noOtherMasters);
 }
 
 /** A link to the other masters that makes no calls and reports no findings. */
-export const silentMembers: MemberLink = {
+export const noOtherMasters: MemberLink = {
   report: () => Promise.resolve({ findings: [] }),
   clusterFindings: () => Promise.resolve(undefined),
   close: () => undefined,
@@ -305,7 +305,7 @@ export class GrpcHarness {
 }
 
 /** An event with its payload decoded. */
-export interface SeenEvent {
+export interface ReceivedEvent {
   readonly version: number;
   readonly type: string;
   /** True for the last event of its version. */
@@ -316,8 +316,8 @@ export interface SeenEvent {
 
 /** A watch whose events can be awaited. */
 export class TestWatch {
-  readonly events: SeenEvent[] = [];
-  ended: ServiceError | undefined;
+  readonly events: ReceivedEvent[] = [];
+  endError: ServiceError | undefined;
   readonly #stream: ClientReadableStream<ClusterStateEvent__Output>;
   #wake: () => void = () => undefined;
 
@@ -334,7 +334,7 @@ export class TestWatch {
       this.#wake();
     });
     stream.on("error", (error: ServiceError) => {
-      this.ended = error;
+      this.endError = error;
       this.#wake();
     });
   }

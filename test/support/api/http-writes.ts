@@ -10,13 +10,13 @@ import { FakeControlPlane } from "../fake-control-plane.js";
 import { testDeps } from "./grpc-harness.js";
 import { VirtualClock } from "../virtual-clock.js";
 
-export interface Answered {
+export interface JsonResponse {
   readonly status: number;
   readonly json: unknown;
   readonly headers: Headers;
 }
 
-export class HttpWrites {
+export class HttpHarness {
   readonly clock: VirtualClock = new VirtualClock();
   readonly controlPlane: FakeControlPlane = new FakeControlPlane(this.clock);
   readonly deps: ReturnType<typeof testDeps> = testDeps(this.controlPlane, this.clock);
@@ -43,10 +43,10 @@ export class HttpWrites {
   }
 
   /** Makes the node report the only shard of an index that is not in the cluster state. */
-  showDangling(indexName: string, nodeId: string): void {
+  reportDanglingIndex(indexName: string, nodeId: string): void {
     const indexUuid = `${indexName}-uuid`;
     const copy = { indexUuid, allocationId: "a", primaryTerm: 3, docsCount: 1 };
-    this.deps.leaderQueries.shown.set(nodeId, { [`${indexName}/0`]: [{ ...copy, failure: "" }] });
+    this.deps.leaderQueries.copiesByNode.set(nodeId, { [`${indexName}/0`]: [{ ...copy, failure: "" }] });
     const dangling = [{ indexName, indexUuid, shard: 0 }];
     const { epoch } = this.controlPlane.leader();
     this.controlPlane.accept({ kind: "node.dangling", epoch, nodeId, dangling });
@@ -57,7 +57,7 @@ export class HttpWrites {
   }
 
   /** Sends a request such as `PUT /logs`, with the body as JSON. */
-  async ask(request: string, body?: unknown, headers?: Record<string, string>): Promise<Answered> {
+  async sendJson(request: string, body?: unknown, headers?: Record<string, string>): Promise<JsonResponse> {
     const json = body === undefined ? undefined : JSON.stringify(body);
     const { text, ...response } = await this.send(request, json, headers);
     return { ...response, json: text === "" ? undefined : JSON.parse(text) };

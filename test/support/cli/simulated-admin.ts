@@ -99,12 +99,12 @@ export function serviceOf(
     metrics: unreadMetrics,
     newId: () => {
       idsCount += 1;
-      return `admin${String(plane.proposed.length)}-${String(idsCount)}`;
+      return `admin${String(plane.appliedCommands.length)}-${String(idsCount)}`;
     },
     memberStatus: () => {
       throw new Error("the simulated masters have no member status");
     },
     advertiseHost: "10.0.0.1",
-    passOn: () => Promise.reject(new CallError(status.UNAVAILABLE, "there is no leader")),
+    forwardToLeader: () => Promise.reject(new CallError(status.UNAVAILABLE, "there is no leader")),
   });
 }

@@ -54,7 +54,7 @@ export class SimulatedRollout {
       this.commands.push(nodeId);
       return restart(nodeId, signal);
     };
-    const runId = `r${String(leader.plane.proposed.length)}-${line.length.toString(16)}-`;
+    const runId = `r${String(leader.plane.appliedCommands.length)}-${line.length.toString(16)}-`;
     runRollout(invocation.options as RolloutOptions, context, { runId, execute }).then(
       (exit) => (this.exit = exit),
       (thrown: unknown) => {
@@ -78,7 +78,7 @@ export function inBackground(work: Promise<unknown>): void {
   });
 }
 
-export interface Layout {
+export interface ClusterLayout {
   readonly nodesCount: number;
   /** Assigned in rotation. Empty: copies are not spread over zones. */
   readonly zones: readonly string[];
@@ -89,7 +89,7 @@ export interface Layout {
 }
 
 /** Simulated data nodes n1, n2, ... with the indices i1, i2, ..., and records of side effects. */
-export class RolloutScene {
+export class RolloutFixture {
   readonly cluster: DevNodeCluster;
   /** Highest number of red shards in any version of the state. */
   redShardsCountMax = 0;
@@ -102,12 +102,12 @@ export class RolloutScene {
     this.cluster = cluster;
   }
 
-  static async create(layout: Layout): Promise<RolloutScene> {
+  static async create(layout: ClusterLayout): Promise<RolloutFixture> {
     const { zones, recoveryMs } = layout;
     const seed = 1;
     const cluster = await DevNodeCluster.withNodes(seed, 0);
-    const fixture = new RolloutScene(cluster);
-    cluster.plane.cluster.isThorough = false;
+    const fixture = new RolloutFixture(cluster);
+    cluster.plane.fixture.isThorough = false;
     cluster.plane.useClock(cluster.clock);
     if (zones.length > 0) {
       const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
@@ -129,7 +129,7 @@ export class RolloutScene {
   }
 
   get state(): ClusterState {
-    return this.cluster.plane.cluster.state;
+    return this.cluster.plane.fixture.state;
   }
 
   /** The index has the default delay of 60 s before a lost node's copies are rebuilt elsewhere. */
@@ -157,7 +157,7 @@ export class RolloutScene {
   }
 
   /** Returns a restart command that keeps the node stopped for `downMs`. */
-  restartIn(downMs: number): Restart {
+  restartAfter(downMs: number): Restart {
     return async (nodeId) => {
       await this.stop(nodeId);
       await pause(this.cluster.clock, downMs);
@@ -177,10 +177,10 @@ export class RolloutScene {
   /** The next leader has only the cluster state. */
   async killLeader(electionMs: number): Promise<void> {
     const { plane, clock } = this.cluster;
-    plane.lose();
+    plane.loseAllMembers();
     await clock.advance(electionMs);
-    plane.replace(this.state);
-    plane.lead(true);
+    plane.restoreAsFollower(this.state);
+    plane.setLeading(true);
   }
 
   start(line: string, restart?: Restart): SimulatedRollout {

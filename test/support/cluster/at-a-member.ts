@@ -7,7 +7,7 @@ import type { SimCluster } from "./sim-cluster.js";
 const callOptions = { origin: "test", budgetMs: 8000 } as const;
 
 /** Creates an index through the member. */
-export async function write(cluster: SimCluster, at: number, name: string): Promise<void> {
+export async function createIndexAt(cluster: SimCluster, at: number, name: string): Promise<void> {
   const { result } = await cluster.settle(
     cluster.plane(at).propose(indexCreate(name), callOptions),
   );
@@ -15,12 +15,12 @@ export async function write(cluster: SimCluster, at: number, name: string): Prom
 }
 
 /** Initializes the cluster at feature version 1, at which its members reject an empty disk. */
-export async function nameWithoutSpares(cluster: SimCluster): Promise<void> {
+export async function initWithoutSpares(cluster: SimCluster): Promise<void> {
   const { clusterUuid } = cluster.member(0);
   const command = { kind: "cluster.init", clusterName: "test", clusterUuid } as const;
   const { result } = await cluster.settle(cluster.plane(0).propose(command, callOptions));
   expect(result.ok).toBe(true);
-  await cluster.agreement();
+  await cluster.waitForAgreement();
 }
 
 /** IDs of the voters in the member's view of the membership. */
@@ -45,5 +45,5 @@ export async function untilAllVote(
       return hasAll && voters.length === indexes.length;
     }),
   );
-  await cluster.agreement(indexes);
+  await cluster.waitForAgreement(indexes);
 }

@@ -21,24 +21,24 @@ import type {
 import type { Command } from "../../../src/state/commands.js";
 
 /** Options with a timeout instead of the deadline. */
-export type Budgeted<T extends CallOptions> = Omit<T, "deadlineMs"> & {
+export type WithTimeout<T extends CallOptions> = Omit<T, "deadlineMs"> & {
   readonly budgetMs: number | undefined;
 };
 
-export interface BudgetedPlane extends Omit<
+export interface PlaneWithTimeouts extends Omit<
   ControlPlane,
   "propose" | "read" | "confirmLeadership"
 > {
-  propose(command: Command, options: Budgeted<ProposeOptions>): Promise<Proposed>;
-  read(consistency: Consistency, options: Budgeted<CallOptions>): Promise<ReadView>;
-  confirmLeadership(epoch: number, options: Budgeted<CallOptions>): Promise<boolean>;
+  propose(command: Command, options: WithTimeout<ProposeOptions>): Promise<Proposed>;
+  read(consistency: Consistency, options: WithTimeout<CallOptions>): Promise<ReadView>;
+  confirmLeadership(epoch: number, options: WithTimeout<CallOptions>): Promise<boolean>;
 }
 
-export interface BudgetedAdmin extends Pick<MemberAdmin, "known"> {
-  members(options: Budgeted<CallOptions>): Promise<MembersView>;
+export interface AdminWithTimeouts extends Pick<MemberAdmin, "known"> {
+  members(options: WithTimeout<CallOptions>): Promise<MembersView>;
   administer(
     operation: MemberOperation,
-    options: Budgeted<AdministerOptions>,
+    options: WithTimeout<AdministerOptions>,
   ): Promise<MemberOutcome>;
 }
 
@@ -50,10 +50,10 @@ function withDeadline<T extends { readonly budgetMs: number | undefined }>(
   return { ...rest, deadlineMs };
 }
 
-export function budgetedPlane(
+export function planeWithTimeouts(
   plane: ControlPlane,
   clock: Pick<Clock, "monotonicMs">,
-): BudgetedPlane {
+): PlaneWithTimeouts {
   const completeCommands = plane.completeCommands?.bind(plane);
   return {
     propose: (command, options) => plane.propose(command, withDeadline(options, clock)),
@@ -69,10 +69,10 @@ export function budgetedPlane(
   };
 }
 
-export function budgetedAdmin(
+export function adminWithTimeouts(
   admin: MemberAdmin,
   clock: Pick<Clock, "monotonicMs">,
-): BudgetedAdmin {
+): AdminWithTimeouts {
   return {
     members: (options) => admin.members(withDeadline(options, clock)),
     administer: (operation, options) => admin.administer(operation, withDeadline(options, clock)),

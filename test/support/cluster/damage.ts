@@ -24,7 +24,7 @@ import { isRecord, readSmallFile, writeSmallFile } from "../../../src/storage/sm
 import { openStateStore, readBootId } from "../../../src/storage/state-store.js";
 import { loadItems } from "../storage/load-items.js";
 import { encodeAppend } from "../../../src/storage/wal/record.js";
-import { openHeld } from "../storage/wal-fixtures.js";
+import { openBlockingLog } from "../storage/wal-fixtures.js";
 
 /** Writes 100 bytes of garbage after the last batch of the log. A power loss cannot cause this. */
 export function damageTail(paths: DataPaths): void {
@@ -38,7 +38,7 @@ export function damageTail(paths: DataPaths): void {
 /** Flips a bit in the last batch of the log, which was synced and acknowledged. */
 export function damageLastBatch(paths: DataPaths): void {
   const { file, end } = logEnd(paths);
-  flip(file, end - 1);
+  flipBit(file, end - 1);
 }
 
 /**
@@ -51,7 +51,7 @@ export function tearTail(paths: DataPaths): void {
   const { memberId } = assertDefined(readIdentity(disk, directory), "an identity exists");
   const { clusterUuid } = assertDefined(readBootstrapRecord(disk, directory), "a cluster exists");
   const { end, file } = logEnd(paths);
-  const { writer, recovered } = openHeld({
+  const { writer, recovered } = openBlockingLog({
     disk,
     directory: wal,
     identity: { memberId, clusterUuid },
@@ -85,14 +85,14 @@ export function logEnd(paths: DataPaths): { readonly file: string; readonly end:
 }
 
 /** Flips the lowest bit of the byte at `offset`. */
-export function flip(path: string, offset: number): void {
+export function flipBit(path: string, offset: number): void {
   const bytes = readFileSync(path);
   bytes[offset] = (bytes[offset] ?? 0) ^ 1;
   writeFileSync(path, bytes);
 }
 
 /** Makes the state store look as if the machine had crashed and rebooted. */
-export function endedInAnotherBoot(paths: DataPaths): void {
+export function simulateUncleanReboot(paths: DataPaths): void {
   const disk = createDisk();
   const kind = { name: "state session", version: 1, remedy: "none" };
   const path = join(paths.state, "session");

@@ -20,7 +20,7 @@ export interface PeerCall<Peer, T> {
   readonly address: string;
   readonly timeoutMs: number;
   /** Creates the error for a call without a response. */
-  readonly lost: () => MasterError;
+  readonly noResponseError: () => MasterError;
   /** Runs in the process of the receiver. */
   readonly serve: (receiver: Peer) => Promise<T>;
 }
@@ -46,7 +46,7 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
   /** Called when the transfer of a snapshot begins. */
   onSnapshotOpened: () => void = () => undefined;
   /** If false, all members count as connected, so none searches for the new address of a peer. */
-  hasSearches = true;
+  tracksConnections = true;
 
   constructor(options: NetworkOptions) {
     this.options = options;
@@ -95,10 +95,10 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
   }
 
   /** Delivers a request and its response as one frame each. */
-  call<T>(from: Peer, { address, timeoutMs, lost, serve }: PeerCall<Peer, T>): Promise<T> {
+  call<T>(from: Peer, { address, timeoutMs, noResponseError, serve }: PeerCall<Peer, T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const timer = from.loop.clock.after(timeoutMs, () => {
-        reject(lost());
+        reject(noResponseError());
       });
       const respond = <V>(sender: Peer, settle: (value: V) => void, value: V): void => {
         this.deliver(sender, from, () => {
@@ -108,7 +108,7 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
       };
       const receiver = this.at(address);
       if (receiver === undefined) {
-        if (this.refusesCall()) respond(from, reject, lost());
+        if (this.refusesCall()) respond(from, reject, noResponseError());
         return;
       }
       // Turns a synchronous exception into a rejection.
@@ -120,7 +120,7 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
           },
           (thrown: unknown) => {
             if (receiver.loop.hasEnded) return;
-            respond(receiver, reject, thrown instanceof Error ? thrown : lost());
+            respond(receiver, reject, thrown instanceof Error ? thrown : noResponseError());
           },
         );
       });

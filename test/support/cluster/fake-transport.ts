@@ -146,7 +146,7 @@ export class FakeTransport implements Transport {
       kind: "forward",
       address,
       timeoutMs,
-      lost,
+      noResponseError: lost,
       serve: (other) => respondToForward(this.#clusterUuid, request, other.#receiver),
     });
   }
@@ -156,7 +156,7 @@ export class FakeTransport implements Transport {
       kind: "administer",
       address,
       timeoutMs: call.budgetMs + administerGraceMs,
-      lost: () => new MasterError("leader_lost", `no answer from ${address}`),
+      noResponseError: () => new MasterError("leader_lost", `no answer from ${address}`),
       serve: (other) => respondToAdminister(this.#recode(call, callThroughWire), other.#receiver),
     });
     return this.#recode(result, resultThroughWire);
@@ -171,7 +171,7 @@ export class FakeTransport implements Transport {
       kind: "probe",
       address,
       timeoutMs,
-      lost: () => new MasterError("internal", `no answer from ${address}`),
+      noResponseError: () => new MasterError("internal", `no answer from ${address}`),
       serve: (other) => {
         if (notice.sender !== undefined) this.#network.onContact(other, this);
         return Promise.resolve({ peer: other, response: respondToProbe(notice, other.#receiver) });
@@ -216,7 +216,7 @@ export class FakeTransport implements Transport {
 
   connectedAt(member: MemberId): string | undefined {
     const address = this.#addressOf(member);
-    if (!this.#network.hasSearches || address === undefined) return address;
+    if (!this.#network.tracksConnections || address === undefined) return address;
     const other = this.#network.at(address);
     if (other?.options.memberId !== member || this.#rejectedBy.has(other)) return undefined;
     const isAccepted = other.#cluster?.removed.includes(this.options.memberId) === false;

@@ -5,7 +5,7 @@
 import type { Message } from "../../../src/raft/types.js";
 import { FakeNetwork, type PeerCall } from "./fake-network.js";
 import type { FakeTransport } from "./fake-transport.js";
-import { throughWire } from "./through-wire.js";
+import { messagesThroughWire } from "./through-wire.js";
 
 export class MemoryNetwork extends FakeNetwork<FakeTransport> {
   readonly #isolated = new Set<FakeTransport>();
@@ -37,14 +37,14 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
 
   /** Probes and snapshots have no timeout, because a real disk is slow in virtual time. */
   override async call<T>(from: FakeTransport, call: PeerCall<FakeTransport, T>): Promise<T> {
-    const { kind, address, lost, serve } = call;
+    const { kind, address, noResponseError, serve } = call;
     if (kind === "forward") return this.#forward(from, call);
     if (kind === "openSnapshot") this.snapshotFetchCount += 1;
     const receiver = this.at(address);
-    if (receiver === undefined || !this.#areConnected(from, receiver)) throw lost();
+    if (receiver === undefined || !this.#areConnected(from, receiver)) throw noResponseError();
     if (kind === "administer") return super.call(from, call);
     const response = await serve(receiver);
-    if (kind === "readSnapshot" && this.breaksSnapshot?.() === true) throw lost();
+    if (kind === "readSnapshot" && this.breaksSnapshot?.() === true) throw noResponseError();
     return response;
   }
 
@@ -53,7 +53,7 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
   }
 
   onReceive(_from: FakeTransport, _to: FakeTransport, frame: readonly Message[]): Message[] {
-    return throughWire(frame);
+    return messagesThroughWire(frame);
   }
 
   onForward(): void {

@@ -60,7 +60,7 @@ export class ReplacementModel {
   /** Members that write everything, but always two entries late. */
   readonly slow: Set<number> = new Set<number>();
   /** Results of `decideBootstrap` on reinstalled machines, oldest first. */
-  readonly formationSteps: BootstrapStep[] = [];
+  readonly bootstrapSteps: BootstrapStep[] = [];
   decision: Decision = { kind: "none" };
   featureVersion = 9;
   isBusy = false;
@@ -176,7 +176,7 @@ export class ReplacementModel {
       clusterUuid: undefined,
     };
     const step = decideBootstrap(founders.map(probe), self, this.directory.members.map(probe));
-    this.formationSteps.push(step);
+    this.bootstrapSteps.push(step);
     if (step.kind !== "wait" || step.memberToReplace === undefined) return;
     const { memberId, reason } = step.memberToReplace;
     const request = {

@@ -22,18 +22,18 @@ import { dataPaths, type DataPaths } from "../../../src/storage/data-directory.j
 import { openInlineWal } from "../../../src/storage/wal/wal.js";
 import type { PeerProbeResponse } from "../../../src/net/peers/types.js";
 import {
-  budgetedAdmin,
-  budgetedPlane,
-  type BudgetedAdmin,
-  type BudgetedPlane,
+  adminWithTimeouts,
+  planeWithTimeouts,
+  type AdminWithTimeouts,
+  type PlaneWithTimeouts,
 } from "./budgeted.js";
-import { mustMakeLine } from "../log-lines.js";
+import { assertValidLogCall } from "../log-lines.js";
 import { VirtualClock } from "../virtual-clock.js";
 import { FakeTransport } from "./fake-transport.js";
 import { ProcessLoop } from "./process-loop.js";
 import { MemoryNetwork } from "./network.js";
 
-export interface ClusterOptions {
+export interface SimClusterOptions {
   readonly size: number;
   readonly seed?: number;
   readonly snapshot?: SnapshotPolicy;
@@ -69,7 +69,7 @@ export class SimCluster {
   /** Fields of all log lines, oldest first. The field `at` is the index of the member. */
   readonly events: LogFields[] = [];
   readonly #directory: string;
-  readonly #options: ClusterOptions;
+  readonly #options: SimClusterOptions;
   readonly #random: Random;
   readonly #running: (RunningMember | undefined)[] = [];
   #joiningCount = 0;
@@ -79,7 +79,7 @@ export class SimCluster {
   /** Virtual time that may still pass before more real time must pass. */
   #creditMs = 0;
 
-  private constructor(options: ClusterOptions) {
+  private constructor(options: SimClusterOptions) {
     this.#options = options;
     this.#random = createRandom(options.seed ?? 1);
     this.#directory = mkdtempSync(join(fastDirectory(), "quidditch-members-"));
@@ -88,35 +88,35 @@ export class SimCluster {
   }
 
   /** Creates the cluster without starting a member. */
-  static prepared(options: ClusterOptions): SimCluster {
+  static create(options: SimClusterOptions): SimCluster {
     return new SimCluster(options);
   }
 
   /** Copies the data directories to a new folder. All members must be stopped. */
-  keep(folder: string): void {
+  copyDataTo(folder: string): void {
     cpSync(this.#directory, folder, { recursive: true });
   }
 
   /** Starts all members; they form their cluster when time passes. */
-  static async start(options: ClusterOptions): Promise<SimCluster> {
+  static async start(options: SimClusterOptions): Promise<SimCluster> {
     const cluster = new SimCluster(options);
     for (let at = 0; at < options.size; at += 1) await cluster.restart(at);
     return cluster;
   }
 
   /** Starts all members and waits for a leader. */
-  static async formed(options: ClusterOptions): Promise<SimCluster> {
+  static async formed(options: SimClusterOptions): Promise<SimCluster> {
     const cluster = await SimCluster.start(options);
     await cluster.leader();
     return cluster;
   }
 
-  plane(at: number): BudgetedPlane {
-    return budgetedPlane(this.#runningAt(at).member.controlPlane, this.clock);
+  plane(at: number): PlaneWithTimeouts {
+    return planeWithTimeouts(this.#runningAt(at).member.controlPlane, this.clock);
   }
 
-  admin(at: number): BudgetedAdmin {
-    return budgetedAdmin(this.#runningAt(at).member.admin, this.clock);
+  admin(at: number): AdminWithTimeouts {
+    return adminWithTimeouts(this.#runningAt(at).member.admin, this.clock);
   }
 
   member(at: number): RaftMember {
@@ -160,7 +160,7 @@ export class SimCluster {
   }
 
   /** Returns the member's response to a probe, or undefined if it is not running. */
-  knows(at: number): PeerProbeResponse | undefined {
+  probeResponse(at: number): PeerProbeResponse | undefined {
     return this.#running[at]?.transport.handlers.describe();
   }
 
@@ -237,7 +237,7 @@ export class SimCluster {
   }
 
   /** Waits until the members have applied the same entries. Throws if their state hashes differ. */
-  async agreement(indexes: readonly number[] = this.members): Promise<void> {
+  async waitForAgreement(indexes: readonly number[] = this.members): Promise<void> {
     await this.until("all have applied the same", () => {
       const statuses = indexes.map((at) => this.member(at).status());
       const first = statuses[0];
@@ -259,7 +259,7 @@ export class SimCluster {
   }
 
   /** Kills a member. Its remaining work has no effect on the others. */
-  abandon(at: number): void {
+  kill(at: number): void {
     const { loop, transport } = this.#runningAt(at);
     this.network.isolate(transport);
     loop.end();
@@ -396,14 +396,14 @@ export class SimCluster {
 
   #logger(at: number): Logger {
     const record = (fields: LogFields, text: string): void => {
-      mustMakeLine(fields, text);
+      assertValidLogCall(fields, text);
       this.events.push({ ...fields, at });
     };
     const logger: Logger = {
       error: record,
       warn: record,
       info: record,
-      debug: mustMakeLine,
+      debug: assertValidLogCall,
       child: () => logger,
     };
     return logger;

@@ -20,7 +20,7 @@ import type {
 } from "../../../src/net/peers/types.js";
 import { wire } from "../../../src/net/protocol/load.js";
 
-export function throughWire(messages: readonly Message[]): Message[] {
+export function messagesThroughWire(messages: readonly Message[]): Message[] {
   const { Stream } = wire.PeerService.service;
   const bytes = Stream.requestSerialize({ messages: messages.map(encodeMessage) });
   const frame = Stream.requestDeserialize(bytes);

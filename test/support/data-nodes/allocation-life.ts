@@ -20,7 +20,7 @@ import { primaryOf } from "../../../src/state/model/model.js";
 import type { StateFixture } from "../state/state-fixture.js";
 
 /** A proposed decision, with the previous state of its copy. */
-export interface Step {
+export interface AllocationStep {
   readonly assignment: Assignment;
   readonly plan: string;
   readonly reason: string;
@@ -37,11 +37,11 @@ interface CopyRef {
   readonly slot: number;
 }
 
-export class AllocationLife {
+export class AllocationDriver {
   readonly cluster: StateFixture;
   readonly view: ClusterView;
   readonly moves: DesiredMoves = new DesiredMoves();
-  readonly steps: Step[] = [];
+  readonly steps: AllocationStep[] = [];
   nowMs = 1_000;
   #stats: Partial<LeaderStats>;
   #planNo = 0;
@@ -57,7 +57,7 @@ export class AllocationLife {
   }
 
   /** Overrides some of the leader's statistics, such as disk usage. */
-  know(overrides: Partial<LeaderStats>): void {
+  setLeaderStats(overrides: Partial<LeaderStats>): void {
     this.#stats = { ...this.#stats, ...overrides };
   }
 
@@ -71,7 +71,7 @@ export class AllocationLife {
   }
 
   /** Sets the desired moves for the current cluster, without the planner. */
-  desire(moves: readonly DesiredMove[], isFinal = true): void {
+  setDesiredMoves(moves: readonly DesiredMove[], isFinal = true): void {
     this.#planNo += 1;
     const { topologyNo, indicesNo, state } = this.view;
     const result = {
@@ -100,7 +100,7 @@ export class AllocationLife {
     planner.begin({ nowMs: this.nowMs });
     while (planner.step(1_000_000) === "more");
     const result = planner.result();
-    this.desire(result.moves);
+    this.setDesiredMoves(result.moves);
     return result;
   }
 
@@ -114,13 +114,13 @@ export class AllocationLife {
   }
 
   /** Plans once, applies the plan, and returns its decisions. */
-  act(): readonly Step[] {
+  planAndApply(): readonly AllocationStep[] {
     return this.applyPlan(this.plan());
   }
 
   /** Applies a plan, and returns its decisions. */
-  applyPlan({ batches }: Plan): readonly Step[] {
-    const steps: Step[] = [];
+  applyPlan({ batches }: Plan): readonly AllocationStep[] {
+    const steps: AllocationStep[] = [];
     const { topologyNo } = this.view;
     for (const { reason, plan, assignments } of batches) {
       for (const assignment of assignments) {
@@ -137,10 +137,10 @@ export class AllocationLife {
   }
 
   /** Plans and applies until further decisions need a new event. */
-  actAll(): readonly Step[] {
-    const all: Step[] = [];
+  planAndApplyAll(): readonly AllocationStep[] {
+    const all: AllocationStep[] = [];
     for (let round = 0; round < 1_000; round += 1) {
-      const steps = this.act();
+      const steps = this.planAndApply();
       all.push(...steps);
       if (steps.length === 0 && !this.view.pending.hasReady && !this.moves.hasMore) return all;
     }
@@ -148,7 +148,7 @@ export class AllocationLife {
   }
 
   /** Returns the initializing copies that can finish, because their primary is available. */
-  underWay(): CopyRef[] {
+  recoveringCopies(): CopyRef[] {
     const refs: CopyRef[] = [];
     for (const index of this.view.state.indices.sortedValues()) {
       for (const shard of index.shards) {
@@ -180,7 +180,7 @@ export class AllocationLife {
       this.nowMs += 1_000;
       this.settle();
       const { moves } = this.replan();
-      if (this.actAll().length > 0) continue;
+      if (this.planAndApplyAll().length > 0) continue;
       if (this.moves.isDone && moves.every((move) => move.kind === "place")) return;
     }
     throw new Error("plans do not converge");
@@ -189,8 +189,8 @@ export class AllocationLife {
   /** Repeats decisions and recoveries until no further copy can be placed. */
   settle(): void {
     for (let round = 0; round < 1_000; round += 1) {
-      this.actAll();
-      const copies = this.underWay();
+      this.planAndApplyAll();
+      const copies = this.recoveringCopies();
       if (copies.length === 0) return;
       for (const copy of copies) this.start(copy);
     }

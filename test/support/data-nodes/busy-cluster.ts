@@ -35,7 +35,7 @@ export class BusyCluster {
   static async withNodes(count: number, seed = 1): Promise<BusyCluster> {
     const cluster = new BusyCluster(await LeaderFixture.start({ isUpgraded: true }), seed);
     const { plane, clock } = cluster.harness;
-    plane.cluster.isThorough = false;
+    plane.fixture.isThorough = false;
     plane.useClock(clock);
     await cluster.addNodes(count);
     return cluster;
@@ -53,7 +53,7 @@ export class BusyCluster {
       node.bytesOf = (shard) => this.#bytes.get(keyOf(shard)) ?? 0;
       node.onRecovery = (shard) => {
         harness.clock.after(Math.ceil((this.recoveryMs * node.bytesOf(shard)) / meanBytes), () => {
-          node.complete(keyOf(shard));
+          node.completeRecovery(keyOf(shard));
         });
       };
       if (isMeasuring) {
@@ -62,7 +62,7 @@ export class BusyCluster {
       }
       await harness.join(node);
     }
-    await this.pass(200);
+    await this.advance(200);
   }
 
   /** Creates an index whose shards have 5 to 15 GiB, or no data. Returns their keys. */
@@ -76,10 +76,10 @@ export class BusyCluster {
   }
 
   /** Lets the first moves end, and makes them and the indices older than an hour. */
-  async age(): Promise<void> {
-    await this.pass(10_000);
+  async ageTwoHours(): Promise<void> {
+    await this.advance(10_000);
     this.harness.clock.wallOffsetMs += 2 * hourMs;
-    this.#sinceSeq = this.harness.plane.cluster.state.lastMoveSeq;
+    this.#sinceSeq = this.harness.plane.fixture.state.lastMoveSeq;
   }
 
   /**
@@ -109,23 +109,23 @@ export class BusyCluster {
     return value * (1 + ratio * deviation);
   }
 
-  pass(ms: number): Promise<void> {
+  advance(ms: number): Promise<void> {
     return this.harness.clock.advance(ms);
   }
 
   async changeLeader(): Promise<void> {
-    this.harness.plane.lead(false);
-    await this.pass(500);
-    this.harness.plane.lead(true);
+    this.harness.plane.setLeading(false);
+    await this.advance(500);
+    this.harness.plane.setLeading(true);
   }
 
-  async set(settings: Readonly<Record<string, string | null>>): Promise<void> {
+  async setSettings(settings: Readonly<Record<string, string | null>>): Promise<void> {
     const result = await this.harness.propose({ kind: "cluster.settings", changes: settings });
     if (!result.ok) throw new Error(result.message);
   }
 
   /** Returns the true workload of each node. A copy counts on its source until it has moved. */
-  perNode(): number[] {
+  workloadPerNode(): number[] {
     return this.#sumPerNode((key) => this.#trueWorkload(key));
   }
 
@@ -135,13 +135,13 @@ export class BusyCluster {
 
   /** Returns the workload of the busiest node, relative to the mean. */
   peakRatio(): number {
-    const sums = this.perNode();
+    const sums = this.workloadPerNode();
     return (Math.max(...sums) * sums.length) / sums.reduce((one, other) => one + other);
   }
 
   /** Returns the starts of moves since {@link ageTwoHours}, oldest first. */
   moves(): MoveRecord[] {
-    return [...this.harness.plane.cluster.state.moves.values()]
+    return [...this.harness.plane.fixture.state.moves.values()]
       .filter((move) => move.event === "relocating" && move.seq > this.#sinceSeq)
       .sort((one, other) => one.seq - other.seq);
   }
@@ -174,7 +174,7 @@ export class BusyCluster {
 
   #sumPerNode(valueOf: (key: string) => number): number[] {
     const sums = new Map(this.#nodeIds.map((nodeId) => [nodeId, 0]));
-    for (const { name, shards } of this.harness.plane.cluster.state.indices.values()) {
+    for (const { name, shards } of this.harness.plane.fixture.state.indices.values()) {
       for (const { number, copies } of shards) {
         for (const { nodeId } of copies.filter(isActive)) {
           const value = valueOf(shardKey(name, number));

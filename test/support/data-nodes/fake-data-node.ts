@@ -34,11 +34,11 @@ export class FakeDataNode {
   readonly capable: boolean;
   condition: NodeCondition = "up";
   /** Delay of each response. */
-  answerMs = 0;
+  responseDelayMs = 0;
   /** Node ID in responses. A test can change it to imitate another node at this address. */
-  answersAs: string;
+  reportedNodeId: string;
   /** UUID of the process that responds. `processUuid` is that of the registered process. */
-  answersFrom = "";
+  reportedProcessUuid = "";
   processUuid = "";
   engineKind: string | undefined;
   coordinationCallAgeMs: number | undefined;
@@ -52,9 +52,9 @@ export class FakeDataNode {
   /** Errors for the next shard requests, in order. */
   readonly failures: string[] = [];
   /** Number of upcoming shard requests that are lost. Their sender waits for its deadline. */
-  lostOrdersCount = 0;
+  requestsToLoseCount = 0;
   /** Received shard requests, such as `create logs/0`. */
-  readonly orders: string[] = [];
+  readonly shardRequests: string[] = [];
   /** The same requests in full. */
   readonly received: (ShardRequest & ShardRequestAuthority)[] = [];
   /** Cluster and newest leader epoch that the node has accepted. */
@@ -78,7 +78,7 @@ export class FakeDataNode {
     this.nodeId = nodeId;
     this.port = port;
     this.capable = capable;
-    this.answersAs = nodeId;
+    this.reportedNodeId = nodeId;
   }
 
   /** Keys of loaded shards, sorted. */
@@ -92,7 +92,7 @@ export class FakeDataNode {
   }
 
   /** Adds a shard that no master requested. */
-  plant(indexName: string, shard: number): void {
+  addUnrequestedShard(indexName: string, shard: number): void {
     this.#store(basicReportOf({ indexName, shard }));
   }
 
@@ -119,7 +119,7 @@ export class FakeDataNode {
   }
 
   /** Completes the recovery of a copy. */
-  complete(key: string): void {
+  completeRecovery(key: string): void {
     const shard = this.#loadedShards.get(key);
     if (shard !== undefined) this.#store({ ...shard, phase: "started" });
   }
@@ -143,10 +143,10 @@ export class FakeDataNode {
             : { ok: true, value: this.capable ? found.phase : "started" };
         }),
       send: (request, authority, limits) => {
-        if (this.lostOrdersCount === 0) {
+        if (this.requestsToLoseCount === 0) {
           return this.#respond(limits, () => this.#execute(request, authority));
         }
-        this.lostOrdersCount -= 1;
+        this.requestsToLoseCount -= 1;
         return this.wait(limits.deadlineMs).then(timeout);
       },
       close: () => undefined,
@@ -159,8 +159,8 @@ export class FakeDataNode {
       await this.wait(limits.deadlineMs);
       return timeout();
     }
-    if (this.answerMs > 0) await this.wait(Math.min(this.answerMs, limits.deadlineMs));
-    if (this.answerMs > limits.deadlineMs) return timeout();
+    if (this.responseDelayMs > 0) await this.wait(Math.min(this.responseDelayMs, limits.deadlineMs));
+    if (this.responseDelayMs > limits.deadlineMs) return timeout();
     if (this.condition === "dead") return failure("unreachable", grpcStatus.unavailable, "refused");
     if (this.condition === "silent") return timeout();
     return handle();
@@ -171,10 +171,10 @@ export class FakeDataNode {
       this.capable ? shard : basicReportOf(shard),
     );
     const value: NodeResponse = {
-      nodeId: this.answersAs,
+      nodeId: this.reportedNodeId,
       clusterUuid: this.clusterUuid,
       epoch: this.epoch,
-      processUuid: this.answersFrom,
+      processUuid: this.reportedProcessUuid,
       coordinationCallAgeMs: this.coordinationCallAgeMs,
       stats: {
         totalShards: shards.length,
@@ -205,7 +205,7 @@ export class FakeDataNode {
   }
 
   #execute(request: ShardRequest, authority: ShardRequestAuthority): CallResult<void> {
-    this.orders.push(`${request.kind} ${keyOf(request)}`);
+    this.shardRequests.push(`${request.kind} ${keyOf(request)}`);
     this.received.push({ ...request, ...authority });
     const injectedError = this.failures.shift();
     if (injectedError !== undefined) return errorResponse(grpcStatus.internal, injectedError);

@@ -22,14 +22,14 @@ import {
 import { featureVersionMax, isEnabled } from "../../../src/state/versions.js";
 import { indexCreate, nodeRegister } from "../state/commands.js";
 import { silentLogger } from "../cluster/silent-logger.js";
-import { mustMakeLine } from "../log-lines.js";
+import { assertValidLogCall } from "../log-lines.js";
 import { VirtualClock } from "../virtual-clock.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
 import { FakeDataNode } from "./fake-data-node.js";
 
 export class LeaderFixture {
   readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
-  readonly plane: FakeControlPlane = FakeControlPlane.checked();
+  readonly plane: FakeControlPlane = FakeControlPlane.withInvariantChecks();
   readonly controller: Controller;
   readonly #nodes = new Map<string, FakeDataNode>();
   /** Empty replicas that were cancelled because they were late. */
@@ -37,7 +37,7 @@ export class LeaderFixture {
   /** Duration of a recovery. */
   recoveryMs = 50;
   /** If true, the leader postpones its probes, as during a major garbage collection. */
-  isBadMoment = false;
+  isCollectingGarbage = false;
   /** Log events of the controller, oldest first. */
   readonly logged: LogFields[] = [];
   #idsCount = 0;
@@ -46,7 +46,7 @@ export class LeaderFixture {
     const log: Logger = {
       ...silentLogger,
       info: (fields, text) => {
-        mustMakeLine(fields, text);
+        assertValidLogCall(fields, text);
         this.logged.push(fields);
       },
       child: () => log,
@@ -72,7 +72,7 @@ export class LeaderFixture {
           return node.client(onDisconnect);
         },
         startPlanner: startPlanner ?? (() => new InlinePlanner(this.clock.defer)),
-        mayWait: () => this.isBadMoment,
+        mayWait: () => this.isCollectingGarbage,
         defer: this.clock.defer,
       },
     );
@@ -95,7 +95,7 @@ export class LeaderFixture {
     if (options.isUpgraded === true) {
       await fixture.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     }
-    fixture.plane.lead(true);
+    fixture.plane.setLeading(true);
     for (let n = 1; n <= (options.capable ?? 0); n += 1) {
       await fixture.join(fixture.addNode(`n${String(n)}`, true));
     }
@@ -114,7 +114,7 @@ export class LeaderFixture {
     node.onRecovery = ({ indexName, shard, allocationId }) => {
       this.clock.after(this.recoveryMs, () => {
         const key = `${indexName}/${String(shard)}`;
-        if (node.condition === "up" && allocationId !== "") node.complete(key);
+        if (node.condition === "up" && allocationId !== "") node.completeRecovery(key);
       });
     };
     return node;
@@ -151,7 +151,7 @@ export class LeaderFixture {
 
   /** Every copy of an index. */
   copies(name: string): ShardCopy[] {
-    return this.plane.cluster.index(name).shards.flatMap((shard) => shard.copies);
+    return this.plane.fixture.index(name).shards.flatMap((shard) => shard.copies);
   }
 
   /** Counts the copies of the index by state, such as `STARTED 20`. */
@@ -173,20 +173,20 @@ export class LeaderFixture {
 
   /** Started primaries of the index by node, sorted by node id. */
   primariesPerNode(name: string): number[] {
-    const shards = this.plane.cluster.index(name).shards;
+    const shards = this.plane.fixture.index(name).shards;
     return this.#countStartedPerNode(shards.map(primaryOf).filter((copy) => copy !== undefined));
   }
 
   /** Returns the shard requests that all nodes received, such as `n1 create logs/0`. */
-  orders(): string[] {
+  shardRequests(): string[] {
     return [...this.#nodes.values()].flatMap((node) =>
-      node.orders.map((request) => `${node.nodeId} ${request}`),
+      node.shardRequests.map((request) => `${node.nodeId} ${request}`),
     );
   }
 
   #capabilities(): readonly Capability[] {
     const basic = ["peer_recovery", "fencing"] as const;
-    return isEnabled(this.plane.cluster.state, "emptyReplicas")
+    return isEnabled(this.plane.fixture.state, "emptyReplicas")
       ? [...basic, "empty_replicas"]
       : basic;
   }

@@ -47,12 +47,12 @@ export class ManualLeader {
   constructor(deps: ManualLeaderDeps) {
     const { clock, plane, random, dialDataNode } = deps;
     this.#deps = deps;
-    plane.lead(true);
-    const scan = new InitialScan(plane.cluster.state, clock.nowMs);
+    plane.setLeading(true);
+    const scan = new InitialScan(plane.fixture.state, clock.nowMs);
     let scanned = scan.scanSome();
     while (scanned === undefined) scanned = scan.scanSome();
     const { view, unfencedDelays, maybeRequested } = scanned;
-    const { epoch } = plane.cluster;
+    const { epoch } = plane.fixture;
     const { signal } = this.#abort;
     const trackers = new Map<string, NodeTracker>();
     const sizes = new ShardSizes(view, trackers);
@@ -66,7 +66,7 @@ export class ManualLeader {
       random,
       onShardRequestFinished: () => undefined,
       onLateReplicas: () => undefined,
-      newId: () => plane.cluster.freshId(),
+      newId: () => plane.fixture.freshId(),
       mayWait: undefined,
       view,
       trackers,
@@ -115,7 +115,7 @@ export class ManualLeader {
   }
 
   /** Requests a full report from a node. Calling the returned function delivers the response. */
-  async ask(nodeId: string): Promise<() => void> {
+  async requestReport(nodeId: string): Promise<() => void> {
     const { trackers, epoch, view } = this.#session;
     const tracker = assertDefined(trackers.get(nodeId), "a node of the state");
     const { version: requestedAtVersion, clusterUuid } = view.state;

@@ -9,7 +9,7 @@ import type {
 } from "../../../src/data-nodes/requests/data-node-calls.js";
 import type { DataNodeExchanges } from "../../../src/data-nodes/requests/data-node-wire.js";
 import { clientOver, failureOf } from "../../../src/data-nodes/requests/data-node-wire.js";
-import { answerOf } from "./wire-answer.js";
+import { nodeResponseOf } from "./wire-answer.js";
 import { statusOf, textOf } from "../../../src/node-library/call-error.js";
 import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import type { NodeNetwork } from "../devnode/node-network.js";
@@ -32,7 +32,7 @@ export function createNetworkDataNodeClient(
           deps.network.callNode({ to: address, method, request, deadlineMs, signal }),
         );
         const response =
-          method === "GetNodeStats" ? answerOf(value as DataNodeStats__Output) : value;
+          method === "GetNodeStats" ? nodeResponseOf(value as DataNodeStats__Output) : value;
         return { ok: true, value: response as DataNodeExchanges[M]["response"] };
       } catch (thrown) {
         return { ok: false, failure: failureOf(statusOf(thrown), textOf(thrown)) };

@@ -28,7 +28,7 @@ export function createIndex(
 }
 
 /** Creates an index of one shard, started on the node. */
-export function startedOn(cluster: StateFixture, name: string, nodeId: string): void {
+export function createIndexOn(cluster: StateFixture, name: string, nodeId: string): void {
   createIndex(cluster, name);
   cluster.assign(name, 0, nodeId);
   cluster.start(name, 0);
@@ -74,7 +74,7 @@ function startAll(cluster: StateFixture): void {
 }
 
 /** Counts the started copies and primaries of an index by node ID. */
-export function spread(
+export function countsPerNode(
   cluster: StateFixture,
   name: string,
 ): Readonly<Record<string, readonly [copies: number, primaries: number]>> {
@@ -92,7 +92,7 @@ export function spread(
 }
 
 /** Builds the report of one shard. The default imitates a node without allocation IDs. */
-export function reported(
+export function shardReport(
   indexName: string,
   shard: number,
   overrides: Partial<ReportedShard> = {},
@@ -109,7 +109,7 @@ export function reportedCopy(
 ): ReportedShard {
   const copy = cluster.copy(name, slot);
   const shard = cluster.shard(name);
-  return reported(name, 0, {
+  return shardReport(name, 0, {
     indexUuid: cluster.index(name).uuid,
     allocationId: copy.allocationId,
     primaryTerm: shard.primaryTerm,
@@ -121,17 +121,17 @@ export function reportedCopy(
 }
 
 /** Builds the leader's knowledge of a node from one report of its shards. */
-export function pictureOf(
+export function nodeContextOf(
   cluster: StateFixture,
   nodeId: string,
   shards: readonly ReportedShard[],
   options: {
     /** Age of the report, in state versions. */
-    readonly behind?: number;
+    readonly versionsBehind?: number;
     /** Allocation IDs that the leader may have requested from the node. Default: all. */
-    readonly ordered?: readonly string[];
+    readonly requestedIds?: readonly string[];
     /** Allocation IDs whose recovery makes no progress. */
-    readonly idle?: readonly string[];
+    readonly idleIds?: readonly string[];
     /** True if the report would show remaining files of deleted indices. */
     readonly showsFiles?: boolean;
   } = {},
@@ -140,7 +140,7 @@ export function pictureOf(
   const node = state.nodes.get(nodeId);
   if (node === undefined) throw new Error(`no node ${nodeId}`);
   const held = new HeldShards();
-  const requestedAtVersion = state.version - (options.behind ?? 0);
+  const requestedAtVersion = state.version - (options.versionsBehind ?? 0);
   held.applyReport({ shards, requestedAtVersion, isBinding: false });
   return {
     state,
@@ -150,9 +150,9 @@ export function pictureOf(
       state.tombstones
         .sortedValues()
         .filter(({ indexName, holders }) => indexName === name && Object.hasOwn(holders, nodeId)),
-    maybeRequested: (allocationId) => options.ordered?.includes(allocationId) ?? true,
+    maybeRequested: (allocationId) => options.requestedIds?.includes(allocationId) ?? true,
     showsFilesOf: () => options.showsFiles ?? false,
-    isIdle: (allocationId) => options.idle?.includes(allocationId) === true,
+    isIdle: (allocationId) => options.idleIds?.includes(allocationId) === true,
     isFullOfDeleted: () => false,
     wasAbandoned: () => false,
   };

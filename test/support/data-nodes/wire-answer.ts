@@ -10,7 +10,7 @@ const phases = new Map<string | undefined, ReportedShard["phase"]>([
   ["SHARD_STATE_RELOCATING", "started"],
 ]);
 
-export function answerOf(stats: DataNodeStats__Output): NodeResponse {
+export function nodeResponseOf(stats: DataNodeStats__Output): NodeResponse {
   return responseWith(stats, stats.shards.map(reportedShardOf));
 }
 

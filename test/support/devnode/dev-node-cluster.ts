@@ -33,7 +33,7 @@ import { limitedCall } from "../limited-call.js";
 import { createDirectService, type DirectCall } from "../api/direct-service.js";
 import { unreadMetrics } from "../api/unread-metrics.js";
 import { indexCreate } from "../state/commands.js";
-import type { Decision } from "../state/state-fixture.js";
+import type { PartialAssignment } from "../state/state-fixture.js";
 import { MemoryFiles } from "./memory-files.js";
 import type { NetworkCall, NodeNetwork } from "./node-network.js";
 import {
@@ -48,7 +48,7 @@ import { VirtualClock } from "../virtual-clock.js";
 export const masterAddress = "10.0.0.1:9301";
 const writeDeadlineMs = 15_000;
 
-export interface Acknowledged {
+export interface AcknowledgedWrite {
   readonly indexUuid: string;
   readonly shard: number;
   readonly id: string;
@@ -56,16 +56,16 @@ export interface Acknowledged {
 }
 
 /** Delay and loss that apply to every message. */
-export interface Weather {
+export interface NetworkConditions {
   readonly delayMsMax: number;
   /** Lost messages per 1000. */
   readonly lostOf1000: number;
 }
 
-export const healthyNetwork: Weather = { delayMsMax: 2, lostOf1000: 0 };
+export const healthyNetwork: NetworkConditions = { delayMsMax: 2, lostOf1000: 0 };
 
 /** Initial counters of a restored cluster. */
-export interface Beginning {
+export interface RestoreCounters {
   readonly epoch: number;
   readonly version: number;
 }
@@ -73,7 +73,7 @@ export interface Beginning {
 export class DevNodeCluster {
   readonly clock: VirtualClock = VirtualClock.repeatable();
   readonly random: Random;
-  readonly plane: FakeControlPlane = FakeControlPlane.checked();
+  readonly plane: FakeControlPlane = FakeControlPlane.withInvariantChecks();
   readonly controller: Controller;
   readonly nodes: Map<string, SimulatedNode> = new Map<string, SimulatedNode>();
   /** Nodes that are not reference nodes, such as `LibraryNode`. The network reaches them, too. */
@@ -81,15 +81,15 @@ export class DevNodeCluster {
   /** The disk of each node, by node ID. */
   readonly files: Map<string, MemoryFiles> = new Map<string, MemoryFiles>();
   /** Newest acknowledged version of each document, by a key of shard and id. */
-  readonly acknowledged: Map<string, Acknowledged> = new Map<string, Acknowledged>();
+  readonly acknowledged: Map<string, AcknowledgedWrite> = new Map<string, AcknowledgedWrite>();
   /** Bodies written after the acknowledged one, with an unknown outcome. Same keys. */
   readonly #uncertainBodies = new Map<string, Set<string>>();
   /** Blocked directions, as "from to". The leader's name is "master". */
   readonly cuts: Set<string> = new Set<string>();
   /** Reasons for which restores have waited, as `status` shows them. */
   readonly restoreWaits: string[] = [];
-  weather: Weather = healthyNetwork;
-  writesUnderWay = 0;
+  networkConditions: NetworkConditions = healthyNetwork;
+  pendingWritesCount = 0;
   readonly #service: DirectCall;
   #idsCount = 0;
 
@@ -131,7 +131,7 @@ export class DevNodeCluster {
         throw new Error("this cluster has no member status");
       },
       advertiseHost: "10.0.0.1",
-      passOn: () => new Promise<object>(() => undefined),
+      forwardToLeader: () => new Promise<object>(() => undefined),
     });
   }
 
@@ -140,7 +140,7 @@ export class DevNodeCluster {
     const cluster = new DevNodeCluster(seed);
     const uuid = "cluster-uuid-----------";
     await cluster.propose({ kind: "cluster.init", clusterUuid: uuid, clusterName: "test" });
-    cluster.plane.lead(true);
+    cluster.plane.setLeading(true);
     const starts: Promise<void>[] = [];
     for (let n = 1; n <= count; n += 1) starts.push(cluster.addNode(`n${String(n)}`).start());
     await cluster.clock.advance(2_000);
@@ -175,7 +175,7 @@ export class DevNodeCluster {
 
   /** Returns the record of a shard in the cluster state. */
   shard(indexName: string, shard = 0): ShardRecord {
-    return this.plane.cluster.shard(indexName, shard);
+    return this.plane.fixture.shard(indexName, shard);
   }
 
   async createIndex(name: string, shards: number, replicas: number): Promise<void> {
@@ -190,15 +190,15 @@ export class DevNodeCluster {
   }
 
   /** Applies an operator's decision to the current version of a shard. */
-  async decide(indexName: string, decision: Decision, shard = 0): Promise<void> {
-    const command = { ...this.plane.cluster.decide(indexName, decision, shard), epoch: 0 };
+  async decide(indexName: string, decision: PartialAssignment, shard = 0): Promise<void> {
+    const command = { ...this.plane.fixture.assignCommand(indexName, decision, shard), epoch: 0 };
     const { result } = await this.plane.propose(command, { deadlineMs: undefined, origin: "test" });
     const item = result.ok ? result.items[0] : result;
     if (item?.ok === false) throw new Error(item.message);
   }
 
   /** Sets custom settings of an index. */
-  async setCustom(name: string, custom: Readonly<Record<string, string>>): Promise<void> {
+  async setCustomSettings(name: string, custom: Readonly<Record<string, string>>): Promise<void> {
     await this.propose({ kind: "index.settings", name, patch: { custom } });
   }
 
@@ -210,12 +210,12 @@ export class DevNodeCluster {
    * Loses all masters, and restores one from a backup. Its counters start at `from`. By default,
    * they are far above all earlier values.
    */
-  async restore(backup: ClusterState, from?: Beginning): Promise<Beginning> {
+  async restore(backup: ClusterState, from?: RestoreCounters): Promise<RestoreCounters> {
     const { plane, clock } = this;
-    plane.lose();
+    plane.loseAllMembers();
     // A restore requires that the old cluster has been silent for this long.
     await pause(clock, revivalPatienceMs);
-    const { epoch, state } = plane.cluster;
+    const { epoch, state } = plane.fixture;
     const counters = from ?? { epoch: epoch + 1_000, version: state.version + 1_000_000 };
     const network = this.networkOf("master");
     const restored = await reconcileRestoredCluster(
@@ -229,9 +229,9 @@ export class DevNodeCluster {
         dialDataNode: (address) => createNetworkDataNodeClient(address, { network, clock }),
       },
     );
-    plane.cluster.epoch = restored.epoch;
-    plane.replace(restored.cluster);
-    plane.lead(true);
+    plane.fixture.epoch = restored.epoch;
+    plane.restoreAsFollower(restored.cluster);
+    plane.setLeading(true);
     return counters;
   }
 
@@ -253,7 +253,7 @@ export class DevNodeCluster {
 
   /** Returns true if every copy of the index is started. */
   isComplete(name: string): boolean {
-    const shards = this.plane.cluster.state.indices.get(name)?.shards;
+    const shards = this.plane.fixture.state.indices.get(name)?.shards;
     return shards?.every(({ copies }) => copies.every(({ state }) => state === "STARTED")) ?? false;
   }
 
@@ -261,7 +261,7 @@ export class DevNodeCluster {
   untilComplete(name: string, atMostMs = 60_000): Promise<boolean> {
     return this.clock.advanceUntil(() => {
       if (!this.isComplete(name)) return false;
-      return this.plane.cluster.index(name).shards.every((shard) => this.takesWrites(shard));
+      return this.plane.fixture.index(name).shards.every((shard) => this.acceptsWrites(shard));
     }, atMostMs);
   }
 
@@ -280,7 +280,7 @@ export class DevNodeCluster {
     shard: number,
     document: { id: string; body: string },
   ): Promise<boolean> {
-    const index = this.plane.cluster.state.indices.get(indexName);
+    const index = this.plane.fixture.state.indices.get(indexName);
     const record = index?.shards[shard];
     const primary = record === undefined ? undefined : primaryOf(record);
     const node = this.nodes.get(primary?.nodeId ?? "");
@@ -298,7 +298,7 @@ export class DevNodeCluster {
       document_id: id,
       body: Buffer.from(body),
     };
-    this.writesUnderWay += 1;
+    this.pendingWritesCount += 1;
     try {
       const call = {
         to: node.address,
@@ -313,7 +313,7 @@ export class DevNodeCluster {
     } catch {
       return false;
     } finally {
-      this.writesUnderWay -= 1;
+      this.pendingWritesCount -= 1;
     }
     this.acknowledged.set(key, { indexUuid: index.uuid, shard, id, body });
     this.#uncertainBodies.delete(key);
@@ -321,8 +321,8 @@ export class DevNodeCluster {
   }
 
   /** Lists the acknowledged writes that are missing or wrong on a started copy. */
-  losses(indexName: string): string[] {
-    const index = this.plane.cluster.index(indexName);
+  writesLostOnCopies(indexName: string): string[] {
+    const index = this.plane.fixture.index(indexName);
     const lost: string[] = [];
     for (const [key, write] of this.acknowledged) {
       if (write.indexUuid !== index.uuid) continue;
@@ -337,8 +337,8 @@ export class DevNodeCluster {
   }
 
   /** Lists the acknowledged writes that no node has. */
-  missing(indexName: string): string[] {
-    const { uuid } = this.plane.cluster.index(indexName);
+  writesLostEverywhere(indexName: string): string[] {
+    const { uuid } = this.plane.fixture.index(indexName);
     const missing: string[] = [];
     for (const [key, write] of this.acknowledged) {
       if (write.indexUuid !== uuid) continue;
@@ -358,7 +358,7 @@ export class DevNodeCluster {
   }
 
   /** Lists shards with two acting primaries in one term. The list must be empty. */
-  rivals(): string[] {
+  duplicatePrimaries(): string[] {
     const acting = new Map<string, string>();
     const violations: string[] = [];
     for (const node of this.nodes.values()) {
@@ -374,7 +374,7 @@ export class DevNodeCluster {
   }
 
   /** Returns true if the shard's primary accepts writes in the current term. */
-  takesWrites(shard: ShardRecord): boolean {
+  acceptsWrites(shard: ShardRecord): boolean {
     const primary = primaryOf(shard);
     const held = this.nodes.get(primary?.nodeId ?? "")?.heldShards() ?? [];
     return held.some(
@@ -430,7 +430,7 @@ export class DevNodeCluster {
 
   /** Waits for the delay of one message. Never resolves if the message is lost. */
   async #transmit(direction: string): Promise<void> {
-    const { delayMsMax, lostOf1000 } = this.weather;
+    const { delayMsMax, lostOf1000 } = this.networkConditions;
     const delayMs = 0.05 + this.random.below(delayMsMax * 100) / 100;
     await pause(this.clock, delayMs);
     const isLost = this.random.below(1000) < lostOf1000;
@@ -445,7 +445,7 @@ export class DevNodeCluster {
   }
 }
 
-function bodyOn(node: SimulatedNode, { indexUuid, shard, id }: Acknowledged): string | undefined {
+function bodyOn(node: SimulatedNode, { indexUuid, shard, id }: AcknowledgedWrite): string | undefined {
   const documents = node.documents(indexUuid, shard);
   return documents.find((document) => document.id === id)?.body.toString();
 }

@@ -9,7 +9,7 @@ export async function writeDocument(
   body = `body of ${id}`,
 ): Promise<boolean> {
   const written = cluster.write(indexName, 0, { id, body });
-  await cluster.clock.advanceUntil(() => cluster.writesUnderWay === 0, 30_000);
+  await cluster.clock.advanceUntil(() => cluster.pendingWritesCount === 0, 30_000);
   return written;
 }
 
@@ -19,7 +19,7 @@ export function documentIdsOn(
   indexName: string,
   nodeId: string,
 ): string[] {
-  const { uuid } = cluster.plane.cluster.index(indexName);
+  const { uuid } = cluster.plane.fixture.index(indexName);
   const documents = cluster.node(nodeId).documents(uuid, 0);
   return documents.map(({ id }) => id).sort();
 }

@@ -29,11 +29,11 @@ export class FakeMaster {
   readonly heartbeats: string[] = [];
   /** Statistics of each heartbeat. */
   readonly heartbeatStats: (NodeStats__Output | null)[] = [];
-  readonly goodbyes: UnregisterNodeRequest__Output[] = [];
+  readonly unregistrations: UnregisterNodeRequest__Output[] = [];
   readonly started: ReportShardStartedRequest__Output[] = [];
   readonly failed: ReportShardFailedRequest__Output[] = [];
   /** Current response of each method. */
-  verdicts = {
+  responses = {
     register: "ok" as FakeResponse,
     heartbeat: "ok" as FakeResponse,
     started: "ok" as FakeResponse,
@@ -71,7 +71,7 @@ export class FakeMaster {
 
   /** IDs of the nodes that have unregistered. */
   get unregistered(): string[] {
-    return this.goodbyes.map((request) => request.node_id);
+    return this.unregistrations.map((request) => request.node_id);
   }
 
   /** Returns the UUID of the process that registered last as this node. */
@@ -85,7 +85,7 @@ export class FakeMaster {
   }
 
   #handlers(): UntypedServiceImplementation {
-    const { registrations, goodbyes, started, failed } = this;
+    const { registrations, unregistrations, started, failed } = this;
     return {
       RegisterNode: this.#handler("register", registrations.push.bind(registrations)),
       NodeHeartbeat: this.#handler(
@@ -95,7 +95,7 @@ export class FakeMaster {
           this.heartbeatStats.push(stats);
         },
       ),
-      UnregisterNode: this.#handler(undefined, goodbyes.push.bind(goodbyes)),
+      UnregisterNode: this.#handler(undefined, unregistrations.push.bind(unregistrations)),
       ReportShardStarted: this.#handler("started", started.push.bind(started)),
       ReportShardFailed: this.#handler("failed", failed.push.bind(failed)),
     };
@@ -103,12 +103,12 @@ export class FakeMaster {
 
   /** Passes each request to `record`, and sends the response named `key`, or else "ok". */
   #handler<Request>(
-    key: keyof FakeMaster["verdicts"] | undefined,
+    key: keyof FakeMaster["responses"] | undefined,
     record: (request: Request) => void,
   ): handleUnaryCall<Request, object> {
     return ({ request }, reply) => {
       record(request);
-      const response = key === undefined ? "ok" : this.verdicts[key];
+      const response = key === undefined ? "ok" : this.responses[key];
       if (typeof response === "number") reply({ code: response, details: "as the test says" });
       else reply(null, { acknowledged: response === "ok", cluster_version: 1 });
       this.#events.emit("call");

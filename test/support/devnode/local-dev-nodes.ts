@@ -45,7 +45,7 @@ const testShard = { index_name: "books", shard_id: 0 };
 const deadlineMs = 15_000;
 
 /** Typed calls to one node. */
-export class NodeClient {
+export class DevNodeClient {
   readonly address: string;
   readonly #data: InstanceType<typeof wire.DataService>;
   readonly #documents: InstanceType<typeof wire.DocumentService>;
@@ -143,7 +143,7 @@ export class LocalDevNodes {
   readonly master: FakeMaster = new FakeMaster();
   readonly directory: string = mkdtempSync(join(tmpdir(), "devnode-"));
   readonly #nodes = new Set<DevNodeHandle>();
-  readonly #clients: NodeClient[] = [];
+  readonly #clients: DevNodeClient[] = [];
 
   static async open(): Promise<LocalDevNodes> {
     const nodes = new LocalDevNodes();
@@ -187,8 +187,8 @@ export class LocalDevNodes {
     return handle;
   }
 
-  client(node: DevNodeHandle): NodeClient {
-    const client = new NodeClient(node.address);
+  client(node: DevNodeHandle): DevNodeClient {
+    const client = new DevNodeClient(node.address);
     this.#clients.push(client);
     return client;
   }
@@ -202,7 +202,7 @@ export class LocalDevNodes {
 }
 
 /** Builds the part of a shard request that identifies the leader and the copy. */
-export function order(allocationId: string, overrides: Partial<ShardOrder> = {}): ShardOrder {
+export function shardOrder(allocationId: string, overrides: Partial<ShardOrder> = {}): ShardOrder {
   return {
     cluster_uuid: clusterUuid,
     epoch: 1,
@@ -214,28 +214,28 @@ export function order(allocationId: string, overrides: Partial<ShardOrder> = {})
 }
 
 /** Builds the request for an empty primary. */
-export function createEmpty(
+export function emptyPrimaryRequest(
   allocationId: string,
   overrides: Partial<ShardOrder> = {},
 ): CreateShardRequest {
   return {
     ...testShard,
     is_primary: true,
-    order: order(allocationId, overrides),
+    order: shardOrder(allocationId, overrides),
     source: "RECOVERY_SOURCE_EMPTY",
   };
 }
 
 /** Builds the request for a primary from existing files. */
-export function createStale(
+export function stalePrimaryRequest(
   allocationId: string,
   overrides: Partial<ShardOrder> = {},
 ): CreateShardRequest {
-  return { ...createEmpty(allocationId, overrides), source: "RECOVERY_SOURCE_STALE" };
+  return { ...emptyPrimaryRequest(allocationId, overrides), source: "RECOVERY_SOURCE_STALE" };
 }
 
 /** Builds the request for a replica that recovers from `primary`. */
-export function createReplica(
+export function replicaRequest(
   allocationId: string,
   primary: DevNodeHandle,
   overrides: Partial<ShardOrder> = {},
@@ -243,14 +243,14 @@ export function createReplica(
   return {
     ...testShard,
     is_primary: false,
-    order: order(allocationId, overrides),
+    order: shardOrder(allocationId, overrides),
     source: "RECOVERY_SOURCE_PEER",
     primary: { node_id: primary.nodeId, address: primary.address },
   };
 }
 
 /** Builds the request that lists the other copies for a primary. */
-export function update(
+export function updateRequest(
   allocationId: string,
   shardVersion: number,
   peers: readonly PeerCopy[],
@@ -259,14 +259,14 @@ export function update(
   return {
     ...testShard,
     is_primary: true,
-    order: order(allocationId, overrides),
+    order: shardOrder(allocationId, overrides),
     peers: [...peers],
     shard_version: shardVersion,
   };
 }
 
 /** Describes a copy on `node` for {@link updateRequest}. */
-export function peer(allocationId: string, node: DevNodeHandle, inSync: boolean): PeerCopy {
+export function peerCopy(allocationId: string, node: DevNodeHandle, inSync: boolean): PeerCopy {
   return {
     node_id: node.nodeId,
     address: node.address,

@@ -11,7 +11,7 @@ import { inBackground, serviceOf } from "../cli/simulated-rollout.js";
 import { indexCreate } from "../state/commands.js";
 import { reportAsOpening } from "./opening-copies.js";
 import { DevNodeCluster } from "./dev-node-cluster.js";
-import { monitorOf } from "./simulated-findings.js";
+import { findingsMonitorOf } from "./simulated-findings.js";
 import type { SimulatedMachine } from "./simulated-node.js";
 
 export class OperatedCluster {
@@ -47,7 +47,7 @@ export class OperatedCluster {
   }
 
   get state(): ClusterState {
-    return this.cluster.plane.cluster.state;
+    return this.cluster.plane.fixture.state;
   }
 
   /** Starts a stopped node. It reports its copies as initializing for `openingMs`. */
@@ -109,8 +109,8 @@ export class OperatedCluster {
   }
 
   /** Returns the current findings of the cluster. */
-  async report(): Promise<FindingsReport> {
-    const monitor = monitorOf(this.cluster);
+  async findings(): Promise<FindingsReport> {
+    const monitor = findingsMonitorOf(this.cluster);
     try {
       return await this.finish(monitor.report(false));
     } finally {

@@ -16,7 +16,7 @@ export interface ChaosOptions {
   readonly nodesCount: number;
   readonly shardsCount: number;
   /** Duration of the phase with faults. */
-  readonly stormMs: number;
+  readonly faultsMs: number;
   /** Time of a backup. After the faults, all masters are lost and restored from it. */
   readonly backupAtMs?: number;
 }
@@ -24,7 +24,7 @@ export interface ChaosOptions {
 export interface ChaosReport {
   readonly acknowledgedCount: number;
   /** Number of times that each action ran, by its name. */
-  readonly deeds: Readonly<Record<string, number>>;
+  readonly actionCounts: Readonly<Record<string, number>>;
   /** Descriptions of the violated invariants. */
   readonly violations: readonly string[];
   /** Final state of the shards. */
@@ -52,10 +52,10 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   await cluster.untilComplete(indexName);
   const injector = new FaultInjector(cluster, options);
   injector.begin();
-  const { backupAtMs, stormMs } = options;
+  const { backupAtMs, faultsMs } = options;
   await cluster.clock.advance(backupAtMs ?? 0);
-  const backup = cluster.plane.cluster.state;
-  await cluster.clock.advance(stormMs - (backupAtMs ?? 0));
+  const backup = cluster.plane.fixture.state;
+  await cluster.clock.advance(faultsMs - (backupAtMs ?? 0));
   injector.end();
   if (backupAtMs !== undefined) {
     const restoring = cluster.restore(backup);
@@ -71,19 +71,19 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
     () => isSettled(cluster, mayStayUnassigned),
     healMsMax,
   );
-  await cluster.clock.advanceUntil(() => cluster.writesUnderWay === 0, 30_000);
+  await cluster.clock.advanceUntil(() => cluster.pendingWritesCount === 0, 30_000);
   const violations = [
     ...injector.violations,
-    ...cluster.losses(indexName),
-    ...cluster.missing(indexName),
+    ...cluster.writesLostOnCopies(indexName),
+    ...cluster.writesLostEverywhere(indexName),
   ];
   if (!hasSettled) violations.push("the shards did not become complete");
   return {
     acknowledgedCount: cluster.acknowledged.size,
-    deeds: Object.fromEntries(injector.actionCounts),
+    actionCounts: Object.fromEntries(injector.actionCounts),
     violations,
     copies: describeCopies(cluster),
-    undecidedCount: cluster.plane.cluster.index(indexName).shards.filter(isUndecided).length,
+    undecidedCount: cluster.plane.fixture.index(indexName).shards.filter(isUndecided).length,
   };
 }
 
@@ -97,12 +97,12 @@ function isSettled(
 ): boolean {
   // A node that began to stop just before the faults ended has yet to restart.
   if (![...cluster.nodes.values()].every((node) => node.isUp)) return false;
-  const index = cluster.plane.cluster.index(indexName);
+  const index = cluster.plane.fixture.index(indexName);
   const { maxRetries } = indexAllocationSettings(index.settings);
   return index.shards.every(
     (shard) =>
       mayStayUnassigned(shard) ||
-      (cluster.takesWrites(shard) &&
+      (cluster.acceptsWrites(shard) &&
         shard.copies.every(
           (copy) =>
             copy.state === "STARTED" ||
@@ -147,7 +147,7 @@ class FaultInjector {
     this.#isRunning = false;
     const { nodes, plane } = this.#cluster;
     this.#heal();
-    if (!plane.leader().isSelf) plane.lead(true);
+    if (!plane.leader().isSelf) plane.setLeading(true);
     for (const node of nodes.values()) {
       if (node.isUp) node.setFaults({});
       this.#start(node);
@@ -158,7 +158,7 @@ class FaultInjector {
     const isLongPause = this.#random.below(4) === 0;
     const delayMs = 20 + this.#random.below(isLongPause ? 6_000 : 600);
     this.#cluster.clock.after(delayMs, () => {
-      for (const violation of this.#cluster.rivals()) this.violations.push(violation);
+      for (const violation of this.#cluster.duplicatePrimaries()) this.violations.push(violation);
       if (!this.#isRunning) return;
       this.#runRandomAction();
       this.#scheduleAction();
@@ -279,21 +279,21 @@ class FaultInjector {
 
   #heal(): void {
     this.#cluster.cuts.clear();
-    this.#cluster.weather = healthyNetwork;
+    this.#cluster.networkConditions = healthyNetwork;
   }
 
   #changeNetwork(): void {
     const delayMsMax = [2, 20, 200, 1_500][this.#random.below(4)] ?? 2;
     const lostOf1000 = [0, 10, 100][this.#random.below(3)] ?? 0;
-    this.#cluster.weather = { delayMsMax, lostOf1000 };
+    this.#cluster.networkConditions = { delayMsMax, lostOf1000 };
   }
 
   #changeLeader(): void {
     const { plane, clock } = this.#cluster;
     if (!plane.leader().isSelf) return;
-    plane.lead(false);
+    plane.setLeading(false);
     clock.after(this.#random.below(2_000), () => {
-      if (!plane.leader().isSelf) plane.lead(true);
+      if (!plane.leader().isSelf) plane.setLeading(true);
     });
   }
 
@@ -304,7 +304,7 @@ class FaultInjector {
 }
 
 function describeCopies(cluster: DevNodeCluster): string[] {
-  const index = cluster.plane.cluster.index(indexName);
+  const index = cluster.plane.fixture.index(indexName);
   return index.shards.flatMap((shard) =>
     shard.copies.map((copy) => {
       const reason = copy.state === "UNASSIGNED" ? ` ${copy.reason} ${copy.detail}` : "";

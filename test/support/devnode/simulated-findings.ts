@@ -1,7 +1,7 @@
 /** Creates the monitor that computes the findings (diagnosed problems) of a simulated cluster. */
 import { FindingsMonitor } from "../../../src/api/findings/monitor.js";
 import { FakeControlPlane } from "../fake-control-plane.js";
-import { silentMembers, testDeps } from "../api/grpc-harness.js";
+import { noOtherMasters, testDeps } from "../api/grpc-harness.js";
 import type { DevNodeCluster } from "./dev-node-cluster.js";
 
 type MonitorDeps = ConstructorParameters<typeof FindingsMonitor>[0];
@@ -9,7 +9,7 @@ type MonitorDeps = ConstructorParameters<typeof FindingsMonitor>[0];
 /** Created once, because the metrics in it keep real timers. */
 let baseDeps: MonitorDeps | undefined;
 
-export function monitorOf(
+export function findingsMonitorOf(
   { plane, controller, clock }: DevNodeCluster,
   overrides: Partial<MonitorDeps> = {},
 ): FindingsMonitor {
@@ -24,6 +24,6 @@ export function monitorOf(
       leaderQueries: controller.leader(),
       ...overrides,
     },
-    silentMembers,
+    noOtherMasters,
   );
 }

@@ -51,7 +51,7 @@ import {
 const streamsCountMax = 64;
 const documentsPerPartMax = 8;
 /** Maximum time that a stopping node waits for its unregistration. */
-export const goodbyeMs = 700;
+export const unregisterTimeoutMs = 700;
 
 /** Load of an idle machine with an empty disk of 1 TiB. */
 export const idleMachine: HostLoad = {
@@ -215,7 +215,7 @@ class SimulatedDevNode implements SimulatedNode {
     if (process.isRegistered) {
       // Unregistering must not delay the stop if no master responds.
       const request = this.#registration(process.node);
-      await unregister(process.masters, request, goodbyeMs).catch(() => undefined);
+      await unregister(process.masters, request, unregisterTimeoutMs).catch(() => undefined);
     }
     await process.node.prepareStop();
     await process.node.close();

@@ -7,7 +7,7 @@ import { createServer, type Server } from "node:http";
 
 import { MasterClient } from "../master-client.js";
 import { freePorts, eventually } from "../processes.js";
-import { DataNodeClient } from "./data-node-client.js";
+import { GoDataNodeClient } from "./data-node-client.js";
 import { goProgram } from "./old-cluster.js";
 
 export interface Coordination {
@@ -76,7 +76,7 @@ async function countDocuments(master: MasterClient, name: string): Promise<numbe
     if (allocation?.state !== "SHARD_STATE_STARTED" || node === undefined) {
       throw new Error(`shard ${String(shard)} of ${name} is not started`);
     }
-    const client = new DataNodeClient(node.grpc_port);
+    const client = new GoDataNodeClient(node.grpc_port);
     total += await client.count(name, shard);
     client.close();
   }

@@ -7,7 +7,7 @@ import { wire } from "../../../src/net/protocol/load.js";
 import { DocumentClient } from "../document-client.js";
 import { unary } from "../master-client.js";
 
-export class DataNodeClient {
+export class GoDataNodeClient {
   readonly #shards: InstanceType<typeof wire.DataService>;
   readonly #documents: DocumentClient;
 

@@ -18,7 +18,7 @@ import type { ClusterStateResponse__Output } from "../../../src/generated/quiddi
 import { wire } from "../../../src/net/protocol/load.js";
 import { MasterClient } from "../master-client.js";
 import { devnodeProgram, eventually, freePorts, ManagedProcess } from "../processes.js";
-import { DataNodeClient } from "./data-node-client.js";
+import { GoDataNodeClient } from "./data-node-client.js";
 
 /** State of a real Go master. A run against it rewrites this file if RECORD_GO_MASTER is set. */
 const recording = new URL("go-master.json", import.meta.url);
@@ -37,7 +37,7 @@ export interface OldCluster {
   start(nodeId: string): void;
   /** The data directory of a node. */
   folderOf(nodeId: string): string;
-  addLate(): Promise<void>;
+  createLateIndex(): Promise<void>;
   stopMaster(): Promise<void>;
   close(): Promise<void>;
 }
@@ -166,7 +166,7 @@ async function startReal(folder: string, goFolder: string): Promise<OldCluster> 
     ...nodeControls(folder, processes),
     master,
     state: () => client.state(),
-    addLate: async () => {
+    createLateIndex: async () => {
       await createIndex("late", 1);
       await put("late", 1);
     },
@@ -218,7 +218,7 @@ async function startRecorded(folder: string): Promise<OldCluster> {
     const table = state.routing_table?.indices[name]?.shards ?? {};
     const shards = Object.values(table);
     for (const [at, { shard_id: shard, allocation }] of shards.entries()) {
-      const client = new DataNodeClient(portOf.get(allocation?.node_id ?? "") ?? 0);
+      const client = new GoDataNodeClient(portOf.get(allocation?.node_id ?? "") ?? 0);
       await eventually("a data node answers", () => client.create(name, shard), timeoutMs);
       const all = documentCounts[name] ?? 1;
       for (let id = at; id < all; id += shards.length)
@@ -232,7 +232,7 @@ async function startRecorded(folder: string): Promise<OldCluster> {
     ...nodeControls(folder, processes),
     master,
     state: () => Promise.resolve(state),
-    addLate: async () => {
+    createLateIndex: async () => {
       state = withLateIndex(state);
       await fill("late");
     },
@@ -255,7 +255,7 @@ async function fillCopies(
   const routedNodeId = state.routing_table?.indices["copies"]?.shards[0]?.allocation?.node_id;
   const other = nodeIds.find((nodeId) => nodeId !== routedNodeId) ?? "";
   for (const nodeId of [routedNodeId ?? "", other]) {
-    const client = new DataNodeClient(portOf.get(nodeId) ?? 0);
+    const client = new GoDataNodeClient(portOf.get(nodeId) ?? 0);
     await client.create("copies", 0);
     if (nodeId === other) await client.put("copies", 0, "d0");
     client.close();

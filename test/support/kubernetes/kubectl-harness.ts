@@ -30,7 +30,7 @@ export class KubectlHarness {
   /** Every write of the masters, as `PATCH quidditchindices/logs/status`, with its time. */
   readonly writes: { readonly what: string; readonly atMs: number }[] = [];
   /** If this returns a response, the master receives it instead of the server's. */
-  answerFor: (method: KubeMethod, path: string) => KubeResponse | undefined = () => undefined;
+  responseFor: (method: KubeMethod, path: string) => KubeResponse | undefined = () => undefined;
   #reconciler: { readonly close: () => void };
 
   private constructor(leader: LeaderFixture) {
@@ -45,7 +45,7 @@ export class KubectlHarness {
   }
 
   /** Starts a leader with this number of data nodes. */
-  static async leading(nodes = 2): Promise<KubectlHarness> {
+  static async start(nodes = 2): Promise<KubectlHarness> {
     const harness = new KubectlHarness(await LeaderFixture.start({ capable: nodes }));
     await harness.pass(2_000);
     return harness;
@@ -53,10 +53,10 @@ export class KubectlHarness {
 
   /** Starts a new leader, which has only the state and the objects. */
   async changeLeader(): Promise<void> {
-    this.leader.plane.lead(false);
+    this.leader.plane.setLeading(false);
     this.#reconciler.close();
     this.#reconciler = this.#startReconciler();
-    this.leader.plane.lead(true);
+    this.leader.plane.setLeading(true);
     await this.pass(100);
   }
 
@@ -106,7 +106,7 @@ export class KubectlHarness {
 
   /** Events as `kubectl describe` shows them: `Warning Refused: …`. */
   events(name: string): string[] {
-    const { body } = this.server.answer("GET", `/api/v1/namespaces/${namespace}/events`);
+    const { body } = this.server.respond("GET", `/api/v1/namespaces/${namespace}/events`);
     const events = (body.items ?? []) as readonly {
       readonly involvedObject: { readonly name: string };
       readonly type: string;
@@ -126,7 +126,7 @@ export class KubectlHarness {
 
   #request(method: KubeMethod, path: string, body?: object): KubeResponse {
     const query = method === "GET" ? "" : "?fieldManager=kubectl";
-    return this.server.answer(method, basePath + path + query, body && JSON.stringify(body));
+    return this.server.respond(method, basePath + path + query, body && JSON.stringify(body));
   }
 
   #startReconciler(): { readonly close: () => void } {
@@ -160,7 +160,7 @@ export class KubectlHarness {
           const what = `${method} ${path.replace(`${basePath}/`, "").replace(/\?.*/, "")}`;
           this.writes.push({ what, atMs: this.leader.clock.monotonicMs() });
         }
-        return this.answerFor(method, path) ?? (await this.client.call(method, path, options));
+        return this.responseFor(method, path) ?? (await this.client.call(method, path, options));
       },
       watch: (path, version, sink) => this.client.watch(path, version, sink),
       close: () => {

@@ -15,10 +15,10 @@ import {
 import type { Proposed } from "../../../src/cluster/control-plane.js";
 import type { Command } from "../../../src/state/commands.js";
 import { drawText } from "../../sim/seeded.js";
-import { budgetedPlane, type BudgetedPlane } from "../cluster/budgeted.js";
+import { planeWithTimeouts, type PlaneWithTimeouts } from "../cluster/budgeted.js";
 import { ProcessLoop } from "../cluster/process-loop.js";
-import { mustMakeLine } from "../log-lines.js";
-import { settle, type KubernetesWorld, type Way } from "./worlds.js";
+import { assertValidLogCall } from "../log-lines.js";
+import { settle, type KubernetesEnvironment, type ApiConnection } from "./worlds.js";
 
 export interface KubernetesClusterOptions {
   readonly size: number;
@@ -29,7 +29,7 @@ export interface KubernetesClusterOptions {
 interface MasterProcess {
   readonly member: KubernetesMember;
   readonly loop: ProcessLoop;
-  readonly connection: Way;
+  readonly connection: ApiConnection;
   /** Called when the process is killed. */
   readonly onKilled: Set<() => void>;
 }
@@ -37,8 +37,8 @@ interface MasterProcess {
 /** Timeout of a proposal. */
 const budgetMs = 8000;
 
-export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
-  readonly world: W;
+export class KubernetesCluster<W extends KubernetesEnvironment = KubernetesEnvironment> {
+  readonly environment: W;
   /** Errors that would have ended a master's process. */
   readonly fatal: unknown[] = [];
   /** Fields of all log lines, with the place of the master that wrote them, oldest first. */
@@ -52,12 +52,12 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
   readonly #running: (MasterProcess | undefined)[] = [];
 
   private constructor(world: W, options: KubernetesClusterOptions) {
-    this.world = world;
+    this.environment = world;
     this.#options = options;
   }
 
   /** Starts all members without waiting for a leader. */
-  static async start<W extends KubernetesWorld>(
+  static async start<W extends KubernetesEnvironment>(
     world: W,
     options: KubernetesClusterOptions,
   ): Promise<KubernetesCluster<W>> {
@@ -78,8 +78,8 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
     return this.#process(place).member;
   }
 
-  plane(place: number): BudgetedPlane {
-    return budgetedPlane(this.member(place).controlPlane, this.world.clock);
+  plane(place: number): PlaneWithTimeouts {
+    return planeWithTimeouts(this.member(place).controlPlane, this.environment.clock);
   }
 
   status(place: number): KubernetesStatus {
@@ -90,7 +90,7 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
   async leader(candidates: readonly number[] = this.places): Promise<number> {
     const isLeader = (place: number): boolean =>
       this.#running[place]?.member.controlPlane.leader().isSelf === true;
-    await this.world.until("there is a leader", () => candidates.some(isLeader));
+    await this.environment.until("there is a leader", () => candidates.some(isLeader));
     return candidates.find(isLeader) ?? -1;
   }
 
@@ -100,7 +100,7 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
 
   /** Lets time pass until `call` is settled. */
   settle<T>(call: Promise<T>): Promise<T> {
-    return settle(this.world, call);
+    return settle(this.environment, call);
   }
 
   /** Cuts a master off from the API server. */
@@ -133,7 +133,7 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
   /** Runs a call on a master. Returns undefined if the master is killed before it responds. */
   async #callUnlessKilled<T>(
     place: number,
-    call: (plane: BudgetedPlane) => Promise<T>,
+    call: (plane: PlaneWithTimeouts) => Promise<T>,
   ): Promise<T | undefined> {
     const { onKilled } = this.#process(place);
     let listener = (): void => undefined;
@@ -155,9 +155,9 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
    * undefined if the master is killed before it responds.
    */
   async propose(place: number, command: Command): Promise<Proposed | undefined> {
-    const deadlineMs = this.world.clock.monotonicMs() + budgetMs;
+    const deadlineMs = this.environment.clock.monotonicMs() + budgetMs;
     const proposeOn = (target: number): Promise<Proposed | undefined> => {
-      const options = { budgetMs: deadlineMs - this.world.clock.monotonicMs(), origin: "test" };
+      const options = { budgetMs: deadlineMs - this.environment.clock.monotonicMs(), origin: "test" };
       return this.#callUnlessKilled(target, (plane) => plane.propose(command, options));
     };
     try {
@@ -180,14 +180,14 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
 
   /** Starts a master's process, with only the data on the API server. */
   async restart(place: number): Promise<void> {
-    const { clock } = this.world;
+    const { clock } = this.environment;
     const offsetMs = (): number => this.wallOffsetMs.get(place) ?? 0;
     const loop = new ProcessLoop({
       wallMs: () => Math.floor(clock.wallMs()) + offsetMs(),
       monotonicMs: () => clock.monotonicMs(),
       after: (delayMs, callback) => clock.after(delayMs, callback),
     });
-    const connection = await this.world.connect(loop);
+    const connection = await this.environment.connect(loop);
     const member = new KubernetesMember(
       {
         namespace: "default",
@@ -224,11 +224,11 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
   }
 
   /** Waits until all running masters have applied the same log position, and compares hashes. */
-  async agreement(): Promise<void> {
+  async untilAgreed(): Promise<void> {
     const running = this.places.filter((place) => this.isRunning(place));
     const statuses = (): (KubernetesStatus | undefined)[] =>
       running.map((place) => this.member(place).status());
-    await this.world.until("all have applied the same", () => {
+    await this.environment.until("all have applied the same", () => {
       const positions = statuses().map((status) => status?.position);
       return !positions.includes(undefined) && new Set(positions).size === 1;
     });
@@ -254,14 +254,14 @@ export class KubernetesCluster<W extends KubernetesWorld = KubernetesWorld> {
 
   #logger(place: number): Logger {
     const record = (fields: LogFields, text: string): void => {
-      mustMakeLine(fields, text);
+      assertValidLogCall(fields, text);
       this.events.push({ ...fields, at: place });
     };
     const logger: Logger = {
       error: record,
       warn: record,
       info: record,
-      debug: mustMakeLine,
+      debug: assertValidLogCall,
       child: () => logger,
     };
     return logger;

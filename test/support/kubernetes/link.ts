@@ -4,7 +4,7 @@
  */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
-export class Link {
+export class PausableProxy {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
   #isCut = false;
@@ -18,8 +18,8 @@ export class Link {
   }
 
   /** Listens on a free port, and forwards connections to `targetPort`. */
-  static async open(targetPort: number): Promise<Link> {
-    const proxy = new Link(targetPort);
+  static async open(targetPort: number): Promise<PausableProxy> {
+    const proxy = new PausableProxy(targetPort);
     await new Promise<void>((resolve) => {
       proxy.#server.listen(0, "127.0.0.1", resolve);
     });

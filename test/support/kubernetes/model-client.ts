@@ -39,7 +39,7 @@ export interface RequestFault {
   readonly losesAnswer?: boolean;
 }
 
-export const calm: ConnectionFaults = {
+export const noFaults: ConnectionFaults = {
   latencyMinMs: 1,
   latencyMeanMs: 0,
   requestLossRate: 0,
@@ -57,7 +57,7 @@ export interface ModelClientDeps {
   /** Delivers responses and events to the client's process, which may be paused or killed. */
   readonly run?: (callback: () => void) => void;
   /** Clock of the network. Faults of the client do not affect it. */
-  readonly wire?: Pick<Clock, "after" | "monotonicMs">;
+  readonly networkClock?: Pick<Clock, "after" | "monotonicMs">;
   /** Called for each injected fault. */
   readonly onFault?: (faultName: string) => void;
 }
@@ -73,7 +73,7 @@ interface OpenWatch {
 export class ModelClient implements KubeApi {
   /** Lets the client serve as an `ApiConnection`, together with `cut` and `heal`. */
   readonly api: KubeApi = this;
-  readonly faults: ConnectionFaults = { ...calm };
+  readonly faults: ConnectionFaults = { ...noFaults };
   readonly #server: ModelServer;
   readonly #clock: Clock;
   readonly #random: Random;
@@ -89,11 +89,11 @@ export class ModelClient implements KubeApi {
   #lastEventMs = 0;
   #nextFault: RequestFault = {};
 
-  constructor({ server, clock, random, run, wire = clock, onFault }: ModelClientDeps) {
+  constructor({ server, clock, random, run, networkClock = clock, onFault }: ModelClientDeps) {
     this.#server = server;
     this.#clock = clock;
     this.#random = random;
-    this.#networkClock = wire;
+    this.#networkClock = networkClock;
     this.#run =
       run ??
       ((callback) => {
@@ -139,10 +139,10 @@ export class ModelClient implements KubeApi {
           });
           return;
         }
-        this.#server.serve(() => {
+        this.#server.whenEtcdResponds(() => {
           if (createsLogObject && sentMs <= this.#server.losesCreatesBeforeMs) return;
           this.#server.sentMs = sentMs;
-          const response = this.#server.answer(method, path, text);
+          const response = this.#server.respond(method, path, text);
           if (sendsResponse) sendResponse(response);
         });
       });
@@ -205,7 +205,7 @@ export class ModelClient implements KubeApi {
   }
 
   /** Applies the fault to the next call only. */
-  spoilNext(fault: RequestFault): void {
+  injectIntoNextCall(fault: RequestFault): void {
     this.#nextFault = fault;
   }
 

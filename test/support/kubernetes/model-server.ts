@@ -13,7 +13,7 @@ import type {
 import { Collection, StatusError, type ObjectEvent, type StoredObject } from "./collection.js";
 import { withManager } from "./managed-fields.js";
 import { resources, type Resource } from "./resources.js";
-import { problemOf, prune } from "./schema.js";
+import { validationError, prune } from "./schema.js";
 
 /** Larger requests are refused before they are read. */
 const requestBytesMax = 3 * 1024 * 1024;
@@ -144,13 +144,13 @@ export class ModelServer {
   }
 
   /** Runs a request as soon as etcd responds. */
-  serve(request: () => void): void {
+  whenEtcdResponds(request: () => void): void {
     if (this.#stalledRequests === undefined) request();
     else this.#stalledRequests.push(request);
   }
 
   /** Returns the response to a request with the body `text`. */
-  answer(method: KubeMethod, path: string, text?: string): KubeResponse {
+  respond(method: KubeMethod, path: string, text?: string): KubeResponse {
     // The Date header has whole seconds.
     const dateMs = Math.floor(this.#wallMs() / 1000) * 1000;
     try {
@@ -474,7 +474,7 @@ function validatedFields(
     throw new StatusError(400, `the object is no ${resource.kind} of ${group}/${version}`);
   }
   const pruned = prune(resource.schema, fields) as Record<string, unknown>;
-  const problem = problemOf(resource.schema, pruned, old);
+  const problem = validationError(resource.schema, pruned, old);
   if (problem !== undefined) throw invalid(resource, metadata?.name ?? "", problem);
   return { apiVersion, kind, ...pruned };
 }

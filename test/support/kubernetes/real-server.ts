@@ -21,10 +21,10 @@ const run = promisify(execFile);
 const { QUIDDITCH_API_SERVER: program = "" } = globalThis.process.env;
 
 /** Reason why the server cannot start, or undefined. */
-export const noApiServer: string | undefined =
+export const apiServerSkipReason: string | undefined =
   program === "" ? "skipped: no API server (QUIDDITCH_API_SERVER names none)" : undefined;
 
-export type ServerPart = "etcd" | "api";
+export type ServerProcess = "etcd" | "api";
 
 /** The fields of etcd's responses that are used here. */
 interface EtcdResponse {
@@ -92,20 +92,20 @@ export class RealServer {
     throw new Error(`${name} is never served`);
   }
 
-  async kill(part: ServerPart): Promise<void> {
+  async kill(part: ServerProcess): Promise<void> {
     await this.#runScript("kill", part);
   }
 
   /** Restarts a process on its old port. Resolves when it responds. */
-  async restart(part: ServerPart, flags: readonly string[] = []): Promise<void> {
+  async restart(part: ServerProcess, flags: readonly string[] = []): Promise<void> {
     await this.#runScript("start", part, flags);
   }
 
-  pause(part: ServerPart): void {
+  pause(part: ServerProcess): void {
     process.kill(this.pid(part), "SIGSTOP");
   }
 
-  resume(part: ServerPart): void {
+  resume(part: ServerProcess): void {
     process.kill(this.pid(part), "SIGCONT");
   }
 
@@ -131,7 +131,7 @@ export class RealServer {
   }
 
   /** Makes etcd exceed its quota, so that it rejects writes. */
-  async fill(): Promise<void> {
+  async exceedQuota(): Promise<void> {
     await this.kill("etcd");
     await this.restart("etcd", ["--quota-backend-bytes=1"]);
     // The first write raises etcd's NOSPACE alarm.
@@ -140,7 +140,7 @@ export class RealServer {
   }
 
   /** Reverts {@link exceedQuota}. */
-  async makeRoom(): Promise<void> {
+  async restoreQuota(): Promise<void> {
     await this.kill("etcd");
     await this.restart("etcd");
     const { alarms = [] } = await this.#callEtcd("maintenance/alarm", { action: "GET" });
@@ -171,7 +171,7 @@ export class RealServer {
   }
 
   /** Returns the process ID since the last start. */
-  pid(part: ServerPart): number {
+  pid(part: ServerProcess): number {
     return Number(readFileSync(join(this.#folder, `${part}.pid`), "utf8"));
   }
 
@@ -183,7 +183,7 @@ export class RealServer {
     return (await response.json()) as EtcdResponse;
   }
 
-  async #runScript(verb: string, part?: ServerPart, flags: readonly string[] = []): Promise<void> {
+  async #runScript(verb: string, part?: ServerProcess, flags: readonly string[] = []): Promise<void> {
     const flagsVariable = part === "etcd" ? "ETCD_FLAGS" : "API_FLAGS";
     await run(script, [verb, this.#folder, ...(part === undefined ? [] : [part])], {
       env: {

@@ -89,7 +89,7 @@ export function prune(schema: Schema, value: unknown): unknown {
 }
 
 /** Returns the validation error of a value, or undefined. `old` is the previous value. */
-export function problemOf(
+export function validationError(
   schema: Schema,
   value: unknown,
   old: unknown,
@@ -118,7 +118,7 @@ function problemOfItems(
 ): string | undefined {
   if (items === undefined) return undefined;
   return value
-    .map((item, index) => problemOf(items, item, undefined, `${path}[${String(index)}]`))
+    .map((item, index) => validationError(items, item, undefined, `${path}[${String(index)}]`))
     .find((problem) => problem !== undefined);
 }
 
@@ -135,7 +135,7 @@ function problemOfFields(
   for (const [name, inner] of Object.entries(properties)) {
     if (value[name] === undefined) continue;
     const before = isJsonObject(old) ? old[name] : undefined;
-    const problem = problemOf(inner, value[name], before, prefix + name);
+    const problem = validationError(inner, value[name], before, prefix + name);
     if (problem !== undefined) return problem;
   }
   return undefined;

@@ -10,23 +10,23 @@ import type { KubeApi } from "../../../src/kubernetes/client/types.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import type { ProcessLoop } from "../cluster/process-loop.js";
 import { VirtualClock } from "../virtual-clock.js";
-import { Link } from "./link.js";
+import { PausableProxy } from "./link.js";
 import { ModelClient } from "./model-client.js";
 import { ModelServer } from "./model-server.js";
 import type { RealServer } from "./real-server.js";
 import { realUntil } from "./real-time.js";
 
 /** The connection of a process to the API server. */
-export interface Way {
+export interface ApiConnection {
   readonly api: KubeApi;
   /** Silently stops all traffic. */
   cut(): void;
   heal(): void;
 }
 
-export interface KubernetesWorld {
+export interface KubernetesEnvironment {
   readonly clock: Clock;
-  connect(loop: ProcessLoop): Promise<Way>;
+  connect(loop: ProcessLoop): Promise<ApiConnection>;
   /** Lets time pass until `probe` is true. */
   until(description: string, probe: () => boolean): Promise<void>;
   /** Lets this much time pass. */
@@ -34,7 +34,7 @@ export interface KubernetesWorld {
 }
 
 /** Lets time pass until `call` is settled. */
-export async function settle<T>(environment: KubernetesWorld, call: Promise<T>): Promise<T> {
+export async function settle<T>(environment: KubernetesEnvironment, call: Promise<T>): Promise<T> {
   let isSettled = false;
   const onSettled = (): void => {
     isSettled = true;
@@ -48,19 +48,19 @@ export async function settle<T>(environment: KubernetesWorld, call: Promise<T>):
 const untilTimeoutMs = 120_000;
 
 /** Uses the model of the API server. */
-export class ModelWorld implements KubernetesWorld {
+export class ModelEnvironment implements KubernetesEnvironment {
   readonly clock: VirtualClock = VirtualClock.repeatable();
   readonly server: ModelServer = new ModelServer(() => this.clock.wallMs());
   /** One for each process that was started, oldest first. */
   readonly clients: ModelClient[] = [];
   readonly #random: Random = createRandom(1);
 
-  connect(loop: ProcessLoop): Promise<ModelClient & Way> {
+  connect(loop: ProcessLoop): Promise<ModelClient & ApiConnection> {
     const client = new ModelClient({
       server: this.server,
       random: this.#random,
       clock: loop.clock,
-      wire: this.clock,
+      networkClock: this.clock,
       run: loop.run.bind(loop),
     });
     this.clients.push(client);
@@ -78,18 +78,18 @@ export class ModelWorld implements KubernetesWorld {
 }
 
 /** Uses a real server, which the caller starts and closes. */
-export class RealWorld implements KubernetesWorld {
+export class RealEnvironment implements KubernetesEnvironment {
   readonly clock: Clock = systemClock;
   readonly #server: RealServer;
-  readonly #proxies: Link[] = [];
+  readonly #proxies: PausableProxy[] = [];
 
   constructor(server: RealServer) {
     this.#server = server;
   }
 
-  async connect(loop: ProcessLoop): Promise<Way> {
+  async connect(loop: ProcessLoop): Promise<ApiConnection> {
     const { server, ...access } = this.#server.access;
-    const proxy = await Link.open(Number(new URL(server).port));
+    const proxy = await PausableProxy.open(Number(new URL(server).port));
     this.#proxies.push(proxy);
     const proxiedAccess = { ...access, server: `https://127.0.0.1:${String(proxy.port)}` };
     const api = new KubeClient(proxiedAccess, loop.clock);

@@ -30,7 +30,7 @@ export class Writers {
 
   private constructor(cluster: KubernetesCluster) {
     this.#cluster = cluster;
-    this.#lastAcknowledgedMs = cluster.world.clock.monotonicMs();
+    this.#lastAcknowledgedMs = cluster.environment.clock.monotonicMs();
     this.#clients = cluster.places.flatMap((place) =>
       Array.from({ length: clientsPerMasterCount }, (_, client) => this.#write(place, client)),
     );
@@ -44,9 +44,9 @@ export class Writers {
 
   /** Stops the writes, waits until all masters agree, and checks the state. */
   async finish(): Promise<void> {
-    await this.pause();
+    await this.stop();
     const cluster = this.#cluster;
-    await cluster.agreement();
+    await cluster.untilAgreed();
     const first = cluster.places.find((place) => cluster.isRunning(place)) ?? 0;
     const read = cluster.plane(first).read("linearizable", { budgetMs: timeoutMs });
     const { indices } = (await cluster.settle(read)).state;
@@ -60,12 +60,12 @@ export class Writers {
   }
 
   /** Stops the writes, and waits for their responses. */
-  async pause(): Promise<void> {
+  async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#cluster.settle(Promise.all(this.#clients));
   }
 
-  get doneCount(): number {
+  get acknowledgedCount(): number {
     return this.counts.get("done") ?? 0;
   }
 
@@ -74,7 +74,7 @@ export class Writers {
       const name = `i-${String(place)}-${String(client)}-${String(sequence)}`;
       const created = await this.#propose(place, name, "present");
       if (created && sequence % 3 === 0) await this.#propose(place, name, "absent");
-      await pause(this.#cluster.world.clock, pauseMs);
+      await pause(this.#cluster.environment.clock, pauseMs);
     }
   }
 
@@ -99,7 +99,7 @@ export class Writers {
     }
     this.#expected.set(name, goal);
     this.#count("done");
-    const nowMs = this.#cluster.world.clock.monotonicMs();
+    const nowMs = this.#cluster.environment.clock.monotonicMs();
     this.longestGapMs = Math.max(this.longestGapMs, nowMs - this.#lastAcknowledgedMs);
     this.#lastAcknowledgedMs = nowMs;
     return true;

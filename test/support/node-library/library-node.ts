@@ -32,7 +32,7 @@ import { ProcessLifetime } from "../devnode/process-lifetime.js";
 import { type CrashKind, MemoryFiles } from "../devnode/memory-files.js";
 import { NetworkMasterLink, type NodeNetwork } from "../devnode/node-network.js";
 import { masterAddress, type DevNodeCluster } from "../devnode/dev-node-cluster.js";
-import { dataDirectory, goodbyeMs, idleMachine } from "../devnode/simulated-node.js";
+import { dataDirectory, unregisterTimeoutMs, idleMachine } from "../devnode/simulated-node.js";
 import { receivedRequest, receivedResponse } from "../wire-messages.js";
 import { createMemoryEngine, type MemoryStore, storeFile } from "./memory-engine.js";
 import { linksOver } from "./simulated-links.js";
@@ -55,7 +55,7 @@ export interface LibraryNodeOptions {
   readonly diskMsMax: number;
   readonly logger?: Logger;
   /** Receives each call to which the node has responded. */
-  readonly onAnswer?: (
+  readonly onResponse?: (
     node: LibraryNode,
     method: string,
     request: object,
@@ -176,7 +176,7 @@ export class LibraryNode {
     this.#stop = async () => {
       stopping.abort();
       await membershipLoop;
-      await unregister(masters, membership.request(), goodbyeMs).catch(() => undefined);
+      await unregister(masters, membership.request(), unregisterTimeoutMs).catch(() => undefined);
       await node.prepareStop();
       await node.close();
       if (!lifetime.hasEnded) this.crash("process");
@@ -213,7 +213,7 @@ export class LibraryNode {
     const respond = async (): Promise<object> =>
       assertDefined(call, `a node has ${method}`)(received);
     const response = receivedResponse(service, method, await lifetime.rejectOnEnd(respond()));
-    this.#options.onAnswer?.(this, method, received, response);
+    this.#options.onResponse?.(this, method, received, response);
     return response;
   }
 

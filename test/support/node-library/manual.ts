@@ -7,18 +7,18 @@ import { assertDefined } from "../../../src/base/assert.js";
 
 const root = join(import.meta.dirname, "../../..");
 
-export function manualPrograms(): { readonly engine: string; readonly node: string } {
+export function examplePrograms(): { readonly engine: string; readonly node: string } {
   const page = readFileSync(join(root, "docs/data-node-library.md"), "utf8");
   const [engine, node] = [...page.matchAll(/^```js\n(.*?)^```$/gms)].map(([, text]) => text);
   return { engine: assertDefined(engine, "an engine"), node: assertDefined(node, "a node") };
 }
 
 /** Returns a new folder with `engine.mjs`, `node.mjs`, and this package in `node_modules`. */
-export function createManualProject(): string {
+export function createExampleProject(): string {
   const folder = mkdtempSync(join(tmpdir(), "library-"));
   mkdirSync(join(folder, "node_modules"));
   symlinkSync(root, join(folder, "node_modules/quidditch-master"));
-  for (const [name, text] of Object.entries(manualPrograms())) {
+  for (const [name, text] of Object.entries(examplePrograms())) {
     writeFileSync(join(folder, `${name}.mjs`), text);
   }
   return folder;

@@ -35,7 +35,7 @@ export class ScriptedShard {
     this.nodes = Array.from({ length: nodesCount }, () => new LibraryNode(cluster, options));
     const { clock, plane } = cluster;
     const deps = {
-      routing: routingIn(() => plane.cluster.state),
+      routing: routingIn(() => plane.fixture.state),
       links: linksOver(cluster.networkOf("client"), clock),
       clock,
       stopping: new AbortController().signal,

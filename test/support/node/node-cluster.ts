@@ -80,7 +80,7 @@ export class NodeCluster {
   }
 
   master(position = 0): Pick<StartedNode, "url"> {
-    return { url: `http://127.0.0.1:${this.masters.place(position).httpPort}` };
+    return { url: `http://127.0.0.1:${this.masters.config(position).httpPort}` };
   }
 
   node(position = 0): StartedNode {

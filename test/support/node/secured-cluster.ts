@@ -28,7 +28,7 @@ export interface TestClient {
 }
 
 /** The master's setting `tls.mode`. */
-export type Mode = "off" | "optional" | "required";
+export type TlsMode = "off" | "optional" | "required";
 
 export class SecuredCluster {
   readonly cluster: NodeCluster;
@@ -38,7 +38,7 @@ export class SecuredCluster {
   readonly #secrets = new Map<Role, string>();
 
   /** @param settings Further keys of the master's configuration file. */
-  static async start(mode: Mode, settings: object = {}): Promise<SecuredCluster> {
+  static async start(mode: TlsMode, settings: object = {}): Promise<SecuredCluster> {
     const secured = new SecuredCluster(await ProcessCluster.create(1));
     const { masters } = secured.cluster;
     const { ca, cert, key, revoked } = secured.issue("master", "m1");
@@ -98,7 +98,7 @@ export class SecuredCluster {
     const node = await this.cluster.launch(nodeId, [...tlsFlags, ...flags]);
     const client = this.client("probe", hasTls);
     await eventually(`${nodeId} is ready`, async () => {
-      return (await ask(client, node, "GET /ready")).status === 200 || undefined;
+      return (await sendAs(client, node, "GET /ready")).status === 200 || undefined;
     });
     return node;
   }
@@ -127,7 +127,7 @@ export class SecuredCluster {
 }
 
 /** Sends a request such as `GET /ready`. It uses TLS if the client has an agent. */
-export async function ask(
+export async function sendAs(
   client: Pick<TestClient, "agent" | "headers">,
   { url }: Pick<StartedNode, "url">,
   line: string,

@@ -4,10 +4,10 @@
  */
 import { type ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
 import type { DiskStats } from "../../../src/placement/view/leader-stats.js";
-import { AllocationLife } from "../data-nodes/allocation-life.js";
+import { AllocationDriver } from "../data-nodes/allocation-life.js";
 import { indexCreate, nodeOffline } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";
-import { type NodeTraits, register } from "./questions.js";
+import { type RegistrationOptions, register } from "./questions.js";
 
 export const gib: number = 2 ** 30;
 const dayMs = 86_400_000;
@@ -15,14 +15,14 @@ const dayMs = 86_400_000;
 export class FillingCluster {
   /** Bytes by shard key (`index/shard`). */
   readonly sizes: Map<string, number> = new Map<string, number>();
-  readonly life: AllocationLife = this.#allocatorOf(new StateFixture());
+  readonly allocator: AllocationDriver = this.#allocatorOf(new StateFixture());
   /** Size of the other files on each disk. */
   otherBytes = 0;
   readonly #diskBytes = new Map<string, number>();
 
-  addNode(nodeId: string, traits: NodeTraits = {}, totalBytes: number = 100 * gib): void {
+  addNode(nodeId: string, traits: RegistrationOptions = {}, totalBytes: number = 100 * gib): void {
     this.#diskBytes.set(nodeId, totalBytes);
-    this.life.apply(register(nodeId, traits));
+    this.allocator.apply(register(nodeId, traits));
   }
 
   /** Adds the nodes a0, a1, b0, ... for the zones "ab...". */
@@ -34,20 +34,20 @@ export class FillingCluster {
   }
 
   configure(changes: Readonly<Record<string, string>>): void {
-    this.life.apply({ kind: "cluster.settings", changes });
+    this.allocator.apply({ kind: "cluster.settings", changes });
   }
 
   /** Creates an index and places its copies. Returns the keys of its shards. */
   addIndex(name: string, numberOfShards: number, numberOfReplicas: number): string[] {
     const tiering = { defaultTier: "", tierRules: {} };
-    this.life.apply(indexCreate(name, { numberOfShards, numberOfReplicas, tiering }));
-    this.life.settle();
+    this.allocator.apply(indexCreate(name, { numberOfShards, numberOfReplicas, tiering }));
+    this.allocator.settle();
     return Array.from({ length: numberOfShards }, (_, shard) => shardKey(name, shard));
   }
 
   /** Returns the number of shards that still lack a copy a day after the loss. */
   unassignedAfterLoss(nodeIds: readonly string[]): number {
-    const allocator = this.#allocatorOf(StateFixture.from(this.life.view.state));
+    const allocator = this.#allocatorOf(StateFixture.from(this.allocator.view.state));
     // New allocation IDs must differ from those in the copied state.
     let count = 0;
     allocator.cluster.freshId = () => `new${String((count += 1))}`.padEnd(22, "-");
@@ -57,10 +57,10 @@ export class FillingCluster {
     return allocator.view.unassigned.size;
   }
 
-  #allocatorOf(cluster: StateFixture): AllocationLife {
+  #allocatorOf(cluster: StateFixture): AllocationDriver {
     cluster.isThorough = false;
-    const allocator = new AllocationLife(cluster);
-    allocator.know({
+    const allocator = new AllocationDriver(cluster);
+    allocator.setLeaderStats({
       shardBytes: (key) => this.sizes.get(key) ?? 0,
       disk: (nodeId) => this.#diskOf(allocator.view, nodeId),
     });

@@ -10,9 +10,9 @@ import { FakeControlPlane } from "../fake-control-plane.js";
 
 export const hourMs = 3_600_000;
 
-export class LossWatch {
+export class LossCheckFixture {
   readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
-  readonly plane: FakeControlPlane = FakeControlPlane.checked();
+  readonly plane: FakeControlPlane = FakeControlPlane.withInvariantChecks();
   readonly checks: LossChecks;
   readonly errors: unknown[] = [];
   checksCount = 0;
@@ -27,12 +27,12 @@ export class LossWatch {
     const log = { ...silentLogger, error: (fields: unknown) => void this.errors.push(fields) };
     const { plane: controlPlane, clock } = this;
     this.checks = new LossChecks({ controlPlane, clock, log, leaderQueries, whatIf: { losses } });
-    this.plane.lead(true);
+    this.plane.setLeading(true);
     this.checks.tick().catch((error: unknown) => this.errors.push(error));
   }
 
   /** Advances the clock, runs a check if one is due, and returns the findings. */
-  async after(byMs: number): Promise<Finding[]> {
+  async findingsAfter(byMs: number): Promise<Finding[]> {
     this.clock.stall(byMs);
     await this.checks.tick();
     return lossFindings(this.checks.result);

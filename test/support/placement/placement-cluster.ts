@@ -20,15 +20,15 @@ import { StateFixture } from "../state/state-fixture.js";
 const longWaitMs = 10_000_000;
 
 export class PlacementCluster {
-  readonly cluster: StateFixture = new StateFixture();
-  readonly view: ClusterView = new ClusterView(this.cluster.state, 0);
+  readonly fixture: StateFixture = new StateFixture();
+  readonly view: ClusterView = new ClusterView(this.fixture.state, 0);
   readonly disks: Map<string, DiskStats> = new Map<string, DiskStats>();
   /** Bytes by shard key (`index/shard`). */
   readonly sizes: Map<string, number> = new Map<string, number>();
   /** Nodes that reject every shard until they register again. */
-  readonly refusing: Set<string> = new Set<string>();
+  readonly rejectingNodes: Set<string> = new Set<string>();
   /** Nodes that have not reported their shards yet. */
-  readonly silent: Set<string> = new Set<string>();
+  readonly unreportedNodes: Set<string> = new Set<string>();
   nowMs = 0;
 
   /** The leader's current data. Healthy nodes have all copies that were not reported missing. */
@@ -36,9 +36,9 @@ export class PlacementCluster {
     return {
       ...noLeaderStats,
       nowMs: this.nowMs,
-      isReady: (nodeId) => this.cluster.state.nodes.has(nodeId) && !this.silent.has(nodeId),
+      isReady: (nodeId) => this.fixture.state.nodes.has(nodeId) && !this.unreportedNodes.has(nodeId),
       holds: (nodeId, { indexName, shard, allocationId }) =>
-        this.cluster
+        this.fixture
           .shard(indexName, shard)
           .copies.some(
             (copy) =>
@@ -46,7 +46,7 @@ export class PlacementCluster {
               copy.allocationId === allocationId &&
               !(copy.state === "UNASSIGNED" && copy.reason === "copy_missing"),
           ),
-      isRefused: (nodeId) => this.refusing.has(nodeId),
+      isRefused: (nodeId) => this.rejectingNodes.has(nodeId),
       disk: (nodeId) => this.disks.get(nodeId),
       shardBytes: (key) => this.sizes.get(key) ?? 0,
     };
@@ -55,8 +55,8 @@ export class PlacementCluster {
   /** Applies a command. Returns true if all its items were accepted. */
   apply(command: Command): boolean {
     this.nowMs += 10;
-    const before = this.cluster.state;
-    const { state, changes, result } = this.cluster.apply(command);
+    const before = this.fixture.state;
+    const { state, changes, result } = this.fixture.apply(command);
     if (state !== before) this.view.apply({ before, after: state, changes }, this.nowMs);
     return result.ok && result.items.every((item) => item.ok);
   }
@@ -68,13 +68,13 @@ export class PlacementCluster {
 
   /** Starts every initializing copy. A copy recovered from a peer adds to the disk usage. */
   startAll(): void {
-    for (const index of this.cluster.state.indices.sortedValues()) {
+    for (const index of this.fixture.state.indices.sortedValues()) {
       for (const { number } of index.shards) {
-        for (const copy of this.cluster.shard(index.name, number).copies) {
+        for (const copy of this.fixture.shard(index.name, number).copies) {
           if (copy.state !== "INITIALIZING") continue;
-          const { primaryTerm } = this.cluster.shard(index.name, number);
+          const { primaryTerm } = this.fixture.shard(index.name, number);
           const { allocationId } = copy;
-          const ref = this.cluster.ref(index.name, number);
+          const ref = this.fixture.ref(index.name, number);
           this.ok({ kind: "shard.started", items: [{ ...ref, allocationId, primaryTerm }] });
           if (copy.source !== "peer") continue;
           const disk = this.disks.get(copy.nodeId);
@@ -99,17 +99,17 @@ export class PlacementCluster {
   placeOnce(): boolean {
     this.nowMs += longWaitMs;
     const { leaderStats, view } = this;
-    const newId = (): string => this.cluster.freshId();
+    const newId = (): string => this.fixture.freshId();
     const { batches, more } = nextDecisions(view, { leaderStats, newId });
     for (const { reason, assignments } of batches) {
-      const { epoch } = this.cluster;
+      const { epoch } = this.fixture;
       this.ok({ kind: "shard.assign", epoch, reason, plan: "", origin: "planner", assignments });
     }
     return batches.length > 0 || more;
   }
 
   /** Makes an advised change, as an operator would. */
-  follow(change: Change, ref: { readonly indexName: string; readonly shard: number }): void {
+  applyAdvice(change: Change, ref: { readonly indexName: string; readonly shard: number }): void {
     switch (change.kind) {
       case "raise_max_shards":
         this.#register(change.nodeId, { maxShards: change.to });
@@ -120,7 +120,7 @@ export class PlacementCluster {
       case "add_node":
         for (let number = 1; number <= change.count; number += 1) {
           const { tier: storageTier, labels, version } = change;
-          const nodeId = freeNodeId(this.cluster.state);
+          const nodeId = freeNodeId(this.fixture.state);
           const base = nodeRegister(nodeId, { bindAddr: `10.9.9.${nodeId.slice(1)}` });
           const attributes = { ...base.attributes, storageTier, labels, version };
           this.ok({ ...base, attributes, ...engineKindField(change) });
@@ -134,8 +134,8 @@ export class PlacementCluster {
         return;
       }
       default: {
-        const newId = (): string => this.cluster.freshId();
-        const command = commandOf(this.cluster.state, change, { ...ref, newId });
+        const newId = (): string => this.fixture.freshId();
+        const command = commandOf(this.fixture.state, change, { ...ref, newId });
         if (command === undefined) throw new Error(`no command for ${change.kind}`);
         this.ok(command);
       }
@@ -144,11 +144,11 @@ export class PlacementCluster {
 
   /** Registers a known node again. */
   #register(nodeId: string, changes: Partial<NodeRegister["attributes"]> = {}): void {
-    const node = this.cluster.state.nodes.get(nodeId);
+    const node = this.fixture.state.nodes.get(nodeId);
     if (node === undefined) throw new Error(`no node ${nodeId}`);
     const { nodeType, bindAddr, grpcPort, attributes, capabilities } = node;
-    this.refusing.delete(nodeId);
-    this.silent.delete(nodeId);
+    this.rejectingNodes.delete(nodeId);
+    this.unreportedNodes.delete(nodeId);
     this.ok(
       nodeRegister(nodeId, {
         nodeType,

@@ -61,9 +61,9 @@ export class PlannedCluster {
   /** Bytes by shard key (`index/shard`). */
   readonly sizes: Map<string, number> = new Map<string, number>();
   /** Nodes that have not reported their shards yet. */
-  readonly silent: Set<string> = new Set<string>();
+  readonly unreportedNodes: Set<string> = new Set<string>();
   /** Nodes that have rejected the first shard of the index i0. */
-  readonly refusing: Set<string> = new Set<string>();
+  readonly rejectingNodes: Set<string> = new Set<string>();
   settings: Readonly<Record<string, string>> = {};
   nowMs = 0;
   #idsCount = 0;
@@ -160,12 +160,12 @@ export class PlannedCluster {
    * Marks a node offline. Its copies become unassigned, and in-sync replicas replace its primaries.
    * The node stays registered.
    */
-  lose(nodeId: string): FeedItem[] {
+  loseNode(nodeId: string): FeedItem[] {
     const items = this.setStatus(nodeId, "offline");
     for (const index of this.indices.values()) {
       for (const shard of index.shards) {
         if (!shard.copies.some((copy) => copy.nodeId === nodeId)) continue;
-        items.push(...this.put(index.name, withoutNode(shard, nodeId)));
+        items.push(...this.putShard(index.name, withoutNode(shard, nodeId)));
       }
     }
     return items;
@@ -182,7 +182,7 @@ export class PlannedCluster {
           return { slot, role, nodeId, allocationId, state: "STARTED" };
         });
         if (copies.some((copy, i) => copy !== shard.copies[i])) {
-          items.push(...this.put(index.name, { ...shard, copies }));
+          items.push(...this.putShard(index.name, { ...shard, copies }));
         }
       }
     }
@@ -235,7 +235,7 @@ export class PlannedCluster {
   }
 
   /** Makes every primary initialize, on the nodes in rotation. Replicas stay unassigned. */
-  beginAll(): void {
+  initializePrimaries(): void {
     const nodeIds = [...this.nodes.keys()];
     let turn = 0;
     for (const [name, index] of this.indices) {
@@ -255,7 +255,7 @@ export class PlannedCluster {
     }
   }
 
-  put(indexName: string, shard: ShardRecord): FeedItem[] {
+  putShard(indexName: string, shard: ShardRecord): FeedItem[] {
     const index = assertDefined(this.indices.get(indexName), "the index exists");
     const version = this.#version + 1;
     const changed = { ...shard, version };
@@ -283,9 +283,9 @@ export class PlannedCluster {
     return {
       ...noLeaderStats,
       nowMs: this.nowMs,
-      isReady: (nodeId) => this.nodes.has(nodeId) && !this.silent.has(nodeId),
+      isReady: (nodeId) => this.nodes.has(nodeId) && !this.unreportedNodes.has(nodeId),
       isRefused: (nodeId, { indexName, shard }) =>
-        indexName === "i0" && shard === 0 && this.refusing.has(nodeId),
+        indexName === "i0" && shard === 0 && this.rejectingNodes.has(nodeId),
       disk: (nodeId) => this.disks.get(nodeId),
       cpuLoad: (nodeId) => this.cpuLoad.get(nodeId),
       shardBytes: (key) => this.sizes.get(key) ?? 0,
@@ -295,9 +295,9 @@ export class PlannedCluster {
   /** Yields the whole cluster, as a new leader feeds it to the planner. */
   *feed(): Generator<FeedItem, undefined> {
     yield* feedOfState(this.state, this.nowMs);
-    for (const nodeId of this.nodes.keys()) yield* this.knownOf(nodeId);
+    for (const nodeId of this.nodes.keys()) yield* this.statsItems(nodeId);
     for (const [key, bytes] of this.sizes) yield bytesItem(key, bytes);
-    for (const nodeId of this.refusing) {
+    for (const nodeId of this.rejectingNodes) {
       yield { kind: "refusal", nodeId, indexName: "i0", shard: 0, isRefused: true };
     }
     return undefined;
@@ -310,17 +310,17 @@ export class PlannedCluster {
   }
 
   /** Returns the leader's in-memory data about a node. */
-  knownOf(nodeId: string): FeedItem[] {
+  statsItems(nodeId: string): FeedItem[] {
     const disk = this.disks.get(nodeId);
     const cpuLoad = this.cpuLoad.get(nodeId);
     return [
-      { kind: "ready", nodeId, isReady: !this.silent.has(nodeId) },
+      { kind: "ready", nodeId, isReady: !this.unreportedNodes.has(nodeId) },
       { kind: "stats", nodeId, disk, cpuLoad },
     ];
   }
 
   #nodeItems(nodeId: string): FeedItem[] {
-    return [{ kind: "node", nodeId, node: this.nodes.get(nodeId) }, ...this.knownOf(nodeId)];
+    return [{ kind: "node", nodeId, node: this.nodes.get(nodeId) }, ...this.statsItems(nodeId)];
   }
 
   /** Counts the copies on each node. Unassigned copies are counted under the key "". */
@@ -346,7 +346,7 @@ export class PlannedCluster {
       if (copy === primary) return { ...primary, role: "replica" };
       return copy === successor ? { ...successor, role: "primary" } : copy;
     });
-    return this.put(move.indexName, { ...shard, copies });
+    return this.putShard(move.indexName, { ...shard, copies });
   }
 
   #putCopy(move: DesiredMove, copy: ShardCopy): FeedItem[] {
@@ -358,14 +358,14 @@ export class PlannedCluster {
     const shard = this.shard(move.indexName, move.shard);
     const copies = shard.copies.map((other) => (other.slot === copy.slot ? copy : other));
     const changed = { ...shard, copies, everStarted: true, inSync: startedIdsOf(copies) };
-    return [...this.put(move.indexName, changed), ...diskItems];
+    return [...this.putShard(move.indexName, changed), ...diskItems];
   }
 
   #addDiskUsage(nodeId: string, bytes: number): FeedItem[] {
     const disk = this.disks.get(nodeId);
     if (disk === undefined || bytes === 0) return [];
     this.disks.set(nodeId, { ...disk, usedBytes: disk.usedBytes + bytes });
-    return this.knownOf(nodeId);
+    return this.statsItems(nodeId);
   }
 
   #nextVersion(): FeedItem[] {

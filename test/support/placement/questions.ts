@@ -14,7 +14,7 @@ import { intentSet, nodeRegister } from "../state/commands.js";
 import type { StateFixture } from "../state/state-fixture.js";
 
 /** The copy to evaluate, and the leader's data outside the state. */
-export interface Asked {
+export interface QuestionOptions {
   readonly name?: string;
   readonly shard?: number;
   readonly slot?: number;
@@ -24,7 +24,7 @@ export interface Asked {
 }
 
 /** Defaults to the primary of shard 0 of the index `logs`, on a view at time 0. */
-export function askCopy(cluster: StateFixture, options: Asked = {}): CopyQuestion {
+export function copyQuestion(cluster: StateFixture, options: QuestionOptions = {}): CopyQuestion {
   const { name = "logs", slot = 0, shard = 0 } = options;
   const view = new ClusterView(cluster.state, 0);
   const leaderStats = { ...noLeaderStats, ...options.leaderStats };
@@ -42,14 +42,14 @@ export function askCopy(cluster: StateFixture, options: Asked = {}): CopyQuestio
 }
 
 /** Like {@link copyQuestion}, but for one node. */
-export function askNode(cluster: StateFixture, nodeId: string, options: Asked = {}): NodeQuestion {
+export function nodeQuestion(cluster: StateFixture, nodeId: string, options: QuestionOptions = {}): NodeQuestion {
   const node = cluster.state.nodes.get(nodeId);
   if (node === undefined) throw new Error(`no node ${nodeId}`);
-  return { ...askCopy(cluster, options), node };
+  return { ...copyQuestion(cluster, options), node };
 }
 
 /** Formats all visible fields of a decision: `verdict code: text (setting) @atMs`. */
-export function said({ verdict, code, text, setting, atMs }: Decision): string {
+export function decisionText({ verdict, code, text, setting, atMs }: Decision): string {
   if (verdict === "yes") {
     expect({ code, text, setting, atMs }).toEqual({ code: "ok", text: "" });
     return "yes";
@@ -61,7 +61,7 @@ export function said({ verdict, code, text, setting, atMs }: Decision): string {
   return `${verdict} ${code}: ${text}${settingText}${timeText}`;
 }
 
-export interface NodeTraits {
+export interface RegistrationOptions {
   readonly tier?: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly version?: string;
@@ -70,7 +70,7 @@ export interface NodeTraits {
 }
 
 /** Builds the registration of a data node with all capabilities, by default on a separate host. */
-export function register(nodeId: string, traits: NodeTraits = {}): NodeRegister {
+export function register(nodeId: string, traits: RegistrationOptions = {}): NodeRegister {
   const { tier = "hot", labels = {}, version = "1.0.0", host = nodeId, maxShards = 0 } = traits;
   return nodeRegister(nodeId, {
     bindAddr: host,
@@ -87,7 +87,7 @@ export function configure(
 }
 
 /** Sets a node's intent without an expiry, as the operator `ops`. */
-export function intend(
+export function setIntent(
   cluster: StateFixture,
   nodeId: string,
   intent: NodeIntentKind,

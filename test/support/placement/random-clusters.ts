@@ -9,7 +9,7 @@ import type { Planner } from "../../../src/placement/balancer/planner.js";
 import { pick } from "../../sim/seeded.js";
 import { PlannedCluster, type IndexTraits, type NodeTraits } from "./planned-cluster.js";
 
-export function planned(planner: Planner, nowMs = 0): PlanResult {
+export function planToEnd(planner: Planner, nowMs = 0): PlanResult {
   planner.begin({ nowMs });
   while (planner.step(1_000) === "more");
   return planner.result();
@@ -31,7 +31,7 @@ export function carryOut(
 export function settle(cluster: PlannedCluster, planner: Planner): DesiredMove[] {
   const relocations: DesiredMove[] = [];
   for (let round = 0; round < roundsMax; round += 1) {
-    const { moves } = planned(planner, cluster.nowMs);
+    const { moves } = planToEnd(planner, cluster.nowMs);
     if (moves.length === 0) return relocations;
     relocations.push(...moves.filter(({ kind }) => kind === "relocate"));
     carryOut(cluster, planner, moves);
@@ -87,12 +87,12 @@ export function mixedCluster(random: Random, kinds: EngineKinds = [undefined]): 
       const cpuLoad = { searchPerSec: 0, indexingPerSec: 0 };
       cluster.cpuLoad.set(nodeId, { cpuPercent: random.below(100), ...cpuLoad });
     }
-    if (random.below(12) === 0) cluster.silent.add(nodeId);
+    if (random.below(12) === 0) cluster.unreportedNodes.add(nodeId);
     const kind = pick(random, ["drain", "exclude", "restart", "replace"] as const);
     if (random.below(8) === 0) cluster.setIntent(kind, nodeId, pick(random, nodeIds));
   }
-  if (random.below(3) === 0) cluster.lose(pick(random, nodeIds));
-  if (random.below(4) === 0) cluster.refusing.add(pick(random, nodeIds));
+  if (random.below(3) === 0) cluster.loseNode(pick(random, nodeIds));
+  if (random.below(4) === 0) cluster.rejectingNodes.add(pick(random, nodeIds));
   if (random.below(4) === 0) {
     const node = pick(random, [...cluster.nodes.values()]);
     const dangling = [{ indexName: "i0", indexUuid: "deleted", shard: 0 }];
@@ -170,7 +170,7 @@ function placeRandomly(
       if (!binds && (isEmpty || random.below(10) === 0)) continue;
       const placed = withRandomNodes(shard, nodeIds, random);
       const isRecovering = random.below(8) === 0;
-      cluster.put(index.name, isRecovering ? withRecovery(placed, nodeIds, random) : placed);
+      cluster.putShard(index.name, isRecovering ? withRecovery(placed, nodeIds, random) : placed);
     }
   }
 }

@@ -22,7 +22,7 @@ const clusterPrefix = "cluster.routing.allocation";
 const indexPrefix = "index.routing.allocation";
 
 /** Returns a cluster after the faults of one seed and time to recover. */
-export function stuckWorld(seed: number): PlacementCluster {
+export function stuckCluster(seed: number): PlacementCluster {
   const random = createRandom(seed);
   const cluster = new PlacementCluster();
   addNodes(cluster, random);
@@ -143,7 +143,7 @@ function addRestriction(cluster: PlacementCluster, random: Random): void {
 }
 
 function setIndexSetting(cluster: PlacementCluster, key: string, value: string): void {
-  if (!cluster.cluster.state.indices.has(stuckIndex)) return;
+  if (!cluster.fixture.state.indices.has(stuckIndex)) return;
   cluster.ok({ kind: "index.settings", name: stuckIndex, patch: { custom: { [key]: value } } });
 }
 
@@ -161,7 +161,7 @@ function injectFaults(cluster: PlacementCluster, random: Random): void {
 }
 
 function injectFault(cluster: PlacementCluster, random: Random): void {
-  const nodes = cluster.cluster.state.nodes.sortedValues();
+  const nodes = cluster.fixture.state.nodes.sortedValues();
   if (nodes.length === 0) return;
   const { nodeId, incarnation } = pick(random, nodes);
   switch (random.below(8)) {
@@ -170,7 +170,7 @@ function injectFault(cluster: PlacementCluster, random: Random): void {
       return;
     case 6:
       cluster.ok(nodeOffline(nodeId, { incarnation }));
-      cluster.follow({ kind: "return_node", nodeId }, { indexName: stuckIndex, shard: 0 });
+      cluster.applyAdvice({ kind: "return_node", nodeId }, { indexName: stuckIndex, shard: 0 });
       return;
     case 1:
       cluster.ok(nodeOffline(nodeId, { incarnation, status: "unhealthy" }));
@@ -185,20 +185,20 @@ function injectFault(cluster: PlacementCluster, random: Random): void {
       exhaustRetries(cluster);
       return;
     case 5:
-      cluster.refusing.add(nodeId);
+      cluster.rejectingNodes.add(nodeId);
       return;
     default:
-      cluster.silent.add(nodeId);
+      cluster.unreportedNodes.add(nodeId);
   }
 }
 
 /** Makes a node report its copy as missing. */
 function loseFiles(cluster: PlacementCluster, random: Random): void {
-  const { copies } = cluster.cluster.shard(stuckIndex);
+  const { copies } = cluster.fixture.shard(stuckIndex);
   const copy = pick(random, copies);
   if (copy.allocationId === "" || copy.state === "INITIALIZING") return;
   const cause = { reason: "copy_missing", detail: "no such directory" } as const;
-  const lost = failedItem(cluster.cluster.ref(stuckIndex), copy.allocationId, cause);
+  const lost = failedItem(cluster.fixture.ref(stuckIndex), copy.allocationId, cause);
   cluster.apply({ kind: "shard.failed", epoch: 1, items: [lost] });
 }
 
@@ -206,13 +206,13 @@ function loseFiles(cluster: PlacementCluster, random: Random): void {
 function exhaustRetries(cluster: PlacementCluster): void {
   for (let tries = 0; tries < 6; tries += 1) {
     cluster.placeOnce();
-    const copy = cluster.cluster
+    const copy = cluster.fixture
       .shard(stuckIndex)
       .copies.find(
         (candidate) => candidate.state === "INITIALIZING" && candidate.relocatesSlot < 0,
       );
     if (copy === undefined) return;
-    const ref = cluster.cluster.ref(stuckIndex);
+    const ref = cluster.fixture.ref(stuckIndex);
     const failed = failedItem(ref, copy.allocationId, { detail: "broken" });
     cluster.ok({ kind: "shard.failed", epoch: 1, items: [failed] });
   }

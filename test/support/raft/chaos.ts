@@ -94,7 +94,7 @@ export class Chaos {
   run(stepCount: number): void {
     for (let step = 0; step < stepCount; step += 1) {
       this[this.#drawAction()]();
-      if (this.#random.below(3) > 0) for (const member of this.cluster.live) member.pump();
+      if (this.#random.below(3) > 0) for (const member of this.cluster.live) member.processReadys();
     }
     for (const { event } of this.cluster.events) this.#count(event.event);
   }
@@ -107,38 +107,38 @@ export class Chaos {
   /** Asserts that the cluster elects, commits, reads, and leaves joint configurations. */
   recover(): void {
     this.heal();
-    for (const member of this.cluster.members.values()) if (!member.up) member.restart(0);
+    for (const member of this.cluster.members.values()) if (!member.isUp) member.restart(0);
     this.cluster.settle();
     const leader = this.#waitForStableLeader();
     const payload = this.#nextPayload();
     const proposed = leader.node.propose([payload]);
     assert(proposed.ok, "a settled leader takes proposals");
     assert(this.cluster.read(leader.id) > 0, "a settled leader takes reads");
-    const readsBefore = this.cluster.answeredReads.length;
+    const readsBefore = this.cluster.completedReads.length;
     for (let tick = 0; tick < 100; tick += 1) {
       this.cluster.tickAll();
       this.cluster.leader?.compact(0);
     }
-    assert(this.cluster.answeredReads.length > readsBefore, "a read is answered");
+    assert(this.cluster.completedReads.length > readsBefore, "a read is answered");
     this.#expectAllCaughtUp();
     this.#expectTransfer();
   }
 
   /** Delivers more messages when more are in flight, so that the queue stays short. */
   deliver(): void {
-    const count = 1 + this.#random.below(1 + Math.ceil(this.cluster.wire.length / 4));
-    for (let at = 0; at < count && this.cluster.wire.length > 0; at += 1)
+    const count = 1 + this.#random.below(1 + Math.ceil(this.cluster.inFlight.length / 4));
+    for (let at = 0; at < count && this.cluster.inFlight.length > 0; at += 1)
       this.#deliverOrReportFailure();
   }
 
   drop(): void {
-    const { wire } = this.cluster;
-    if (wire.length > 0) this.cluster.take(this.#random.below(wire.length));
+    const { inFlight } = this.cluster;
+    if (inFlight.length > 0) this.cluster.take(this.#random.below(inFlight.length));
   }
 
   repeat(): void {
-    const message = this.#pick(this.cluster.wire);
-    if (message !== undefined) this.cluster.wire.push(message);
+    const message = this.#pick(this.cluster.inFlight);
+    if (message !== undefined) this.cluster.inFlight.push(message);
   }
 
   tick(): void {
@@ -175,14 +175,14 @@ export class Chaos {
   crash(): void {
     const member = this.#randomLiveMember();
     if (member === undefined) return;
-    if (this.#random.below(2) === 0) member.pump();
+    if (this.#random.below(2) === 0) member.processReadys();
     member.crash(this.#random.below(member.batches.length + 1));
     if (this.#random.below(2) === 0) member.disk.loseUnsynced();
     this.#count("crash");
   }
 
   restart(): void {
-    const down = [...this.cluster.members.values()].filter(({ up }) => !up);
+    const down = [...this.cluster.members.values()].filter(({ isUp }) => !isUp);
     const member = this.#pick(down);
     if (member === undefined) return;
     member.restart(this.#random.below(2) === 0 ? 0 : this.#random.below(10));
@@ -230,7 +230,7 @@ export class Chaos {
   crashAndRestart(): void {
     const member = this.#randomLiveMember();
     if (member === undefined) return;
-    member.pump();
+    member.processReadys();
     member.crash(this.#random.below(member.batches.length + 1));
     member.restart(0);
     this.#count("bounce");
@@ -285,7 +285,7 @@ export class Chaos {
     for (const { node } of [first, second]) node.stepLocal({ kind: "hup" });
     const stepCount = 40 + this.#random.below(100);
     for (let step = 0; step < stepCount; step += 1) {
-      for (const member of this.cluster.live) member.pump();
+      for (const member of this.cluster.live) member.processReadys();
       const roll = this.#random.below(10);
       if (roll < 6) this.#deliverRandom();
       else if (roll < 9) this.#persistOneOf([first, second]);
@@ -313,7 +313,7 @@ export class Chaos {
   }
 
   #cutPower(member: SimMember): void {
-    if (!member.up) return;
+    if (!member.isUp) return;
     member.crash(0);
     member.restart(0);
   }
@@ -326,8 +326,8 @@ export class Chaos {
   }
 
   #deliverRandom(): void {
-    const { wire } = this.cluster;
-    if (wire.length > 0) this.cluster.deliver(this.cluster.take(this.#random.below(wire.length)));
+    const { inFlight } = this.cluster;
+    if (inFlight.length > 0) this.cluster.deliver(this.cluster.take(this.#random.below(inFlight.length)));
   }
 
   #drawAction(): Action {
@@ -341,12 +341,12 @@ export class Chaos {
   }
 
   #deliverOrReportFailure(): void {
-    const { wire } = this.cluster;
+    const { inFlight } = this.cluster;
     const inOrder = this.#random.below(3) > 0;
-    const message = this.cluster.take(inOrder ? 0 : this.#random.below(wire.length));
+    const message = this.cluster.take(inOrder ? 0 : this.#random.below(inFlight.length));
     if (this.cluster.deliver(message) || this.#random.below(2) > 0) return;
     const sender = this.cluster.members.get(message.from);
-    if (sender === undefined || !sender.up) return;
+    if (sender === undefined || !sender.isUp) return;
     if (message.kind === "snapshot") {
       sender.node.stepLocal({ kind: "snapshotStatus", member: message.to, failed: true });
     } else {
@@ -370,7 +370,7 @@ export class Chaos {
 
   /** Runs `act` if the member is up, and then checks the invariants. */
   #act(member: SimMember | undefined, act: (member: SimMember) => void): void {
-    if (member === undefined || !member.up) return;
+    if (member === undefined || !member.isUp) return;
     act(member);
     this.cluster.checker.observe(member);
   }

@@ -40,7 +40,7 @@ export class SimMember {
   readonly id: MemberId;
   readonly disk: SimDisk;
   node: RaftNode;
-  up = true;
+  isUp = true;
   /** Batches that the core has emitted and that are not durable yet, oldest first. */
   batches: Ready[] = [];
   /** Entries that the core has emitted and that are not applied yet. */
@@ -62,8 +62,8 @@ export class SimMember {
   }
 
   /** Takes every available `Ready`, sends its immediate messages, and queues its other work. */
-  pump(): void {
-    while (this.up && this.node.hasReady()) this.#processReady(this.node.ready());
+  processReadys(): void {
+    while (this.isUp && this.node.hasReady()) this.#processReady(this.node.ready());
   }
 
   /** Makes the oldest `count` batches durable and reports them together. */
@@ -97,7 +97,7 @@ export class SimMember {
   /** Completes all pending work. */
   settle(): void {
     for (;;) {
-      this.pump();
+      this.processReadys();
       if (this.batches.length === 0 && this.toApply.length === 0) return;
       this.persist(this.batches.length);
       this.apply(this.toApply.length);
@@ -121,7 +121,7 @@ export class SimMember {
     for (const batch of this.batches.slice(0, survivingCount)) this.disk.write(batch);
     this.batches = [];
     this.toApply = [];
-    this.up = false;
+    this.isUp = false;
     this.#port.checker.forget(this.id);
   }
 
@@ -138,7 +138,7 @@ export class SimMember {
         ? snapshot.membership
         : this.#port.checker.membershipAt(this.applied);
     this.node = new RaftNode(this.#config, this.disk.restore(this.applied, membership));
-    this.up = true;
+    this.isUp = true;
     this.#port.checker.observe(this);
   }
 

@@ -45,10 +45,10 @@ export interface DiskLog {
 export class RaftCoreCluster {
   readonly members: Map<MemberId, SimMember> = new Map();
   readonly checker: ClusterChecker = new ClusterChecker((id) => this.members.get(id));
-  readonly answeredReads: (ReadState & { readonly member: MemberId })[] = [];
+  readonly completedReads: (ReadState & { readonly member: MemberId })[] = [];
   readonly events: { readonly member: MemberId; readonly event: RaftEvent }[] = [];
   /** Messages in flight, oldest first. */
-  wire: Message[] = [];
+  inFlight: Message[] = [];
   /** Called with every message that a member sends. */
   onSend: (message: Message) => void = () => undefined;
   readonly #cutLinks = new Set<string>();
@@ -72,7 +72,7 @@ export class RaftCoreCluster {
   }
 
   get live(): readonly SimMember[] {
-    return [...this.members.values()].filter(({ up }) => up);
+    return [...this.members.values()].filter(({ isUp }) => isUp);
   }
 
   /** The leader with the highest term, if there is one. */
@@ -97,7 +97,7 @@ export class RaftCoreCluster {
   deliver(message: Message): boolean {
     const receiver = this.members.get(message.to);
     const isCut = this.#cutLinks.has(`${String(message.from)}>${String(message.to)}`);
-    if (receiver === undefined || !receiver.up || isCut) return false;
+    if (receiver === undefined || !receiver.isUp || isCut) return false;
     receiver.node.step(message);
     this.checker.observe(receiver);
     return true;
@@ -105,7 +105,7 @@ export class RaftCoreCluster {
 
   /** Removes and returns the in-flight message at `position`. */
   take(position: number): Message {
-    const [message] = this.wire.splice(position, 1);
+    const [message] = this.inFlight.splice(position, 1);
     return assertDefined(message, "there is a message at the position");
   }
 
@@ -124,10 +124,10 @@ export class RaftCoreCluster {
   settle(): void {
     for (let round = 0; round < 10_000; round += 1) {
       for (const member of this.live) member.settle();
-      if (this.wire.length === 0) return;
-      for (const message of this.wire.splice(0)) this.deliver(message);
+      if (this.inFlight.length === 0) return;
+      for (const message of this.inFlight.splice(0)) this.deliver(message);
     }
-    assert(this.wire.length === 0, "the cluster comes to rest");
+    assert(this.inFlight.length === 0, "the cluster comes to rest");
   }
 
   /** Ticks every member once, and settles. */
@@ -156,13 +156,13 @@ export class RaftCoreCluster {
       checker: this.checker,
       send: (message) => {
         this.onSend(message);
-        this.wire.push(message);
+        this.inFlight.push(message);
       },
       onReadState: (member, read) => {
         const pending = assertDefined(this.#reads.get(read.requestId), "the read was requested");
         assert(pending.member === member.id, "a read completes on the member that started it");
         assert(read.logIndex >= pending.commitAtLeast, "a read sees what was committed before it");
-        this.answeredReads.push({ ...read, member: member.id });
+        this.completedReads.push({ ...read, member: member.id });
       },
       onEvent: (member, event) => this.events.push({ member: member.id, event }),
     };

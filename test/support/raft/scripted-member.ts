@@ -43,7 +43,7 @@ export interface ScriptedMemberOptions {
   readonly applied?: number;
   readonly config?: Partial<RaftConfig>;
   /** Fixed result of the random election timeout, in ticks above the minimum. */
-  readonly drawnTicks?: number;
+  readonly extraTimeoutTicks?: number;
   readonly random?: Random;
 }
 
@@ -76,7 +76,7 @@ function entriesAfter(prevLogIndex: number, terms: readonly number[]): readonly 
  * Parses a membership change such as `v4 r1`: a letter from `kinds` and a member ID for each step.
  * An empty text is the change that leaves a joint configuration.
  */
-export function changeOf(
+export function parseChange(
   words: string,
   transition: MembershipChange["transition"] = "auto",
 ): MembershipChange {
@@ -99,11 +99,11 @@ export class ScriptedMember {
   readonly readys: Ready[] = [];
 
   constructor(options: ScriptedMemberOptions = {}) {
-    const { voters = [1, 2, 3], learners = [], terms = [], drawnTicks = 0 } = options;
+    const { voters = [1, 2, 3], learners = [], terms = [], extraTimeoutTicks = 0 } = options;
     this.id = options.id ?? 1;
     const membership = options.membership ?? { ...emptyMembership, voters, learners };
     const snapshot: SnapshotMeta = { logIndex: 0, term: 0, ...options.snapshot, membership };
-    const random = options.random ?? { uint32: () => 0, below: () => drawnTicks };
+    const random = options.random ?? { uint32: () => 0, below: () => extraTimeoutTicks };
     const config = { ...defaultRaftConfig(this.id, random), preVote: false, checkQuorum: false };
     const applied = options.applied ?? snapshot.logIndex;
     this.node = new RaftNode(
@@ -154,7 +154,7 @@ export class ScriptedMember {
   }
 
   /** Starts an election, like `MsgHup` in etcd. */
-  hup(): readonly Message[] {
+  campaign(): readonly Message[] {
     this.node.stepLocal({ kind: "hup" });
     return this.settle();
   }
@@ -174,59 +174,59 @@ export class ScriptedMember {
 
   /** Campaigns and receives every other voter's vote. */
   elect(): void {
-    this.hup();
+    this.campaign();
     const { voters, votersOutgoing } = this.view.membership;
     for (const kind of ["preVoteResponse", "voteResponse"] as const) {
       for (const voter of new Set([...voters, ...votersOutgoing])) {
         if (voter === this.id) continue;
         const term = kind === "voteResponse" ? this.term : this.term + 1;
-        this.hear(voter, kind, { reject: false, term });
+        this.receive(voter, kind, { reject: false, term });
       }
     }
     assert(this.role === "leader", "the member was elected");
   }
 
   /** Delivers a message from a peer, by default in this member's term. Processes no `Ready`. */
-  say<Kind extends Message["kind"]>(from: MemberId, kind: Kind, body: MessageBody<Kind>): void {
+  deliver<Kind extends Message["kind"]>(from: MemberId, kind: Kind, body: MessageBody<Kind>): void {
     const message = { term: this.term, ...body, kind, from, to: this.id };
     this.node.step(message as unknown as Message);
     checkState(this.view);
   }
 
   /** Like {@link ScriptedMember.deliver}, and then calls {@link ScriptedMember.settle}. */
-  hear<Kind extends Message["kind"]>(
+  receive<Kind extends Message["kind"]>(
     from: MemberId,
     kind: Kind,
     body: MessageBody<Kind>,
   ): readonly Message[] {
-    this.say(from, kind, body);
+    this.deliver(from, kind, body);
     return this.settle();
   }
 
   /** Receives an append with entries of the given terms. */
-  hearAppend(
+  receiveAppend(
     from: MemberId,
     { prev = [0, 0], terms = [], commit = 0, term = this.term }: AppendOptions,
   ): readonly Message[] {
     const [prevLogIndex, prevLogTerm] = prev;
     const entries = entriesAfter(prevLogIndex, terms);
-    return this.hear(from, "append", { prevLogIndex, prevLogTerm, entries, commit, term });
+    return this.receive(from, "append", { prevLogIndex, prevLogTerm, entries, commit, term });
   }
 
   /** Delivers a peer's acknowledgement of all entries up to `logIndex`. */
   acknowledge(from: MemberId, logIndex: number): readonly Message[] {
     const rest = { reject: false, hintLogIndex: 0, hintTerm: 0 };
-    return this.hear(from, "appendResponse", { logIndex, ...rest });
+    return this.receive(from, "appendResponse", { logIndex, ...rest });
   }
 
   /** Delivers a peer's rejection of the append after `logIndex`. `hint` is [log index, term]. */
-  refuse(from: MemberId, logIndex: number, hint: readonly [number, number]): readonly Message[] {
+  rejectAppend(from: MemberId, logIndex: number, hint: readonly [number, number]): readonly Message[] {
     const [hintLogIndex, hintTerm] = hint;
-    return this.hear(from, "appendResponse", { logIndex, reject: true, hintLogIndex, hintTerm });
+    return this.receive(from, "appendResponse", { logIndex, reject: true, hintLogIndex, hintTerm });
   }
 
   heartbeat(from: MemberId, commit = 0, readRound = 0): readonly Message[] {
-    return this.hear(from, "heartbeat", { commit, readRound });
+    return this.receive(from, "heartbeat", { commit, readRound });
   }
 
   /** Makes all peers acknowledge the leader's log, so that it is committed and applied. */
@@ -241,7 +241,7 @@ export class ScriptedMember {
   settle(): readonly Message[] {
     const sent: Message[] = [];
     while (this.node.hasReady()) {
-      const ready = this.take();
+      const ready = this.takeReady();
       this.node.persisted(ready.mark);
       sent.push(...ready.sendNow, ...ready.sendAfterPersist);
       this.apply(ready.committed);
@@ -251,7 +251,7 @@ export class ScriptedMember {
   }
 
   /** Takes a Ready without making it durable or applying anything. */
-  take(): Ready {
+  takeReady(): Ready {
     const ready = this.node.ready();
     this.readys.push(ready);
     this.readStates.push(...ready.readStates);

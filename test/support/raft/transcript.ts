@@ -9,7 +9,7 @@ import { isJoint } from "../../../src/raft/membership.js";
 import type { Entry, MemberId, Membership, Message, RaftConfig } from "../../../src/raft/types.js";
 import { RaftCoreCluster } from "./raft-core-cluster.js";
 import type { SimMember } from "./member.js";
-import { changeOf } from "./scripted-member.js";
+import { parseChange } from "./scripted-member.js";
 
 /** Runs one command with the words after its name. */
 type Command = (words: readonly string[]) => void;
@@ -66,7 +66,7 @@ class Transcript {
     },
     change: ([id, transitionName, ...steps]) => {
       const transition = transitions.find((name) => name === transitionName);
-      const change = changeOf(steps.join(" "), assertDefined(transition, "a known transition"));
+      const change = parseChange(steps.join(" "), assertDefined(transition, "a known transition"));
       const result = this.#member(id).node.proposeMembership(change);
       if (!result.ok) this.#print(`refused: ${result.reason}`);
     },
@@ -87,8 +87,8 @@ class Transcript {
       for (const message of this.#takeInFlight(path)) this.#print(`drop ${showMessage(message)}`);
     },
     repeat: ([path]) => {
-      const messages = this.#cluster.wire.filter((message) => isOnPath(message, path));
-      this.#cluster.wire.push(...messages);
+      const messages = this.#cluster.inFlight.filter((message) => isOnPath(message, path));
+      this.#cluster.inFlight.push(...messages);
     },
     cut: ([a, b]) => {
       this.#cluster.setCut(Number(a), Number(b), "cut");
@@ -111,10 +111,10 @@ class Transcript {
     stabilize: () => {
       for (let round = 0; round < 1000; round += 1) {
         for (const member of this.#cluster.live) this.#settleLocally(member);
-        if (this.#cluster.wire.length === 0) return;
+        if (this.#cluster.inFlight.length === 0) return;
         this.#deliver();
       }
-      assert(this.#cluster.wire.length === 0, "the cluster comes to rest");
+      assert(this.#cluster.inFlight.length === 0, "the cluster comes to rest");
     },
     log: (ids) => {
       for (const member of this.#membersOrAll(ids)) this.#printLog(member);
@@ -198,29 +198,29 @@ class Transcript {
   }
 
   #takeInFlight(path: string | undefined): readonly Message[] {
-    const taken = this.#cluster.wire.filter((message) => isOnPath(message, path));
-    this.#cluster.wire = this.#cluster.wire.filter((message) => !isOnPath(message, path));
+    const taken = this.#cluster.inFlight.filter((message) => isOnPath(message, path));
+    this.#cluster.inFlight = this.#cluster.inFlight.filter((message) => !isOnPath(message, path));
     return taken;
   }
 
   #settleLocally(member: SimMember): void {
-    if (!member.up) return;
-    if (this.#slow.has(member.id)) member.pump();
+    if (!member.isUp) return;
+    if (this.#slow.has(member.id)) member.processReadys();
     else member.settle();
     this.#cluster.checker.observe(member);
     this.#printNewEffects();
   }
 
   #printNewEffects(): void {
-    const { events, answeredReads } = this.#cluster;
+    const { events, completedReads } = this.#cluster;
     for (const { member, event } of events.slice(this.#eventsPrinted)) {
       this.#print(`${String(member)}: ${event.event} ${showFields(event.fields)}`);
     }
     this.#eventsPrinted = events.length;
-    for (const { member, requestId, logIndex } of answeredReads.slice(this.#readsPrinted)) {
+    for (const { member, requestId, logIndex } of completedReads.slice(this.#readsPrinted)) {
       this.#print(`${String(member)}: read ${String(requestId)} at ${String(logIndex)}`);
     }
-    this.#readsPrinted = answeredReads.length;
+    this.#readsPrinted = completedReads.length;
     for (const member of this.#cluster.live) this.#printApplied(member);
   }
 

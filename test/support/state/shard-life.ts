@@ -73,15 +73,15 @@ const events: Readonly<Record<string, (cluster: StateFixture) => Command>> = {
   "n3 leaves": () => ({ kind: "node.unregister", nodeId: "n3" }),
   ...perSlot("assign", (cluster, slot) => {
     const source = cluster.shard(name).copies[slot]?.role === "primary" ? "empty" : "peer";
-    return cluster.decide(name, { action: "assign", slot, ...newCopy, source });
+    return cluster.assignCommand(name, { action: "assign", slot, ...newCopy, source });
   }),
   ...perSlot("start", startedReport),
-  ...perSlot("cancel", (cluster, slot) => cluster.decide(name, { action: "cancel", slot })),
-  ...perSlot("resume", (cluster, slot) => cluster.decide(name, { action: "resume", slot })),
+  ...perSlot("cancel", (cluster, slot) => cluster.assignCommand(name, { action: "cancel", slot })),
+  ...perSlot("resume", (cluster, slot) => cluster.assignCommand(name, { action: "resume", slot })),
   ...perSlot("move", (cluster, slot) =>
-    cluster.decide(name, { action: "relocate", slot, ...newCopy }),
+    cluster.assignCommand(name, { action: "relocate", slot, ...newCopy }),
   ),
-  ...perSlot("swap", (cluster, slot) => cluster.decide(name, { action: "swapPrimary", slot })),
+  ...perSlot("swap", (cluster, slot) => cluster.assignCommand(name, { action: "swapPrimary", slot })),
   ...perSlot("fail", (cluster, slot) => failedReport(cluster, slot, "allocation_failed")),
   ...perSlot("miss", (cluster, slot) => failedReport(cluster, slot, "copy_missing")),
   ...perSlot("write fails on", (cluster, slot) => failedReport(cluster, slot, "primary_failed")),
@@ -94,7 +94,7 @@ const events: Readonly<Record<string, (cluster: StateFixture) => Command>> = {
 };
 
 /** Describes all events in a situation: one line for each with an effect, and the rest together. */
-export function lifeIn(situation: string): string {
+export function describeTransitions(situation: string): string {
   const lines: string[] = [];
   const eventsByGroup = new Map<string, string[]>();
   const initialText = shardText(inSituation(situation).shard(name));
@@ -158,7 +158,7 @@ function loseBothCopies(cluster: StateFixture): void {
 
 function move(cluster: StateFixture, slot: number): void {
   const to = { nodeId: "n3", allocationId: "target" };
-  cluster.ok(cluster.decide(name, { action: "relocate", slot, ...to }));
+  cluster.ok(cluster.assignCommand(name, { action: "relocate", slot, ...to }));
 }
 
 function forcePrimary(
@@ -167,7 +167,7 @@ function forcePrimary(
 ): Command {
   const primary = cluster.shard(name).copies.find((copy) => copy.role === "primary");
   const to = { nodeId: "n3", allocationId: "forced" };
-  return cluster.decide(name, { action, slot: primary?.slot ?? 0, ...to, acceptDataLoss: true });
+  return cluster.assignCommand(name, { action, slot: primary?.slot ?? 0, ...to, acceptDataLoss: true });
 }
 
 function allocationIdIn(cluster: StateFixture, slot: number): string {

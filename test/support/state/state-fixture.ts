@@ -33,13 +33,13 @@ import { textHash } from "./text-hash.js";
 
 type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never;
 /** An assignment without the fields that can be read from the state. */
-export type Decision = DistributiveOmit<Assignment, keyof ShardRef | "expectedShardVersion">;
+export type PartialAssignment = DistributiveOmit<Assignment, keyof ShardRef | "expectedShardVersion">;
 
 export class StateFixture {
   state: ClusterState = initialState();
   epoch = 1;
   /** Backend of the leader that stamps the commands. */
-  home: Backend = "raft";
+  backend: Backend = "raft";
   nowMs = 1_000;
   /** If false, only the invariants are checked, on changed records. Use it for long histories. */
   isThorough = true;
@@ -138,7 +138,7 @@ export class StateFixture {
   assign(name: string, slot: number, nodeId: string, shard = 0): string {
     const allocationId = this.freshId();
     const source = this.copy(name, slot, shard).role === "primary" ? "empty" : "peer";
-    this.ok(this.decide(name, { action: "assign", slot, nodeId, allocationId, source }, shard));
+    this.ok(this.assignCommand(name, { action: "assign", slot, nodeId, allocationId, source }, shard));
     return allocationId;
   }
 
@@ -151,7 +151,7 @@ export class StateFixture {
   }
 
   /** Builds a `shard.assign` command for the current version of a shard. Does not apply it. */
-  decide(name: string, decision: Decision, shard = 0): Command & { kind: "shard.assign" } {
+  assignCommand(name: string, decision: PartialAssignment, shard = 0): Command & { kind: "shard.assign" } {
     const assignment: Assignment = {
       ...this.ref(name, shard),
       expectedShardVersion: this.shard(name, shard).version,
@@ -203,7 +203,7 @@ export class StateFixture {
   #context(): ApplyContext {
     this.#idsCount += 1;
     const uuid = `u${String(this.#idsCount)}`.padEnd(22, "_");
-    return { nowMs: this.nowMs, uuid, epoch: this.epoch, ...backendField(this.home) };
+    return { nowMs: this.nowMs, uuid, epoch: this.epoch, ...backendField(this.backend) };
   }
 
   /**

@@ -147,7 +147,7 @@ export class MemoryDisk implements Disk {
     assert(this.#openFiles.delete(file), "only open files are closed");
   }
 
-  get openCount(): number {
+  get openFileCount(): number {
     return this.#openFiles.size;
   }
 
@@ -303,11 +303,11 @@ export class MemoryDisk implements Disk {
 
   /** Replaces a file's bytes durably, outside the `Disk` interface. */
   damage(path: string, change: (bytes: Uint8Array) => Uint8Array): void {
-    this.plant(path, change(this.bytesOf(path)));
+    this.putFile(path, change(this.bytesOf(path)));
   }
 
   /** Creates a file durably, outside the `Disk` interface. */
-  plant(path: string, bytes: Uint8Array): void {
+  putFile(path: string, bytes: Uint8Array): void {
     this.#putSectors(path, Sectors.of(bytes));
   }
 
@@ -319,7 +319,7 @@ export class MemoryDisk implements Disk {
   }
 
   /** Removes a file durably, outside the `Disk` interface. */
-  vanish(path: string): void {
+  deleteFile(path: string): void {
     this.#current.files.delete(path);
     this.#durable.files.delete(path);
   }

@@ -232,7 +232,7 @@ export class StorageMember {
     return writeSnapshot(this.#storage.snapshots, this.#applied);
   }
 
-  giveUp(logIndex: number): void {
+  truncatePrefix(logIndex: number): void {
     this.#storage.wal.truncatePrefix(logIndex);
     this.#throwFailure();
   }

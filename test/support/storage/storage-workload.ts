@@ -9,19 +9,19 @@ import type { Entry, HardState } from "../../../src/raft/types.js";
 import { MemoryDisk } from "./memory-disk.js";
 import { memoryKeyValue } from "./memory-key-value.js";
 import { StorageMember, committedEntry, peerSnapshot, termAt } from "./storage-member.js";
-import { entryText, type LogPicture, modelPictures } from "./wal-fixtures.js";
+import { entryText, type LogContent, expectedContents } from "./wal-fixtures.js";
 
 const bootIdPath = "/proc/sys/kernel/random/boot_id";
 
 /** Gives the machine of `disk` a new boot ID. */
-export function boot(disk: MemoryDisk, name: string): void {
-  disk.plant(bootIdPath, Buffer.from(`${name}\n`));
+export function setBootId(disk: MemoryDisk, name: string): void {
+  disk.putFile(bootIdPath, Buffer.from(`${name}\n`));
 }
 
 /** Returns a disk with a boot ID. */
 export function bootedDisk(): MemoryDisk {
   const disk = new MemoryDisk();
-  boot(disk, "boot-0");
+  setBootId(disk, "boot-0");
   return disk;
 }
 
@@ -31,9 +31,9 @@ export function openMember(disk: MemoryDisk): Promise<StorageMember> {
 }
 
 /** The data that recovery must find after a crash at some moment. */
-export interface Promised {
+export interface DurableData {
   /** Permitted contents of the log: the last durable one, or one that was being written. */
-  readonly pictures: readonly LogPicture[];
+  readonly contents: readonly LogContent[];
   /** A snapshot at this position or above must exist. */
   readonly snapshotLogIndex: number;
 }
@@ -41,33 +41,33 @@ export interface Promised {
 /** Records the data that was reported durable. */
 export class DurabilityRecord {
   /** Content of the log after each append, in order. The last may not be durable yet. */
-  readonly pictures: LogPicture[] = [...modelPictures([])];
+  readonly contents: LogContent[] = [...expectedContents([])];
   /** Number of durable contents, including the empty log. */
   durableCount = 1;
   /** Position of the newest snapshot that was reported complete. */
   snapshotLogIndex = 0;
 
-  get last(): LogPicture {
-    return assertDefined(this.pictures.at(-1), "the list starts with the empty log");
+  get last(): LogContent {
+    return assertDefined(this.contents.at(-1), "the list starts with the empty log");
   }
 
-  get promised(): Promised {
-    const pictures = this.pictures.slice(this.durableCount - 1);
-    return { pictures, snapshotLogIndex: this.snapshotLogIndex };
+  get durableData(): DurableData {
+    const pictures = this.contents.slice(this.durableCount - 1);
+    return { contents: pictures, snapshotLogIndex: this.snapshotLogIndex };
   }
 
-  beginWrite(content: LogPicture): void {
-    this.pictures.push(content);
+  beginWrite(content: LogContent): void {
+    this.contents.push(content);
   }
 
   markDurable(): void {
-    this.durableCount = this.pictures.length;
+    this.durableCount = this.contents.length;
   }
 }
 
 /** Runs the workload until it ends or the disk fails. */
 export class StorageWorkload {
-  readonly ledger: DurabilityRecord = new DurabilityRecord();
+  readonly durability: DurabilityRecord = new DurabilityRecord();
   readonly #disk: MemoryDisk;
   readonly #peerSnapshots: ReadonlyMap<number, Uint8Array>;
   #running: StorageMember | undefined;
@@ -119,14 +119,14 @@ export class StorageWorkload {
     this.#append({ entries: [conflicting(51), conflicting(52)] });
     await this.#receive(80);
     await this.member.install(80);
-    this.ledger.markDurable();
+    this.durability.markDurable();
     this.#append({ entries: committed(81, 88) });
     await this.#commitTo(88, { sync: true });
     await this.#snapshot();
     this.#truncatePrefix(88);
     await this.#receive(120);
     await this.#restart();
-    this.ledger.markDurable();
+    this.durability.markDurable();
     this.#append({ entries: committed(121, 125) });
     await this.#commitTo(125, { sync: false });
     await this.#stop();
@@ -150,46 +150,46 @@ export class StorageWorkload {
 
   #append(step: { readonly hardState?: HardState; readonly entries?: readonly Entry[] }): void {
     const { hardState, entries = [] } = step;
-    const { last } = this.ledger;
+    const { last } = this.durability;
     const first = entries[0];
     const kept =
       first === undefined ? last.entries : last.entries.slice(0, first.logIndex - last.floor - 1);
-    this.ledger.beginWrite({
+    this.durability.beginWrite({
       ...last,
       ...hardState,
       entries: [...kept, ...entries.map(entryText)],
     });
     this.member.append({ hardState, entries });
-    this.ledger.markDurable();
+    this.durability.markDurable();
   }
 
   async #commitTo(commit: number, options: { readonly sync: boolean }): Promise<void> {
     const term = termAt(commit);
-    if (this.ledger.last.commit < commit) this.#append({ hardState: { term, vote: 3, commit } });
+    if (this.durability.last.commit < commit) this.#append({ hardState: { term, vote: 3, commit } });
     await this.member.apply(options);
   }
 
   async #snapshot(): Promise<void> {
     await this.member.takeSnapshot();
-    this.ledger.snapshotLogIndex = this.member.appliedLogIndex;
+    this.durability.snapshotLogIndex = this.member.appliedLogIndex;
   }
 
   #truncatePrefix(floor: number): void {
-    const { last } = this.ledger;
-    this.ledger.beginWrite({ ...last, floor, entries: last.entries.slice(floor - last.floor) });
-    this.member.giveUp(floor);
-    this.ledger.markDurable();
+    const { last } = this.durability;
+    this.durability.beginWrite({ ...last, floor, entries: last.entries.slice(floor - last.floor) });
+    this.member.truncatePrefix(floor);
+    this.durability.markDurable();
   }
 
   /** Receives a snapshot. Once it is complete, a restart discards the log and continues from it. */
   async #receive(logIndex: number): Promise<void> {
-    const { last } = this.ledger;
-    this.ledger.beginWrite({ ...last, marker: logIndex, floor: logIndex, entries: [] });
+    const { last } = this.durability;
+    this.durability.beginWrite({ ...last, marker: logIndex, floor: logIndex, entries: [] });
     await this.member.receive(
       logIndex,
       assertDefined(this.#peerSnapshots.get(logIndex), "a peer has it"),
     );
-    this.ledger.snapshotLogIndex = logIndex;
+    this.durability.snapshotLogIndex = logIndex;
   }
 }
 

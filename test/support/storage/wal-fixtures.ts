@@ -28,13 +28,13 @@ export const directory = "/data/wal";
 export const smallSegmentBytes: number = 8 * 512;
 
 /** Opens a log with small segments. `witnesses` are positions that other files prove to exist. */
-export function openSmall(
+export function openSmallLog(
   disk: Disk,
   witnesses: readonly LogWitness[] = [],
   snapshot?: LogMarker,
 ): BlockingLog {
   const segmentBytes = smallSegmentBytes;
-  return openHeld({ disk, directory, identity, segmentBytes, witnesses, snapshot });
+  return openBlockingLog({ disk, directory, identity, segmentBytes, witnesses, snapshot });
 }
 
 /** An open log whose disk operations are synchronous. */
@@ -44,7 +44,7 @@ export interface BlockingLog {
 }
 
 /** Opens a log with a writer that performs each step synchronously. */
-export function openHeld(options: OpenLogOptions): BlockingLog {
+export function openBlockingLog(options: OpenLogOptions): BlockingLog {
   const { position, recovered } = openLog(options);
   return { writer: new BlockingWriter(new WalWriter(options, position), options.disk), recovered };
 }
@@ -100,13 +100,13 @@ export function appendAll(writer: BlockingWriter, batches: readonly WalBatch[]):
 }
 
 /** Discards a prefix of the log, and deletes the obsolete segments. */
-export function giveUp(writer: BlockingWriter, logIndex: number): void {
+export function truncatePrefix(writer: BlockingWriter, logIndex: number): void {
   writer.append([encodeFloor(logIndex)]);
   writer.deleteUnneededSegments();
 }
 
 /** The comparable content of a log. */
-export interface LogPicture {
+export interface LogContent {
   readonly term: number;
   readonly vote: number;
   readonly commit: number;
@@ -117,7 +117,7 @@ export interface LogPicture {
   readonly entries: readonly string[];
 }
 
-export function pictureOf(recovered: RecoveredLog): LogPicture {
+export function contentOf(recovered: RecoveredLog): LogContent {
   return {
     ...recovered.hardState,
     marker: recovered.marker.logIndex,
@@ -127,8 +127,8 @@ export function pictureOf(recovered: RecoveredLog): LogPicture {
 }
 
 /** Returns the expected log after each prefix of `batches`, including the empty prefix. */
-export function modelPictures(batches: readonly WalBatch[]): LogPicture[] {
-  let content: LogPicture = { term: 0, vote: 0, commit: 0, marker: 0, floor: 0, entries: [] };
+export function expectedContents(batches: readonly WalBatch[]): LogContent[] {
+  let content: LogContent = { term: 0, vote: 0, commit: 0, marker: 0, floor: 0, entries: [] };
   const contents = [content];
   for (const { hardState, snapshot, entries } of batches) {
     let { marker, floor } = content;
@@ -180,7 +180,7 @@ export function sampleBatches(): WalBatch[] {
 /** Returns a disk with a cleanly closed log of these batches. */
 export function writtenDisk(batches: readonly WalBatch[] = sampleBatches()): MemoryDisk {
   const disk = new MemoryDisk();
-  const { writer } = openSmall(disk);
+  const { writer } = openSmallLog(disk);
   appendAll(writer, batches);
   writer.close();
   return disk;

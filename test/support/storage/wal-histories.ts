@@ -14,7 +14,7 @@ import { scanLog } from "../../../src/storage/wal/scan.js";
 import type { WalBatch } from "../../../src/storage/wal/types.js";
 import type { MemoryDisk } from "./memory-disk.js";
 import { sectorBytes } from "./sectors.js";
-import { appendAll, directory, entriesOf, openSmall } from "./wal-fixtures.js";
+import { appendAll, directory, entriesOf, openSmallLog } from "./wal-fixtures.js";
 
 /** Byte offsets in a segment header and in a record. */
 const headerVersionOffset = 8;
@@ -46,7 +46,7 @@ function randomBatches(random: Random, count: number): WalBatch[] {
 /** Writes a random history of at least three segments, and closes the log cleanly. */
 export function writeRandomLog(disk: MemoryDisk, random: Random): readonly WalBatch[] {
   const batches = randomBatches(random, 12 + random.below(10));
-  const { writer } = openSmall(disk);
+  const { writer } = openSmallLog(disk);
   for (const [n, batch] of batches.entries()) {
     appendAll(writer, [batch]);
     if (n === 2 || n === 6) writer.rotate();
@@ -76,7 +76,7 @@ export function writtenEnd(bytes: Uint8Array): number {
 
 /** Starts a segment that ends with a batch of several sectors. Returns the offset of that batch. */
 export function appendWideBatch(disk: MemoryDisk): number {
-  const { writer, recovered } = openSmall(disk);
+  const { writer, recovered } = openSmallLog(disk);
   writer.rotate();
   const first = recovered.lastLogIndex + 1;
   const term = Math.max(1, recovered.hardState.term);
@@ -186,12 +186,12 @@ export const damages: Readonly<Record<string, Damage>> = {
     );
   },
   lostSegment: (disk, random) => {
-    disk.vanish(anySegment(disk, random));
+    disk.deleteFile(anySegment(disk, random));
   },
   repeatedSegment: (disk, random) => {
     const path = anySegment(disk, random);
     const copyPath = path.replace(/-[0-9a-f]{16}\.wal$/, "-00000000000fffff.wal");
-    disk.plant(copyPath, disk.bytesOf(path).slice());
+    disk.putFile(copyPath, disk.bytesOf(path).slice());
   },
   swappedSegment: (disk, random) => {
     const bytes = disk.bytesOf(anySegment(disk, random)).slice();

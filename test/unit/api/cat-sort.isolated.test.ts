@@ -10,7 +10,7 @@ import {
 } from "../../../src/api/opensearch/responses/cat-table.js";
 import type { PlainText, ReadRequest } from "../../../src/api/rest/route.js";
 import { Slicer } from "../../../src/api/slicer.js";
-import { HttpWrites } from "../../support/api/http-writes.js";
+import { HttpHarness } from "../../support/api/http-writes.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
@@ -64,10 +64,10 @@ describe("sorting of a _cat table", () => {
 });
 
 describe("every _cat table", () => {
-  let http: HttpWrites;
+  let http: HttpHarness;
 
   beforeAll(async () => {
-    http = new HttpWrites();
+    http = new HttpHarness();
     await http.start();
     http.controlPlane.accept(indexCreate("a", { numberOfShards: 2, numberOfReplicas: 1 }));
     http.controlPlane.accept(indexCreate("b"));

@@ -11,7 +11,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
 
-import { askEveryRoute } from "../../support/api/every-route.js";
+import { requestEveryRoute } from "../../support/api/every-route.js";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const client = join(root, "node_modules/@opensearch-project/opensearch/api/index.js");
@@ -73,9 +73,9 @@ function comparable(text: string): string {
 }
 
 it("REST responses and the OpenAPI document match their published TypeScript types", async () => {
-  const { answers, document } = await askEveryRoute();
+  const { responses, document } = await requestEveryRoute();
   const ofClient = Object.entries(types).map(([route, type]) => {
-    const answer = answers.find((one) => one.route === route);
+    const answer = responses.find((one) => one.route === route);
     expect(answer?.text.length, `${route} says something`).toBeGreaterThan(2);
     return `takes<Api.${type}_ResponseBody>()(${comparable(answer?.text ?? "")}); // ${route}`;
   });

@@ -17,16 +17,16 @@ import type {
 import { withFindings } from "../../../src/api/operations/with-findings.js";
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { AllocationScene } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-scene.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
-import { silentMembers, testDeps } from "../../support/api/grpc-harness.js";
+import { noOtherMasters, testDeps } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { indexCreate, intentSet } from "../../support/state/commands.js";
 
 let clock: VirtualClock;
 let controlPlane: FakeControlPlane;
-let scene: AllocationScene;
+let scene: AllocationSetup;
 let deps: ReturnType<typeof testDeps>;
 let server: HttpServer;
 let port: number;
@@ -34,7 +34,7 @@ let port: number;
 beforeEach(async () => {
   clock = new VirtualClock();
   controlPlane = new FakeControlPlane(clock);
-  scene = new AllocationScene(controlPlane);
+  scene = new AllocationSetup(controlPlane);
   deps = testDeps(controlPlane, clock);
   server = createHttpServer({ host: "127.0.0.1", port: 0 }, deps);
   port = await server.bind();
@@ -115,7 +115,7 @@ describe("the dashboard overview", () => {
     const memberAdmin = new FakeMemberAdmin();
     memberAdmin.edit(102, { suffrage: "learner" });
     memberAdmin.edit(103, { suffrage: "learner", spare: true });
-    const own = withFindings({ ...testDeps(controlPlane, clock), memberAdmin }, silentMembers);
+    const own = withFindings({ ...testDeps(controlPlane, clock), memberAdmin }, noOtherMasters);
     const withMasters = createHttpServer({ host: "127.0.0.1", port: 0 }, own);
     port = await withMasters.bind();
     onTestFinished(() => withMasters.stop(1_000));
@@ -129,11 +129,11 @@ describe("the dashboard overview", () => {
   ] as const)("warns of full disks on the masters with IDs %j", async (full, consequence) => {
     const memberAdmin = new FakeMemberAdmin();
     for (const memberId of full) memberAdmin.edit(memberId, { diskLow: true, diskCritical: true });
-    const own = withFindings({ ...testDeps(controlPlane, clock), memberAdmin }, silentMembers);
+    const own = withFindings({ ...testDeps(controlPlane, clock), memberAdmin }, noOtherMasters);
     const withMasters = createHttpServer({ host: "127.0.0.1", port: 0 }, own);
     port = await withMasters.bind();
     onTestFinished(() => withMasters.stop(1_000));
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     const { findings } = await get<Overview>("overview");
     expect(findings.find(({ kind }) => kind === "master_disk_full")).toMatchObject({
       severity: "warning",
@@ -144,11 +144,11 @@ describe("the dashboard overview", () => {
   });
 
   it("lists findings by severity, with the commands that resolve them", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
     const before = await get<Overview>("overview");
     expect(before).toMatchObject({ health: "green", heading: "ok", findings: [] });
-    scene.lose("n1");
+    scene.loseNode("n1");
     scene.commit({
       kind: "cluster.settings",
       changes: { "cluster.routing.allocation.enable": "none" },
@@ -171,7 +171,7 @@ describe("the dashboard overview", () => {
   });
 
   it("is sent at once to waiting clients when the leader is lost", async () => {
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     const { tag } = await get<Overview>("overview");
     const next = get<Overview>(`overview?after=${tag}`);
     controlPlane.setLeader({ ...controlPlane.leaderView, nodeId: "", isSelf: false });
@@ -183,10 +183,10 @@ describe("the dashboard overview", () => {
 
 describe("the dashboard's lists", () => {
   it("show unhealthy indices and nodes first, with paging and search", async () => {
-    scene.nodes("n1", "n2");
-    for (let i = 0; i < 30; i += 1) scene.startedIndex(`a${String(i).padStart(2, "0")}`, ["n1"]);
-    scene.startedIndex("z", ["n2", "n1"]);
-    scene.lose("n2");
+    scene.registerNodes("n1", "n2");
+    for (let i = 0; i < 30; i += 1) scene.createStartedIndex(`a${String(i).padStart(2, "0")}`, ["n1"]);
+    scene.createStartedIndex("z", ["n2", "n1"]);
+    scene.loseNode("n2");
     const first = await get<Page<IndexRow>>("indices");
     expect(first).toMatchObject({ count: 31, from: 0 });
     expect(first.rows).toHaveLength(15);
@@ -205,8 +205,8 @@ describe("the dashboard's lists", () => {
 
   it("include a stopped node only if it held copies or has an announced restart", async () => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
-    scene.nodes("n1", "n2", "n3", "n4");
-    scene.startedIndex("logs", ["n1", "n2"]);
+    scene.registerNodes("n1", "n2", "n3", "n4");
+    scene.createStartedIndex("logs", ["n1", "n2"]);
     scene.commit({ ...intentSet("n3"), intent: "restart" });
     for (const nodeId of ["n2", "n3", "n4"]) scene.commit({ kind: "node.unregister", nodeId });
     const { rows } = await get<Page<DataNodeRow>>("nodes");
@@ -218,9 +218,9 @@ describe("the dashboard's lists", () => {
   });
 
   it("show the node and state of each shard copy of an index", async () => {
-    scene.nodes("n1", "n2", "n3");
-    scene.startedIndex("logs", ["n1", "n2"]);
-    scene.sendCopy("logs", "n2", "n3");
+    scene.registerNodes("n1", "n2", "n3");
+    scene.createStartedIndex("logs", ["n1", "n2"]);
+    scene.startMove("logs", "n2", "n3");
     const { indexName, rows } = await get<ShardGrid>("shards");
     expect(indexName).toBe("logs");
     expect(rows[0]?.copies).toEqual([
@@ -232,10 +232,10 @@ describe("the dashboard's lists", () => {
   });
 
   it("group unassigned copies by reason, with advice", async () => {
-    scene.nodes("n1", "n2");
-    for (const name of ["a", "b", "c"]) scene.startedIndex(name, ["n1", "n2"]);
+    scene.registerNodes("n1", "n2");
+    for (const name of ["a", "b", "c"]) scene.createStartedIndex(name, ["n1", "n2"]);
     scene.commit(indexCreate("new"));
-    scene.lose("n2");
+    scene.loseNode("n2");
     const { rows } = await get<Page<UnassignedGroup>>("unassigned");
     expect(rows.map(({ role, reason, copiesCount }) => [role, reason, copiesCount])).toEqual([
       ["primary", "the index is new", 1],
@@ -246,8 +246,8 @@ describe("the dashboard's lists", () => {
   });
 
   it("show the caller and action of each change, newest first", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
     scene.moveCopy("logs", "n1", "n2");
     const { rows } = await get<Page<HistoryRow>>("history?find=logs");
     expect(rows.map(({ event }) => event)).toEqual(["moved", "relocating", "assigned"]);

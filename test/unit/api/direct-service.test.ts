@@ -23,14 +23,14 @@ beforeEach(() => {
   call = createDirectService({
     ...deps,
     advertiseHost: "10.0.0.1",
-    passOn: ({ method, request }, address) => {
+    forwardToLeader: ({ method, request }, address) => {
       forwarded.push({ request, address });
       return leader(method, request, { ...caller, forwarded: true });
     },
   });
   leaderPlane = new FakeControlPlane(clock);
   const ofLeader = { ...testDeps(leaderPlane, clock), advertiseHost: "10.0.0.2" };
-  const leader = createDirectService({ ...ofLeader, passOn: () => new Promise(() => undefined) });
+  const leader = createDirectService({ ...ofLeader, forwardToLeader: () => new Promise(() => undefined) });
   caller = { peerAddress: "10.0.0.7:1234", signal: new AbortController().signal };
 });
 
@@ -68,7 +68,7 @@ describe("the master service, called in-process without gRPC", () => {
     plane.hasLeader = false;
     const write = call("DeleteIndex", { index_name: "x" }, { ...caller, deadlineMs: 3_000 });
     const outcome = expect(write).rejects.toMatchObject({ code: status.FAILED_PRECONDITION });
-    await plane.someoneWaits();
+    await plane.untilCallWaits();
     clock.advanceSync(3_000);
     await outcome;
   });
@@ -78,7 +78,7 @@ describe("the master service, called in-process without gRPC", () => {
     const gone = new AbortController();
     const write = call("DeleteIndex", { index_name: "x" }, { ...caller, signal: gone.signal });
     const outcome = expect(write).rejects.toMatchObject({ code: expect.any(Number) as number });
-    await plane.someoneWaits();
+    await plane.untilCallWaits();
     gone.abort();
     await outcome;
     expect(plane.state.version).toBe(1);

@@ -1,14 +1,14 @@
 import { expect, it } from "vitest";
 
 import { explainShard } from "../../../src/api/operations/explain-shard.js";
-import { stuckIndex, stuckWorld } from "../../support/placement/stuck-situations.js";
+import { stuckIndex, stuckCluster } from "../../support/placement/stuck-situations.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
 it("explainShard yields to the event loop while it computes advice", async () => {
   const clock = new VirtualClock();
   const leaderQueries = { reportedCopies: () => undefined };
-  clock.ticks = true;
-  const worlds = Array.from({ length: 20 }, (_, seed) => stuckWorld(seed));
+  clock.ticksOnRead = true;
+  const worlds = Array.from({ length: 20 }, (_, seed) => stuckCluster(seed));
   let turnsCount = 0;
   let isAnswered = false;
   const count = (): void => {

@@ -8,7 +8,7 @@ import type { ClusterFacts, MasterFacts } from "../../../src/api/findings/facts.
 import { groupMissingCopies, indicesListedMax } from "../../../src/api/findings/missing-copies.js";
 import { StartTimes } from "../../../src/api/findings/monitor.js";
 import { indexCreate } from "../../support/state/commands.js";
-import { AllocationScene } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-scene.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
@@ -18,12 +18,12 @@ const startMs = 1_700_000_000_000;
 
 let elapsedMs: number;
 let controlPlane: FakeControlPlane;
-let scene: AllocationScene;
+let scene: AllocationSetup;
 
 beforeEach(() => {
   elapsedMs = 1_000;
   controlPlane = new FakeControlPlane(new VirtualClock());
-  scene = new AllocationScene(controlPlane);
+  scene = new AllocationSetup(controlPlane);
 });
 
 function master(nodeId: string, rest: Partial<MasterFacts> = {}): MasterFacts {
@@ -84,8 +84,8 @@ const rows: readonly Row[] = [
   {
     name: "a lost leader first, and name the masters that do not answer",
     arrange: () => {
-      scene.startedIndex("logs", ["n1", "n2"]);
-      scene.lose("n2");
+      scene.createStartedIndex("logs", ["n1", "n2"]);
+      scene.loseNode("n2");
     },
     facts: () => ({
       leaderId: "",
@@ -112,8 +112,8 @@ const rows: readonly Row[] = [
   {
     name: "one lost node as the cause of all its missing copies",
     arrange: () => {
-      for (const name of ["a", "b", "c"]) scene.startedIndex(name, ["n1", "n2"]);
-      scene.lose("n2");
+      for (const name of ["a", "b", "c"]) scene.createStartedIndex(name, ["n1", "n2"]);
+      scene.loseNode("n2");
     },
     finds: ["warning node_lost"],
     says: [
@@ -124,7 +124,7 @@ const rows: readonly Row[] = [
   {
     name: "a stopped node that held a replica",
     arrange: () => {
-      scene.startedIndex("logs", ["n1", "n2"]);
+      scene.createStartedIndex("logs", ["n1", "n2"]);
       scene.commit({ kind: "node.unregister", nodeId: "n2" });
     },
     finds: ["warning node_removed"],
@@ -133,7 +133,7 @@ const rows: readonly Row[] = [
   {
     name: "a stopped node that held the only copy of an index",
     arrange: () => {
-      scene.startedIndex("logs", ["n2"]);
+      scene.createStartedIndex("logs", ["n2"]);
       scene.commit({ kind: "node.unregister", nodeId: "n2" });
     },
     finds: ["critical node_removed"],
@@ -142,8 +142,8 @@ const rows: readonly Row[] = [
   {
     name: "an index whose only copy was on a lost node",
     arrange: () => {
-      scene.startedIndex("logs", ["n1"]);
-      scene.lose("n1");
+      scene.createStartedIndex("logs", ["n1"]);
+      scene.loseNode("n1");
     },
     finds: ["critical node_lost"],
     says: ["No copy of index logs can be used"],
@@ -151,7 +151,7 @@ const rows: readonly Row[] = [
   {
     name: "an index with more replicas than there are data nodes",
     arrange: () => {
-      scene.startedIndex("wide", ["n1", "n2", "n3"], { numberOfReplicas: 5 });
+      scene.createStartedIndex("wide", ["n1", "n2", "n3"], { numberOfReplicas: 5 });
     },
     finds: ["warning too_few_nodes"],
     says: ["too few data nodes for 5 replicas", "3 copies are missing: wide (3)"],
@@ -159,9 +159,9 @@ const rows: readonly Row[] = [
   {
     name: "a node that is down for an announced restart, with the time left",
     arrange: () => {
-      scene.startedIndex("logs", ["n1", "n2"]);
+      scene.createStartedIndex("logs", ["n1", "n2"]);
       intend("restart", "n2", startMs + 18 * 60_000);
-      scene.lose("n2");
+      scene.loseNode("n2");
     },
     finds: ["warning node_restarting"],
     says: ["Data node n2 is down for its restart, 18 min left", "Start it"],
@@ -232,7 +232,7 @@ const rows: readonly Row[] = [
   {
     name: "unused shard copies of an existing index on a node",
     arrange: () => {
-      scene.startedIndex("logs", ["n1"]);
+      scene.createStartedIndex("logs", ["n1"]);
       const { uuid: indexUuid = "" } = controlPlane.state.indices.get("logs") ?? {};
       const dangling = [0, 1].map((shard) => ({ indexName: "logs", indexUuid, shard }));
       const { epoch } = controlPlane.leader();
@@ -445,7 +445,7 @@ describe("cluster findings", () => {
     ["primaries", []],
     ["none", ["plain"]],
   ])("name the setting that blocks each index (cluster allocation.enable=%s)", (value, blocked) => {
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     const changes = { "cluster.routing.allocation.enable": value };
     const custom = { "index.routing.allocation.enable": "none" };
     scene.commit({ kind: "cluster.settings", changes });
@@ -459,7 +459,7 @@ describe("cluster findings", () => {
   const namedRows = rows.map((row) => [row.name, row] as const);
 
   it.each(namedRows)("report %s", (_name, { arrange, facts, finds, says = [] }) => {
-    scene.nodes("n1", "n2", "n3");
+    scene.registerNodes("n1", "n2", "n3");
     arrange?.();
     const findings = clusterFindings(factsNow(facts?.()));
     expect(findings.map(({ severity, kind }) => `${severity} ${kind}`)).toEqual(finds);

@@ -1,14 +1,14 @@
 /** A health request waits for the moves that the leader has not started yet. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 
-import { HttpWrites } from "../../support/api/http-writes.js";
+import { HttpHarness } from "../../support/api/http-writes.js";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(async () => {
-  http = new HttpWrites();
+  http = new HttpHarness();
   await http.start();
-  for (const name of ["logs", "books"]) await http.ask(`PUT /${name}?wait_for_active_shards=0`);
+  for (const name of ["logs", "books"]) await http.sendJson(`PUT /${name}?wait_for_active_shards=0`);
 });
 
 afterEach(() => http.stop());
@@ -37,7 +37,7 @@ it.each(rows.map((row) => [row.request, row.status, situationOf(row), row] as co
   "/_cluster/health%s returns %i if %s",
   async (_request, _status, _situation, { request, unplanned, moving, status }) => {
     const unplannedVersion = http.controlPlane.state.version + unplanned;
-    http.deps.leaderQueries.outlook = { unplannedVersion, indexNames: new Set(moving) };
-    expect((await http.ask(`GET /_cluster/health${request}&timeout=0s`)).status).toBe(status);
+    http.deps.leaderQueries.plannedMoves = { unplannedVersion, indexNames: new Set(moving) };
+    expect((await http.sendJson(`GET /_cluster/health${request}&timeout=0s`)).status).toBe(status);
   },
 );

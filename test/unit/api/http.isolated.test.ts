@@ -161,7 +161,7 @@ describe("probes", () => {
 describe("/metrics", () => {
   it("reports document counts only if data nodes report them", async () => {
     const count = "\nquidditch_master_cluster_documents_total ";
-    deps.nodeReports.figures = [];
+    deps.nodeReports.reportedShards = [];
     expect((await get("/metrics")).text).toContain(`${count}0\n`);
     controlPlane.accept(indexCreate("logs"));
     expect((await get("/metrics")).text).not.toContain(count);
@@ -272,7 +272,7 @@ describe("/metrics", () => {
   });
 
   it("has series for the first 2000 shards, and sums the others as _other", async () => {
-    deps.nodeReports.figures = Array.from({ length: 2003 }, (_, shard) => ({
+    deps.nodeReports.reportedShards = Array.from({ length: 2003 }, (_, shard) => ({
       ...{ indexName: "logs", shard, docsCount: 10, sizeBytes: 100 },
     }));
     const lines = (await get("/metrics")).text.split("\n");
@@ -511,7 +511,7 @@ describe("/_cluster/health", () => {
   it("returns 503 without a leader, but the local state with local=true", async () => {
     controlPlane.hasLeader = false;
     const waiting = get("/_cluster/health?timeout=1s");
-    await controlPlane.someoneWaits();
+    await controlPlane.untilCallWaits();
     clock.advanceSync(1_000);
     const type = "cluster_manager_not_discovered_exception";
     expect(await waiting).toMatchObject({ status: 503, json: { error: { type } } });
@@ -525,7 +525,7 @@ async function withTurns(
   path: string,
 ): Promise<{ answer: Awaited<ReturnType<typeof get>>; turnsCount: number }> {
   await get("/livez");
-  clock.ticks = true;
+  clock.ticksOnRead = true;
   let turnsCount = 0;
   let isAnswered = false;
   const count = (): void => {
@@ -786,7 +786,7 @@ describe("long responses", () => {
   });
 
   it("nine concurrent requests all get the same response", async () => {
-    clock.ticks = true;
+    clock.ticksOnRead = true;
     const all = await Promise.all(Array.from({ length: 9 }, () => get("/_cat/shards")));
     expect(new Set(all.map(({ status }) => status))).toEqual(new Set([200]));
     expect(new Set(all.map(({ text }) => text)).size).toBe(1);

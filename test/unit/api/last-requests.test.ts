@@ -61,7 +61,7 @@ it("a stopping server answers a request that began before the stop", async () =>
   const { socket: idle } = await ask("/livez");
   controlPlane.hasLeader = false;
   const slow = ask("/_cluster/state", new Agent());
-  await controlPlane.someoneWaits();
+  await controlPlane.untilCallWaits();
   const stopped = server.stop(5000);
   await once(idle, "close");
   clock.advanceSync(60_000);
@@ -72,7 +72,7 @@ it("a stopping server answers a request that began before the stop", async () =>
 it("a stopping server disconnects a request that exceeds the grace period", async () => {
   controlPlane.hasLeader = false;
   const slow = ask("/_cluster/state").catch(String);
-  await controlPlane.someoneWaits();
+  await controlPlane.untilCallWaits();
   await server.stop(50);
   expect(await slow).toContain("hang up");
 });

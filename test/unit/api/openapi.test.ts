@@ -4,17 +4,17 @@ import { beforeAll, describe, expect, it } from "vitest";
 
 import { httpPermissions } from "../../support/api/http-permissions.js";
 import {
-  askEveryRoute,
-  type Answered,
-  type Document,
+  requestEveryRoute,
+  type RouteResponse,
+  type OpenApiDocument,
   type Operation,
 } from "../../support/api/every-route.js";
 
-let document: Document;
-let answers: readonly Answered[];
+let document: OpenApiDocument;
+let answers: readonly RouteResponse[];
 
 beforeAll(async () => {
-  ({ document, answers } = await askEveryRoute());
+  ({ document, responses: answers } = await requestEveryRoute());
 }, 60_000);
 
 /** Routes whose status is not 200 here. */

@@ -1,7 +1,7 @@
 /** Every route takes the parameters that OpenSearch's clients send with it. */
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
-import { HttpWrites } from "../../support/api/http-writes.js";
+import { HttpHarness } from "../../support/api/http-writes.js";
 import { startPrimary } from "../../support/api/start-primary.js";
 import { indexCreate } from "../../support/state/commands.js";
 
@@ -66,10 +66,10 @@ const requests: readonly (readonly [request: string, parameters: string, body?: 
   ["DELETE /logs", `${ofIndices} timeout=1s`],
 ];
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeAll(async () => {
-  http = new HttpWrites();
+  http = new HttpHarness();
   await http.start();
   http.controlPlane.accept(indexCreate("logs"));
   http.controlPlane.accept(indexCreate("closed"));
@@ -85,13 +85,13 @@ describe("OpenSearch query parameters", () => {
     "%s accepts the parameters that clients send",
     async (request, parameters, body) => {
       const query = `${always} ${parameters}`.split(/\s+/).join("&");
-      const { status, json } = await http.ask(`${request}?${query}`, body);
+      const { status, json } = await http.sendJson(`${request}?${query}`, body);
       expect(status, JSON.stringify(json)).toBe(200);
     },
   );
 
   it("expand_wildcards, forbid_closed_indices and ?index change the selected indices", async () => {
-    const ask = async (path: string): Promise<unknown> => (await http.ask(`GET ${path}`)).json;
+    const ask = async (path: string): Promise<unknown> => (await http.sendJson(`GET ${path}`)).json;
     const indices = async (path: string): Promise<string[]> => {
       return Object.keys(((await ask(path)) as { indices: object }).indices);
     };
@@ -126,7 +126,7 @@ it.each([
 ])(
   "if the only index is %s, /_search with the parameters %j counts %i documents",
   async (kind, query, value) => {
-    const own = new HttpWrites();
+    const own = new HttpHarness();
     await own.start();
     onTestFinished(() => own.stop());
     const custom = { "index.hidden": String(kind === "hidden") };
@@ -134,7 +134,7 @@ it.each([
     startPrimary(own.controlPlane, "logs");
     if (kind === "closed")
       own.controlPlane.accept({ kind: "index.state", name: "logs", state: kind });
-    const { json } = await own.ask(`POST /_search?${query}`, { size: 0 });
+    const { json } = await own.sendJson(`POST /_search?${query}`, { size: 0 });
     const total = Math.sign(value);
     expect(json).toMatchObject({ _shards: { total }, hits: { total: { value } } });
   },

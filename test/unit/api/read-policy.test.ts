@@ -19,7 +19,7 @@ describe("a read with the default consistency", () => {
     controlPlane.hasLeader = false;
     const reader = new Reader({ controlPlane, clock }, () => undefined);
     const read = reader.read("default", { deadlineMs: 8_000 });
-    await controlPlane.someoneWaits();
+    await controlPlane.untilCallWaits();
     clock.advanceSync(1_990);
     await expect(read).resolves.toMatchObject({ stale: true });
   });

@@ -71,7 +71,7 @@ it.each([
   "recovery sources do not change when the primary role moves to the copies %j in turn",
   (slots, texts) => {
     const swap = (cluster: StateFixture): void => {
-      for (const slot of slots) cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot }));
+      for (const slot of slots) cluster.ok(cluster.assignCommand("logs", { action: "swapPrimary", slot }));
     };
     expect(recoveriesIn("started", swap)).toEqual(texts);
   },

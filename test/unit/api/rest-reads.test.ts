@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
-import { AllocationScene } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-scene.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { testDeps } from "../../support/api/grpc-harness.js";
 import { startPrimary } from "../../support/api/start-primary.js";
@@ -246,8 +246,8 @@ describe("statistics", () => {
   });
 
   it("/_nodes/stats does not count the documents of recovering copies", async () => {
-    const scene = new AllocationScene(controlPlane);
-    scene.nodes("n2");
+    const scene = new AllocationSetup(controlPlane);
+    scene.registerNodes("n2");
     scene.assign("logs", 1, "n2");
     const { json } = await ask("/_nodes/stats/indices/docs?level=indices");
     const docs = (count: number): object => ({

@@ -5,7 +5,7 @@ import { VirtualClock } from "../../support/virtual-clock.js";
 
 it("Slicer runs one step per event loop iteration, in round-robin order of the tasks", async () => {
   const clock = new VirtualClock();
-  clock.ticks = true;
+  clock.ticksOnRead = true;
   const slices: string[] = [];
   let turn = 0;
   const count = (): void => {
@@ -28,7 +28,7 @@ it("Slicer runs one step per event loop iteration, in round-robin order of the t
 
 it("Slicer prefers short tasks, but long tasks still progress", async () => {
   const clock = new VirtualClock();
-  clock.ticks = true;
+  clock.ticksOnRead = true;
   const ended: string[] = [];
   const work = async (name: string, slicesCount: number): Promise<void> => {
     const slicer = new Slicer(clock);
@@ -50,7 +50,7 @@ it("Slicer prefers short tasks, but long tasks still progress", async () => {
 
 it("Slicer starts only a few tasks per event loop iteration if 100 arrive at once", async () => {
   const clock = new VirtualClock();
-  clock.ticks = true;
+  clock.ticksOnRead = true;
   const countsByTurn = new Map<number, number>();
   let turn = 0;
   let begun = 0;
@@ -72,7 +72,7 @@ it("Slicer starts only a few tasks per event loop iteration if 100 arrive at onc
 
 it("Slicer pauses longer between the steps of a task while a write is in progress", async () => {
   const clock = new VirtualClock();
-  clock.ticks = true;
+  clock.ticksOnRead = true;
   let turnsCount = 0;
   let isOver = false;
   const count = (): void => {

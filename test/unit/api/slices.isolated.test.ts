@@ -31,11 +31,11 @@ beforeAll(async () => {
   server = createHttpServer({ host: "127.0.0.1", port: 0 }, deps);
   url = `http://127.0.0.1:${String(await server.bind())}`;
   await fetch(`${url}/livez`);
-  clock.ticks = true;
+  clock.ticksOnRead = true;
 });
 
 afterAll(() => {
-  clock.ticks = false;
+  clock.ticksOnRead = false;
   return server.stop(0);
 });
 

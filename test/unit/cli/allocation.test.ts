@@ -6,20 +6,20 @@ import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js"
 import { drainWatchIntervalMs } from "../../../src/api/limits.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { runAdmin } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { freePorts } from "../../support/processes.js";
-import { AllocationScene } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-scene.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { indexCreate } from "../../support/state/commands.js";
 
 let harness: GrpcHarness;
-let scene: AllocationScene;
+let scene: AllocationSetup;
 let terminal: RecordedTerminal;
 
 beforeEach(async () => {
   harness = new GrpcHarness();
-  scene = new AllocationScene(harness.controlPlane);
+  scene = new AllocationSetup(harness.controlPlane);
   terminal = new RecordedTerminal();
   await harness.start();
   onTestFinished(() => harness.stop());
@@ -30,7 +30,7 @@ async function run(line: string, endpoints?: readonly string[]): Promise<string>
   const asked = endpoints ?? [`127.0.0.1:${String(harness.port)}`];
   const flags = asked.flatMap((one) => ["--endpoint", one]);
   terminal.stdout.length = 0;
-  await runAdmin([...line.split(" "), ...flags], { clock: VirtualClock.skippingWaits(), terminal });
+  await runAdminCommand([...line.split(" "), ...flags], { clock: VirtualClock.skippingWaits(), terminal });
   return terminal.stdout.join("\n");
 }
 
@@ -80,9 +80,9 @@ function intents(): string[] {
 
 describe("the node commands", () => {
   it("node list shows a row for each data node", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1", "n2"]);
-    harness.deps.leaderQueries.figures.set("n1", {
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1", "n2"]);
+    harness.deps.leaderQueries.statsByNode.set("n1", {
       isReachable: true,
       isReady: true,
       lastSeenMs: 5_000,
@@ -105,14 +105,14 @@ describe("the node commands", () => {
 
   it("node list shows a stopped node whose restart was announced", async () => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
-    scene.nodes("n1", "n2");
+    scene.registerNodes("n1", "n2");
     await run("node restart n1");
     scene.commit({ kind: "node.unregister", nodeId: "n1" });
     expect(await run("node list")).toMatch(/^n1 +stopped .* restart.*\nn2 +healthy/m);
   });
 
   it("node list names the shards that cause a high load", async () => {
-    scene.nodes("n1", "n2", "n3");
+    scene.registerNodes("n1", "n2", "n3");
     const report = (nodeId: string, searches: readonly number[]): void => {
       const copies = searches.map((searchMsPerSec, shard) => ({
         indexName: "logs",
@@ -121,7 +121,7 @@ describe("the node commands", () => {
         writeMsPerSec: 100,
       }));
       const msPerSec = searches.reduce((sum, one) => sum + one + 100, 0);
-      harness.deps.leaderQueries.figures.set(nodeId, {
+      harness.deps.leaderQueries.statsByNode.set(nodeId, {
         isReachable: true,
         isReady: true,
         lastSeenMs: 5_000,
@@ -155,7 +155,7 @@ describe("the node commands", () => {
   });
 
   it("drain, exclude, restart and replace record their owner and can be cancelled", async () => {
-    scene.nodes("n1", "n2");
+    scene.registerNodes("n1", "n2");
     expect(await run("node drain n1")).toBe("draining n1: all copies move to other nodes");
     expect(await run("node exclude n1 --owner bob")).toContain("receives no new copies");
     expect(await run("node restart n2")).toBe(
@@ -179,7 +179,7 @@ describe("the node commands", () => {
   it.each(["drain n99", "restart n99", "replace n99 n2"])(
     "'node %s' is rejected for an unknown node unless --future is given",
     async (call) => {
-      scene.nodes("n1", "n2", "data-3");
+      scene.registerNodes("n1", "n2", "data-3");
       const { exit, message } = await failure(`node ${call}`);
       expect(exit).toBe(exitCode.bug);
       expect(message).toContain("no data node is named n99; the data nodes are data-3, n1, n2");
@@ -192,7 +192,7 @@ describe("the node commands", () => {
   );
 
   it("exclude, undrain, include and intents warn about an unknown node", async () => {
-    scene.nodes("data-1");
+    scene.registerNodes("data-1");
     for (const call of ["exclude", "undrain", "include", "intents"]) {
       terminal.stderr.length = 0;
       await run(`node ${call} dta-1`);
@@ -205,19 +205,19 @@ describe("the node commands", () => {
   });
 
   it("node remove deletes an offline node, and rejects a healthy node", async () => {
-    scene.nodes("n1", "n2");
+    scene.registerNodes("n1", "n2");
     const refused = await failure("node remove n1");
     expect(refused.exit).toBe(1);
     expect(refused.message).toContain("it is healthy, not offline; stop it first");
-    scene.lose("n1");
+    scene.loseNode("n1");
     expect(await run("node remove n1")).toBe("removed n1");
     expect(await run("node list")).not.toMatch(/^n1 /m);
   });
 
   it("node intents shows the progress of a drain, and advice for stuck copies", async () => {
     expect(await run("node intents")).toBe("no intents");
-    scene.nodes("n1");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1");
+    scene.createStartedIndex("logs", ["n1"]);
     await run("node drain n1 --reason retired --expires 2h");
     const text = await run("node intents n1");
     expect(text).toMatch(
@@ -233,9 +233,9 @@ describe("the node commands", () => {
   });
 
   it("safe-to-restart lists the nodes that can stop, and fails for an unsafe node", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1", "n2"]);
-    scene.startedIndex("alone", ["n2"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1", "n2"]);
+    scene.createStartedIndex("alone", ["n2"]);
     const text = await run("node safe-to-restart");
     expect(text).toContain("safe to stop at the same time: n1");
     expect(text).toMatch(/^n2 +NOT SAFE +1 /m);
@@ -249,9 +249,9 @@ describe("the node commands", () => {
 
 describe("node drain --wait", () => {
   it("shows progress and ends when the node is empty", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("a", ["n1"]);
-    scene.startedIndex("b", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("a", ["n1"]);
+    scene.createStartedIndex("b", ["n1"]);
     const done = run("node drain n1 --wait");
     await said("2 copies left");
     expect(terminal.interruptNote).toContain("the drain continues");
@@ -264,8 +264,8 @@ describe("node drain --wait", () => {
   });
 
   it("fails if the drain is cancelled in the meantime", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("a", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("a", ["n1"]);
     const done = failure("node drain n1 --wait");
     await said("1 copy left");
     scene.commit({
@@ -285,10 +285,10 @@ describe("node drain --wait", () => {
     const other = new GrpcHarness();
     await other.start();
     onTestFinished(() => other.stop());
-    const there = new AllocationScene(other.controlPlane);
+    const there = new AllocationSetup(other.controlPlane);
     for (const one of [scene, there]) {
-      one.nodes("n1", "n2");
-      one.startedIndex("a", ["n1"]);
+      one.registerNodes("n1", "n2");
+      one.createStartedIndex("a", ["n1"]);
     }
     there.commit({
       kind: "node.intent",
@@ -308,8 +308,8 @@ describe("node drain --wait", () => {
   });
 
   it("fails at --timeout, and says that the drain continues", async () => {
-    scene.nodes("n1");
-    scene.startedIndex("a", ["n1"]);
+    scene.registerNodes("n1");
+    scene.createStartedIndex("a", ["n1"]);
     const late = await failure("node drain n1 --wait --timeout 1s");
     expect(late.exit).toBe(exitCode.temporary);
     expect(late.message).toContain("The drain continues");
@@ -319,8 +319,8 @@ describe("node drain --wait", () => {
 
 describe("the shard commands", () => {
   it("shard explain shows the node of each copy, the reason, and advice", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     await run("node exclude n2");
     const text = await run("shard explain logs 0");
     expect(text).toMatch(/^shard \[logs\]\[0\], term 1, primary on n1, 1 copy has every/m);
@@ -339,7 +339,7 @@ describe("the shard commands", () => {
   });
 
   it("explain, moves and retry cover all shards of an index if no shard is given", async () => {
-    scene.nodes("n1", "n2");
+    scene.registerNodes("n1", "n2");
     scene.commit(indexCreate("wide", { numberOfShards: 3, numberOfReplicas: 0 }));
     expect((await run("shard explain wide")).match(/^shard \[wide\]\[\d\]/gm)).toEqual([
       "shard [wide][0]",
@@ -368,8 +368,8 @@ describe("the shard commands", () => {
   });
 
   it("shard moves shows the history of moves", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
     await run("shard move logs 0 n1 n2 --reason because --owner bob");
     const text = await run("shard moves logs 0");
     const [, newest] = text.split("\n");
@@ -393,18 +393,18 @@ describe("the shard commands", () => {
 
   it("shard recoveries lists the running recoveries and their progress", async () => {
     expect(await run("shard recoveries")).toBe("no recoveries");
-    scene.nodes("n1", "n2", "n3");
-    scene.startedIndex("logs", ["n1", "n2"]);
-    scene.sendCopy("logs", "n2", "n3");
-    harness.deps.leaderQueries.recovered.set("n3 logs/0", 512);
-    harness.deps.leaderQueries.facts = { shardBytes: () => 2048 };
+    scene.registerNodes("n1", "n2", "n3");
+    scene.createStartedIndex("logs", ["n1", "n2"]);
+    scene.startMove("logs", "n2", "n3");
+    harness.deps.leaderQueries.recoveredByCopy.set("n3 logs/0", 512);
+    harness.deps.leaderQueries.statsOverrides = { shardBytes: () => 2048 };
     const [, line] = (await run("shard recoveries")).split("\n");
     expect(line).toMatch(/^\[logs\]\[0\]\/2 +replica +n2 +n3 +n1 +25% +2 KiB +\d{4}-/);
   });
 
   it("shard move and shard cancel take effect, except with --dry-run", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
     expect(await run("shard move logs 0 n1 n2 --dry-run")).toContain(
       "would be accepted (n1 -> n2)",
     );
@@ -417,14 +417,14 @@ describe("the shard commands", () => {
   });
 
   it("allocate-replica, swap-primary and allocate-stale-primary take effect", async () => {
-    scene.nodes("n1", "n2", "n3");
-    scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
+    scene.registerNodes("n1", "n2", "n3");
+    scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     await run("shard allocate-replica logs 0 n2");
     scene.start("logs", 1);
     await run("shard swap-primary logs 0");
     expect(scene.copiesOf("logs")).toEqual(["replica STARTED n1", "primary STARTED n2"]);
-    scene.startedIndex("lost", ["n3"]);
-    scene.lose("n3");
+    scene.createStartedIndex("lost", ["n3"]);
+    scene.loseNode("n3");
     const timid = await failure("shard allocate-empty-primary lost 0 n1");
     expect(timid.message).toContain("accept_data_loss");
     await run("shard allocate-stale-primary lost 0 n1 --accept-data-loss");
@@ -432,8 +432,8 @@ describe("the shard commands", () => {
   });
 
   it("a rejected move fails with the violated rule, also with --json", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1", "n2"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1", "n2"]);
     const refused = await failure("shard move logs 0 n1 n2");
     expect(refused.exit).toBe(exitCode.bug);
     expect(refused.message).toBe("refused: n2 already has a copy of this shard");
@@ -445,8 +445,8 @@ describe("the shard commands", () => {
   });
 
   it("shard retry retries the allocation of failed copies", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     scene.assign("logs", 1, "n2");
     scene.fail("logs", 1);
     expect(await run("shard retry logs 0")).toBe("retrying the failed copies of 1 shard");
@@ -456,8 +456,8 @@ describe("the shard commands", () => {
 
 describe("the plan command", () => {
   it("shows the moves, and plan apply starts them only once", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
     const text = await run("plan --drain n1");
     expect(text).toMatch(/^plan [0-9a-f]{16} from version \d+: 1 step, 1 round, 0 B to copy/m);
     expect(text).toMatch(/^ +1 +relocate +\[logs\]\[0\]\/0 +primary +n1 -> n2 +- +1 +must_leave$/m);
@@ -472,8 +472,8 @@ describe("the plan command", () => {
   });
 
   it("simulates added nodes, removed nodes and zones, and changed settings", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
     const added = await run("plan --add-nodes 1,tier=hot,zone=b,disk=1073741824 --limit 0");
     expect(added).toMatch(/^\+\S+ +0|^\+\S+ +1/m);
     expect(added).toContain("1 GiB");
@@ -505,7 +505,7 @@ describe("the settings commands", () => {
 
 describe("index create", () => {
   it("applies --shards, --replicas and --set, and returns even if no shard starts", async () => {
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     const filter = "index.analysis.filter.f";
     const flags = `--shards 3 --replicas 0 --set index.codec=default --set ${filter}=a=b`;
     const made = run(`index create logs ${flags}`);
@@ -535,7 +535,7 @@ describe("index create", () => {
     await run("index create early --replicas 0");
     expect(terminal.stderr.join("\n")).toMatch(/^warning: .*data node/);
     terminal.stderr.length = 0;
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     const made = run("index create lonely");
     await appears("lonely");
     scene.assign("lonely", 0, "n1");
@@ -546,7 +546,7 @@ describe("index create", () => {
   });
 
   it("warns if only some of the replicas can ever be allocated", async () => {
-    scene.nodes("n1", "n2", "n3", "n4");
+    scene.registerNodes("n1", "n2", "n3", "n4");
     const made = run("index create wide --replicas 5");
     await appears("wide");
     scene.assign("wide", 0, "n1");
@@ -571,9 +571,9 @@ describe("index create", () => {
 describe("index list and index show", () => {
   it("show the health of the indices and the nodes of their copies", async () => {
     expect(await run("index list")).toContain("no indices.");
-    scene.nodes("n1");
-    scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
-    scene.startedIndex("alone", ["n1"]);
+    scene.registerNodes("n1");
+    scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
+    scene.createStartedIndex("alone", ["n1"]);
     const lines = (await run("index list")).split("\n");
     expect(lines[1]).toMatch(/^alone +green +open +1 +0 +1\/1 +\S+Z$/);
     expect(lines[2]).toMatch(/^logs +yellow +open +1 +1 +1\/2 +\S+Z$/);
@@ -597,8 +597,8 @@ describe("index list and index show", () => {
 
 describe("the index commands", () => {
   it("index settings shows and changes settings, and index delete removes the index", async () => {
-    scene.nodes("n1");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1");
+    scene.createStartedIndex("logs", ["n1"]);
     expect(await run("index settings logs")).toMatch(/^index.number_of_replicas +0$/m);
     const key = "index.routing.allocation.total_shards_per_node";
     const changed = await run(`index settings logs index.number_of_replicas=2 ${key}=3`);
@@ -614,8 +614,8 @@ describe("the index commands", () => {
   });
 
   it("the index settings command that shard explain suggests is accepted", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     await run("index settings logs index.routing.allocation.total_shards_per_node=1");
     await run("index settings logs index.routing.allocation.require._name=n1");
     const advised = /quidditch-admin (index settings .*)$/m.exec(await run("shard explain logs"));
@@ -624,8 +624,8 @@ describe("the index commands", () => {
   });
 
   it("index close and index open change the state; close fails for an unknown index", async () => {
-    scene.nodes("n1");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1");
+    scene.createStartedIndex("logs", ["n1"]);
     expect(await run("index close logs")).toBe("closed index logs");
     expect(harness.controlPlane.state.indices.get("logs")?.state).toBe("closed");
     expect(await run("index open logs")).toBe("opened index logs");
@@ -636,7 +636,7 @@ describe("the index commands", () => {
 describe("a command during master failures", () => {
   it("skips an unreachable endpoint, and fails only if no endpoint is reachable", async () => {
     const [port] = await freePorts(1);
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     const dead = `127.0.0.1:${String(port)}`;
     const alive = `127.0.0.1:${String(harness.port)}`;
     expect(await run("node list", [dead, alive])).toContain("1 data node");

@@ -10,13 +10,13 @@ import { commands } from "../../../src/cli/command-line/commands.js";
 import { runCommandLine } from "../../../src/cli/run.js";
 import type { UpgradeAdmin, UpgradeView } from "../../../src/cluster/member.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
-import { AllocationScene } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-scene.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
 let harness: GrpcHarness;
 let members: FakeMemberAdmin;
-let scene: AllocationScene;
+let scene: AllocationSetup;
 let directory: string;
 let questions: string[];
 
@@ -33,7 +33,7 @@ beforeEach(async () => {
     members.edit(memberId, { grpcAddress: "", lastContactMs: 40 });
   }
   harness = new GrpcHarness({ memberAdmin: members, upgradeAdmin });
-  scene = new AllocationScene(harness.controlPlane);
+  scene = new AllocationSetup(harness.controlPlane);
   await harness.start();
   onTestFinished(() => harness.stop());
   directory = mkdtempSync(join(tmpdir(), "confirmation-"));
@@ -83,14 +83,14 @@ const finalCommands: readonly (readonly [line: string, question: RegExp])[] = [
 
 describe("irreversible commands", () => {
   beforeEach(async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
     await run("tls init --dir {directory}/tls");
     await run("tls issue node n1 --dir {directory}/tls");
   });
 
   it.each(finalCommands)("'%s' prompts in a terminal before any change", async (line, question) => {
-    if (line.startsWith("shard ")) scene.lose("n1");
+    if (line.startsWith("shard ")) scene.loseNode("n1");
     const { version } = harness.controlPlane.state;
     expect(await run(line, false)).toMatchObject(declined);
     expect(questions).toEqual([expect.stringMatching(question)]);
@@ -142,7 +142,7 @@ describe("the confirmation prompt of member remove", () => {
 describe("the prompt before forcing a primary", () => {
   const ways: Readonly<Record<string, () => void>> = {
     "does not respond": () => {
-      scene.lose("n1");
+      scene.loseNode("n1");
     },
     "was shut down cleanly": () => {
       const node = harness.controlPlane.state.nodes.get("n1");
@@ -151,8 +151,8 @@ describe("the prompt before forcing a primary", () => {
     },
   };
   it.each(Object.entries(ways))("names a node with a full copy that %s", async (_, leave) => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
     leave();
     const lost = scene.copy("logs", 0);
     if (lost.state !== "UNASSIGNED") throw new Error("the primary is not lost");

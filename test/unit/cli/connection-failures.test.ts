@@ -41,7 +41,7 @@ beforeAll(async () => {
     certificates.remove();
   });
   await master("plain gRPC", {});
-  const tls = await certificates.daemon("required", { clock: systemClock, log: new FakeLog() });
+  const tls = await certificates.openDaemonTls("required", { clock: systemClock, log: new FakeLog() });
   closers.push(() => {
     tls.close();
   });
@@ -50,7 +50,7 @@ beforeAll(async () => {
     "plain HTTP",
     createHttpServer((_, response) => response.end("{}")),
   );
-  const shown = certificates.shown("m1");
+  const shown = certificates.clientCredentials("m1");
   await listen(
     "TLS HTTP",
     createTlsServer(shown, (_, response) => response.end("{}")),

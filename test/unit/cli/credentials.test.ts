@@ -15,7 +15,7 @@ import {
 import { MasterClient } from "../../../src/cli/connection/master-client.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { FakeLog, GrpcHarness } from "../../support/api/grpc-harness.js";
-import type { CertificateTraits } from "../../support/security/tls/certificate-maker.js";
+import type { CertificateOptions } from "../../support/security/tls/certificate-maker.js";
 import { Certificates, type Holder } from "../../support/security/tls/certificates.js";
 import {
   intermediateCa,
@@ -30,7 +30,7 @@ let close: () => void;
 
 beforeAll(async () => {
   certificates = new Certificates();
-  const tls = await certificates.daemon("required", { clock: systemClock, log: new FakeLog() });
+  const tls = await certificates.openDaemonTls("required", { clock: systemClock, log: new FakeLog() });
   harness = new GrpcHarness({ security: tls.of("grpc") });
   await harness.start();
   close = () => {
@@ -76,7 +76,7 @@ it.each(["ca", "cert", "key"] as const)(
   },
 );
 
-const rejected: readonly (readonly [string, Partial<CertificateTraits>, reason: string])[] = [
+const rejected: readonly (readonly [string, Partial<CertificateOptions>, reason: string])[] = [
   ["that has expired", { fromDays: -9, toDays: -2 }, "the certificate expired at 20"],
   ["that is not valid yet", { fromDays: 1 }, "the certificate is not valid before 20"],
   [
@@ -93,7 +93,7 @@ it.each(rejected)(
     onTestFinished(() => {
       files.remove();
     });
-    const write = (given: Partial<CertificateTraits>): void => {
+    const write = (given: Partial<CertificateOptions>): void => {
       files.write({ ca: rootCa.cert, ...masterCertificate(given) });
     };
     write({});

@@ -1,13 +1,13 @@
 /** `events` against a real server: what it prints, and when it ends. */
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 
-import { runAdmin } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import type { ClusterSettingsUpdate } from "../../../src/state/commands/settings.js";
 import type { TemplateSet } from "../../../src/state/commands/templates.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { AllocationScene } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-scene.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import {
   aliasAdd,
@@ -18,11 +18,11 @@ import {
 } from "../../support/state/commands.js";
 
 let harness: GrpcHarness;
-let scene: AllocationScene;
+let scene: AllocationSetup;
 
 beforeEach(async () => {
   harness = new GrpcHarness();
-  scene = new AllocationScene(harness.controlPlane);
+  scene = new AllocationSetup(harness.controlPlane);
   await harness.start();
   onTestFinished(() => harness.stop());
 });
@@ -30,14 +30,14 @@ beforeEach(async () => {
 /** Runs the command; `onLine` sees the terminal after each line. */
 async function events(flags: string, terminal = new RecordedTerminal()): Promise<RecordedTerminal> {
   const line = `events --endpoint 127.0.0.1:${String(harness.port)} ${flags}`;
-  await runAdmin(line.trim().split(" "), { clock: systemClock, terminal });
+  await runAdminCommand(line.trim().split(" "), { clock: systemClock, terminal });
   return terminal;
 }
 
 describe("the events command", () => {
   it("prints a line for each change, and exits after the newest change", async () => {
-    scene.nodes("n1");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1");
+    scene.createStartedIndex("logs", ["n1"]);
     const { stdout } = await events("");
     const text = stdout.join("\n");
     expect(text).toMatch(/^\d+ {2}node n1 joined at /m);
@@ -46,9 +46,9 @@ describe("the events command", () => {
   });
 
   it("starts after the given version", async () => {
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     const { version } = harness.controlPlane.state;
-    scene.nodes("n2");
+    scene.registerNodes("n2");
     const { stdout } = await events(`--since ${String(version)}`);
     expect(stdout.join("\n")).toContain("node n2 joined");
     expect(stdout.join("\n")).not.toContain("node n1 joined");
@@ -56,21 +56,21 @@ describe("the events command", () => {
 
   it("shows the remaining events if older events of the period were discarded", async () => {
     const { controlPlane } = harness;
-    scene.nodes(...Array.from({ length: 30 }, (_, at) => `n${String(at)}`));
+    scene.registerNodes(...Array.from({ length: 30 }, (_, at) => `n${String(at)}`));
     for (const forgottenCount of [1, 17, 29]) {
-      controlPlane.historyFrom = controlPlane.state.version - 30 + forgottenCount;
+      controlPlane.historyStartVersion = controlPlane.state.version - 30 + forgottenCount;
       for (const flags of ["", "--since 1"]) {
         const { stdout, stderr } = await events(flags);
         expect(stdout).toHaveLength(30 - forgottenCount);
         expect(stdout[0]).toContain(`node n${String(forgottenCount)} joined`);
-        const version = String(controlPlane.historyFrom);
+        const version = String(controlPlane.historyStartVersion);
         expect(stderr).toEqual([`events up to version ${version} are no longer available`]);
       }
     }
   });
 
   it("prints one JSON document per line with --json", async () => {
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     const { stdout } = await events("--json");
     const documents = stdout.map((line) => JSON.parse(line) as { type: string });
     expect(documents.map(({ type }) => type)).toContain("node_joined");
@@ -78,7 +78,7 @@ describe("the events command", () => {
 
   it("shows old and new values, and no secrets", async () => {
     const { controlPlane } = harness;
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     scene.commit(
       { kind: "cluster.upgrade", featureVersion: featureVersionMax },
       indexCreate("logs"),
@@ -136,7 +136,7 @@ describe("the events command", () => {
     const terminal = new RecordedTerminal();
     const ended = events("--follow --timeout 2s", terminal);
     while (!terminal.stdout.join("\n").includes("node n7 joined")) {
-      scene.nodes("n7");
+      scene.registerNodes("n7");
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
     await ended;

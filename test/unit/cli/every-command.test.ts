@@ -23,7 +23,7 @@ import { runCommand, runCommandLine } from "../../../src/cli/run.js";
 import { adminVariables } from "../../../src/config/environment.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
-import { AllocationScene } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-scene.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
@@ -52,10 +52,10 @@ beforeAll(async () => {
     logLevels,
   });
   await harness.start();
-  const scene = new AllocationScene(harness.controlPlane);
-  scene.nodes("n1", "n2", "n3");
-  scene.startedIndex("logs", ["n1", "n2"]);
-  scene.startedIndex("old", ["n1"]);
+  const scene = new AllocationSetup(harness.controlPlane);
+  scene.registerNodes("n1", "n2", "n3");
+  scene.createStartedIndex("logs", ["n1", "n2"]);
+  scene.createStartedIndex("old", ["n1"]);
   await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
 });
 

@@ -8,7 +8,7 @@ import { featureVersionMax } from "../../../src/state/versions.js";
 import type { ClusterStateResponse } from "../../../src/generated/quidditch/master/ClusterStateResponse.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { runAdmin } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { freePorts } from "../../support/processes.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
@@ -59,7 +59,7 @@ async function start(
     const terminal = new RecordedTerminal();
     terminals.push(terminal);
     const args = ["import", ...from, ...endpoint, ...flags];
-    await runAdmin(args, { clock: VirtualClock.skippingWaits(), terminal });
+    await runAdminCommand(args, { clock: VirtualClock.skippingWaits(), terminal });
     return terminal;
   };
   return { harness, run, terminals };

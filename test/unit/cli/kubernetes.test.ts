@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { FatalError, MasterError } from "../../../src/base/errors.js";
 import type { LogAdmin, MoveAdmin, MoveView } from "../../../src/cluster/member.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { runAdmin } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
@@ -24,7 +24,7 @@ async function run(line: string, logAdmin?: LogAdmin, moveAdmin?: MoveAdmin): Pr
   onTestFinished(() => harness.stop());
   const endpoint = `127.0.0.1:${String(harness.port)}`;
   const args = [...line.split(" "), "--endpoint", endpoint];
-  await runAdmin(args, { clock: VirtualClock.skippingWaits(), terminal });
+  await runAdminCommand(args, { clock: VirtualClock.skippingWaits(), terminal });
 }
 
 async function refusalOf(line: string, logAdmin?: LogAdmin): Promise<string> {

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vit
 
 import { FatalError, MasterError, exitCode } from "../../../src/base/errors.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { runAdmin } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { freePorts } from "../../support/processes.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
@@ -47,7 +47,7 @@ function endpointOf(made: GrpcHarness): string {
 async function run(line: string, endpoints?: readonly string[]): Promise<void> {
   if (endpoints === undefined) harness = await startHarness(admin);
   const flags = (endpoints ?? [endpointOf(harness)]).flatMap((one) => ["--endpoint", one]);
-  await runAdmin([...line.split(" "), ...flags], { clock, terminal });
+  await runAdminCommand([...line.split(" "), ...flags], { clock, terminal });
 }
 
 async function failure(line: string, endpoints?: readonly string[]): Promise<FatalError> {

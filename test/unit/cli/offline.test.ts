@@ -21,7 +21,7 @@ import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { memoryKeyValue } from "../../support/storage/memory-key-value.js";
 import { scratchDirectory } from "../../support/storage/scratch.js";
-import { appendAll, entriesOf, identity, openSmall } from "../../support/storage/wal-fixtures.js";
+import { appendAll, entriesOf, identity, openSmallLog } from "../../support/storage/wal-fixtures.js";
 
 let disk: MemoryDisk;
 let terminal: RecordedTerminal;
@@ -40,12 +40,12 @@ async function run(
   path: string,
   json = false,
 ): Promise<number> {
-  const { mutations, openCount } = disk;
+  const { mutations, openFileCount } = disk;
   const deps = { disk, terminal, runningMaster: () => daemon };
   try {
     return await inspectFiles({ subject, verb, path }, json, deps);
   } finally {
-    expect([disk.mutations, disk.openCount]).toEqual([mutations, openCount]);
+    expect([disk.mutations, disk.openFileCount]).toEqual([mutations, openFileCount]);
   }
 }
 
@@ -61,7 +61,7 @@ async function failure(call: Promise<number>): Promise<FatalError> {
 /** A log of several segments with entries 1 to 60 in terms 1 and 2. */
 function writeLog(): void {
   disk.makeDirectory("/data/wal");
-  const { writer } = openSmall(disk);
+  const { writer } = openSmallLog(disk);
   const halves = [entriesOf(1, 30), entriesOf(31, 30, { term: 2 })].flat();
   appendAll(writer, [
     { seq: 1, hardState: { term: 2, vote: 77, commit: 44 }, entries: [] },
@@ -190,7 +190,7 @@ describe("wal verify", () => {
 
   it("distinguishes damage from a torn tail, which opening truncates", async () => {
     writeLog();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 99, entries: entriesOf(61, 1, { term: 2, bytes: 900 }) }]);
     writer.close();
     const path = join("/data/wal", segments().at(-1) ?? "");
@@ -277,7 +277,7 @@ describe("wal commands on a path without a log", () => {
       exit: 1,
       message: expect.stringContaining("there is no log in /data/wal") as string,
     });
-    disk.vanish("/data/wal");
+    disk.deleteFile("/data/wal");
     const founder = { memberId: 1, nodeId: "m1", address: "m1:9300" };
     writeBootstrapRecord(disk, "/data", { clusterUuid: "c", members: [founder] });
     expect((await failure(run("wal", "verify", "/data"))).exit).toBe(1);

@@ -6,12 +6,12 @@
 import { expect, it } from "vitest";
 
 import { clusterHealth } from "../../../src/state/health.js";
-import { inBackground, RolloutScene } from "../../support/cli/simulated-rollout.js";
+import { inBackground, RolloutFixture } from "../../support/cli/simulated-rollout.js";
 
 const minuteMs = 60_000;
 
 it("restarts 100 nodes in three zones within 30 minutes, although the leader and the command are killed", async () => {
-  const scene = await RolloutScene.create({
+  const scene = await RolloutFixture.create({
     nodesCount: 100,
     zones: ["a", "b", "c"],
     indicesCount: 10,
@@ -28,7 +28,7 @@ it("restarts 100 nodes in three zones within 30 minutes, although the leader and
   };
   await write("before");
   const processes = new Set([...scene.state.nodes.values()].map((node) => node.processUuid));
-  const restart = scene.restartIn(2 * minuteMs);
+  const restart = scene.restartAfter(2 * minuteMs);
   const startMs = clock.monotonicMs();
 
   // While zone a is down, the leader is killed, and then the command.
@@ -69,7 +69,7 @@ it("restarts 100 nodes in three zones within 30 minutes, although the leader and
   expect(scene.redShardsCountMax).toBe(0);
   expect(scene.strayCopies).toEqual([]);
   expect(cluster.acknowledged.size).toBeGreaterThan(100);
-  expect(cluster.losses("i1")).toEqual([]);
+  expect(cluster.writesLostOnCopies("i1")).toEqual([]);
   expect(scene.state.intents.size).toBe(0);
   expect(Object.keys(scene.state.settings).join()).not.toContain("rollout");
 }, 1_800_000);

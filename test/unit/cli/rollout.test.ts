@@ -9,9 +9,9 @@ import { primaryOf } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import {
   inBackground,
-  type Layout,
+  type ClusterLayout,
   type Restart,
-  RolloutScene,
+  RolloutFixture,
   serviceOf,
   SimulatedRollout,
 } from "../../support/cli/simulated-rollout.js";
@@ -20,17 +20,17 @@ import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 const command = "-- restart {node}";
 
 /** Zones a, b and c have n1, n2 and n3. With more nodes, also n4, n5 and n6. */
-function sceneOf(layout: Partial<Layout> = {}): Promise<RolloutScene> {
+function sceneOf(layout: Partial<ClusterLayout> = {}): Promise<RolloutFixture> {
   const zones = ["a", "b", "c"];
   const indices = { indicesCount: 1, shardsCount: 6, replicasCount: 1 };
-  return RolloutScene.create({ nodesCount: 3, zones, ...indices, recoveryMs: 1_000, ...layout });
+  return RolloutFixture.create({ nodesCount: 3, zones, ...indices, recoveryMs: 1_000, ...layout });
 }
 
 function setsOf({ terminal }: SimulatedRollout): string[] {
   return terminal.stderr.flatMap((line) => /^restarting .*: (.*)/.exec(line)?.[1] ?? []);
 }
 
-function expectFinished(scene: RolloutScene, rollout: SimulatedRollout, exit = 0): void {
+function expectFinished(scene: RolloutFixture, rollout: SimulatedRollout, exit = 0): void {
   expect(rollout).toMatchObject({ exit, error: "" });
   expect([...scene.stopped].sort()).toEqual([...scene.cluster.nodes.keys()].sort());
   expect(scene.redShardsCountMax).toBe(0);
@@ -42,7 +42,7 @@ function expectFinished(scene: RolloutScene, rollout: SimulatedRollout, exit = 0
 describe("batching in node rollout", () => {
   it("restarts a whole zone at a time, even if recoveries end at different times", async () => {
     const scene = await sceneOf({ nodesCount: 6, shardsCount: 12, recoveryMs: 4_000 });
-    const rollout = await scene.run(command, scene.restartIn(3_000));
+    const rollout = await scene.run(command, scene.restartAfter(3_000));
     expectFinished(scene, rollout);
     expect(setsOf(rollout)).toEqual(["n1, n4", "n2, n5", "n3, n6"]);
   });
@@ -56,7 +56,7 @@ describe("batching in node rollout", () => {
     const returnsAtMs = new Map<string, number>();
     const rollout = scene.start(command, (nodeId, signal) => {
       returnsAtMs.set(nodeId, clock.monotonicMs() + 3_000);
-      return scene.restartIn(3_000)(nodeId, signal);
+      return scene.restartAfter(3_000)(nodeId, signal);
     });
     const earlyNodeIds = new Set<string>();
     await scene.until(() => {
@@ -74,7 +74,7 @@ describe("batching in node rollout", () => {
 
   it("without zones, keeps a copy of each shard running and obeys --limit", async () => {
     const scene = await sceneOf({ nodesCount: 6, zones: [], shardsCount: 3 });
-    const rollout = await scene.run(`--limit 2 ${command}`, scene.restartIn(3_000));
+    const rollout = await scene.run(`--limit 2 ${command}`, scene.restartAfter(3_000));
     expectFinished(scene, rollout);
     expect(Math.max(...setsOf(rollout).map((set) => set.split(",").length))).toBe(2);
   });
@@ -91,7 +91,7 @@ describe("batching in node rollout", () => {
     await scene.settle();
     inBackground(add("n2", "b"));
     await scene.settle();
-    scene.start(command, scene.restartIn(3_000));
+    scene.start(command, scene.restartAfter(3_000));
     await scene.until(() => scene.stopped.includes("n2"));
     expect(clusterHealth(scene.state).initializingShards).toBe(1);
   });
@@ -100,7 +100,7 @@ describe("batching in node rollout", () => {
     const scene = await sceneOf({ nodesCount: 4, shardsCount: 2 });
     scene.cluster.node("n4").crash();
     await scene.cluster.clock.advance(5_000);
-    const rollout = scene.start(command, scene.restartIn(3_000));
+    const rollout = scene.start(command, scene.restartAfter(3_000));
     await scene.until(() => scene.stopped.length > 0);
     inBackground(scene.cluster.addNode("n5", { labels: { zone: "c" } }).start());
     await scene.until(() => rollout.exit !== undefined);
@@ -116,24 +116,24 @@ describe("an interrupted rollout", () => {
   it("reruns the restart command for nodes that were marked but not yet restarted", async () => {
     const scene = await sceneOf();
     const first = scene.start(command, (nodeId, signal) =>
-      nodeId === "n2" ? new Promise(() => undefined) : scene.restartIn(3_000)(nodeId, signal),
+      nodeId === "n2" ? new Promise(() => undefined) : scene.restartAfter(3_000)(nodeId, signal),
     );
     await scene.until(() => first.commands.includes("n2"));
     first.kill();
-    const second = await scene.run(command, scene.restartIn(3_000));
+    const second = await scene.run(command, scene.restartAfter(3_000));
     expectFinished(scene, second);
     expect(second.terminal.stderr[0]).toMatch(/^continuing the rollout that eve .*: 1 of 3 nodes/);
   });
 
   it("starts from the beginning after --cancel", async () => {
     const scene = await sceneOf();
-    const first = scene.start(command, scene.restartIn(3_000));
+    const first = scene.start(command, scene.restartAfter(3_000));
     await scene.until(() => scene.stopped.length === 1);
     expect((await scene.run("--cancel")).terminal.stdout).toEqual(["cancelled the rollout"]);
     await scene.until(() => first.exit !== undefined);
     expect(first).toMatchObject({ exit: 1, commands: ["n1"] });
     expect(first.error).toContain("cancelled");
-    expect((await scene.run(command, scene.restartIn(1_000))).commands).toEqual(["n1", "n2", "n3"]);
+    expect((await scene.run(command, scene.restartAfter(1_000))).commands).toEqual(["n1", "n2", "n3"]);
   });
 
   it("does not count a node as restarted if the same process registers again", async () => {
@@ -143,7 +143,7 @@ describe("an interrupted rollout", () => {
       scene.state.nodes.get("n2") ?? expect.unreachable();
     const same = { nodeId, nodeType, bindAddr, grpcPort, attributes, capabilities, processUuid };
     await scene.propose({ kind: "node.register", ...same });
-    expectFinished(scene, await scene.run(command, scene.restartIn(1_000)));
+    expectFinished(scene, await scene.run(command, scene.restartAfter(1_000)));
   });
 });
 
@@ -152,10 +152,10 @@ describe("concurrent rollouts", () => {
     const scene = await sceneOf();
     const first = scene.start(command, async (nodeId, signal) => {
       if (nodeId === "n1") await pause(scene.cluster.clock, 40_000);
-      return scene.restartIn(1_000)(nodeId, signal);
+      return scene.restartAfter(1_000)(nodeId, signal);
     });
     await scene.until(() => first.commands.length > 0);
-    const second = await scene.run(command, scene.restartIn(1_000));
+    const second = await scene.run(command, scene.restartAfter(1_000));
     expect(second).toMatchObject({ exit: 1, commands: [] });
     expect(second.error).toContain("another rollout is running");
     await scene.until(() => first.exit !== undefined);
@@ -165,7 +165,7 @@ describe("concurrent rollouts", () => {
   it("each node is restarted only once if two rollouts start together", async () => {
     const scene = await sceneOf({ nodesCount: 6 });
     const both = [command, `--yes ${command}`].map((line) =>
-      scene.start(line, scene.restartIn(3_000)),
+      scene.start(line, scene.restartAfter(3_000)),
     );
     await scene.until(() => both.every(({ exit }) => exit !== undefined));
     expectFinished(scene, both.find(({ exit }) => exit === 0) ?? expect.unreachable());
@@ -173,7 +173,7 @@ describe("concurrent rollouts", () => {
 
   it("a rollout cancels its restart intent if another node gets one meanwhile", async () => {
     const scene = await sceneOf();
-    const rollout = scene.start(command, scene.restartIn(1_000));
+    const rollout = scene.start(command, scene.restartAfter(1_000));
     const terms = { replacementId: "", owner: "bob", reason: "", expiresAtMs: 0 };
     rollout.beforeCall = async (method) => {
       if (method !== "SetNodeIntent") return;
@@ -210,12 +210,12 @@ describe("safety checks of node rollout", () => {
   it("stops after the current batch has returned if a restart command fails", async () => {
     const scene = await sceneOf({ nodesCount: 6 });
     const rollout = await scene.run(command, (nodeId, signal) =>
-      nodeId === "n1" ? Promise.resolve("failed") : scene.restartIn(8_000)(nodeId, signal),
+      nodeId === "n1" ? Promise.resolve("failed") : scene.restartAfter(8_000)(nodeId, signal),
     );
     expect(rollout).toMatchObject({ exit: 1, commands: ["n1", "n4"] });
     expect(rollout.error).toContain("the restart of n1 failed");
     expect(scene.state.intents.size).toBe(0);
-    expectFinished(scene, await scene.run(command, scene.restartIn(1_000)));
+    expectFinished(scene, await scene.run(command, scene.restartAfter(1_000)));
   });
 
   it("aborts a restart command that hangs, and stops", async () => {
@@ -244,7 +244,7 @@ describe("safety checks of node rollout", () => {
     const restart: Restart = (nodeId, signal) =>
       nodeId === "n2"
         ? scene.stop(nodeId).then(() => undefined)
-        : scene.restartIn(1_000)(nodeId, signal);
+        : scene.restartAfter(1_000)(nodeId, signal);
     const first = await scene.run(`--expires 15s ${command}`, restart);
     expect(first.exit).toBe(10);
     expect(first.error).toContain("n2 did not return within 15 s");
@@ -259,7 +259,7 @@ describe("safety checks of node rollout", () => {
   it("stops if the copies of a restarted node fail, even if the next batch is safe", async () => {
     const scene = await sceneOf({ replicasCount: 2, shardsCount: 1 });
     const rollout = await scene.run(command, async (nodeId, signal) => {
-      await scene.restartIn(4_000)(nodeId, signal);
+      await scene.restartAfter(4_000)(nodeId, signal);
       scene.cluster.node(nodeId).setFaults({ failRecoveryPercent: 50 });
       return undefined;
     });
@@ -269,11 +269,11 @@ describe("safety checks of node rollout", () => {
 
   it("restarts nodes with unreplicated shards only with --allow-downtime", async () => {
     const scene = await sceneOf({ replicasCount: 0, shardsCount: 2 });
-    const first = await scene.run(command, scene.restartIn(3_000));
+    const first = await scene.run(command, scene.restartAfter(3_000));
     expect(first).toMatchObject({ exit: 1, commands: { length: 1 } });
     expect(first.error).toMatch(/^cannot restart n\d, n\d: .*--allow-downtime/);
     expect(scene.redShardsCountMax).toBe(0);
-    const second = await scene.run(`--allow-downtime ${command}`, scene.restartIn(3_000));
+    const second = await scene.run(`--allow-downtime ${command}`, scene.restartAfter(3_000));
     expect(second).toMatchObject({ exit: 0, commands: { length: 2 } });
     expect(scene.redShardsCountMax).toBe(1);
   });
@@ -325,7 +325,7 @@ describe("node rollout without a restart command", () => {
       const [nodeId = "", ...others] = nodesOf(call);
       expect(others).toEqual([]);
       expect(scene.state.intents.sortedKeys()).toEqual([`restart/${nodeId}`]);
-      inBackground(scene.restartIn(3_000)(nodeId, new AbortController().signal));
+      inBackground(scene.restartAfter(3_000)(nodeId, new AbortController().signal));
     }
     expectFinished(scene, call, 3);
     expect(nodesOf(call)).toEqual([]);

@@ -6,23 +6,23 @@ import { isWriteBlocked } from "../../../src/data-nodes/requests/shard-reconcile
 import type { IndexRecord } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { runAdmin } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
-import { AllocationScene } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-scene.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
 let harness: GrpcHarness;
-let scene: AllocationScene;
+let scene: AllocationSetup;
 let terminal: RecordedTerminal;
 
 beforeEach(async () => {
   harness = new GrpcHarness();
-  scene = new AllocationScene(harness.controlPlane);
+  scene = new AllocationSetup(harness.controlPlane);
   terminal = new RecordedTerminal();
   await harness.start();
   onTestFinished(() => harness.stop());
-  scene.nodes("n1", "n2");
-  scene.startedIndex("logs", ["n1"]);
+  scene.registerNodes("n1", "n2");
+  scene.createStartedIndex("logs", ["n1"]);
 });
 
 /** Runs a command line and returns its output, with warnings last. */
@@ -31,7 +31,7 @@ async function run(line: string): Promise<string> {
   terminal.stdout.length = 0;
   terminal.stderr.length = 0;
   const args = [...line.split(" "), "--endpoint", endpoint];
-  await runAdmin(args, { clock: VirtualClock.skippingWaits(), terminal });
+  await runAdminCommand(args, { clock: VirtualClock.skippingWaits(), terminal });
   return [...terminal.stdout, ...terminal.stderr].join("\n");
 }
 

@@ -5,7 +5,7 @@ import { exitCode } from "../../../src/base/errors.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { runStatus } from "../../support/cli/run-status.js";
 import { freePorts } from "../../support/processes.js";
-import { AllocationScene } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-scene.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { healthySelfCheck } from "../../support/api/healthy-self-check.js";
@@ -13,7 +13,7 @@ import { intentSet } from "../../support/state/commands.js";
 
 let admin: FakeMemberAdmin;
 let harness: GrpcHarness;
-let scene: AllocationScene;
+let scene: AllocationSetup;
 
 beforeEach(async () => {
   admin = new FakeMemberAdmin();
@@ -21,7 +21,7 @@ beforeEach(async () => {
   for (const memberId of [101, 102, 103]) admin.edit(memberId, { grpcAddress: "" });
   admin.edit(103, { lastContactMs: 900 });
   harness = new GrpcHarness({ memberAdmin: admin, selfCheck: healthySelfCheck() });
-  scene = new AllocationScene(harness.controlPlane);
+  scene = new AllocationSetup(harness.controlPlane);
   await harness.start();
   onTestFinished(() => harness.stop());
 });
@@ -32,8 +32,8 @@ function status(flags = "", port = harness.port): ReturnType<typeof runStatus> {
 
 describe("status", () => {
   it("shows the heading, health, leader, masters and nodes", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1", "n2"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1", "n2"]);
     expect(await status()).toEqual({
       exit: 0,
       text: [
@@ -48,8 +48,8 @@ describe("status", () => {
   });
 
   it("exits with status 0 and gives advice if the cluster is yellow", async () => {
-    scene.nodes("n1");
-    scene.startedIndex("logs", ["n1"], { numberOfReplicas: 1 });
+    scene.registerNodes("n1");
+    scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     const { text, exit } = await status();
     expect(exit).toBe(0);
     expect(text).toMatch(/^attention\nhealth {3}yellow$/m);
@@ -58,9 +58,9 @@ describe("status", () => {
   });
 
   it("exits with status 10 and names the cause first if the cluster is red", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
-    scene.lose("n1");
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
+    scene.loseNode("n1");
     const { text, exit } = await status();
     expect(exit).toBe(10);
     expect(text).toMatch(/^act now\nhealth {3}red$/m);
@@ -72,9 +72,9 @@ describe("status", () => {
 
   it("marks each finding with its severity, such as [act now]", async () => {
     admin.edit(103, { lastContactMs: 60_000 });
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
-    scene.lose("n1");
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
+    scene.loseNode("n1");
     const { text } = await status();
     expect(text).toMatch(/^Data node n1 is offline: .+ \[act now\]$/m);
     expect(text).toMatch(/^Master m3 does not answer.* \[attention\]$/m);
@@ -82,8 +82,8 @@ describe("status", () => {
 
   it("counts a stopped node in the total while the cluster waits for its return", async () => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
-    scene.nodes("n1", "n2", "n3");
-    scene.startedIndex("logs", ["n1", "n2"]);
+    scene.registerNodes("n1", "n2", "n3");
+    scene.createStartedIndex("logs", ["n1", "n2"]);
     for (const nodeId of ["n2", "n3"]) scene.commit({ kind: "node.unregister", nodeId });
     expect((await status()).text).toMatch(/^nodes {4}1 of 2 healthy$/m);
     expect(JSON.parse((await status("--json")).text)).toMatchObject({
@@ -95,7 +95,7 @@ describe("status", () => {
     [1_700_000_600_000, /^ {2}return of m3 with an empty disk; .*, until \S+.*\)$/m, false],
     [undefined, /^ {2}return of m3 with an empty disk; .*, no fixed end\)$/m, true],
   ])("reports a master with an empty disk (deadline: %s)", async (untilMs, line, isManual) => {
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     admin.edit(103, { lastContactMs: 60_000 });
     const waitingMasters = [{ nodeId: "m3", sinceMs: 1_700_000_000_000, untilMs }];
     admin.view = { ...admin.view, waitingMasters };
@@ -109,7 +109,7 @@ describe("status", () => {
   });
 
   it("lists a pending operation with the command that cancels it", async () => {
-    scene.nodes("n1", "n2");
+    scene.registerNodes("n1", "n2");
     scene.commit(intentSet("n2"));
     expect((await status()).text).toMatch(
       /\npending:\n {2}drain of n2 \(by .*\)\n {4}to cancel: quidditch-admin node undrain n2$/,
@@ -117,17 +117,17 @@ describe("status", () => {
   });
 
   it("says what to do when masters that lost their data founded a new cluster", async () => {
-    scene.nodes("n1", "n2", "n3");
+    scene.registerNodes("n1", "n2", "n3");
     const reason = "wrong_cluster: the node belongs to cluster old";
-    for (const nodeId of ["n1", "n2"]) scene.lose(nodeId, { status: "unhealthy", reason });
+    for (const nodeId of ["n1", "n2"]) scene.loseNode(nodeId, { status: "unhealthy", reason });
     const { text } = await status();
     expect(text).toContain(`Data nodes n1 and n2 are unhealthy: ${reason}`);
     expect(text).toContain("  If these masters lost their data, restore the cluster");
   });
 
   it("names dangling indices, and copies that are not in use", async () => {
-    scene.nodes("n1", "n2");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1", "n2");
+    scene.createStartedIndex("logs", ["n1"]);
     const indexUuid = harness.controlPlane.state.indices.get("logs")?.uuid ?? "";
     const late = [0, 1].map((shard) => ({ indexName: "logs", indexUuid, shard }));
     const dangling = [...late, { indexName: "old", indexUuid: "u", shard: 0 }];
@@ -145,7 +145,7 @@ describe("status", () => {
 
   it("names a master that does not answer, and what its loss means", async () => {
     admin.edit(103, { lastContactMs: 60_000 });
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     const { text, exit } = await status();
     expect(exit).toBe(0);
     expect(text).toContain("masters  2 of 3 answering");
@@ -207,7 +207,7 @@ describe("status", () => {
   });
 
   it("names the setting that switches allocation off", async () => {
-    scene.nodes("n1");
+    scene.registerNodes("n1");
     const changes = { "cluster.routing.allocation.enable": "none" };
     scene.commit({ kind: "cluster.settings", changes });
     const { text } = await status();
@@ -233,8 +233,8 @@ describe("status", () => {
   });
 
   it("prints one document with --json, and keeps the fields of earlier releases", async () => {
-    scene.nodes("n1");
-    scene.lose("n1");
+    scene.registerNodes("n1");
+    scene.loseNode("n1");
     const document: unknown = JSON.parse((await status("--json")).text);
     expect(document).toMatchObject({
       is_healthy: true,

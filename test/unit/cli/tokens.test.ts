@@ -11,7 +11,7 @@ import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js"
 import { openCredentials } from "../../../src/cli/connection/connect.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { runAdmin } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
@@ -30,7 +30,7 @@ async function start(featureVersion = 6): Promise<Scene> {
     const endpoint = `127.0.0.1:${String(harness.port)}`;
     const terminal = new RecordedTerminal();
     const args = [...line.split(" "), "--endpoint", endpoint];
-    await runAdmin(args, { clock: VirtualClock.skippingWaits(), terminal });
+    await runAdminCommand(args, { clock: VirtualClock.skippingWaits(), terminal });
     return terminal;
   };
   return { harness, run };

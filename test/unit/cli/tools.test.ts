@@ -13,11 +13,11 @@ import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { askYesNo } from "../../../src/cli/output/terminal.js";
 import { systemClock } from "../../../src/host/system-clock.js";
-import { runAdmin } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin.js";
 import { programVersion } from "../../../src/config/environment.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { freePorts } from "../../support/processes.js";
-import { AllocationScene } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-scene.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { Certificates } from "../../support/security/tls/certificates.js";
@@ -25,7 +25,7 @@ import { indexCreate, nodeRegister } from "../../support/state/commands.js";
 import { scratchDirectory } from "../../support/storage/scratch.js";
 
 let harness: GrpcHarness;
-let scene: AllocationScene;
+let scene: AllocationSetup;
 let terminal: RecordedTerminal;
 
 beforeEach(async () => {
@@ -33,7 +33,7 @@ beforeEach(async () => {
   // Only the harness is reachable.
   for (const memberId of [101, 102, 103]) admin.edit(memberId, { grpcAddress: "" });
   harness = new GrpcHarness({ memberAdmin: admin });
-  scene = new AllocationScene(harness.controlPlane);
+  scene = new AllocationSetup(harness.controlPlane);
   terminal = new RecordedTerminal();
   await harness.start();
   onTestFinished(() => harness.stop());
@@ -57,7 +57,7 @@ describe("api get", () => {
 
   async function run(words: readonly string[], endpoint?: string): Promise<void> {
     const variables = endpoint === undefined ? {} : { endpoint };
-    await runAdmin(["api", "get", ...words], { clock: systemClock, terminal, variables });
+    await runAdminCommand(["api", "get", ...words], { clock: systemClock, terminal, variables });
   }
 
   async function get(path: string): Promise<void> {
@@ -94,7 +94,7 @@ describe("api get", () => {
     onTestFinished(() => {
       certificates.remove();
     });
-    const server = createTlsServer(certificates.shown("m1"), (request, response) => {
+    const server = createTlsServer(certificates.clientCredentials("m1"), (request, response) => {
       response.end(request.headers.authorization);
     });
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -114,15 +114,15 @@ describe("api get", () => {
 
 describe("debug bundle", () => {
   it("contains the available data, and the reason for each missing part", async () => {
-    scene.nodes("n1");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1");
+    scene.createStartedIndex("logs", ["n1"]);
     const folder = mkdtempSync(join(tmpdir(), "bundle-"));
     onTestFinished(() => {
       rmSync(folder, { recursive: true });
     });
     const file = join(folder, "out.json.gz");
     const write = (path: string): Promise<unknown> =>
-      runAdmin(["debug", "bundle", path, ...endpoint()], { clock: systemClock, terminal });
+      runAdminCommand(["debug", "bundle", path, ...endpoint()], { clock: systemClock, terminal });
     await write(file);
     await expect(write(folder)).rejects.toMatchObject({
       exit: 1,
@@ -144,7 +144,7 @@ describe("debug bundle", () => {
       scene.commit(indexCreate(name), nodeRegister(name, { bindAddr: `${name}.invalid` }));
     }
     const file = join(scratchDirectory(), "out.json.gz");
-    await runAdmin(["debug", "bundle", file, ...endpoint()], { clock: systemClock, terminal });
+    await runAdminCommand(["debug", "bundle", file, ...endpoint()], { clock: systemClock, terminal });
     const bundle = JSON.parse(gunzipSync(readFileSync(file)).toString()) as object;
     expect(bundle).toHaveProperty("indices.indices.length", 1_001);
     expect(bundle).toHaveProperty(["data nodes", "nodes", "length"], 1_001);
@@ -159,7 +159,7 @@ it("debug log-level calls each master, and names those that do not answer", asyn
   onTestFinished(() => loud.stop());
   const ports = [nobody, loud.port].map((port) => `127.0.0.1:${String(port)}`);
   const words = ["debug", "log-level", "debug", "--endpoint", ports.join(",")];
-  await expect(runAdmin(words, { clock: systemClock, terminal })).rejects.toMatchObject({
+  await expect(runAdminCommand(words, { clock: systemClock, terminal })).rejects.toMatchObject({
     exit: 75,
     message: expect.stringContaining(ports[0] ?? "") as string,
   });
@@ -183,12 +183,12 @@ describe("index delete", () => {
   async function remove(flags: readonly string[], answer?: boolean): Promise<void> {
     const words = ["index", "delete", "logs", ...flags, ...endpoint()];
     const asked = answer === undefined ? {} : { ask: () => Promise.resolve(answer) };
-    await runAdmin(words, { clock: systemClock, terminal: Object.assign(terminal, asked) });
+    await runAdminCommand(words, { clock: systemClock, terminal: Object.assign(terminal, asked) });
   }
 
   it("prompts for confirmation unless --yes is given", async () => {
-    scene.nodes("n1");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1");
+    scene.createStartedIndex("logs", ["n1"]);
     await expect(remove([], false)).rejects.toMatchObject({ message: "nothing was deleted" });
     expect(harness.controlPlane.state.indices.get("logs")).toBeDefined();
     await remove(["--yes"], false);
@@ -203,8 +203,8 @@ describe("index delete", () => {
   });
 
   it("does not prompt if there is no terminal", async () => {
-    scene.nodes("n1");
-    scene.startedIndex("logs", ["n1"]);
+    scene.registerNodes("n1");
+    scene.createStartedIndex("logs", ["n1"]);
     await remove([]);
     expect(harness.controlPlane.state.indices.get("logs")).toBeUndefined();
   });

@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { FatalError, MasterError } from "../../../src/base/errors.js";
 import type { UpgradeAdmin, UpgradeView } from "../../../src/cluster/member.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { runAdmin } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { freePorts } from "../../support/processes.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
@@ -55,7 +55,7 @@ async function start(): Promise<{
     const endpoint = `127.0.0.1:${String(harness.port)}`;
     const terminal = new RecordedTerminal();
     const args = [...line.split(" "), "--endpoint", endpoint];
-    await runAdmin(args, { clock: VirtualClock.skippingWaits(), terminal });
+    await runAdminCommand(args, { clock: VirtualClock.skippingWaits(), terminal });
     return terminal.stdout.join("\n");
   };
   return { admin, members, selfCheck, run };
@@ -180,7 +180,7 @@ describe("upgrade check", () => {
     const [port = 0] = await freePorts(1);
     const args = `upgrade check --timeout 1s --endpoint 127.0.0.1:${String(port)}`.split(" ");
     const deps = { clock: VirtualClock.skippingWaits(), terminal: new RecordedTerminal() };
-    const outcome = runAdmin(args, deps);
+    const outcome = runAdminCommand(args, deps);
     await expect(outcome).rejects.toMatchObject({ exit: 75 });
   });
 });

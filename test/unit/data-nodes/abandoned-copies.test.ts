@@ -35,7 +35,7 @@ async function afterEnd(ending: Command, { starts }: { starts: boolean }): Promi
   await harness.clock.advance(10_000);
   node.forgetsRecoveries = false;
   expect(node.shards).toEqual([]);
-  const { state } = harness.plane.cluster;
+  const { state } = harness.plane.fixture;
   expect(state.tombstones.size).toBe(0);
   expect(state.indices.get("logs")?.shards[0]?.superseded ?? []).toEqual([]);
   return { harness, node, order: assertDefined(node.received[0], "the replica was ordered") };
@@ -47,7 +47,7 @@ async function isKept({ harness, node, order }: Scene): Promise<boolean> {
   await node.client().send(order, order, { deadlineMs: 1000, signal });
   expect(node.shards).toHaveLength(1);
   await harness.clock.advance(10_000);
-  const dangling = harness.plane.cluster.state.nodes.get(node.nodeId)?.dangling;
+  const dangling = harness.plane.fixture.state.nodes.get(node.nodeId)?.dangling;
   expect(dangling).toHaveLength(node.shards.length);
   return node.shards.length > 0;
 }
@@ -74,14 +74,14 @@ it("removes a deleted index's copy that is created after its node re-registered"
   const harness = await LeaderFixture.start({ capable: 1 });
   const node = harness.node("n1");
   await harness.clock.advance(5_000);
-  node.answerMs = 400;
+  node.responseDelayMs = 400;
   await harness.createIndex("logs", { numberOfReplicas: 0 });
   await harness.clock.advance(10);
-  node.answerMs = 0;
+  node.responseDelayMs = 0;
   await harness.propose({ kind: "index.delete", name: "logs" });
   await harness.join(node);
   await harness.clock.advance(600);
-  expect(node.orders).toEqual(["create logs/0", "delete logs/0"]);
+  expect(node.shardRequests).toEqual(["create logs/0", "delete logs/0"]);
   expect(node.shards).toEqual([]);
 });
 

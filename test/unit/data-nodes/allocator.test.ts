@@ -65,7 +65,7 @@ async function leading(
 }
 
 function assigned(harness: LeaderFixture): ShardAssign[] {
-  return harness.plane.proposed.filter((command) => command.kind === "shard.assign");
+  return harness.plane.appliedCommands.filter((command) => command.kind === "shard.assign");
 }
 
 const toThird: DesiredMove = {
@@ -145,7 +145,7 @@ describe("the allocator", () => {
     }
     const versions = planner.fed.flatMap((item) => (item.kind === "version" ? [item.version] : []));
     expect(versions).toEqual([...versions].sort((a, b) => a - b));
-    expect(versions.at(-1)).toBe(harness.plane.cluster.state.version);
+    expect(versions.at(-1)).toBe(harness.plane.fixture.state.version);
     harness.node("n2").kill();
     await harness.clock.advance(20_000);
     const ready = planner.fed.filter((item) => item.kind === "ready" && item.nodeId === "n2");
@@ -156,13 +156,13 @@ describe("the allocator", () => {
     const { harness, planner } = await leading(3);
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(10_000);
-    const { nodeId: fromNode } = harness.plane.cluster.copy("docs", 1);
-    const { nodeId: primary } = harness.plane.cluster.copy("docs", 0);
+    const { nodeId: fromNode } = harness.plane.fixture.copy("docs", 1);
+    const { nodeId: primary } = harness.plane.fixture.copy("docs", 0);
     const toNode = ["n1", "n2", "n3"].find((id) => id !== fromNode && id !== primary) ?? "";
     planner.answer([{ ...toThird, fromNode, toNode }], false);
     await harness.clock.advance(50);
     const last = assigned(harness).at(-1);
-    const { epoch } = harness.plane.cluster;
+    const { epoch } = harness.plane.fixture;
     expect(last?.plan).toBe(`p${String(epoch)}-${String(planner.asked.length)}`);
     expect(last?.assignments).toMatchObject([{ action: "relocate", nodeId: toNode }]);
     planner.answer([{ ...toThird, fromNode, toNode }], true);
@@ -219,8 +219,8 @@ describe("the allocator", () => {
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
     planner.answer([]);
-    const { nodeId: fromNode } = harness.plane.cluster.copy("docs", 1);
-    const { nodeId: toNode } = harness.plane.cluster.copy("docs", 0);
+    const { nodeId: fromNode } = harness.plane.fixture.copy("docs", 1);
+    const { nodeId: toNode } = harness.plane.fixture.copy("docs", 0);
     await harness.propose(intentSet(fromNode, { intent: "drain" }));
     await harness.clock.advance(1_000);
     const step: DesiredMove = { ...toThird, fromNode, toNode, cause: "must_leave" };
@@ -244,7 +244,7 @@ describe("the allocator", () => {
     const { harness, planner } = await leading(2);
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
-    harness.plane.lead(false);
+    harness.plane.setLeading(false);
     expect(planner.isClosed).toBe(true);
     const before = assigned(harness).length;
     planner.answer([toThird]);
@@ -259,7 +259,7 @@ describe("the allocator with the real planner", () => {
     await harness.createIndex("docs", { numberOfShards: 8, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
     const copiesOf = (): string[] =>
-      harness.plane.cluster.index("docs").shards.map(({ copies }) =>
+      harness.plane.fixture.index("docs").shards.map(({ copies }) =>
         copies
           .map((copy) => copy.nodeId)
           .sort()
@@ -269,7 +269,7 @@ describe("the allocator with the real planner", () => {
     const roles = harness.primariesPerNode("docs");
     harness.node("n1").kill();
     await harness.clock.advance(20_000);
-    expect(harness.plane.cluster.state.nodes.get("n1")?.status).toBe("offline");
+    expect(harness.plane.fixture.state.nodes.get("n1")?.status).toBe("offline");
     harness.node("n1").restart();
     await harness.join(harness.node("n1"));
     await harness.clock.advance(20_000);
@@ -308,7 +308,7 @@ describe("the allocator with the real planner", () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     await harness.createIndex("docs", {});
     await harness.clock.advance(5_000);
-    const { nodeId } = harness.plane.cluster.copy("docs", 0);
+    const { nodeId } = harness.plane.fixture.copy("docs", 0);
     const other = harness.node(nodeId === "n1" ? "n2" : "n1");
     harness.node(nodeId).bytesOf = () => 100;
     harness.node(nodeId).disk = { totalBytes: 1_000, usedBytes: 100 };
@@ -330,8 +330,8 @@ describe("the allocator with the real planner", () => {
     await harness.clock.advance(30_000);
     expect(harness.perNode("docs")[1]).toBe(0);
     expect(harness.states("docs")).toBe("STARTED 16");
-    const { version } = harness.plane.cluster.state;
+    const { version } = harness.plane.fixture.state;
     await harness.clock.advance(60_000);
-    expect(harness.plane.cluster.state.version).toBe(version);
+    expect(harness.plane.fixture.state.version).toBe(version);
   });
 });

@@ -16,7 +16,7 @@ function lastSeenMs(harness: LeaderFixture): number {
 
 it("a busy leader postpones node probes, but only for a limited time", async () => {
   const harness = await leading();
-  harness.isBadMoment = true;
+  harness.isCollectingGarbage = true;
   let longestMs = 0;
   for (let lastMs = harness.clock.nowMs, seenMs = lastSeenMs(harness), n = 0; n < 2_000; n += 1) {
     await harness.clock.advance(10);
@@ -33,10 +33,10 @@ it("a busy leader postpones node probes, but only for a limited time", async () 
 
 it("postponed probes still detect a lost node, and mark no healthy node as lost", async () => {
   const harness = await leading();
-  harness.isBadMoment = true;
+  harness.isCollectingGarbage = true;
   harness.node("n2").condition = "dead";
   await harness.clock.advance(30_000);
-  const statuses = [...harness.plane.cluster.state.nodes.sortedValues()].map(
+  const statuses = [...harness.plane.fixture.state.nodes.sortedValues()].map(
     ({ status }) => status,
   );
   expect(statuses).toEqual(["healthy", "offline", "healthy"]);

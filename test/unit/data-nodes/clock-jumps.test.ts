@@ -37,14 +37,14 @@ async function beforeTheJump(): Promise<LeaderFixture> {
 /** Everything that is proposed from now on, with the second in which it was. */
 async function decisionsOf(harness: LeaderFixture, lastsMs: number): Promise<string[]> {
   const seen: string[] = [];
-  const { proposed } = harness.plane;
+  const { appliedCommands } = harness.plane;
   const startMs = harness.clock.monotonicMs();
-  let known = proposed.length;
+  let known = appliedCommands.length;
   for (let passedMs = 0; passedMs < lastsMs; passedMs += secondMs) {
     await harness.clock.advance(secondMs);
     const second = (harness.clock.monotonicMs() - startMs) / secondMs;
-    for (const { kind } of proposed.slice(known)) seen.push(`${String(second)} ${kind}`);
-    known = proposed.length;
+    for (const { kind } of appliedCommands.slice(known)) seen.push(`${String(second)} ${kind}`);
+    known = appliedCommands.length;
   }
   return seen;
 }
@@ -70,7 +70,7 @@ describe("a jump of the wall clock", () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const { clock, plane } = harness;
     plane.useClock(clock);
-    const isAnnounced = (): boolean => plane.cluster.state.intents.size === 1;
+    const isAnnounced = (): boolean => plane.fixture.state.intents.size === 1;
     const expiresAtMs = plane.nowMs() + 40 * secondMs;
     await harness.propose(intentSet("n1", { ...restart, expiresAtMs }));
     await clock.advance(20 * secondMs);
@@ -78,9 +78,9 @@ describe("a jump of the wall clock", () => {
     await harness.createIndex("logs", {});
     // The clock of the next leader is right, and that of the one after it an hour late.
     for (const aheadMs of [0, -hourMs]) {
-      plane.lead(false);
+      plane.setLeading(false);
       clock.wallOffsetMs = aheadMs;
-      plane.lead(true);
+      plane.setLeading(true);
       await clock.advance(15 * secondMs);
       expect(isAnnounced()).toBe(true);
     }

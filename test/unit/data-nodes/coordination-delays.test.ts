@@ -19,7 +19,7 @@ async function join(harness: LeaderFixture, nodeId: string): Promise<void> {
 async function withCoordinationNodes(nodesCount: number): Promise<LeaderFixture> {
   const harness = await LeaderFixture.start({ isUpgraded: true });
   harness.plane.useClock(harness.clock);
-  harness.plane.cluster.isThorough = false;
+  harness.plane.fixture.isThorough = false;
   for (let n = 1; n <= nodesCount; n += 1) await join(harness, `e${String(n)}`);
   harness.node("e1").coordinationCallAgeMs = 0;
   await harness.clock.advance(36_000);
@@ -56,7 +56,7 @@ describe("the 35 s delay until Go coordination nodes see a new node", () => {
     await harness.clock.advance(15_000);
     expect(harness.perNode("logs")).toEqual([8, 8, 8]);
     expect(harness.primariesPerNode("logs")).toEqual([4, 4, 4]);
-    const calls = harness.plane.proposed.filter(({ kind }) => kind === "node.coordinationCall");
+    const calls = harness.plane.appliedCommands.filter(({ kind }) => kind === "node.coordinationCall");
     expect(calls).toHaveLength(1);
   });
 
@@ -66,8 +66,8 @@ describe("the 35 s delay until Go coordination nodes see a new node", () => {
     await join(harness, "e2");
     await harness.propose(intentSet("e1"));
     harness.node("e1").coordinationCallAgeMs = undefined;
-    harness.plane.lead(false);
-    harness.plane.lead(true);
+    harness.plane.setLeading(false);
+    harness.plane.setLeading(true);
     await harness.clock.advance(15_500);
     const { view, leaderStats, moves } = leaderOf(harness);
     const query = { indexName: "logs", shard: 0 };

@@ -6,11 +6,11 @@ import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 const tenByTwo = { numberOfShards: 10, numberOfReplicas: 1 };
 
 function proposed(harness: LeaderFixture, kind: Command["kind"]): readonly Command[] {
-  return harness.plane.proposed.filter((command) => command.kind === kind);
+  return harness.plane.appliedCommands.filter((command) => command.kind === kind);
 }
 
 function moves(harness: LeaderFixture): number {
-  return harness.plane.proposed
+  return harness.plane.appliedCommands
     .flatMap((command) => (command.kind === "shard.assign" ? command.assignments : []))
     .filter(({ action }) => action === "relocate" || action === "swapPrimary").length;
 }
@@ -22,7 +22,7 @@ describe("a new index in an upgraded cluster", () => {
     expect(harness.states("logs")).toBe("STARTED 20");
     expect(proposed(harness, "shard.assign")).toEqual([]);
     expect(proposed(harness, "shard.started")).toHaveLength(1);
-    const creates = harness.orders().filter((order) => order.includes("create"));
+    const creates = harness.shardRequests().filter((order) => order.includes("create"));
     expect(creates).toHaveLength(20);
   });
 
@@ -30,7 +30,7 @@ describe("a new index in an upgraded cluster", () => {
     const reasons = async (isUpgraded: boolean): Promise<ReadonlySet<string>> => {
       const harness = await LeaderFixture.start({ capable: 3, isUpgraded });
       await harness.createIndex("logs", { numberOfShards: 2 });
-      const { moves: records } = harness.plane.cluster.state;
+      const { moves: records } = harness.plane.fixture.state;
       return new Set(
         [...records.values()].map(({ event, reason, plan, origin }) =>
           [event, reason, plan, origin].join(),
@@ -65,7 +65,7 @@ describe("a new index in an upgraded cluster", () => {
 
 describe("replicas of a new index", () => {
   function sources(harness: LeaderFixture): ReadonlySet<string> {
-    const assigned = harness.plane.proposed.flatMap((command) =>
+    const assigned = harness.plane.appliedCommands.flatMap((command) =>
       command.kind === "shard.assign" ? command.assignments : [],
     );
     return new Set(assigned.map((one) => (one.action === "assign" ? one.source : one.action)));
@@ -93,14 +93,14 @@ describe("replicas of a new index", () => {
 describe("a replica whose node is slow", () => {
   it("is cancelled after a short time and recovers soon after", async () => {
     const harness = await LeaderFixture.start({ capable: 2, isUpgraded: true });
-    harness.node("n2").answerMs = 700;
+    harness.node("n2").responseDelayMs = 700;
     await harness.createIndex("logs", { numberOfReplicas: 1 });
     const primary = harness.copies("logs")[0];
     if (primary?.nodeId === "n2") throw new Error("the slow node has the primary");
     await harness.clock.advance(400);
     expect(harness.copies("logs")[0]?.state).toBe("STARTED");
     expect(harness.lateReplicasCount).toBe(1);
-    harness.node("n2").answerMs = 0;
+    harness.node("n2").responseDelayMs = 0;
     await harness.clock.advance(1_500);
     expect(harness.states("logs")).toBe("STARTED 2");
   });

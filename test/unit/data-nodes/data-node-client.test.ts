@@ -284,7 +284,7 @@ describe("the data-node client", () => {
 describe("a data node with TLS", () => {
   it("is called only if its certificate has its node ID, even after a TLS reload", async () => {
     const certificates = new Certificates();
-    const { ca, key = "", cert = "" } = certificates.shown("node");
+    const { ca, key = "", cert = "" } = certificates.clientCredentials("node");
     const pair = { private_key: Buffer.from(key), cert_chain: Buffer.from(cert) };
     const server = new Server();
     server.addService(wire.DataService.service, {
@@ -300,7 +300,7 @@ describe("a data node with TLS", () => {
       });
     });
     const address = `127.0.0.1:${String(port)}`;
-    const tls = await certificates.daemon("required", { clock: systemClock, log: new FakeLog() });
+    const tls = await certificates.openDaemonTls("required", { clock: systemClock, log: new FakeLog() });
     const askAs = async (name: string | undefined): Promise<unknown> => {
       const client = createDataNodeClient(address, tls.toNode(name));
       const answer = await client.getNodeStats({ includeShards: false }, limits);

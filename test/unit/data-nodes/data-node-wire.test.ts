@@ -1,7 +1,7 @@
 /** Answers read from their bytes equal the output of the generated decoder. */
 import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../src/base/random.js";
-import { answerOf } from "../../support/data-nodes/wire-answer.js";
+import { nodeResponseOf } from "../../support/data-nodes/wire-answer.js";
 import { NodeResponseReader } from "../../../src/data-nodes/requests/data-node-wire.js";
 import type { DataNodeStats } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import type { ShardStats } from "../../../src/generated/quidditch/data/ShardStats.js";
@@ -98,7 +98,7 @@ describe("an answer to GetNodeStats", () => {
         if (random.below(2) === 0)
           shards.splice(random.below(shards.length + 1), 0, drawShard(random));
         const bytes = responseSerialize(drawStats(random, shards));
-        expect(reader.read(bytes)).toEqual(answerOf(responseDeserialize(bytes)));
+        expect(reader.read(bytes)).toEqual(nodeResponseOf(responseDeserialize(bytes)));
       }
     }
   });

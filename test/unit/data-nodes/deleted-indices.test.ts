@@ -18,7 +18,7 @@ async function clusterOf(
 ): Promise<DevNodeCluster> {
   const cluster = await DevNodeCluster.withNodes(seed, 0);
   cluster.plane.useClock(cluster.clock);
-  cluster.plane.cluster.isThorough = false;
+  cluster.plane.fixture.isThorough = false;
   await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });
   for (let n = 1; n <= count; n += 1) startLater(cluster.addNode(`n${String(n)}`, machine));
   await cluster.clock.advance(2_000);
@@ -39,7 +39,7 @@ async function propose({ plane }: DevNodeCluster, command: Command): Promise<str
 
 async function write(cluster: DevNodeCluster, name: string, id: string): Promise<boolean> {
   const written = cluster.write(name, 0, { id, body: id });
-  await cluster.clock.advanceUntil(() => cluster.writesUnderWay === 0, 20_000);
+  await cluster.clock.advanceUntil(() => cluster.pendingWritesCount === 0, 20_000);
   return written;
 }
 
@@ -68,13 +68,13 @@ describe("a deleted index", () => {
     for (const node of cluster.nodes.values()) {
       await expect(node.handle("PutDocument", request)).rejects.toThrow(/block|primary/);
     }
-    const { nodes, lastMoveSeq } = cluster.plane.cluster.state;
+    const { nodes, lastMoveSeq } = cluster.plane.fixture.state;
     expect([...nodes.values()].flatMap(({ dangling }) => dangling)).toEqual([]);
     await undelete(cluster, uuid);
     await cluster.clock.advance(100);
     expect(await write(cluster, "logs", "second")).toBe(true);
-    expect(cluster.losses("logs")).toEqual([]);
-    expect(cluster.plane.cluster.state.lastMoveSeq).toBe(lastMoveSeq);
+    expect(cluster.writesLostOnCopies("logs")).toEqual([]);
+    expect(cluster.plane.fixture.state.lastMoveSeq).toBe(lastMoveSeq);
     expect(cluster.controller.leader().leaderStats()?.shardBytes("logs/0")).toBeGreaterThan(0);
   });
 
@@ -83,12 +83,12 @@ describe("a deleted index", () => {
     await propose(cluster, { kind: "cluster.settings", changes: { [keepFor]: "60s" } });
     await createAndDelete(cluster, "logs");
     await cluster.clock.advance(30_000);
-    cluster.plane.lead(false);
-    cluster.plane.lead(true);
+    cluster.plane.setLeading(false);
+    cluster.plane.setLeading(true);
     await cluster.clock.advance(28_000);
     expect(namesOnNodes(cluster)).toEqual(["logs"]);
     await cluster.clock.advance(5_000);
-    expect([namesOnNodes(cluster), cluster.plane.cluster.state.tombstones.size]).toEqual([[], 0]);
+    expect([namesOnNodes(cluster), cluster.plane.fixture.state.tombstones.size]).toEqual([[], 0]);
   });
 
   it("is kept beside a new index of the same name, and adds nothing to its stats", async () => {
@@ -105,7 +105,7 @@ describe("a deleted index", () => {
     await cluster.clock.advance(1_000);
     expect(cluster.node("n1").heldShards()).toMatchObject([{ indexUuid: uuid }]);
     expect(await write(cluster, "logs", "second")).toBe(true);
-    expect(cluster.losses("logs")).toEqual([]);
+    expect(cluster.writesLostOnCopies("logs")).toEqual([]);
   });
 
   it("is purged within seconds if a disk is nearly full, but only as much as needed", async () => {
@@ -148,19 +148,19 @@ describe("a deleted index", () => {
   it("can still be undeleted after the masters were restored from a backup", async () => {
     const cluster = await clusterOf(2);
     const uuid = await createAndDelete(cluster, "logs");
-    const restored = cluster.restore(cluster.plane.cluster.state);
+    const restored = cluster.restore(cluster.plane.fixture.state);
     await cluster.clock.advance(60_000);
     await restored;
     await undelete(cluster, uuid);
     await cluster.clock.advance(1_000);
     expect(await write(cluster, "logs", "second")).toBe(true);
-    expect(cluster.losses("logs")).toEqual([]);
+    expect(cluster.writesLostOnCopies("logs")).toEqual([]);
   });
 
   it("is purged if a new index would otherwise exceed a node's shard limit", async () => {
     const cluster = await clusterOf(1, { maxShards: 10 });
     for (const name of ["a", "b", "c"]) await createAndDelete(cluster, name, 7);
-    const kinds = cluster.plane.proposed.map(({ kind }) => kind);
+    const kinds = cluster.plane.appliedCommands.map(({ kind }) => kind);
     expect(kinds).not.toContain("shard.failed");
     expect(namesOnNodes(cluster)).toEqual(["c"]);
   });
@@ -169,14 +169,14 @@ describe("a deleted index", () => {
     const cluster = await clusterOf(2);
     await propose(cluster, { kind: "cluster.settings", changes: { [keepFor]: "20s" } });
     const uuid = await createAndDelete(cluster, "logs");
-    const backup = cluster.plane.cluster.state;
+    const backup = cluster.plane.fixture.state;
     await undelete(cluster, uuid);
     await cluster.clock.advance(100);
     const restored = cluster.restore(backup);
     await cluster.clock.advance(90_000);
     await restored;
     expect(namesOnNodes(cluster)).toEqual(["logs"]);
-    expect(cluster.plane.cluster.state.nodes.get("n1")?.dangling).toHaveLength(1);
+    expect(cluster.plane.fixture.state.nodes.get("n1")?.dangling).toHaveLength(1);
   });
 
   const seeds = Array.from({ length: casesCount({ all: 60, fast: 5 }) }, (_, at) => at + 1);
@@ -192,7 +192,7 @@ describe("a deleted index", () => {
       await clock.advance(random.below(8));
       const node = cluster.node(`n${String(1 + random.below(3))}`);
       const choice = random.below(6);
-      if (choice === 0) plane.lead(true);
+      if (choice === 0) plane.setLeading(true);
       else if (choice === 1 && node.isUp) node.crash("power");
       else if (choice <= 3 && !node.isUp && !node.isStarting) startLater(node);
       else if (choice > 3 && deleted === undefined) {
@@ -202,7 +202,7 @@ describe("a deleted index", () => {
         deleted = undefined;
       }
       await clock.advance(random.below(2) * random.below(3_000));
-      expect(cluster.rivals()).toEqual([]);
+      expect(cluster.duplicatePrimaries()).toEqual([]);
     }
     if (deleted !== undefined) await undelete(cluster, deleted);
     for (const node of cluster.nodes.values()) if (!node.isUp && !node.isStarting) startLater(node);
@@ -210,7 +210,7 @@ describe("a deleted index", () => {
     await Promise.all(writes);
     expect(await cluster.untilComplete("logs")).toBe(true);
     expect(await write(cluster, "logs", "last")).toBe(true);
-    expect(cluster.losses("logs")).toEqual([]);
+    expect(cluster.writesLostOnCopies("logs")).toEqual([]);
   });
 });
 
@@ -221,7 +221,7 @@ describe("deleted indices", () => {
     const harness = await LeaderFixture.start({ go: 1, isUpgraded: true });
     await harness.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 0 });
     await harness.clock.advance(3_000);
-    const { uuid } = harness.plane.cluster.index("logs");
+    const { uuid } = harness.plane.fixture.index("logs");
     await harness.propose({ kind: "index.delete", name: "logs" });
     harness.node("g1").restart();
     await harness.join(harness.node("g1"));
@@ -229,7 +229,7 @@ describe("deleted indices", () => {
     await harness.propose({ kind: "index.undelete", uuid, withoutAliases: false });
     await harness.clock.advance(10_000);
     expect(harness.states("logs")).toBe("STARTED 2");
-    expect(harness.orders().sort()).toEqual(["g1 create logs/0", "g1 create logs/1"]);
+    expect(harness.shardRequests().sort()).toEqual(["g1 create logs/0", "g1 create logs/1"]);
   });
 
   it("allow their name to be reused on a Go data node after its disk is wiped", async () => {
@@ -253,7 +253,7 @@ describe("deleted indices", () => {
       await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
       await harness.clock.advance(100);
       expect(harness.states("logs")).toBe("STARTED 1");
-      expect(harness.plane.cluster.state.tombstones.size).toBe(0);
+      expect(harness.plane.fixture.state.tombstones.size).toBe(0);
       await harness.propose({ kind: "index.delete", name: "logs" });
     }
   });
@@ -263,7 +263,7 @@ describe("deleted indices", () => {
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
     await harness.clock.advance(1_000);
     await harness.propose({ kind: "index.delete", name: "logs" });
-    const { state } = harness.plane.cluster;
+    const { state } = harness.plane.fixture;
     const [first] = state.tombstones.values();
     if (first === undefined) throw new Error("there is no tombstone");
     const surplus = 3 * limits.purgeIndicesCountMax + 1;
@@ -273,11 +273,11 @@ describe("deleted indices", () => {
       const later = { indexUuid, indexName: indexUuid, deletedAtMs: first.deletedAtMs + 1 };
       tombstones = tombstones.set(indexUuid, { ...first, ...later });
     }
-    harness.plane.cluster.isThorough = false;
-    harness.plane.replace({ ...state, tombstones });
-    harness.plane.lead(true);
+    harness.plane.fixture.isThorough = false;
+    harness.plane.restoreAsFollower({ ...state, tombstones });
+    harness.plane.setLeading(true);
     await harness.clock.advance(1_500);
-    const purged = harness.plane.proposed.flatMap((one) => ("uuids" in one ? one.uuids : []));
+    const purged = harness.plane.appliedCommands.flatMap((one) => ("uuids" in one ? one.uuids : []));
     expect([purged[0], purged.length]).toEqual([first.indexUuid, surplus]);
   });
 });

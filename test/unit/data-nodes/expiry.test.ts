@@ -19,21 +19,21 @@ describe("allocation.enable=none with a ten-minute expiry", () => {
   it("expires on time, even if the leader changes", async () => {
     const harness = await switchedOff();
     await harness.clock.advance(4 * minuteMs);
-    harness.plane.lead(false);
+    harness.plane.setLeading(false);
     await harness.clock.advance(minuteMs);
-    harness.plane.lead(true);
+    harness.plane.setLeading(true);
     await harness.clock.advance(5 * minuteMs - 2_000);
     expect(harness.states("logs")).toBe("UNASSIGNED 1");
     await harness.clock.advance(4_000);
-    expect(harness.plane.cluster.state.settings).toEqual({});
+    expect(harness.plane.fixture.state.settings).toEqual({});
     expect(harness.states("logs")).toBe("STARTED 1");
   });
 
   it("expires right after an election if the time ran out without a leader", async () => {
     const harness = await switchedOff();
-    harness.plane.lead(false);
+    harness.plane.setLeading(false);
     await harness.clock.advance(11 * minuteMs);
-    harness.plane.lead(true);
+    harness.plane.setLeading(true);
     await harness.clock.advance(2_000);
     expect(harness.states("logs")).toBe("STARTED 1");
   });
@@ -45,12 +45,12 @@ describe("a wall clock that jumps ahead by days", () => {
     harness.plane.useClock(harness.clock);
     harness.clock.wallOffsetMs = 3 * 24 * 60 * minuteMs;
     await harness.propose({ kind: "cluster.settings", changes: { a: "1" }, expiresInMs: minuteMs });
-    harness.plane.lead(false);
+    harness.plane.setLeading(false);
     harness.clock.wallOffsetMs = 0;
-    harness.plane.lead(true);
+    harness.plane.setLeading(true);
     // Until the difference is gone, the time of the cluster runs at 96 % of normal speed.
     await harness.clock.advance(minuteMs + 4_000);
-    expect(harness.plane.cluster.state.settings).toEqual({});
+    expect(harness.plane.fixture.state.settings).toEqual({});
   });
 
   it("does not expire a setting or purge a deleted index early", async () => {
@@ -63,9 +63,9 @@ describe("a wall clock that jumps ahead by days", () => {
     harness.clock.wallOffsetMs = 3 * 24 * 60 * minuteMs;
     await harness.propose({ kind: "cluster.settings", changes: { b: "2" } });
     await harness.clock.advance(minuteMs - 2_000);
-    expect(harness.plane.cluster.state.settings).toEqual({ a: "1", b: "2" });
+    expect(harness.plane.fixture.state.settings).toEqual({ a: "1", b: "2" });
     await harness.clock.advance(4_000);
-    expect(harness.plane.cluster.state.settings).toEqual({ b: "2" });
+    expect(harness.plane.fixture.state.settings).toEqual({ b: "2" });
     expect(harness.node("n1").shards).toEqual(["logs/0"]);
   });
 });

@@ -17,8 +17,8 @@ import { nodeOffline, nodeRegister } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 import {
   createIndex,
-  pictureOf,
-  reported,
+  nodeContextOf,
+  shardReport,
   reportedCopy,
 } from "../../support/data-nodes/report-builders.js";
 
@@ -48,12 +48,12 @@ function force(action: "stalePrimary" | "emptyPrimary", nodeId: string): Forced 
   cluster.ok(nodeOffline("n2", { status: "healthy", reason: "" }));
   const allocationId = cluster.freshId();
   const decision = { action, slot: 0, nodeId, allocationId, acceptDataLoss: true } as const;
-  cluster.ok(cluster.decide("logs", decision));
+  cluster.ok(cluster.assignCommand("logs", decision));
   return { cluster, allocationId, lost, old };
 }
 
 function look({ cluster }: Forced, nodeId: string, held: readonly ReportedShard[]): Reconciled {
-  return reconcileShard(pictureOf(cluster, nodeId, [...held]), "logs/0");
+  return reconcileShard(nodeContextOf(cluster, nodeId, [...held]), "logs/0");
 }
 
 describe("a forced primary", () => {
@@ -86,7 +86,7 @@ describe("a forced primary", () => {
     const fresh = StateFixture.withNodes(1);
     createIndex(fresh, "new");
     fresh.assign("new", 0, "n1");
-    const { shardRequest } = reconcileShard(pictureOf(fresh, "n1", []), "new/0");
+    const { shardRequest } = reconcileShard(nodeContextOf(fresh, "n1", []), "new/0");
     expect(shardRequest).toMatchObject({ source: "empty", acceptDataLoss: false });
   });
 
@@ -94,7 +94,7 @@ describe("a forced primary", () => {
     const forced = force("emptyPrimary", "n3");
     const { cluster, lost } = forced;
     cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
-    const before = pictureOf(cluster, "n1", [lost]);
+    const before = nodeContextOf(cluster, "n1", [lost]);
     expect(shardDispositionOf(before, lost)).toEqual({ kind: "keep" });
     expect(danglingOf(before, [lost])).toEqual([]);
     expect(look(forced, "n1", [lost]).shardRequest).toBeUndefined();
@@ -109,9 +109,9 @@ describe("a forced primary", () => {
   it("can be cancelled, and then the old primary's copy is used again", () => {
     const forced = force("emptyPrimary", "n3");
     const { cluster, lost } = forced;
-    cluster.ok(cluster.decide("logs", { action: "cancel", slot: 0 }));
+    cluster.ok(cluster.assignCommand("logs", { action: "cancel", slot: 0 }));
     cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
-    expect(shardDispositionOf(pictureOf(cluster, "n1", [lost]), lost)).toMatchObject({
+    expect(shardDispositionOf(nodeContextOf(cluster, "n1", [lost]), lost)).toMatchObject({
       kind: "copy",
     });
     expect(look(forced, "n1", [lost]).shardRequest).toBeUndefined();
@@ -120,7 +120,7 @@ describe("a forced primary", () => {
   it("fails if its node registers again without capabilities", () => {
     const forced = force("stalePrimary", "n2");
     forced.cluster.ok(nodeRegister("n2", { capabilities: [] }));
-    expect(look(forced, "n2", [reported("logs", 0)]).failed).toMatchObject({
+    expect(look(forced, "n2", [shardReport("logs", 0)]).failed).toMatchObject({
       reason: "allocation_failed",
       detail: expect.stringContaining("cannot open the files of another copy") as string,
     });
@@ -145,7 +145,7 @@ describe("a write block", () => {
     set("true");
     expect(isBlockChange({ before, after: cluster.index("logs") })).toBe(true);
     const orders = (held: ReportedShard): Reconciled =>
-      reconcileShard(pictureOf(cluster, held === replica ? "n2" : "n1", [held]), "logs/0");
+      reconcileShard(nodeContextOf(cluster, held === replica ? "n2" : "n1", [held]), "logs/0");
     expect(orders(primary).shardRequest).toMatchObject({ kind: "update", writeBlocked: true });
     expect(orders(replica)).toEqual({});
     expect(orders({ ...primary, writeBlocked: true })).toEqual({});
@@ -176,7 +176,7 @@ describe("a write block", () => {
     cluster.ok(nodeOffline("n1"));
     cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
     const orderFor = (held: ReportedShard): Reconciled["shardRequest"] =>
-      reconcileShard(pictureOf(cluster, "n1", [held]), "logs/0").shardRequest;
+      reconcileShard(nodeContextOf(cluster, "n1", [held]), "logs/0").shardRequest;
     expect(orderFor(lost)).toBeUndefined();
     cluster.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     cluster.ok(blocker);

@@ -37,7 +37,7 @@ describe("the first scan of a new leader", () => {
   it("takes several steps for a large cluster, with the same result as a single scan", () => {
     const shardsCount = 4 * limits.scannedShardsPerIterationCountMax;
     const cluster = clusterOf(shardsCount);
-    cluster.lose("n002");
+    cluster.loseNode("n002");
     const { state } = cluster;
     const { scanned, portionsCount } = takeAll(new InitialScan(state, 7));
     expect(portionsCount).toBeGreaterThan(3);
@@ -53,7 +53,7 @@ describe("the first scan of a new leader", () => {
   it("assumes that an earlier leader may have requested each initializing copy", () => {
     const cluster = clusterOf(100);
     cluster.addIndex("new", 3);
-    cluster.beginAll();
+    cluster.initializePrimaries();
     const ids = [...cluster.indices.values()].flatMap(({ shards }) =>
       shards.flatMap(({ copies }) =>
         copies.filter(({ state }) => state === "INITIALIZING").map((copy) => copy.allocationId),

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 
 import type { ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
 import { shardDispositionOf } from "../../../src/data-nodes/requests/keep-or-delete.js";
-import { createIndex, pictureOf, reported } from "../../support/data-nodes/report-builders.js";
+import { createIndex, nodeContextOf, shardReport } from "../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
@@ -14,17 +14,17 @@ function afterCancellation(): { readonly cluster: StateFixture; readonly late: R
   cluster.assign("logs", 0, "n1");
   cluster.start("logs", 0);
   const allocationId = cluster.assign("logs", 1, "n2");
-  cluster.ok(cluster.decide("logs", { action: "cancel", slot: 1 }));
+  cluster.ok(cluster.assignCommand("logs", { action: "cancel", slot: 1 }));
   cluster.assign("logs", 1, "n3");
   const copy = { ...cluster.ref("logs"), allocationId };
   const { epoch } = cluster;
   cluster.ok({ kind: "shard.cleaned", epoch, nodeId: "n2", superseded: [copy], tombstones: [] });
   expect(cluster.shard("logs").superseded).toEqual([]);
-  return { cluster, late: reported("logs", 0, copy) };
+  return { cluster, late: shardReport("logs", 0, copy) };
 }
 
 function kindOn(cluster: StateFixture, nodeId: string, entry: ReportedShard): string {
-  return shardDispositionOf(pictureOf(cluster, nodeId, [entry]), entry).kind;
+  return shardDispositionOf(nodeContextOf(cluster, nodeId, [entry]), entry).kind;
 }
 
 it.each(["initializing", "started"] as const)("deletes a cancelled copy that is %s", (phase) => {
@@ -52,7 +52,7 @@ describe("the files of an abandoned allocate-stale-primary", () => {
   ): string {
     const allocationId = cluster.freshId();
     const decision = { action, slot: 0, nodeId, allocationId, acceptDataLoss: true } as const;
-    cluster.ok(cluster.decide("logs", decision));
+    cluster.ok(cluster.assignCommand("logs", decision));
     return allocationId;
   }
 
@@ -63,10 +63,10 @@ describe("the files of an abandoned allocate-stale-primary", () => {
     readonly stale: ReportedShard;
   } {
     const { cluster, late } = afterCancellation();
-    cluster.ok(cluster.decide("logs", { action: "cancel", slot: 1 }));
+    cluster.ok(cluster.assignCommand("logs", { action: "cancel", slot: 1 }));
     cluster.ok(nodeOffline("n1"));
     const allocationId = force(cluster, "stalePrimary", "n2");
-    cluster.ok(cluster.decide("logs", { action: "cancel", slot: 0 }));
+    cluster.ok(cluster.assignCommand("logs", { action: "cancel", slot: 0 }));
     force(cluster, "emptyPrimary", "n3");
     cluster.start("logs", 0);
     return { cluster, cancelled: late, stale: { ...late, allocationId } };

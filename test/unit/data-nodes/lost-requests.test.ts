@@ -21,7 +21,7 @@ it.each(Object.entries(blocks))("%s is resent within 13 s if it was lost", async
   await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
   await harness.clock.advance(5_000);
   const node = harness.node("n1");
-  node.lostOrdersCount = 1;
+  node.requestsToLoseCount = 1;
   await harness.propose(command);
   await harness.clock.advance(9_000);
   expect(node.received.at(-1)).toMatchObject({ kind: "update", writeBlocked: false });
@@ -32,10 +32,10 @@ it.each(Object.entries(blocks))("%s is resent within 13 s if it was lost", async
 it("a lost request to create a copy is resent after 30 s", async () => {
   const harness = await LeaderFixture.start({ capable: 1 });
   await harness.clock.advance(5_000);
-  harness.node("n1").lostOrdersCount = 1;
+  harness.node("n1").requestsToLoseCount = 1;
   await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
   await harness.clock.advance(29_000);
-  expect(harness.orders()).toEqual([]);
+  expect(harness.shardRequests()).toEqual([]);
   await harness.clock.advance(3_000);
   expect(harness.node("n1").shards).toEqual(["logs/0"]);
 });

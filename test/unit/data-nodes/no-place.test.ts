@@ -10,14 +10,14 @@ const attributes = "cluster.routing.allocation.awareness.attributes";
 
 async function upgraded(capable: number): Promise<LeaderFixture> {
   const harness = await LeaderFixture.start({ capable });
-  harness.plane.cluster.upgrade();
-  harness.plane.lead(true);
+  harness.plane.fixture.upgrade();
+  harness.plane.setLeading(true);
   await harness.clock.advance(2_000);
   return harness;
 }
 
 function health(harness: LeaderFixture): string {
-  const { status, redShards } = clusterHealth(harness.plane.cluster.state);
+  const { status, redShards } = clusterHealth(harness.plane.fixture.state);
   return `${status} ${String(redShards)}`;
 }
 
@@ -28,7 +28,7 @@ describe("a new index", () => {
     await harness.createIndex("logs", { numberOfShards: 3 });
     await harness.clock.advance(2_000);
     expect(health(harness)).toBe("RED 3");
-    const told = harness.plane.proposed.filter(({ kind }) => kind === "shard.noPlace");
+    const told = harness.plane.appliedCommands.filter(({ kind }) => kind === "shard.noPlace");
     expect(told).toHaveLength(1);
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: null } });
     await harness.clock.advance(2_000);
@@ -51,7 +51,7 @@ describe("a new index", () => {
     await harness.createIndex("logs", { numberOfShards: 2 });
     expect(health(harness)).toBe("RED 2");
     await harness.clock.advance(10_000);
-    expect(harness.plane.proposed.filter(({ kind }) => kind === "shard.noPlace")).toEqual([]);
+    expect(harness.plane.appliedCommands.filter(({ kind }) => kind === "shard.noPlace")).toEqual([]);
   });
 
   it("turns from yellow to red at the cluster upgrade if there is no data node", async () => {
@@ -105,7 +105,7 @@ describe("a new index", () => {
     for (const node of nodes) node.condition = "up";
     await harness.clock.advance(20_000);
     expect(health(harness)).toBe("GREEN 0");
-    expect(harness.plane.proposed.filter(({ kind }) => kind === "shard.noPlace")).toEqual([]);
+    expect(harness.plane.appliedCommands.filter(({ kind }) => kind === "shard.noPlace")).toEqual([]);
   });
 
   it("stays yellow while a data node has not yet reported its copies", async () => {
@@ -129,6 +129,6 @@ describe("a new index", () => {
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(5_000);
     expect(health(harness)).toBe("YELLOW 0");
-    expect(harness.plane.proposed.some(({ kind }) => kind === "shard.noPlace")).toBe(false);
+    expect(harness.plane.appliedCommands.some(({ kind }) => kind === "shard.noPlace")).toBe(false);
   });
 });

@@ -20,12 +20,12 @@ function fill(harness: LeaderFixture, nodeId: string, usedBytes: number): void {
 }
 
 function isBlocked(harness: LeaderFixture, name: string): boolean {
-  return harness.plane.cluster.index(name).settings.custom[floodBlockSetting] === "true";
+  return harness.plane.fixture.index(name).settings.custom[floodBlockSetting] === "true";
 }
 
 /** Number of proposals of an index setting. */
 function settingsProposed(harness: LeaderFixture): number {
-  return harness.plane.proposed.filter((command) => command.kind === "index.settings").length;
+  return harness.plane.appliedCommands.filter((command) => command.kind === "index.settings").length;
 }
 
 /** An index with its only copy on this node. */
@@ -78,7 +78,7 @@ describe("the leader's statistics", () => {
   it("count the nodes per version, and are empty after the leadership ends", async () => {
     const harness = await withNodes(2);
     expect([...harness.controller.leader().versionCounts()]).toEqual([["1.0.0", 2]]);
-    harness.plane.lead(false);
+    harness.plane.setLeading(false);
     expect([...harness.controller.leader().versionCounts()]).toEqual([]);
   });
 });
@@ -182,10 +182,10 @@ describe("node intents, such as a drain", () => {
     await harness.clock.advance(3 * limits.rotationMs);
     await harness.propose(intentSet("n1"));
     await harness.clock.advance(2_000);
-    const { intents } = harness.plane.cluster.state;
+    const { intents } = harness.plane.fixture.state;
     expect(intents.get(drain)).toMatchObject({ copiesAtStart: 2, bytesAtStart: 100 });
     await harness.clock.advance(30_000);
-    const noted = harness.plane.proposed.filter(({ kind }) => kind === "node.intentNoted");
+    const noted = harness.plane.appliedCommands.filter(({ kind }) => kind === "node.intentNoted");
     expect(noted).toHaveLength(1);
   });
 
@@ -193,7 +193,7 @@ describe("node intents, such as a drain", () => {
     const harness = await withNodes(1);
     await harness.propose(intentSet("n7"));
     await harness.clock.advance(2_000);
-    const { intents } = harness.plane.cluster.state;
+    const { intents } = harness.plane.fixture.state;
     expect(intents.get(intentKey("drain", "n7"))).toMatchObject({
       copiesAtStart: 0,
       bytesAtStart: 0,
@@ -202,25 +202,25 @@ describe("node intents, such as a drain", () => {
 
   it("are removed when they expire, even if an earlier leader set them", async () => {
     const harness = await withNodes(1);
-    const { cluster } = harness.plane;
-    cluster.nowMs = harness.clock.wallMs();
+    const { fixture } = harness.plane;
+    fixture.nowMs = harness.clock.wallMs();
     await harness.propose(intentSet("n1", { expiresAtMs: harness.clock.wallMs() + 20_000 }));
     await harness.propose(intentSet("n2", { expiresAtMs: harness.clock.wallMs() + 40_000 }));
     await harness.propose(intentSet("n3"));
     await harness.clock.advance(19_000);
-    cluster.nowMs = harness.clock.wallMs();
-    expect(cluster.state.intents.size).toBe(3);
+    fixture.nowMs = harness.clock.wallMs();
+    expect(fixture.state.intents.size).toBe(3);
     await harness.clock.advance(2_000);
-    cluster.nowMs = harness.clock.wallMs();
+    fixture.nowMs = harness.clock.wallMs();
     await harness.clock.advance(2_000);
-    expect(cluster.state.intents.has(drain)).toBe(false);
-    expect(cluster.state.intents.size).toBe(2);
-    harness.plane.lead(false);
+    expect(fixture.state.intents.has(drain)).toBe(false);
+    expect(fixture.state.intents.size).toBe(2);
+    harness.plane.setLeading(false);
     await harness.clock.advance(20_000);
-    expect(cluster.state.intents.size).toBe(2);
-    cluster.nowMs = harness.clock.wallMs();
-    harness.plane.lead(true);
+    expect(fixture.state.intents.size).toBe(2);
+    fixture.nowMs = harness.clock.wallMs();
+    harness.plane.setLeading(true);
     await harness.clock.advance(2_000);
-    expect([...cluster.state.intents.keys()]).toEqual([intentKey("drain", "n3")]);
+    expect([...fixture.state.intents.keys()]).toEqual([intentKey("drain", "n3")]);
   });
 });

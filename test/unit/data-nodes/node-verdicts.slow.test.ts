@@ -7,7 +7,7 @@ import type { NodeRecord } from "../../../src/state/model/model.js";
 import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 function record(harness: LeaderFixture, nodeId: string): NodeRecord {
-  return assertDefined(harness.plane.cluster.state.nodes.get(nodeId), "the node is registered");
+  return assertDefined(harness.plane.fixture.state.nodes.get(nodeId), "the node is registered");
 }
 
 /** Returns the time until the node counts as lost, in steps of one tick. */
@@ -36,7 +36,7 @@ const silentStats: ReportedStats = {
 
 /** Verdicts that were proposed about data nodes. */
 function verdicts(harness: LeaderFixture): string[] {
-  return harness.plane.proposed
+  return harness.plane.appliedCommands
     .filter((command) => command.kind === "node.verdict")
     .map(({ nodeId, status, reason }) => `${nodeId} ${status} ${reason}`.trim());
 }
@@ -64,8 +64,8 @@ describe("a failing data node", () => {
     harness.node("n1").condition = "dead";
     for (let beats = 0; beats < 30; beats += 1) await beat();
     // A new leader has not seen a refusal yet.
-    harness.plane.lead(false);
-    harness.plane.lead(true);
+    harness.plane.setLeading(false);
+    harness.plane.setLeading(true);
     for (let beats = 0; beats < 5; beats += 1) await beat();
     expect(verdicts(harness)).toEqual(["n1 offline connection refused or reset"]);
     harness.node("n1").condition = "up";
@@ -135,7 +135,7 @@ describe("a failing data node", () => {
     const figures = assertDefined(leader.nodeStats("n1"), "a registered node");
     expect(figures.isReachable).toBe(false);
     expect(figures.silentMs).toBeGreaterThan(2_900);
-    harness.plane.lead(false);
+    harness.plane.setLeading(false);
     expect(leader.nodeStats("n1")).toBeUndefined();
     expect(leader.leaderStats()).toBeUndefined();
     expect(leader.view()).toBeUndefined();
@@ -150,7 +150,7 @@ describe("a zone that stops responding", () => {
     const startMs = harness.clock.nowMs;
     for (let n = 1; n <= hungCount; n += 1) harness.node(`n${String(n)}`).condition = "hung";
     const offline = (): string[] =>
-      [...harness.plane.cluster.state.nodes.values()]
+      [...harness.plane.fixture.state.nodes.values()]
         .filter(({ status }) => status === "offline")
         .map(({ nodeId }) => nodeId);
     while (offline().length < hungCount) {
@@ -185,7 +185,7 @@ describe("a leader that was paused", () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     await harness.clock.advance(90_000);
     for (const nodeId of ["n1", "n2", "n3"]) {
-      harness.node(nodeId).answerMs = limits.probeDeadlineMs + 1_000;
+      harness.node(nodeId).responseDelayMs = limits.probeDeadlineMs + 1_000;
     }
     for (let turn = 0; turn < 100; turn += 1) {
       harness.clock.stall(250);
@@ -208,10 +208,10 @@ describe("processes with the same node ID", () => {
   it("get no requests while an older process answers at the registered address", async () => {
     const harness = new LeaderFixture();
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
-    harness.plane.lead(true);
+    harness.plane.setLeading(true);
     const node = harness.addNode("n1", true);
     node.processUuid = "process-1";
-    node.answersFrom = "process-1";
+    node.reportedProcessUuid = "process-1";
     await harness.join(node);
     await harness.clock.advance(2_000);
     await harness.createIndex("logs", { numberOfShards: 1 });
@@ -230,7 +230,7 @@ describe("processes with the same node ID", () => {
     expect(record(harness, "n1")).toMatchObject({ status: "unhealthy" });
     expect(record(harness, "n1").statusReason).toMatch(/^wrong_process: /);
 
-    node.answersFrom = "process-2";
+    node.reportedProcessUuid = "process-2";
     await harness.clock.advance(3_000);
     expect(record(harness, "n1").status).toBe("healthy");
     expect(harness.states("more")).toBe("STARTED 1");
@@ -240,17 +240,17 @@ describe("processes with the same node ID", () => {
   it("are identified by their process UUID in shard.started commands", async () => {
     const harness = new LeaderFixture();
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
-    harness.plane.lead(true);
+    harness.plane.setLeading(true);
     for (const nodeId of ["n1", "n2"]) {
       const node = harness.addNode(nodeId, true);
       node.processUuid = `process-of-${nodeId}`;
-      node.answersFrom = node.processUuid;
+      node.reportedProcessUuid = node.processUuid;
       await harness.join(node);
     }
     await harness.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
     expect(harness.states("logs")).toBe("STARTED 4");
-    const items = harness.plane.proposed.flatMap((command) =>
+    const items = harness.plane.appliedCommands.flatMap((command) =>
       command.kind === "shard.started" ? command.items : [],
     );
     expect(items.length).toBeGreaterThanOrEqual(4);

@@ -48,7 +48,7 @@ async function probesIn(harness: LeaderFixture, nodeId: string, ms: number): Pro
 
 async function untilOffline(harness: LeaderFixture, nodeId: string): Promise<number> {
   const startMs = harness.clock.nowMs;
-  while (harness.plane.cluster.state.nodes.get(nodeId)?.status !== "offline") {
+  while (harness.plane.fixture.state.nodes.get(nodeId)?.status !== "offline") {
     expect(harness.clock.nowMs - startMs).toBeLessThan(60_000);
     await pass(harness, limits.tickMs);
   }

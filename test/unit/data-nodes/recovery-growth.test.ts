@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/data-nodes/limits.js";
 import { RecoveryGrowth } from "../../../src/data-nodes/health/node-tracker.js";
 import type { ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
-import { reported } from "../../support/data-nodes/report-builders.js";
+import { shardReport } from "../../support/data-nodes/report-builders.js";
 
 const { recoveryIdleMs } = limits;
 const copy = { allocationId: "a1", phase: "initializing" } as const;
@@ -17,7 +17,7 @@ function idleAfter(...reports: readonly (Partial<ReportedShard> | undefined)[]):
   let nowMs = 0;
   for (const [at, more] of reports.entries()) {
     nowMs = at * recoveryIdleMs;
-    growth.note(more === undefined ? [] : [reported("logs", 0, { ...copy, ...more })], nowMs);
+    growth.note(more === undefined ? [] : [shardReport("logs", 0, { ...copy, ...more })], nowMs);
   }
   return growth.isIdle("a1", nowMs);
 }
@@ -37,7 +37,7 @@ describe("a recovery", () => {
   it("counts as stalled recoveryIdleMs after its first report, never without a report", () => {
     const growth = new RecoveryGrowth();
     expect(growth.isIdle("a1", recoveryIdleMs)).toBe(false);
-    growth.note([reported("logs", 0, copy)], 0);
+    growth.note([shardReport("logs", 0, copy)], 0);
     expect(growth.isIdle("a1", recoveryIdleMs - 1)).toBe(false);
     expect(growth.isIdle("a1", recoveryIdleMs)).toBe(true);
   });

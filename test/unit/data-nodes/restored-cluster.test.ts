@@ -82,7 +82,7 @@ it("a restore reverts to the old primary if no node holds the forced new primary
   const { allocationId } = before.copy("logs", 0);
   before.ok({ kind: "node.unregister", nodeId: "n1" });
   const forced = { slot: 0, nodeId: "n2", allocationId: "forced", acceptDataLoss: true };
-  before.ok(before.decide("logs", { action: "emptyPrimary", ...forced }));
+  before.ok(before.assignCommand("logs", { action: "emptyPrimary", ...forced }));
   const { cluster, undecidedCount } = settled(before, new Map([["n2", []]]));
   const [shard] = cluster.indices.get("logs")?.shards ?? [];
   expect(shard && primaryOf(shard)).toMatchObject({ nodeId: "n1", allocationId });

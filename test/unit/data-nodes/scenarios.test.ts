@@ -12,10 +12,10 @@ describe("the leader, with 4 nodes and an index of 10 shards and 1 replica", () 
   it("assigns all primaries in one log entry, and requests their creation at once", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", tenByTwo);
-    const assigned = harness.plane.proposed.filter((command) => command.kind === "shard.assign");
+    const assigned = harness.plane.appliedCommands.filter((command) => command.kind === "shard.assign");
     expect(assigned[0]?.assignments).toHaveLength(10);
     expect(
-      harness.orders().filter((order) => order.includes("create logs")).length,
+      harness.shardRequests().filter((order) => order.includes("create logs")).length,
     ).toBeGreaterThan(9);
   });
 
@@ -36,7 +36,7 @@ describe("the leader, with 4 nodes and an index of 10 shards and 1 replica", () 
     await harness.createIndex("logs", { numberOfShards: 100 });
     await harness.clock.advance(1_000);
     expect(harness.states("logs")).toBe("STARTED 100");
-    const { shards } = harness.plane.cluster.index("logs");
+    const { shards } = harness.plane.fixture.index("logs");
     for (const { shard, shardVersion } of harness.node("n1").reportedShards) {
       expect(shardVersion).toBe(shards[shard]?.version);
     }
@@ -66,11 +66,11 @@ describe("the leader, with 4 nodes and an index of 10 shards and 1 replica", () 
       expect(count).toBeLessThanOrEqual(3);
     }
     for (const id of ["n1", "n2", "n3", "n4"]) expect(harness.node(id).shards).toHaveLength(5);
-    const version = harness.plane.cluster.state.version;
-    const orders = harness.orders().length;
+    const version = harness.plane.fixture.state.version;
+    const orders = harness.shardRequests().length;
     await harness.clock.advance(60_000);
-    expect(harness.plane.cluster.state.version).toBe(version);
-    expect(harness.orders()).toHaveLength(orders);
+    expect(harness.plane.fixture.state.version).toBe(version);
+    expect(harness.shardRequests()).toHaveLength(orders);
   });
 
   it("uses the files of a node that returns within the delay", async () => {
@@ -95,25 +95,25 @@ describe("a cluster of Go data nodes", () => {
     await harness.createIndex("logs", { numberOfShards: 8 });
     await harness.clock.advance(2_000);
     expect(harness.perNode("logs")).toEqual([2, 2, 2, 2]);
-    const orders = harness.orders();
+    const orders = harness.shardRequests();
     harness.node("g4").kill();
     await harness.clock.advance(120_000);
     expect(harness.states("logs")).toBe("STARTED 6, UNASSIGNED 2");
     expect(status(harness)).toBe("RED");
-    expect(harness.orders()).toEqual(orders);
+    expect(harness.shardRequests()).toEqual(orders);
     harness.node("g4").restart();
     await harness.join(harness.node("g4"));
     await harness.clock.advance(2_000);
     expect(harness.states("logs")).toBe("STARTED 8");
     expect(status(harness)).toBe("GREEN");
-    expect(harness.orders()).toEqual(orders);
+    expect(harness.shardRequests()).toEqual(orders);
   });
 
   it("reports copy_missing and creates nothing if a node returns with an empty disk", async () => {
     const harness = await LeaderFixture.start({ go: 4 });
     await harness.createIndex("logs", { numberOfShards: 8 });
     await harness.clock.advance(2_000);
-    const orders = harness.orders();
+    const orders = harness.shardRequests();
     harness.node("g4").kill();
     await harness.clock.advance(10_000);
     harness.node("g4").wipe();
@@ -124,7 +124,7 @@ describe("a cluster of Go data nodes", () => {
     expect(missing.map((copy) => copy.reason)).toEqual(["copy_missing", "copy_missing"]);
     expect(missing.map((copy) => copy.nodeId)).toEqual(["g4", "g4"]);
     expect(status(harness)).toBe("RED");
-    expect(harness.orders()).toEqual(orders);
+    expect(harness.shardRequests()).toEqual(orders);
   });
 
   it("reports copy_missing if a node restarts with an empty disk between two probes", async () => {
@@ -150,12 +150,12 @@ describe("a cluster of Go data nodes", () => {
   it("lists unknown shards as dangling, and sends no requests for them", async () => {
     const harness = await LeaderFixture.start({});
     const node = harness.addNode("g1", false);
-    for (const shard of [0, 1, 2]) node.plant("old", shard);
+    for (const shard of [0, 1, 2]) node.addUnrequestedShard("old", shard);
     await harness.join(node);
     await harness.clock.advance(60_000);
-    expect(node.orders).toEqual([]);
+    expect(node.shardRequests).toEqual([]);
     expect(node.shards).toEqual(["old/0", "old/1", "old/2"]);
-    const known = harness.plane.cluster.state.nodes.get("g1");
+    const known = harness.plane.fixture.state.nodes.get("g1");
     expect(known?.dangling.map((one) => `${one.indexName}/${String(one.shard)}`)).toEqual([
       "old/0",
       "old/1",
@@ -165,12 +165,12 @@ describe("a cluster of Go data nodes", () => {
 
   it("places no shard of a new index on a node that has old files with that name", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
-    harness.node("g1").plant("logs", 0);
+    harness.node("g1").addUnrequestedShard("logs", 0);
     await harness.clock.advance(20_000);
     await harness.createIndex("logs", { numberOfShards: 4 });
     await harness.clock.advance(5_000);
     expect(harness.perNode("logs")).toEqual([0, 4]);
-    expect(harness.node("g1").orders).toEqual([]);
+    expect(harness.node("g1").shardRequests).toEqual([]);
   });
 
   it("does not reuse the shard of a deleted index for a new index of the same name", async () => {
@@ -180,7 +180,7 @@ describe("a cluster of Go data nodes", () => {
     const holder = harness.copies("logs")[0]?.nodeId ?? "";
     await harness.propose({ kind: "index.delete", name: "logs" });
     await harness.clock.advance(2_000);
-    expect(harness.node(holder).orders).toEqual(["create logs/0", "delete logs/0"]);
+    expect(harness.node(holder).shardRequests).toEqual(["create logs/0", "delete logs/0"]);
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(2_000);
     expect(harness.states("logs")).toBe("STARTED 1");
@@ -192,7 +192,7 @@ describe("a cluster of Go data nodes", () => {
     await harness.clock.advance(10_000);
     expect(harness.copies("logs")[0]?.nodeId).not.toBe(holder);
     expect(harness.node(holder).shards).toEqual([]);
-    expect(harness.node(holder).orders.slice(2)).toEqual(["delete logs/0"]);
+    expect(harness.node(holder).shardRequests.slice(2)).toEqual(["delete logs/0"]);
   });
 
   it("allows reuse of a deleted index's name once a node restarts without the files", async () => {
@@ -220,7 +220,7 @@ describe("a cluster of Go data nodes", () => {
     expect(harness.states("logs")).toBe("UNASSIGNED 1");
     await restart();
     expect(harness.states("logs")).toBe("STARTED 1");
-    expect(harness.plane.cluster.state.tombstones.size).toBe(0);
+    expect(harness.plane.fixture.state.tombstones.size).toBe(0);
   });
 
   it("starts a shard from the files that an interrupted creation left", async () => {
@@ -230,7 +230,7 @@ describe("a cluster of Go data nodes", () => {
     await harness.createIndex("logs", { numberOfShards: 1 });
     // The order arrived, its answer did not, and the process ended.
     node.kill();
-    node.plant("logs", 0);
+    node.addUnrequestedShard("logs", 0);
     await harness.clock.advance(3_000);
     expect(harness.states("logs")).toBe("UNASSIGNED 1");
     node.restart();
@@ -260,16 +260,16 @@ describe("a cluster of Go data nodes", () => {
 describe("leadership", () => {
   it("a follower sends no shard requests, and starts pending shards once elected", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
-    harness.plane.lead(false);
+    harness.plane.setLeading(false);
     await harness.createIndex("logs", { numberOfShards: 3, numberOfReplicas: 1 });
     await harness.clock.advance(30_000);
-    expect(harness.orders()).toEqual([]);
+    expect(harness.shardRequests()).toEqual([]);
     expect(harness.controller.stats().epoch).toBe(0);
-    harness.plane.lead(true);
+    harness.plane.setLeading(true);
     await harness.clock.advance(5_000);
     expect(harness.states("logs")).toBe("STARTED 6");
     const epochs = new Set(harness.node("n1").received.map((order) => order.epoch));
-    expect([...epochs]).toEqual([harness.plane.cluster.epoch]);
+    expect([...epochs]).toEqual([harness.plane.fixture.epoch]);
   });
 
   it("a node that has reported to a new leader rejects the old leader's late request", async () => {
@@ -280,10 +280,10 @@ describe("leadership", () => {
     const [create] = node.received;
     if (create === undefined) throw new Error("the shard was ordered");
     await harness.propose({ kind: "index.delete", name: "logs" });
-    harness.plane.lead(false);
-    harness.plane.lead(true);
+    harness.plane.setLeading(false);
+    harness.plane.setLeading(true);
     await harness.clock.advance(5_000);
-    expect(harness.plane.cluster.state.tombstones.size).toBe(0);
+    expect(harness.plane.fixture.state.tombstones.size).toBe(0);
     // The former leader's order was on its way all the time.
     const { signal } = new AbortController();
     const late = await node.client().send(create, create, { deadlineMs: 1_000, signal });
@@ -295,24 +295,24 @@ describe("leadership", () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     await harness.createIndex("logs", { numberOfShards: 1 });
     await harness.clock.advance(2_000);
-    harness.plane.confirms = false;
+    harness.plane.confirmsLeadership = false;
     await harness.propose({ kind: "index.delete", name: "logs" });
     await harness.clock.advance(20_000);
-    expect(harness.node("n1").orders.filter((order) => order.startsWith("delete"))).toEqual([]);
-    harness.plane.confirms = true;
+    expect(harness.node("n1").shardRequests.filter((order) => order.startsWith("delete"))).toEqual([]);
+    harness.plane.confirmsLeadership = true;
     await harness.clock.advance(20_000);
     expect(harness.node("n1").shards).toEqual([]);
-    expect(harness.plane.cluster.state.tombstones.size).toBe(0);
+    expect(harness.plane.fixture.state.tombstones.size).toBe(0);
   });
 
   it("a paused leader sends no shard requests until a quorum confirms its leadership", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
-    harness.plane.confirms = false;
+    harness.plane.confirmsLeadership = false;
     harness.clock.stall(5_000);
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(5_000);
-    expect(harness.orders()).toEqual([]);
-    harness.plane.confirms = true;
+    expect(harness.shardRequests()).toEqual([]);
+    harness.plane.confirmsLeadership = true;
     await harness.clock.advance(2_000);
     expect(harness.states("logs")).toBe("STARTED 2");
   });
@@ -324,7 +324,7 @@ describe("leadership", () => {
     await harness.clock.settle();
     const holder = harness.copies("logs")[0]?.nodeId ?? "";
     const other = holder === "g1" ? "g2" : "g1";
-    harness.plane.lead(true);
+    harness.plane.setLeading(true);
     harness.node(other).condition = "up";
     harness.node(holder).kill();
     await harness.clock.advance(20_000);
@@ -339,15 +339,15 @@ describe("leadership", () => {
 describe("the leader's handling of node changes", () => {
   it("sends no requests to a node if another node answers at its address", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
-    harness.node("n2").answersAs = "n9";
+    harness.node("n2").reportedNodeId = "n9";
     await harness.clock.advance(3_000);
-    const judged = harness.plane.cluster.state.nodes.get("n2");
+    const judged = harness.plane.fixture.state.nodes.get("n2");
     expect(judged?.status).toBe("unhealthy");
     expect(judged?.statusReason).toMatch(/^wrong_node/);
     await harness.createIndex("logs", { numberOfShards: 4 });
     await harness.clock.advance(3_000);
     expect(harness.perNode("logs")).toEqual([4, 0]);
-    expect(harness.node("n2").orders).toEqual([]);
+    expect(harness.node("n2").shardRequests).toEqual([]);
   });
 
   it("places no copies on a node of another cluster", async () => {
@@ -356,7 +356,7 @@ describe("the leader's handling of node changes", () => {
     node.clusterUuid = "another";
     await harness.join(node);
     await harness.clock.advance(3_000);
-    expect(harness.plane.cluster.state.nodes.get("n2")?.statusReason).toMatch(/^wrong_cluster/);
+    expect(harness.plane.fixture.state.nodes.get("n2")?.statusReason).toMatch(/^wrong_cluster/);
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(3_000);
     expect(harness.perNode("logs")).toEqual([2, 0]);
@@ -371,9 +371,9 @@ describe("the leader's handling of node changes", () => {
     await harness.clock.advance(30_000);
     expect(harness.perNode("logs")).toEqual([4, 4, 4]);
     expect(harness.primariesPerNode("logs")).toEqual([2, 2, 2]);
-    const { version } = harness.plane.cluster.state;
+    const { version } = harness.plane.fixture.state;
     await harness.clock.advance(60_000);
-    expect(harness.plane.cluster.state.version).toBe(version);
+    expect(harness.plane.fixture.state.version).toBe(version);
   });
 
   it("deletes a surplus replica from its node", async () => {
@@ -389,22 +389,22 @@ describe("the leader's handling of node changes", () => {
     await harness.clock.advance(10_000);
     const held = ["n1", "n2", "n3"].flatMap((id) => harness.node(id).shards);
     expect(held).toHaveLength(3);
-    const shards = harness.plane.cluster.index("logs").shards;
+    const shards = harness.plane.fixture.index("logs").shards;
     expect(shards.flatMap((shard) => shard.superseded)).toEqual([]);
   });
 
   it("rejects a new address for a node while that node answers at its old address", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const second = harness.addNode("second", true);
-    second.answersAs = "n1";
-    second.answersFrom = "another process";
+    second.reportedNodeId = "n1";
+    second.reportedProcessUuid = "another process";
     const moved = { host: "10.0.0.1", port: second.port };
     expect(await harness.controller.mayRegister("n1", moved)).toBe(false);
     expect(await harness.controller.mayRegister("n1", { host: "10.0.0.1", port: 9_400 })).toBe(
       true,
     );
     expect(await harness.controller.mayRegister("n7", moved)).toBe(true);
-    harness.node("n1").answersAs = "n8";
+    harness.node("n1").reportedNodeId = "n8";
     expect(await harness.controller.mayRegister("n1", moved)).toBe(true);
     harness.node("n1").kill();
     expect(await harness.controller.mayRegister("n1", moved)).toBe(true);
@@ -414,7 +414,7 @@ describe("the leader's handling of node changes", () => {
     const harness = await LeaderFixture.start({ capable: 1, go: 1 });
     const mayMove = (id: string, from = id): Promise<boolean> =>
       harness.controller.mayRegister(id, { host: "10.9.9.9", port: harness.node(from).port });
-    harness.node("n1").answersFrom = "a process";
+    harness.node("n1").reportedProcessUuid = "a process";
     expect(await mayMove("n1")).toBe(true);
     // A Go node does not name its process, so it is identified by its shards.
     expect(await mayMove("g1")).toBe(false);
@@ -422,12 +422,12 @@ describe("the leader's handling of node changes", () => {
     await harness.clock.advance(2_000);
     expect(await mayMove("g1")).toBe(true);
     const second = harness.addNode("second", false);
-    second.answersAs = "g1";
-    second.plant("logs", 7);
+    second.reportedNodeId = "g1";
+    second.addUnrequestedShard("logs", 7);
     expect(await mayMove("g1", "second")).toBe(false);
   });
 });
 
 function status(harness: LeaderFixture): string {
-  return clusterHealth(harness.plane.cluster.state).status;
+  return clusterHealth(harness.plane.fixture.state).status;
 }

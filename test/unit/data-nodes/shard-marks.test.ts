@@ -24,7 +24,7 @@ const names = ["a", "b", "c", "d"];
 class RandomHistory {
   readonly #random: Random;
   readonly #clock = VirtualClock.repeatable(1_000_000);
-  readonly #plane = FakeControlPlane.checked();
+  readonly #plane = FakeControlPlane.withInvariantChecks();
   readonly #nodes: FakeDataNode[] = [];
   leader: ManualLeader;
   /** Reports that are on their way. */
@@ -37,13 +37,13 @@ class RandomHistory {
 
   constructor(seed: number) {
     this.#random = createRandom(seed);
-    this.#plane.cluster.isThorough = false;
-    this.#plane.cluster.ok({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
+    this.#plane.fixture.isThorough = false;
+    this.#plane.fixture.ok({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     for (let n = 0; n < 5; n += 1) {
       const node = new FakeDataNode(`n${String(n)}`, 9_400 + n, n < 3);
       node.onRecovery = ({ indexName, shard }) => {
         this.#recovering.push(() => {
-          if (node.condition === "up") node.complete(`${indexName}/${String(shard)}`);
+          if (node.condition === "up") node.completeRecovery(`${indexName}/${String(shard)}`);
         });
       };
       this.#nodes.push(node);
@@ -77,7 +77,7 @@ class RandomHistory {
     for (let round = 0; round < 40; round += 1) {
       this.#clock.nowMs += 20_000;
       for (const end of this.#recovering.splice(0)) end();
-      for (const { nodeId } of this.#nodes) (await this.leader.ask(nodeId))();
+      for (const { nodeId } of this.#nodes) (await this.leader.requestReport(nodeId))();
       await this.leader.settle();
       await this.leader.place();
       await this.leader.settle();
@@ -86,7 +86,7 @@ class RandomHistory {
 
   /** Shards that a node holds for no reason that the state knows, or lacks though it has them. */
   differences(): string[] {
-    const { nodes, indices } = this.#plane.cluster.state;
+    const { nodes, indices } = this.#plane.fixture.state;
     return this.#nodes.flatMap(({ nodeId, shards }) => {
       const dangling = nodes.get(nodeId)?.dangling ?? [];
       const there = new Set(dangling.map((one) => keyOf(one.indexName, one.shard)));
@@ -123,7 +123,7 @@ class RandomHistory {
     (node) => this.#lose(node),
     (node) => this.#bringBack(node),
     (node, name) => {
-      if (!node.capable && node.condition === "up") node.plant(name, this.#random.below(3));
+      if (!node.capable && node.condition === "up") node.addUnrequestedShard(name, this.#random.below(3));
     },
     (node) => this.#ask(node),
     (node) => this.#ask(node),
@@ -170,11 +170,11 @@ class RandomHistory {
   }
 
   async #ask(node: FakeDataNode): Promise<void> {
-    this.#reports.push(await this.leader.ask(node.nodeId));
+    this.#reports.push(await this.leader.requestReport(node.nodeId));
   }
 
   async #judge({ nodeId }: FakeDataNode, status: NodeStatus): Promise<void> {
-    const { epoch, state } = this.#plane.cluster;
+    const { epoch, state } = this.#plane.fixture;
     const incarnation = state.nodes.get(nodeId)?.incarnation ?? 0;
     await this.#propose(nodeOffline(nodeId, { epoch, incarnation, status }));
   }
@@ -182,13 +182,13 @@ class RandomHistory {
   /** A request to move, rebuild or abandon a copy. Most are rejected. */
   async #decide(indexName: string, nodeId: string): Promise<void> {
     const random = this.#random;
-    const index = this.#plane.cluster.state.indices.get(indexName);
+    const index = this.#plane.fixture.state.indices.get(indexName);
     if (index === undefined) return;
     const shard = pick(random, index.shards);
     const { slot } = pick(random, shard.copies);
     const ref = { indexName, indexUuid: index.uuid, shard: shard.number };
     const base = { ...ref, slot, expectedShardVersion: shard.version };
-    const made = { ...base, nodeId, allocationId: this.#plane.cluster.freshId() };
+    const made = { ...base, nodeId, allocationId: this.#plane.fixture.freshId() };
     const assignment: Assignment = pick(random, [
       { ...made, action: "relocate" },
       { ...base, action: "cancel" },
@@ -260,13 +260,13 @@ it.each([
   ["records the deletion of a copy", true],
   ["does not record a deletion on a node without fencing", false],
 ])("%s if reconciliation takes several iterations", async (_, isFenced) => {
-  const plane = FakeControlPlane.checked();
-  const { cluster } = plane;
-  cluster.ok({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
-  for (const nodeId of ["n1", "n2"]) cluster.ok(nodeRegister(nodeId));
-  cluster.startedIndex("a", 0);
-  cluster.ok(cluster.decide("a", { action: "relocate", slot: 0, nodeId: "n2", allocationId: "x" }));
-  cluster.start("a", 1);
+  const plane = FakeControlPlane.withInvariantChecks();
+  const { fixture } = plane;
+  fixture.ok({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
+  for (const nodeId of ["n1", "n2"]) fixture.ok(nodeRegister(nodeId));
+  fixture.startedIndex("a", 0);
+  fixture.ok(fixture.assignCommand("a", { action: "relocate", slot: 0, nodeId: "n2", allocationId: "x" }));
+  fixture.start("a", 1);
   const leader = new ManualLeader({
     clock: VirtualClock.repeatable(1_000_000),
     plane,
@@ -274,7 +274,7 @@ it.each([
     dialDataNode: () => new FakeDataNode("n1", 9_400, true).client(),
   });
   await leader.settle();
-  (await leader.ask("n1"))();
+  (await leader.requestReport("n1"))();
   for (const tracker of leader.trackers) {
     if (!isFenced) tracker.heldEpoch = 0;
     tracker.mark("a/0");
@@ -283,6 +283,6 @@ it.each([
     }
   }
   await leader.settle();
-  expect(cluster.shard("a").superseded).toHaveLength(isFenced ? 0 : 1);
+  expect(fixture.shard("a").superseded).toHaveLength(isFenced ? 0 : 1);
   leader.close();
 });

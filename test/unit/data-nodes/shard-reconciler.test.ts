@@ -11,10 +11,10 @@ import { StateFixture } from "../../support/state/state-fixture.js";
 import {
   createIndex,
   goCluster,
-  pictureOf,
-  reported,
+  nodeContextOf,
+  shardReport,
   reportedCopy,
-  startedOn,
+  createIndexOn,
 } from "../../support/data-nodes/report-builders.js";
 
 describe("reconciliation of missing copies", () => {
@@ -22,7 +22,7 @@ describe("reconciliation of missing copies", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "n1");
-    const { shardRequest } = reconcileShard(pictureOf(cluster, "n1", []), "logs/0");
+    const { shardRequest } = reconcileShard(nodeContextOf(cluster, "n1", []), "logs/0");
     expect(shardRequest).toMatchObject({
       kind: "create",
       source: "empty",
@@ -37,7 +37,7 @@ describe("reconciliation of missing copies", () => {
     cluster.assign("logs", 0, "n1");
     cluster.start("logs", 0);
     cluster.assign("logs", 1, "n2");
-    const { shardRequest } = reconcileShard(pictureOf(cluster, "n2", []), "logs/0");
+    const { shardRequest } = reconcileShard(nodeContextOf(cluster, "n2", []), "logs/0");
     expect(shardRequest).toMatchObject({
       kind: "create",
       source: "peer",
@@ -48,7 +48,7 @@ describe("reconciliation of missing copies", () => {
   it("fails a started copy with copy_missing if the node lacks it, and creates nothing", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
-    const { shardRequest, failed } = reconcileShard(pictureOf(cluster, "n1", []), "logs/0");
+    const { shardRequest, failed } = reconcileShard(nodeContextOf(cluster, "n1", []), "logs/0");
     expect(shardRequest).toBeUndefined();
     expect(failed).toMatchObject({ reason: "copy_missing" });
   });
@@ -56,21 +56,21 @@ describe("reconciliation of missing copies", () => {
   it("ignores a report that is older than the shard's record in the state", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
-    const found = reconcileShard(pictureOf(cluster, "n1", [], { behind: 1 }), "logs/0");
+    const found = reconcileShard(nodeContextOf(cluster, "n1", [], { versionsBehind: 1 }), "logs/0");
     expect(found).toEqual({ stale: true });
   });
 
   it("reports copy_missing and creates nothing if a node returns without its in-sync copy", () => {
     const cluster = goCluster(1);
-    startedOn(cluster, "logs", "g1");
+    createIndexOn(cluster, "logs", "g1");
     cluster.ok(nodeOffline("g1"));
-    const away = reconcileShard(pictureOf(cluster, "g1", []), "logs/0");
+    const away = reconcileShard(nodeContextOf(cluster, "g1", []), "logs/0");
     expect(away).toEqual({});
     cluster.ok(nodeOffline("g1", { status: "healthy", reason: "" }));
-    const back = reconcileShard(pictureOf(cluster, "g1", []), "logs/0");
+    const back = reconcileShard(nodeContextOf(cluster, "g1", []), "logs/0");
     expect(back.shardRequest).toBeUndefined();
     expect(back.failed).toMatchObject({ reason: "copy_missing" });
-    const found = reconcileShard(pictureOf(cluster, "g1", [reported("logs", 0)]), "logs/0");
+    const found = reconcileShard(nodeContextOf(cluster, "g1", [shardReport("logs", 0)]), "logs/0");
     expect(found).toEqual({});
   });
 });
@@ -80,10 +80,10 @@ describe("reconciliation of initializing copies", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "g1");
-    const acknowledged = reported("logs", 0, { allocationId });
-    const known = reconcileShard(pictureOf(cluster, "g1", [acknowledged]), "logs/0");
+    const acknowledged = shardReport("logs", 0, { allocationId });
+    const known = reconcileShard(nodeContextOf(cluster, "g1", [acknowledged]), "logs/0");
     expect(known.started).toMatchObject({ allocationId, primaryTerm: 0 });
-    const unknown = reconcileShard(pictureOf(cluster, "g1", [reported("logs", 0)]), "logs/0");
+    const unknown = reconcileShard(nodeContextOf(cluster, "g1", [shardReport("logs", 0)]), "logs/0");
     expect(unknown.started).toBeUndefined();
   });
 
@@ -91,13 +91,13 @@ describe("reconciliation of initializing copies", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "g1");
-    const shards = [reported("logs", 0)];
-    const picture = pictureOf(cluster, "g1", shards, { ordered: [] });
+    const shards = [shardReport("logs", 0)];
+    const picture = nodeContextOf(cluster, "g1", shards, { requestedIds: [] });
     expect(reconcileShard(picture, "logs/0")).toEqual({});
     const dangling = danglingOf(picture, shards);
     expect(dangling).toHaveLength(1);
     cluster.ok({ kind: "node.dangling", epoch: 1, nodeId: "g1", dangling });
-    const listed = pictureOf(cluster, "g1", shards, { ordered: [] });
+    const listed = nodeContextOf(cluster, "g1", shards, { requestedIds: [] });
     expect(reconcileShard(listed, "logs/0")).toMatchObject({
       failed: { reason: "allocation_failed" },
     });
@@ -111,9 +111,9 @@ describe("reconciliation of initializing copies", () => {
     cluster.start("logs", 0);
     const allocationId = cluster.assign("logs", 1, "n2");
     const ready = reportedCopy(cluster, "logs", 1, { phase: "started" });
-    const picture = pictureOf(cluster, "n2", [ready]);
+    const picture = nodeContextOf(cluster, "n2", [ready]);
     expect(reconcileShard(picture, "logs/0").started).toMatchObject({ allocationId });
-    const older = pictureOf(cluster, "n2", [{ ...ready, primaryTerm: 0 }]);
+    const older = nodeContextOf(cluster, "n2", [{ ...ready, primaryTerm: 0 }]);
     const again = reconcileShard(older, "logs/0");
     expect(again.started).toBeUndefined();
     expect(again.shardRequest).toMatchObject({ kind: "create", source: "peer" });
@@ -130,7 +130,7 @@ describe("reconciliation of initializing copies", () => {
     expect(cluster.copy("logs", 1)).toMatchObject({ state: "UNASSIGNED", nodeId: "n2" });
     const term = cluster.shard("logs").primaryTerm;
     const found = reconcileShard(
-      pictureOf(cluster, "n2", [{ ...left, primaryTerm: term }]),
+      nodeContextOf(cluster, "n2", [{ ...left, primaryTerm: term }]),
       "logs/0",
     );
     expect(found.started).toBeUndefined();
@@ -142,10 +142,10 @@ describe("reconciliation of initializing copies", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "n1");
-    const waiting = pictureOf(cluster, "n1", [reportedCopy(cluster, "logs", 0)]);
+    const waiting = nodeContextOf(cluster, "n1", [reportedCopy(cluster, "logs", 0)]);
     expect(reconcileShard(waiting, "logs/0")).toEqual({ recovering: true });
     const failing = reportedCopy(cluster, "logs", 0, { failure: "disk full" });
-    const failed = reconcileShard(pictureOf(cluster, "n1", [failing]), "logs/0");
+    const failed = reconcileShard(nodeContextOf(cluster, "n1", [failing]), "logs/0");
     expect(failed.failed).toMatchObject({ reason: "allocation_failed", detail: "disk full" });
   });
 
@@ -156,7 +156,7 @@ describe("reconciliation of initializing copies", () => {
       const allocationId = cluster.assign("logs", slot, nodeId);
       const held = [reportedCopy(cluster, "logs", slot)];
       const found = reconcileShard(
-        pictureOf(cluster, nodeId, held, { idle: [allocationId] }),
+        nodeContextOf(cluster, nodeId, held, { idleIds: [allocationId] }),
         "logs/0",
       );
       cluster.start("logs", slot);
@@ -173,9 +173,9 @@ describe("updates of a copy's role, term and peers", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const current = reportedCopy(cluster, "logs", 0);
-    expect(reconcileShard(pictureOf(cluster, "n1", [current]), "logs/0")).toEqual({});
+    expect(reconcileShard(nodeContextOf(cluster, "n1", [current]), "logs/0")).toEqual({});
     const behind = { ...current, shardVersion: current.shardVersion - 1 };
-    const { shardRequest } = reconcileShard(pictureOf(cluster, "n1", [behind]), "logs/0");
+    const { shardRequest } = reconcileShard(nodeContextOf(cluster, "n1", [behind]), "logs/0");
     expect(shardRequest).toMatchObject({
       kind: "update",
       primary: true,
@@ -193,14 +193,14 @@ describe("updates of a copy's role, term and peers", () => {
       phase: "initializing" as const,
       shardVersion: 0,
     };
-    const found = reconcileShard(pictureOf(cluster, "n1", [opening]), "logs/0");
+    const found = reconcileShard(nodeContextOf(cluster, "n1", [opening]), "logs/0");
     expect(found).toEqual({ recovering: true });
   });
 
   it("sends nothing to a Go node", () => {
     const cluster = goCluster(1);
-    startedOn(cluster, "logs", "g1");
-    const picture = pictureOf(cluster, "g1", [reported("logs", 0)]);
+    createIndexOn(cluster, "logs", "g1");
+    const picture = nodeContextOf(cluster, "g1", [shardReport("logs", 0)]);
     expect(reconcileShard(picture, "logs/0")).toEqual({});
   });
 });
@@ -211,19 +211,19 @@ describe("reconciliation of obsolete copies", () => {
     cluster.startedIndex("logs", 0);
     const mine = reportedCopy(cluster, "logs", 0);
     cluster.ok({ kind: "index.delete", name: "logs" });
-    const picture = pictureOf(cluster, "n1", [mine]);
+    const picture = nodeContextOf(cluster, "n1", [mine]);
     expect(reconcileShard(picture, "logs/0").shardRequest).toMatchObject({ kind: "delete" });
     expect(shardDispositionOf(picture, { ...mine, indexUuid: "other" })).toEqual({
       kind: "dangling",
     });
 
     const go = goCluster(1);
-    startedOn(go, "logs", "g1");
+    createIndexOn(go, "logs", "g1");
     go.ok({ kind: "index.delete", name: "logs" });
-    const goPicture = pictureOf(go, "g1", [reported("logs", 0)]);
+    const goPicture = nodeContextOf(go, "g1", [shardReport("logs", 0)]);
     expect(reconcileShard(goPicture, "logs/0").shardRequest).toMatchObject({ kind: "delete" });
-    expect(shardDispositionOf(goPicture, reported("logs", 7))).toEqual({ kind: "dangling" });
-    expect(shardDispositionOf(goPicture, reported("other", 0))).toEqual({ kind: "dangling" });
+    expect(shardDispositionOf(goPicture, shardReport("logs", 7))).toEqual({ kind: "dangling" });
+    expect(shardDispositionOf(goPicture, shardReport("other", 0))).toEqual({ kind: "dangling" });
   });
 
   it("deletes a superseded copy only once an in-sync copy is started elsewhere", () => {
@@ -233,13 +233,13 @@ describe("reconciliation of obsolete copies", () => {
     cluster.ok(nodeOffline("n2"));
     cluster.assign("logs", 1, "n3");
     cluster.ok(nodeOffline("n2", { status: "healthy", reason: "" }));
-    const picture = pictureOf(cluster, "n2", [old]);
+    const picture = nodeContextOf(cluster, "n2", [old]);
     expect(reconcileShard(picture, "logs/0").shardRequest).toMatchObject({
       kind: "delete",
       allocationId: old.allocationId,
     });
     cluster.ok(nodeOffline("n1"));
-    const unsafe = pictureOf(cluster, "n2", [old]);
+    const unsafe = nodeContextOf(cluster, "n2", [old]);
     expect(shardDispositionOf(unsafe, old)).toEqual({ kind: "keep" });
     expect(reconcileShard(unsafe, "logs/0").shardRequest).toBeUndefined();
   });
@@ -251,7 +251,7 @@ describe("reconciliation of obsolete copies", () => {
     cluster.ok(nodeOffline("n2"));
     cluster.ok(nodeOffline("n2", { status: "healthy", reason: "" }));
     const allocationId = cluster.assign("logs", 1, "n2");
-    const picture = pictureOf(cluster, "n2", [old]);
+    const picture = nodeContextOf(cluster, "n2", [old]);
     expect(shardDispositionOf(picture, old)).toEqual({ kind: "keep" });
     expect(danglingOf(picture, [old])).toEqual([]);
     expect(reconcileShard(picture, "logs/0").shardRequest).toMatchObject({
@@ -263,12 +263,12 @@ describe("reconciliation of obsolete copies", () => {
   it("lists unknown copies as dangling, whether or not their index exists", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
-    const stray = reported("logs", 0, {
+    const stray = shardReport("logs", 0, {
       indexUuid: cluster.index("logs").uuid,
       allocationId: "zz",
     });
-    const picture = pictureOf(cluster, "n2", [stray, reported("what", 3)]);
-    expect(danglingOf(picture, [stray, reported("what", 3)])).toHaveLength(2);
+    const picture = nodeContextOf(cluster, "n2", [stray, shardReport("what", 3)]);
+    expect(danglingOf(picture, [stray, shardReport("what", 3)])).toHaveLength(2);
     expect(reconcileShard(picture, "logs/0")).toEqual({});
     expect(reconcileShard(picture, "what/3")).toEqual({});
   });
@@ -286,7 +286,7 @@ describe("reconciliation of obsolete copies", () => {
     cluster.assign("logs", 0, "g2");
     cluster.start("logs", 0);
     expect(cluster.shard("logs").superseded).toHaveLength(1);
-    const picture = pictureOf(cluster, "g1", [reported("logs", 0)]);
+    const picture = nodeContextOf(cluster, "g1", [shardReport("logs", 0)]);
     expect(reconcileShard(picture, "logs/0").shardRequest).toBeUndefined();
   });
 });
@@ -301,21 +301,21 @@ describe("removing tombstones and superseded copies", () => {
       [[mine], false],
       [[], true],
     ] as const) {
-      const picture = pictureOf(cluster, "n1", shards);
+      const picture = nodeContextOf(cluster, "n1", shards);
       const [tombstone] = picture.tombstonesOf("logs");
       if (tombstone === undefined) throw new Error("no tombstone");
       expect(isTombstoneDone(picture, tombstone)).toBe(isDone);
     }
     const go = goCluster(1);
-    startedOn(go, "logs", "g1");
+    createIndexOn(go, "logs", "g1");
     go.ok({ kind: "index.delete", name: "logs" });
-    const left = [reported("logs", 0)];
+    const left = [shardReport("logs", 0)];
     for (const [shards, showsFiles, isDone] of [
       [[], false, false],
       [left, true, false],
       [[], true, true],
     ] as const) {
-      const picture = pictureOf(go, "g1", shards, { showsFiles });
+      const picture = nodeContextOf(go, "g1", shards, { showsFiles });
       const [tombstone] = picture.tombstonesOf("logs");
       if (tombstone === undefined) throw new Error("no tombstone");
       expect(isTombstoneDone(picture, tombstone)).toBe(isDone);
@@ -330,9 +330,9 @@ describe("removing tombstones and superseded copies", () => {
     cluster.assign("logs", 1, "n3");
     cluster.start("logs", 1);
     cluster.ok(nodeOffline("n2", { status: "healthy", reason: "" }));
-    const fresh = reconcileShard(pictureOf(cluster, "n2", []), "logs/0");
+    const fresh = reconcileShard(nodeContextOf(cluster, "n2", []), "logs/0");
     expect(fresh.cleaned).toEqual([allocationId]);
-    const stale = reconcileShard(pictureOf(cluster, "n2", [], { behind: 3 }), "logs/0");
+    const stale = reconcileShard(nodeContextOf(cluster, "n2", [], { versionsBehind: 3 }), "logs/0");
     expect(stale.cleaned).toBeUndefined();
   });
 });

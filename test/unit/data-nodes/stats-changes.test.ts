@@ -32,7 +32,7 @@ const stats: ReportedStats = {
 /** One node that a leader takes care of, with an index of one shard on it. */
 class CaredFor {
   readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
-  readonly plane: FakeControlPlane = FakeControlPlane.checked();
+  readonly plane: FakeControlPlane = FakeControlPlane.withInvariantChecks();
   readonly view: ClusterView;
   readonly changedStats: ChangedStats = new ChangedStats();
   readonly tracker: NodeTracker;
@@ -41,19 +41,19 @@ class CaredFor {
   readonly told: number[] = [];
 
   constructor() {
-    const { cluster } = this.plane;
-    cluster.ok(nodeRegister("n1"));
-    cluster.ok(indexCreate("logs"));
-    cluster.assign("logs", 0, "n1");
-    this.plane.lead(true);
-    this.view = new ClusterView(cluster.state, this.clock.nowMs);
-    const record = assertDefined(cluster.state.nodes.get("n1"), "the node is registered");
+    const { fixture } = this.plane;
+    fixture.ok(nodeRegister("n1"));
+    fixture.ok(indexCreate("logs"));
+    fixture.assign("logs", 0, "n1");
+    this.plane.setLeading(true);
+    this.view = new ClusterView(fixture.state, this.clock.nowMs);
+    const record = assertDefined(fixture.state.nodes.get("n1"), "the node is registered");
     const client = new FakeDataNode("n1", 9_400, true).client();
     this.tracker = new NodeTracker(record, client, this.clock.nowMs, new NodeAgenda());
     const trackers = new Map([["n1", this.tracker]]);
     const { signal } = new AbortController();
     const { plane: controlPlane } = this;
-    const shared = { epoch: cluster.epoch, signal, log: silentLogger, controlPlane };
+    const shared = { epoch: fixture.epoch, signal, log: silentLogger, controlPlane };
     const session = {
       ...shared,
       clock: this.clock,
@@ -131,9 +131,9 @@ describe("replanning after a change of statistics", () => {
     cared.uses(849);
     expect(cared.tick(5_000)).toBe(1);
     const changes = { "cluster.routing.allocation.disk.watermark.low": "80%" };
-    const { cluster } = cared.plane;
-    const before = cluster.state;
-    const { state: after, changes: list } = cluster.apply({ kind: "cluster.settings", changes });
+    const { fixture } = cared.plane;
+    const before = fixture.state;
+    const { state: after, changes: list } = fixture.apply({ kind: "cluster.settings", changes });
     cared.view.apply({ before, after, changes: list }, cared.clock.nowMs);
     cared.uses(849);
     expect(cared.tick(5_000)).toBe(1);

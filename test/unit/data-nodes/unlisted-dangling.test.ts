@@ -12,19 +12,19 @@ import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 import {
   createIndex,
   goCluster,
-  pictureOf,
-  reported,
-  startedOn,
+  nodeContextOf,
+  shardReport,
+  createIndexOn,
 } from "../../support/data-nodes/report-builders.js";
 import type { StateFixture } from "../../support/state/state-fixture.js";
 
 const listedMax = limits.danglingShardsPerNodeMax;
-const others = Array.from({ length: listedMax + 1 }, (_, shard) => reported("archive", shard));
-const logs = reported("logs", 0);
+const others = Array.from({ length: listedMax + 1 }, (_, shard) => shardReport("archive", shard));
+const logs = shardReport("logs", 0);
 
 /** The state learns what is dangling on g1, which reports all of it. */
 function learn(cluster: StateFixture, shards: readonly ReportedShard[]): void {
-  const dangling = danglingOf(pictureOf(cluster, "g1", shards, { ordered: [] }), shards);
+  const dangling = danglingOf(nodeContextOf(cluster, "g1", shards, { requestedIds: [] }), shards);
   cluster.ok({ kind: "node.dangling", epoch: 1, nodeId: "g1", dangling });
   expect(cluster.state.nodes.get("g1")?.dangling).toHaveLength(listedMax);
 }
@@ -35,7 +35,7 @@ describe("a dangling shard that does not fit in the node's dangling list", () =>
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "g1");
     learn(cluster, [...others, logs]);
-    const found = reconcileShard(pictureOf(cluster, "g1", [...others, logs]), "logs/0");
+    const found = reconcileShard(nodeContextOf(cluster, "g1", [...others, logs]), "logs/0");
     expect(found.shardRequest).toBeUndefined();
     expect(found.failed).toMatchObject({ reason: "allocation_failed" });
   });
@@ -47,7 +47,7 @@ describe("a dangling shard that does not fit in the node's dangling list", () =>
     learn(cluster, [...others, logs]);
     cluster.ok({ kind: "index.delete", name: "logs" });
     expect(cluster.state.tombstones.size).toBe(1);
-    const picture = pictureOf(cluster, "g1", [...others, logs]);
+    const picture = nodeContextOf(cluster, "g1", [...others, logs]);
     expect(shardDispositionOf(picture, logs)).toEqual({ kind: "dangling" });
     expect(reconcileShard(picture, "logs/0")).toEqual({});
   });
@@ -63,15 +63,15 @@ describe("a dangling shard that does not fit in the node's dangling list", () =>
     cluster.assign("logs", 0, "g2");
     cluster.start("logs", 0);
     expect(cluster.shard("logs").superseded).toHaveLength(1);
-    const picture = pictureOf(cluster, "g1", [...others, logs]);
+    const picture = nodeContextOf(cluster, "g1", [...others, logs]);
     expect(reconcileShard(picture, "logs/0").shardRequest).toBeUndefined();
   });
 
   it("does not affect a copy that was already started on the node", () => {
     const cluster = goCluster(1);
-    startedOn(cluster, "logs", "g1");
+    createIndexOn(cluster, "logs", "g1");
     learn(cluster, [...others, logs]);
-    const picture = pictureOf(cluster, "g1", [...others, logs]);
+    const picture = nodeContextOf(cluster, "g1", [...others, logs]);
     expect(shardDispositionOf(picture, logs)).toMatchObject({ kind: "copy" });
     expect(reconcileShard(picture, "logs/0")).toEqual({});
   });
@@ -81,15 +81,15 @@ it("a new copy fails rather than overwrite an unlisted dangling shard", async ()
   const harness = await LeaderFixture.start({ go: 1 });
   const node = harness.node("g1");
   node.kill();
-  for (const { indexName, shard } of [...others, logs]) node.plant(indexName, shard);
+  for (const { indexName, shard } of [...others, logs]) node.addUnrequestedShard(indexName, shard);
   node.restart();
   await harness.join(node);
   await harness.clock.advance(20_000);
-  expect(harness.plane.cluster.state.nodes.get("g1")?.dangling).toHaveLength(listedMax);
-  harness.plane.lead(false);
+  expect(harness.plane.fixture.state.nodes.get("g1")?.dangling).toHaveLength(listedMax);
+  harness.plane.setLeading(false);
   await harness.createIndex("logs", { numberOfShards: 1 });
-  harness.plane.cluster.assign("logs", 0, "g1");
-  harness.plane.lead(true);
+  harness.plane.fixture.assign("logs", 0, "g1");
+  harness.plane.setLeading(true);
   await harness.clock.advance(60_000);
   expect(harness.states("logs")).toBe("UNASSIGNED 1");
   await harness.propose({ kind: "index.delete", name: "logs" });

@@ -13,12 +13,12 @@ describe("a node that accepts a recovery request but never reports the copy", ()
     for (const nodeId of ["n1", "n2"]) harness.node(nodeId).forgetsRecoveries = true;
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 1 });
     await harness.clock.advance(20_000);
-    const failed = harness.plane.proposed.filter(({ kind }) => kind === "shard.failed");
+    const failed = harness.plane.appliedCommands.filter(({ kind }) => kind === "shard.failed");
     expect(failed).toHaveLength(1);
     const replica = harness.copies("logs").find(({ role }) => role === "replica");
     expect(replica).toMatchObject({ state: "UNASSIGNED", failedAttempts: 1 });
     expect(replica).toHaveProperty("detail", expect.stringContaining("does not report the copy"));
-    const creations = harness.orders().filter((order) => order.includes("create logs/0"));
+    const creations = harness.shardRequests().filter((order) => order.includes("create logs/0"));
     // The primary's, the first of the replica, and those that counted as tries.
     expect(creations).toHaveLength(2 + limits.createTriesCountMax);
   });
@@ -33,10 +33,10 @@ describe("a copy that is corrupted repeatedly", () => {
     const node = harness.node(replica?.nodeId ?? "");
     const waits: number[] = [];
     for (let time = 0; time < 4; time += 1) {
-      const before = node.orders.filter((order) => order.startsWith("create")).length;
+      const before = node.shardRequests.filter((order) => order.startsWith("create")).length;
       await harness.propose(missing(harness));
       const fromMs = harness.clock.nowMs;
-      while (node.orders.filter((order) => order.startsWith("create")).length === before) {
+      while (node.shardRequests.filter((order) => order.startsWith("create")).length === before) {
         await harness.clock.advance(limits.tickMs);
       }
       waits.push(harness.clock.nowMs - fromMs);
@@ -55,7 +55,7 @@ describe("a copy that is corrupted repeatedly", () => {
 function missing(harness: LeaderFixture): Parameters<LeaderFixture["propose"]>[0] {
   const replica = harness.copies("logs").find(({ role }) => role === "replica");
   const copy = { allocationId: replica?.allocationId ?? "", detail: "checksum" };
-  const item = { ...harness.plane.cluster.ref("logs"), ...copy, reason: "copy_missing" } as const;
+  const item = { ...harness.plane.fixture.ref("logs"), ...copy, reason: "copy_missing" } as const;
   return { kind: "shard.failed", epoch: 0, items: [item] };
 }
 
@@ -64,7 +64,7 @@ describe("a node that has accepted a higher epoch than the current leader's", ()
     const harness = await LeaderFixture.start({ capable: 2 });
     harness.node("n1").epoch = 900;
     await harness.clock.advance(3_000);
-    const { nodes } = harness.plane.cluster.state;
+    const { nodes } = harness.plane.fixture.state;
     expect(nodes.get("n1")).toMatchObject({ status: "degraded" });
     expect(nodes.get("n1")?.statusReason).toContain(
       "rejects all orders: it has accepted leader epoch 900",

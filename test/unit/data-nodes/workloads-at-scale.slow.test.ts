@@ -14,7 +14,7 @@ async function skewedCluster(seed: number, recoveryMs: number): Promise<BusyClus
   const keys: string[] = [];
   for (let n = 0; n < 100; n += 1)
     keys.push(...(await cluster.createIndex(`index-${String(n)}`, 10)));
-  await cluster.age();
+  await cluster.ageTwoHours();
   cluster.recoveryMs = recoveryMs;
   cluster.skew(keys, 4_000);
   expect(cluster.peakRatio()).toBeGreaterThan(1.8);
@@ -24,11 +24,11 @@ async function skewedCluster(seed: number, recoveryMs: number): Promise<BusyClus
 /** Adds the nodes, and checks the load each minute from the tenth on. The leader changes, too. */
 async function expectBalance(cluster: BusyCluster, minutes: number): Promise<void> {
   await cluster.addNodes(5);
-  await cluster.pass(10 * minuteMs);
+  await cluster.advance(10 * minuteMs);
   for (let minute = 10; minute < minutes; minute += 1) {
     expect(cluster.peakRatio(), `after ${String(minute)} min`).toBeLessThanOrEqual(1.3);
     if (minute % 20 === 0) await cluster.changeLeader();
-    await cluster.pass(minuteMs);
+    await cluster.advance(minuteMs);
   }
   expect(cluster.copiesMovedTwice()).toEqual([]);
 }
@@ -40,8 +40,8 @@ describe("load balancing after 5 nodes join a cluster of 50", () => {
       "evens out a long-standing load in 10 minutes, and moves no shard twice in an hour",
       async () => {
         const cluster = await skewedCluster(2, minuteMs);
-        await cluster.pass(30 * minuteMs);
-        await cluster.age();
+        await cluster.advance(30 * minuteMs);
+        await cluster.ageTwoHours();
         await expectBalance(cluster, 70);
         expect(cluster.movedTwice()).toEqual([]);
       },

@@ -17,7 +17,7 @@ async function withBusyNode(
 ): Promise<{ readonly cluster: BusyCluster; readonly busy: readonly string[] }> {
   const cluster = await BusyCluster.withNodes(nodesCount);
   await cluster.createIndex("logs", 8 * nodesCount, 0, false);
-  await cluster.age();
+  await cluster.ageTwoHours();
   const busy = cluster.harness.node("n1").shards.slice(0, busyCount);
   for (const key of busy) cluster.workloads.set(key, msPerSec);
   return { cluster, busy };
@@ -53,8 +53,8 @@ function movesForLoad(cluster: BusyCluster): string[] {
 describe("a node with a high load", () => {
   it("exchanges busy copies for idle ones, with the reason 'load spread evenly'", async () => {
     const { cluster, busy } = await withBusyNode(1_000);
-    await cluster.pass(3 * minuteMs);
-    expect(cluster.perNode()).toEqual([1_000, 1_000, 1_000]);
+    await cluster.advance(3 * minuteMs);
+    expect(cluster.workloadPerNode()).toEqual([1_000, 1_000, 1_000]);
     expect(cluster.copiesPerNode()).toEqual([8, 8, 8]);
     expect(movesForLoad(cluster)).toHaveLength(2);
     expect(busy).toEqual(expect.arrayContaining(movesForLoad(cluster)));
@@ -63,13 +63,13 @@ describe("a node with a high load", () => {
 
   it("shard explain gives load as the cause of a move, and the cooldown afterwards", async () => {
     const { cluster, busy } = await withBusyNode(1_000);
-    await cluster.set({ "cluster.routing.allocation.cluster_concurrent_rebalance": "0" });
-    await cluster.pass(2 * minuteMs);
+    await cluster.setSettings({ "cluster.routing.allocation.cluster_concurrent_rebalance": "0" });
+    await cluster.advance(2 * minuteMs);
     expect(cluster.moves()).toEqual([]);
     const steps = busy.map((key) => nextStepOf(cluster, key));
     expect(steps).toContainEqual(expect.objectContaining({ kind: "move", cause: "load" }));
-    await cluster.set({ "cluster.routing.allocation.cluster_concurrent_rebalance": null });
-    await cluster.pass(10_000);
+    await cluster.setSettings({ "cluster.routing.allocation.cluster_concurrent_rebalance": null });
+    await cluster.advance(10_000);
     expect(nextStepOf(cluster, movesForLoad(cluster)[0] ?? "")).toMatchObject({
       kind: "stay",
       why: { text: "the shard has moved recently, and can be rebalanced again in 60 min" },
@@ -78,8 +78,8 @@ describe("a node with a high load", () => {
 
   it("keeps its copies while rebalancing is off, but a preview shows the moves", async () => {
     const { cluster } = await withBusyNode(1_000);
-    await cluster.set({ "cluster.routing.rebalance.enable": "none" });
-    await cluster.pass(2 * minuteMs);
+    await cluster.setSettings({ "cluster.routing.rebalance.enable": "none" });
+    await cluster.advance(2 * minuteMs);
     expect(cluster.moves()).toEqual([]);
     const { view, leaderStats } = leaderOf(cluster);
     const decoder = new PlacementDecoder();
@@ -95,44 +95,44 @@ describe("a node with a high load", () => {
     const cluster = await BusyCluster.withNodes(2);
     await cluster.addNodes(1, { isMeasuring: false });
     await cluster.createIndex("logs", 24, 0, false);
-    await cluster.age();
+    await cluster.ageTwoHours();
     for (const key of cluster.harness.node("n1").shards.slice(0, 4))
       cluster.workloads.set(key, 900);
-    await cluster.pass(3 * minuteMs);
-    expect(cluster.perNode()).toEqual([1_800, 1_800, 0]);
+    await cluster.advance(3 * minuteMs);
+    expect(cluster.workloadPerNode()).toEqual([1_800, 1_800, 0]);
   });
 
   it("keeps a single shard that is too busy for any node", async () => {
     const { cluster } = await withBusyNode(5_000, { busyCount: 1 });
     for (const key of cluster.harness.node("n1").shards.slice(1)) cluster.workloads.set(key, 5);
-    await cluster.pass(4 * minuteMs);
+    await cluster.advance(4 * minuteMs);
     expect(cluster.moves()).toEqual([]);
   });
 
   it("spreads its busy copies when it is drained", async () => {
     const { cluster } = await withBusyNode(1_000, { nodesCount: 5, busyCount: 4 });
-    await cluster.set({ "cluster.routing.rebalance.enable": "none" });
-    await cluster.pass(minuteMs);
-    await cluster.set({ "cluster.routing.allocation.exclude._name": "n1" });
-    await cluster.pass(20_000);
-    expect(cluster.perNode()).toEqual([0, 1_000, 1_000, 1_000, 1_000]);
+    await cluster.setSettings({ "cluster.routing.rebalance.enable": "none" });
+    await cluster.advance(minuteMs);
+    await cluster.setSettings({ "cluster.routing.allocation.exclude._name": "n1" });
+    await cluster.advance(20_000);
+    expect(cluster.workloadPerNode()).toEqual([0, 1_000, 1_000, 1_000, 1_000]);
   });
 });
 
 describe("a shard that has moved", () => {
   it("is not moved again for an hour, even if the leader changes", async () => {
     const { cluster } = await withBusyNode(1_000, { nodesCount: 2, busyCount: 4 });
-    await cluster.pass(3 * minuteMs);
+    await cluster.advance(3 * minuteMs);
     const moved = movesForLoad(cluster);
-    expect(cluster.perNode()).toEqual([2_000, 2_000]);
+    expect(cluster.workloadPerNode()).toEqual([2_000, 2_000]);
     for (const key of cluster.workloads.keys())
       if (!moved.includes(key)) cluster.workloads.delete(key);
     await cluster.changeLeader();
     cluster.harness.clock.wallOffsetMs += hourMs - 6 * minuteMs;
-    await cluster.pass(3 * minuteMs);
-    expect(cluster.perNode()).toEqual([0, 2_000]);
-    await cluster.pass(4 * minuteMs);
-    expect(cluster.perNode()).toEqual([1_000, 1_000]);
+    await cluster.advance(3 * minuteMs);
+    expect(cluster.workloadPerNode()).toEqual([0, 2_000]);
+    await cluster.advance(4 * minuteMs);
+    expect(cluster.workloadPerNode()).toEqual([1_000, 1_000]);
     expect(cluster.movedTwice()).toEqual([]);
   });
 });
@@ -141,14 +141,14 @@ describe("load balancing of two nodes with the same busy shards", () => {
   it("moves both copies of one shard if the load cannot be balanced otherwise", async () => {
     const cluster = await BusyCluster.withNodes(2);
     const keys = await cluster.createIndex("logs", 3, 1, false);
-    await cluster.set({ "cluster.routing.rebalance.enable": "none" });
+    await cluster.setSettings({ "cluster.routing.rebalance.enable": "none" });
     await cluster.addNodes(4);
-    await cluster.age();
+    await cluster.ageTwoHours();
     for (const key of keys) cluster.workloads.set(key, 1_000);
-    await cluster.pass(minuteMs);
-    await cluster.set({ "cluster.routing.rebalance.enable": null });
-    await cluster.pass(3 * minuteMs);
-    expect(cluster.perNode()).toEqual(new Array(6).fill(1_000));
+    await cluster.advance(minuteMs);
+    await cluster.setSettings({ "cluster.routing.rebalance.enable": null });
+    await cluster.advance(3 * minuteMs);
+    expect(cluster.workloadPerNode()).toEqual(new Array(6).fill(1_000));
     expect(cluster.movedTwice()).toHaveLength(1);
     expect(cluster.copiesMovedTwice()).toEqual([]);
   });
@@ -157,7 +157,7 @@ describe("load balancing of two nodes with the same busy shards", () => {
 describe("load balancing", () => {
   it("moves no copy if the load is uneven but light", async () => {
     const { cluster } = await withBusyNode(100);
-    await cluster.pass(6 * minuteMs);
+    await cluster.advance(6 * minuteMs);
     expect(cluster.harness.controller.leader().nodeStats("n1")?.workload?.msPerSec).toBeGreaterThan(
       100,
     );
@@ -168,11 +168,11 @@ describe("load balancing", () => {
   it("moves no copy if the load is heavy but even, despite noise and a short peak", async () => {
     const { cluster, busy } = await withBusyNode(0, { busyCount: 8 });
     for (let shard = 0; shard < 24; shard += 1) cluster.workloads.set(`logs/${String(shard)}`, 500);
-    await cluster.pass(6 * minuteMs);
+    await cluster.advance(6 * minuteMs);
     for (const key of busy) cluster.workloads.set(key, 1_000);
-    await cluster.pass(30_000);
+    await cluster.advance(30_000);
     for (const key of busy) cluster.workloads.set(key, 500);
-    await cluster.pass(2 * minuteMs);
+    await cluster.advance(2 * minuteMs);
     expect(leaderOf(cluster).leaderStats.workloads).toBeDefined();
     expect(cluster.moves()).toEqual([]);
   });
@@ -183,16 +183,16 @@ describe("a node that has just joined", () => {
   async function todaysCopies(msPerSec: number): Promise<number> {
     const cluster = await BusyCluster.withNodes(4);
     const old = await cluster.createIndex("old", 100, 0, false);
-    await cluster.age();
+    await cluster.ageTwoHours();
     for (const node of ["n1", "n2", "n3", "n4"]) {
       for (const key of cluster.harness.node(node).shards.slice(0, 5))
         cluster.workloads.set(key, msPerSec);
     }
-    await cluster.set({ "cluster.routing.rebalance.enable": "none" });
-    await cluster.pass(minuteMs);
+    await cluster.setSettings({ "cluster.routing.rebalance.enable": "none" });
+    await cluster.advance(minuteMs);
     await cluster.addNodes(1);
     for (let n = 0; n < 20; n += 1) await cluster.createIndex(`new-${String(n)}`, 1, 0, false);
-    await cluster.pass(1_000);
+    await cluster.advance(1_000);
     expect(cluster.copiesPerNode().reduce((sum, one) => sum + one)).toBe(old.length + 20);
     return cluster.copiesPerNode("new")[4] ?? 0;
   }
@@ -212,10 +212,10 @@ describe("the load of a copy that moves while the load rises", () => {
   it("is averaged like that of the copies that stay", async () => {
     const { cluster, busy } = await withBusyNode(3_000);
     cluster.noiseRatio = 0;
-    await cluster.pass(2 * minuteMs);
+    await cluster.advance(2 * minuteMs);
     expect(movesForLoad(cluster)).toHaveLength(2);
     for (const key of busy) cluster.workloads.set(key, 9_000);
-    await cluster.pass(2 * minuteMs);
+    await cluster.advance(2 * minuteMs);
     const { workloads } = leaderOf(cluster).leaderStats;
     const figures = busy.map((key) => workloads?.ofShard(key)?.primary ?? 0);
     expect(Math.min(...figures) / Math.max(...figures)).toBeGreaterThan(0.9);
@@ -225,7 +225,7 @@ describe("the load of a copy that moves while the load rises", () => {
 describe("the load of a deleted index", () => {
   it("does not count for a new index of the same name", async () => {
     const { cluster } = await withBusyNode(1_000);
-    await cluster.pass(30_000);
+    await cluster.advance(30_000);
     const workloadOf = (): number | undefined =>
       leaderOf(cluster).leaderStats.workloads?.ofNode("n1");
     expect(workloadOf()).toBeGreaterThan(0);

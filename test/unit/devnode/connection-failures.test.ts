@@ -19,7 +19,7 @@ import { openNodeSecurity } from "../../../src/node-library/network/node-tls.js"
 import { systemClock } from "../../../src/host/system-clock.js";
 import { FakeLog } from "../../support/api/grpc-harness.js";
 import { Certificates } from "../../support/security/tls/certificates.js";
-import { started, type ListenerKind } from "../../support/security/tls/started.js";
+import { startTlsListener, type ListenerKind } from "../../support/security/tls/started.js";
 
 const certificates = new Certificates();
 const ends: (() => unknown)[] = [];
@@ -82,8 +82,8 @@ const rows: readonly (readonly [ListenerKind, TlsMode, Shown, boolean, string])[
 
 it.each(rows)("suggests a fix if a node calls the %s port (TLS %s) with %s", async (...row) => {
   const [kind, mode, shown, isWrongAddress, remedy] = row;
-  const tls = await certificates.daemon(mode, { clock: systemClock, log: new FakeLog() });
-  const { port } = await started(kind, tls, (end) => ends.push(end));
+  const tls = await certificates.openDaemonTls(mode, { clock: systemClock, log: new FakeLog() });
+  const { port } = await startTlsListener(kind, tls, (end) => ends.push(end));
   const failure = await failureAt(port, shown);
   expect(failure.explanation.reason).toContain(`127.0.0.1:${String(port)} `);
   expect(failure.explanation.remedy).toContain(remedy);

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { exitCode } from "../../../src/base/errors.js";
 import { openLevel } from "../../../src/storage/level-key-value.js";
 import { acquireProcessLock } from "../../../src/storage/process-lock.js";
-import { createEmpty, LocalDevNodes } from "../../support/devnode/local-dev-nodes.js";
+import { emptyPrimaryRequest, LocalDevNodes } from "../../support/devnode/local-dev-nodes.js";
 
 let harness: LocalDevNodes;
 
@@ -41,7 +41,7 @@ it("refuses to start on the data of a running master", async () => {
 
 it.each(["stop", "kill"] as const)("reopens the data directory after a node %s", async (end) => {
   const before = await harness.node("n1");
-  await harness.client(before).create(createEmpty("a"));
+  await harness.client(before).create(emptyPrimaryRequest("a"));
   await before[end]();
   const after = await harness.node("n1");
   expect(await harness.client(after).shard()).toMatchObject({ allocation_id: "a" });

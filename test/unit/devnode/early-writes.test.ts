@@ -4,7 +4,7 @@ import { beforeEach, expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
 import { earlyWriteMs } from "../../../src/devnode/limits.js";
-import { createEmpty, indexUuid, order, update } from "../../support/devnode/local-dev-nodes.js";
+import { emptyPrimaryRequest, indexUuid, shardOrder, updateRequest } from "../../support/devnode/local-dev-nodes.js";
 import { MemoryFiles } from "../../support/devnode/memory-files.js";
 import { createSimulatedNode, type SimulatedNode } from "../../support/devnode/simulated-node.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
@@ -34,7 +34,7 @@ beforeEach(async () => {
     },
   });
   await node.start();
-  await node.handle("CreateShard", createEmpty("a1"));
+  await node.handle("CreateShard", emptyPrimaryRequest("a1"));
 });
 
 /** Outcome of a write, once it has one. */
@@ -55,7 +55,7 @@ it("writes to a new primary wait for UpdateShard, then reach the listed replicas
   await clock.advance(earlyWriteMs / 2);
   expect([early[0]?.outcome, stored(), calls]).toEqual([undefined, [], []]);
   const replica = { node_id: "n2", address: "n2:1", allocation_id: "a2", in_sync: true };
-  await node.handle("UpdateShard", update("a1", 1, [replica]));
+  await node.handle("UpdateShard", updateRequest("a1", 1, [replica]));
   await clock.advance(1);
   expect(early.map(({ outcome }) => outcome)).toEqual(["acknowledged", "acknowledged"]);
   expect(stored()).toEqual(["a", "b"]);
@@ -68,14 +68,14 @@ it("a write is rejected and not stored without an UpdateShard within earlyWriteM
   expect(early.outcome).toBeUndefined();
   await clock.advance(2);
   expect(early.outcome).toBe(status.UNAVAILABLE);
-  await node.handle("UpdateShard", update("a1", 1, []));
+  await node.handle("UpdateShard", updateRequest("a1", 1, []));
   await clock.advance(earlyWriteMs);
   expect(stored()).toEqual([]);
 });
 
 it("a primary that was demoted to a replica rejects a write at once", async () => {
-  await node.handle("UpdateShard", update("a1", 1, []));
-  const asReplica = { ...update("a1", 2, []), is_primary: false, order: order("a1") };
+  await node.handle("UpdateShard", updateRequest("a1", 1, []));
+  const asReplica = { ...updateRequest("a1", 2, []), is_primary: false, order: shardOrder("a1") };
   await node.handle("UpdateShard", asReplica);
   const late = write("a");
   await clock.advance(1);

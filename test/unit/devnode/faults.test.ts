@@ -4,17 +4,17 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { DevNodeHandle } from "../../../src/devnode/node.js";
 import {
   LocalDevNodes,
-  createEmpty,
-  createReplica,
-  order,
-  peer,
-  update,
-  type NodeClient,
+  emptyPrimaryRequest,
+  replicaRequest,
+  shardOrder,
+  peerCopy,
+  updateRequest,
+  type DevNodeClient,
 } from "../../support/devnode/local-dev-nodes.js";
 
 let harness: LocalDevNodes;
 let node: DevNodeHandle;
-let client: NodeClient;
+let client: DevNodeClient;
 
 beforeEach(async () => {
   harness = await LocalDevNodes.open();
@@ -36,20 +36,20 @@ describe("injected failures of CreateShard", () => {
   it("fail only the configured number of requests, with a message", async () => {
     await client.setFaults({ fail_creates: 2, fail_text: "engine on fire" });
     for (let n = 0; n < 2; n += 1) {
-      await expect(client.create(createEmpty("a1"))).rejects.toMatchObject({
+      await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject({
         code: status.INTERNAL,
         details: "engine on fire",
       });
     }
-    await client.create(createEmpty("a1"));
+    await client.create(emptyPrimaryRequest("a1"));
     expect((await client.stats()).total_shards).toBe(1);
   });
 });
 
 describe("denied_shards", () => {
   it("hides a copy from reports, although its documents can still be read", async () => {
-    await client.create(createEmpty("a1"));
-    await client.update(update("a1", 1, []));
+    await client.create(emptyPrimaryRequest("a1"));
+    await client.update(updateRequest("a1", 1, []));
     await client.put("d1", "x");
     for (const denied of ["books", "books:0"]) {
       await client.setFaults({ denied_shards: [denied] });
@@ -77,7 +77,7 @@ describe("a crash injected with crash_at", () => {
 
   it("leaves no copy, but keeps the leader's epoch, at the step create-ordered", async () => {
     await client.setFaults({ crash_at: "create-ordered" });
-    await expect(client.create(createEmpty("a1"))).rejects.toMatchObject(gone);
+    await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject(gone);
     await expect(client.stats()).rejects.toMatchObject(gone);
     await restart();
     // The order was admitted, so its epoch is not forgotten; nothing else of it is here.
@@ -86,15 +86,15 @@ describe("a crash injected with crash_at", () => {
 
   it("fails the call, but keeps the copy, at the step create-done", async () => {
     await client.setFaults({ crash_at: "create-done" });
-    await expect(client.create(createEmpty("a1"))).rejects.toMatchObject(gone);
+    await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject(gone);
     await restart();
     expect(await client.shard()).toMatchObject({ allocation_id: "a1" });
   });
 
   it("keeps the copy until DeleteShard is repeated, at the step delete-ordered", async () => {
-    await client.create(createEmpty("a1"));
+    await client.create(emptyPrimaryRequest("a1"));
     await client.setFaults({ crash_at: "delete-ordered" });
-    const request = { index_name: "books", shard_id: 0, order: order("a1") };
+    const request = { index_name: "books", shard_id: 0, order: shardOrder("a1") };
     await expect(client.remove(request)).rejects.toMatchObject(gone);
     await restart();
     expect(await client.shard()).toMatchObject({ allocation_id: "a1" });
@@ -107,32 +107,32 @@ describe("a crash injected with crash_at", () => {
     ["recovery-recorded", "SHARD_STATE_STARTED", 0],
     ["recovery-reported", "SHARD_STATE_STARTED", 1],
   ])("leaves a resumable recovery at the step %s", async (step, state, reportsCount) => {
-    await client.create(createEmpty("a1"));
-    await client.update(update("a1", 1, []));
+    await client.create(emptyPrimaryRequest("a1"));
+    await client.update(updateRequest("a1", 1, []));
     await client.put("d1", "x");
     const second = await harness.node("n2");
     const other = harness.client(second);
-    await client.update(update("a1", 2, [peer("b1", second, false)]));
+    await client.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
     await other.setFaults({ crash_at: step });
-    await other.create(createReplica("b1", node));
+    await other.create(replicaRequest("b1", node));
     await until(async () => !(await isUp(other)));
     await second.kill();
     expect(harness.master.started).toHaveLength(reportsCount);
 
     // No answer arrives for the primary, so the test can see the state that it restarts with.
     await client.setFaults({ refuse: true });
-    harness.master.verdicts.started = status.UNAVAILABLE;
+    harness.master.responses.started = status.UNAVAILABLE;
     const again = await harness.node("n2");
     const back = harness.client(again);
     expect(await back.shard()).toMatchObject({ allocation_id: "b1", state });
     await client.setFaults({});
-    harness.master.verdicts.started = "ok";
+    harness.master.responses.started = "ok";
     await harness.master.until(() => harness.master.started.length > reportsCount);
     expect(await back.list()).toEqual(["d1"]);
   });
 });
 
-async function isUp(asked: NodeClient): Promise<boolean> {
+async function isUp(asked: DevNodeClient): Promise<boolean> {
   try {
     await asked.stats();
     return true;

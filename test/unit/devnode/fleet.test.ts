@@ -8,7 +8,7 @@ import { plainEquipment } from "../../../src/devnode/simulated-hardware.js";
 import { Fleet } from "../../../src/devnode/fleet.js";
 import { createJsonLog } from "../../../src/devnode/json-log.js";
 import type { DevNodeOptions, FleetPlan } from "../../../src/devnode/options.js";
-import { LocalDevNodes, createEmpty } from "../../support/devnode/local-dev-nodes.js";
+import { LocalDevNodes, emptyPrimaryRequest } from "../../support/devnode/local-dev-nodes.js";
 import { freePortRange } from "../../support/processes.js";
 
 let harness: LocalDevNodes;
@@ -62,7 +62,7 @@ describe("a fleet", () => {
     const made = await start({ count: 6, zones: [] });
     const first = made.nodes.find((node) => node.nodeId === "n-1");
     if (first === undefined) throw new Error("no node n-1");
-    await harness.client(first).create(createEmpty("a1"));
+    await harness.client(first).create(emptyPrimaryRequest("a1"));
     await made.kill(["n-1", "n-2"]);
     expect(made.nodes).toHaveLength(4);
     await expect(harness.client(first).stats()).rejects.toThrow();

@@ -9,7 +9,7 @@ import {
   dataDirectory,
   type SimulatedNode,
 } from "../../support/devnode/simulated-node.js";
-import { createEmpty, update } from "../../support/devnode/local-dev-nodes.js";
+import { emptyPrimaryRequest, updateRequest } from "../../support/devnode/local-dev-nodes.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
 const copiesCount = 20;
@@ -39,7 +39,7 @@ async function withNewCopies(): Promise<Fixture> {
   await node.start();
   const shards = Array.from({ length: copiesCount }, (_, shard) => shard);
   await Promise.all(
-    shards.map((shard) => node.handle("CreateShard", { ...createEmpty("a1"), shard_id: shard })),
+    shards.map((shard) => node.handle("CreateShard", { ...emptyPrimaryRequest("a1"), shard_id: shard })),
   );
   const foldersCount = (): number => {
     const paths = new Set(files.paths());
@@ -78,7 +78,7 @@ it("empty copies still get their folders if the node crashes during the delay", 
 
 it("documents written before and after the folder delay survive a power failure", async () => {
   const { node, clock } = await withNewCopies();
-  await node.handle("UpdateShard", update("a1", 1, []));
+  await node.handle("UpdateShard", updateRequest("a1", 1, []));
   const write = (id: string): Promise<object> =>
     node.handle("PutDocument", {
       index_name: "books",

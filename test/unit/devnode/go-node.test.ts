@@ -5,11 +5,11 @@ import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { DevNodeHandle } from "../../../src/devnode/node.js";
-import { LocalDevNodes, update, type NodeClient } from "../../support/devnode/local-dev-nodes.js";
+import { LocalDevNodes, updateRequest, type DevNodeClient } from "../../support/devnode/local-dev-nodes.js";
 
 let harness: LocalDevNodes;
 let node: DevNodeHandle;
-let client: NodeClient;
+let client: DevNodeClient;
 
 async function restart(options: { maxShards?: number } = {}): Promise<void> {
   await node.kill();
@@ -122,7 +122,7 @@ describe("a Go-mode node", () => {
 
   it("answers UpdateShard with UNIMPLEMENTED", async () => {
     await client.create(books);
-    await expect(client.update(update("a1", 1, []))).rejects.toMatchObject({
+    await expect(client.update(updateRequest("a1", 1, []))).rejects.toMatchObject({
       code: status.UNIMPLEMENTED,
     });
   });

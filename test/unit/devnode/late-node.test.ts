@@ -15,7 +15,7 @@ import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 let cluster: DevNodeCluster;
 
 const index = "books";
-const uuid = (): string => cluster.plane.cluster.index(index).uuid;
+const uuid = (): string => cluster.plane.fixture.index(index).uuid;
 
 const write = (id: string): Promise<boolean> => writeDocument(cluster, index, id);
 const idsOn = (nodeId: string): string[] => documentIdsOn(cluster, index, nodeId);
@@ -31,7 +31,7 @@ async function start(nodeId: string): Promise<void> {
 }
 
 function danglingOn(nodeId: string): readonly DanglingShard[] {
-  return cluster.plane.cluster.state.nodes.get(nodeId)?.dangling ?? [];
+  return cluster.plane.fixture.state.nodes.get(nodeId)?.dangling ?? [];
 }
 
 /**
@@ -41,7 +41,7 @@ function danglingOn(nodeId: string): readonly DanglingShard[] {
 async function outgrowBackup(): Promise<string> {
   const gone = new Set<string>();
   for (;;) {
-    await cluster.clock.advanceUntil(() => cluster.takesWrites(cluster.shard(index)), 60_000);
+    await cluster.clock.advanceUntil(() => cluster.acceptsWrites(cluster.shard(index)), 60_000);
     const nodeId = primaryNode();
     await write(`with ${String(gone.size)} lost`);
     gone.add(nodeId);
@@ -61,7 +61,7 @@ function activeCount(): number {
   return cluster.shard(index).copies.filter((copy) => copy.state === "STARTED").length;
 }
 
-async function restore(backup: DevNodeCluster["plane"]["cluster"]["state"]): Promise<void> {
+async function restore(backup: DevNodeCluster["plane"]["fixture"]["state"]): Promise<void> {
   const seen = { isOver: false };
   const restoring = cluster.restore(backup).finally(() => (seen.isOver = true));
   await cluster.clock.advanceUntil(() => seen.isOver, 2 * limits.restoreWaitMsMax);
@@ -70,11 +70,11 @@ async function restore(backup: DevNodeCluster["plane"]["cluster"]["state"]): Pro
 
 /** All is back but the node with the newest copy, which is `away` by being cut off or stopped. */
 async function restoreWithout(away: "cut" | "stopped"): Promise<string> {
-  const backup = cluster.plane.cluster.state;
+  const backup = cluster.plane.fixture.state;
   const late = await outgrowBackup();
   if (away === "stopped") cluster.node(late).crash();
   else for (const other of ["master", ...cluster.nodes.keys()]) cluster.cut(late, other);
-  cluster.plane.lose();
+  cluster.plane.loseAllMembers();
   for (const node of cluster.nodes.values()) {
     if (node.nodeId !== late && !node.isUp) await start(node.nodeId);
   }
@@ -100,11 +100,11 @@ describe("a node that returns after other primaries were chosen", () => {
   it("shares no term with the new primary, and index.discard deletes its copy", async () => {
     const late = await restoreWithout("cut");
     expect(cluster.node(late).heldShards()).toMatchObject([{ role: "primary" }]);
-    expect(cluster.rivals()).toEqual([]);
+    expect(cluster.duplicatePrimaries()).toEqual([]);
     expect(await write("after")).toBe(true);
     cluster.cuts.clear();
     await cluster.clock.advance(30_000);
-    expect(cluster.rivals()).toEqual([]);
+    expect(cluster.duplicatePrimaries()).toEqual([]);
     expect(danglingOn(late)).toEqual([{ indexName: index, indexUuid: uuid(), shard: 0 }]);
     expect(idsOn(late)).toContain("late");
     const [held] = cluster.node(late).heldShards();
@@ -122,7 +122,7 @@ describe("a node that returns after other primaries were chosen", () => {
     await start(late);
     expect(primaryNode()).not.toBe(late);
     expect(danglingOn(late)).toHaveLength(1);
-    expect(cluster.missing(index)).toEqual([]);
+    expect(cluster.writesLostEverywhere(index)).toEqual([]);
     const { slot } = primaryOf(cluster.shard(index)) ?? { slot: 0 };
     const place = { slot, nodeId: late, allocationId: "forced----------------" };
     const consent = { acceptDataLoss: true, replacesActive: true };

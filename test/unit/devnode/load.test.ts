@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 
 import { TimeMeter } from "../../../src/node-library/meters.js";
 import { primaryOf } from "../../../src/state/model/model.js";
-import { createEmpty, LocalDevNodes, update } from "../../support/devnode/local-dev-nodes.js";
+import { emptyPrimaryRequest, LocalDevNodes, updateRequest } from "../../support/devnode/local-dev-nodes.js";
 import { MemoryFiles } from "../../support/devnode/memory-files.js";
 import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 
@@ -31,8 +31,8 @@ describe("reference nodes", () => {
     const harness = await LocalDevNodes.open();
     onTestFinished(() => harness.close());
     const client = harness.client(await harness.node("n1"));
-    await client.create(createEmpty("a1"));
-    await client.update(update("a1", 1, []));
+    await client.create(emptyPrimaryRequest("a1"));
+    await client.update(updateRequest("a1", 1, []));
     const asked = { include_load: true };
     expect((await client.stats(asked)).load).toEqual({ copies: [] });
     await Promise.all(Array.from({ length: 50 }, (_, n) => client.put(`d${String(n)}`, "text")));
@@ -77,10 +77,10 @@ describe("reference nodes", () => {
     await cluster.clock.advance(140_000);
     await Promise.all(writers);
     expect(busy.map(nodeOf).sort()).toEqual(["n1", "n2", "n3"]);
-    const reasons = [...cluster.plane.cluster.state.moves.values()]
+    const reasons = [...cluster.plane.fixture.state.moves.values()]
       .filter(({ event }) => event === "relocating")
       .map(({ reason }) => reason);
     expect(reasons).toEqual(["load spread evenly", "load spread evenly"]);
-    expect(cluster.losses("books")).toEqual([]);
+    expect(cluster.writesLostOnCopies("books")).toEqual([]);
   });
 });

@@ -53,7 +53,7 @@ type Client = InstanceType<typeof wire.DocumentService>;
 
 /** A client of another gRPC library, with the certificate of `holder` or without any. */
 function clientOf(holder: Holder | undefined): Client {
-  const { ca, cert, key } = certificates.shown(holder);
+  const { ca, cert, key } = certificates.clientCredentials(holder);
   const bytes = (text: string | undefined): Buffer | null => (text ? Buffer.from(text) : null);
   const secured = credentials.createSsl(bytes(ca), bytes(key), bytes(cert));
   const options = { "grpc.use_local_subchannel_pool": 1 };
@@ -74,7 +74,7 @@ function isServed(client: Client): Promise<boolean> {
 
 /** Serial number of the certificate that a new connection gets. */
 async function serialNumber(): Promise<string> {
-  const shown = certificates.shown("m1");
+  const shown = certificates.clientCredentials("m1");
   const socket = connect({ host: "127.0.0.1", port, ...shown, ALPNProtocols: ["h2"] });
   await once(socket, "secureConnect");
   const certificate = socket.getPeerCertificate();

@@ -7,16 +7,16 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { DevNodeHandle } from "../../../src/devnode/node.js";
 import {
   LocalDevNodes,
-  createEmpty,
-  createReplica,
-  order,
-  update,
-  type NodeClient,
+  emptyPrimaryRequest,
+  replicaRequest,
+  shardOrder,
+  updateRequest,
+  type DevNodeClient,
 } from "../../support/devnode/local-dev-nodes.js";
 
 let harness: LocalDevNodes;
 let node: DevNodeHandle;
-let client: NodeClient;
+let client: DevNodeClient;
 
 beforeEach(async () => {
   harness = await LocalDevNodes.open();
@@ -34,9 +34,9 @@ async function restart(): Promise<void> {
 
 describe("a leader that queries the node's copies", () => {
   it("makes the node reject lower leader epochs, and the epoch survives a restart", async () => {
-    const { cluster_uuid = "" } = order("a1");
+    const { cluster_uuid = "" } = shardOrder("a1");
     expect(await client.stats({ cluster_uuid, epoch: 7 })).toMatchObject({ epoch: 7, shards: [] });
-    await expect(client.create(createEmpty("a1"))).rejects.toMatchObject({
+    await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject({
       code: status.FAILED_PRECONDITION,
     });
     await restart();
@@ -44,8 +44,8 @@ describe("a leader that queries the node's copies", () => {
   });
 
   it("gets an answer but changes no epoch if it is outdated or of another cluster", async () => {
-    await client.create(createEmpty("a1"));
-    const { cluster_uuid = "", epoch } = order("a1");
+    await client.create(emptyPrimaryRequest("a1"));
+    const { cluster_uuid = "", epoch } = shardOrder("a1");
     for (const leader of [
       { cluster_uuid, epoch: 0 },
       { cluster_uuid: "another", epoch: 9 },
@@ -57,30 +57,30 @@ describe("a leader that queries the node's copies", () => {
 
 describe("CreateShard for an empty copy", () => {
   it("makes a started copy that takes no writes until its start is committed", async () => {
-    await client.create(createEmpty("a1"));
+    await client.create(emptyPrimaryRequest("a1"));
     expect(await client.shard()).toMatchObject({ state: "SHARD_STATE_STARTED" });
     await expect(client.put("d1", "x")).rejects.toMatchObject({ code: status.UNAVAILABLE });
-    await client.create(createEmpty("a1"));
+    await client.create(emptyPrimaryRequest("a1"));
     await expect(client.put("d1", "x")).rejects.toMatchObject({ code: status.UNAVAILABLE });
-    await client.update(update("a1", 1, []));
+    await client.update(updateRequest("a1", 1, []));
     expect((await client.put("d1", "x")).primary_term).toBe(1);
   });
 
   it("replaces an earlier copy whose start was never committed", async () => {
-    await client.create(createEmpty("a1"));
+    await client.create(emptyPrimaryRequest("a1"));
     await restart();
-    await client.create(createEmpty("a2"));
-    await client.update(update("a2", 1, []));
+    await client.create(emptyPrimaryRequest("a2"));
+    await client.update(updateRequest("a2", 1, []));
     await client.put("d1", "hello");
     expect(await client.shard()).toMatchObject({ allocation_id: "a2", docs_count: 1 });
   });
 
   it("can be repeated without changing the started primary or its documents", async () => {
-    await client.create(createEmpty("a1"));
-    await client.update(update("a1", 1, []));
+    await client.create(emptyPrimaryRequest("a1"));
+    await client.update(updateRequest("a1", 1, []));
     const written = await client.put("d1", "hello");
     expect(written.primary_term).toBe(1);
-    await client.create(createEmpty("a1"));
+    await client.create(emptyPrimaryRequest("a1"));
     expect(await client.get("d1")).toBe("hello");
     expect(await client.shard()).toMatchObject({
       index_name: "books",
@@ -94,10 +94,10 @@ describe("CreateShard for an empty copy", () => {
   });
 
   it("never replaces files of a copy that was started", async () => {
-    await client.create(createEmpty("a1"));
-    await client.update(update("a1", 1, []));
+    await client.create(emptyPrimaryRequest("a1"));
+    await client.update(updateRequest("a1", 1, []));
     await client.put("d1", "hello");
-    await expect(client.create(createEmpty("a2"))).rejects.toMatchObject({
+    await expect(client.create(emptyPrimaryRequest("a2"))).rejects.toMatchObject({
       code: status.ALREADY_EXISTS,
     });
     expect(await client.get("d1")).toBe("hello");
@@ -106,25 +106,25 @@ describe("CreateShard for an empty copy", () => {
   it("is rejected if the node already holds maxShards copies", async () => {
     const small = await harness.node("small", { maxShards: 1 });
     const other = harness.client(small);
-    await other.create(createEmpty("a1"));
-    const second = createEmpty("a2", { index_uuid: "BBBBBBBBBBBBBBBBBBBBBB" });
+    await other.create(emptyPrimaryRequest("a1"));
+    const second = emptyPrimaryRequest("a2", { index_uuid: "BBBBBBBBBBBBBBBBBBBBBB" });
     await expect(other.create(second)).rejects.toMatchObject({ code: status.RESOURCE_EXHAUSTED });
   });
 
   it.each([
-    ["the order field is missing", { ...createEmpty("a1"), order: null }],
+    ["the order field is missing", { ...emptyPrimaryRequest("a1"), order: null }],
     [
       "the recovery source is missing",
-      { ...createEmpty("a1"), source: "RECOVERY_SOURCE_UNSPECIFIED" as const },
+      { ...emptyPrimaryRequest("a1"), source: "RECOVERY_SOURCE_UNSPECIFIED" as const },
     ],
     [
       "a peer recovery names no primary",
-      { ...createEmpty("a1"), source: "RECOVERY_SOURCE_PEER" as const },
+      { ...emptyPrimaryRequest("a1"), source: "RECOVERY_SOURCE_PEER" as const },
     ],
-    ["the allocation ID is empty", createEmpty("")],
-    ["the index UUID is a path", createEmpty("a1", { index_uuid: "../../etc" })],
-    ["the cluster UUID is empty", createEmpty("a1", { cluster_uuid: "" })],
-    ["the shard ID is negative", { ...createEmpty("a1"), shard_id: -1 }],
+    ["the allocation ID is empty", emptyPrimaryRequest("")],
+    ["the index UUID is a path", emptyPrimaryRequest("a1", { index_uuid: "../../etc" })],
+    ["the cluster UUID is empty", emptyPrimaryRequest("a1", { cluster_uuid: "" })],
+    ["the shard ID is negative", { ...emptyPrimaryRequest("a1"), shard_id: -1 }],
   ])("is rejected if %s", async (_what, request) => {
     await expect(client.create(request)).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
     expect((await client.stats()).total_shards).toBe(0);
@@ -133,14 +133,14 @@ describe("CreateShard for an empty copy", () => {
 
 describe("fencing", () => {
   it("refuses other clusters and lower epochs, also after a restart", async () => {
-    await client.create(createEmpty("a1", { epoch: 5 }));
+    await client.create(emptyPrimaryRequest("a1", { epoch: 5 }));
     await restart();
     const refused = { code: status.FAILED_PRECONDITION };
     const remove = (changes: object): Promise<unknown> =>
-      client.remove({ index_name: "books", shard_id: 0, order: order("a1", changes) });
+      client.remove({ index_name: "books", shard_id: 0, order: shardOrder("a1", changes) });
     await expect(remove({ epoch: 4 })).rejects.toMatchObject(refused);
     await expect(remove({ epoch: 9, cluster_uuid: "two" })).rejects.toMatchObject(refused);
-    await expect(client.update(update("a1", 1, [], { epoch: 4 }))).rejects.toMatchObject(refused);
+    await expect(client.update(updateRequest("a1", 1, [], { epoch: 4 }))).rejects.toMatchObject(refused);
     expect(await client.stats()).toMatchObject({
       cluster_uuid: "cluster-one",
       epoch: 5,
@@ -151,9 +151,9 @@ describe("fencing", () => {
 
 describe("UpdateShard", () => {
   it("is ignored when it is older than the last one", async () => {
-    await client.create(createEmpty("a1"));
-    await client.update(update("a1", 7, [], { primary_term: 2 }));
-    await client.update({ ...update("a1", 6, []), is_primary: false });
+    await client.create(emptyPrimaryRequest("a1"));
+    await client.update(updateRequest("a1", 7, [], { primary_term: 2 }));
+    await client.update({ ...updateRequest("a1", 6, []), is_primary: false });
     expect(await client.shard()).toMatchObject({
       is_primary: true,
       primary_term: 2,
@@ -162,25 +162,25 @@ describe("UpdateShard", () => {
   });
 
   it("is rejected for a copy that the node does not have", async () => {
-    await client.create(createEmpty("a1"));
-    await expect(client.update(update("a2", 1, []))).rejects.toMatchObject({
+    await client.create(emptyPrimaryRequest("a1"));
+    await expect(client.update(updateRequest("a2", 1, []))).rejects.toMatchObject({
       code: status.NOT_FOUND,
     });
   });
 
   it("can demote a primary, which then rejects writes", async () => {
-    await client.create(createEmpty("a1"));
-    await client.update({ ...update("a1", 2, [], { primary_term: 2 }), is_primary: false });
+    await client.create(emptyPrimaryRequest("a1"));
+    await client.update({ ...updateRequest("a1", 2, [], { primary_term: 2 }), is_primary: false });
     await expect(client.put("d1", "x")).rejects.toMatchObject({ code: status.UNAVAILABLE });
   });
 });
 
 describe("DeleteShard", () => {
   const remove = (allocationId: string): Promise<unknown> =>
-    client.remove({ index_name: "books", shard_id: 0, order: order(allocationId) });
+    client.remove({ index_name: "books", shard_id: 0, order: shardOrder(allocationId) });
 
   it("deletes only the copy with the given allocation ID, and is idempotent", async () => {
-    await client.create(createEmpty("a1"));
+    await client.create(emptyPrimaryRequest("a1"));
     await remove("a0");
     expect((await client.stats()).total_shards).toBe(1);
     await remove("a1");
@@ -192,7 +192,7 @@ describe("DeleteShard", () => {
   });
 
   it("deletes any copy of the shard if no allocation ID is given", async () => {
-    await client.create(createEmpty("a1"));
+    await client.create(emptyPrimaryRequest("a1"));
     await remove("");
     expect((await client.stats()).total_shards).toBe(0);
   });
@@ -200,23 +200,23 @@ describe("DeleteShard", () => {
 
 describe("a restart", () => {
   it("keeps documents and identity, and takes no writes until a leader confirms the role", async () => {
-    await client.create(createEmpty("a1"));
-    await client.update(update("a1", 3, []));
+    await client.create(emptyPrimaryRequest("a1"));
+    await client.update(updateRequest("a1", 3, []));
     const before = await client.put("d1", "hello");
     await restart();
     expect(await client.get("d1")).toBe("hello");
     expect(await client.shard()).toMatchObject({ allocation_id: "a1", shard_version: 0 });
     await expect(client.put("d2", "x")).rejects.toMatchObject({ code: status.UNAVAILABLE });
-    await client.create(createEmpty("a1"));
+    await client.create(emptyPrimaryRequest("a1"));
     await expect(client.put("d2", "x")).rejects.toMatchObject({ code: status.UNAVAILABLE });
-    await client.update(update("a1", 3, []));
+    await client.update(updateRequest("a1", 3, []));
     const after = await client.put("d2", "x");
     expect(after.sequence).toBeGreaterThan(before.sequence);
   });
 
   it("reports a damaged copy and does not serve it", async () => {
-    await client.create(createEmpty("a1"));
-    await client.update(update("a1", 1, []));
+    await client.create(emptyPrimaryRequest("a1"));
+    await client.update(updateRequest("a1", 1, []));
     await client.put("d1", "hello");
     await client.put("d2", "hello");
     await node.kill();
@@ -233,7 +233,7 @@ describe("a restart", () => {
     expect(harness.master.failed[0]?.detail).toContain("is damaged at offset 8");
     expect(await client.shard()).toMatchObject({ state: "SHARD_STATE_CLOSED" });
     await expect(client.get("d1")).rejects.toMatchObject({ code: status.DATA_LOSS });
-    await client.create(createReplica("a2", node, { primary_term: 2 }));
+    await client.create(replicaRequest("a2", node, { primary_term: 2 }));
     expect(existsSync(`${path}.damaged`)).toBe(true);
   });
 });
@@ -241,13 +241,13 @@ describe("a restart", () => {
 describe("injected faults", () => {
   it("failCreate and refuse make calls fail until the faults are cleared", async () => {
     node.setFaults({ failCreate: true });
-    await expect(client.create(createEmpty("a1"))).rejects.toMatchObject({
+    await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject({
       code: status.INTERNAL,
     });
     node.setFaults({ refuse: true });
     await expect(client.stats()).rejects.toMatchObject({ code: status.UNAVAILABLE });
     node.setFaults({});
-    await client.create(createEmpty("a1"));
+    await client.create(emptyPrimaryRequest("a1"));
     expect((await client.stats()).total_shards).toBe(1);
   });
 });

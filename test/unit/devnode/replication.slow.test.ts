@@ -4,20 +4,20 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { DevNodeHandle } from "../../../src/devnode/node.js";
 import {
   LocalDevNodes,
-  createEmpty,
-  createReplica,
+  emptyPrimaryRequest,
+  replicaRequest,
   indexUuid,
-  order,
-  peer,
-  update,
-  type NodeClient,
+  shardOrder,
+  peerCopy,
+  updateRequest,
+  type DevNodeClient,
 } from "../../support/devnode/local-dev-nodes.js";
 
 let harness: LocalDevNodes;
 let first: DevNodeHandle;
 let second: DevNodeHandle;
-let primary: NodeClient;
-let replica: NodeClient;
+let primary: DevNodeClient;
+let replica: DevNodeClient;
 
 beforeEach(async () => {
   harness = await LocalDevNodes.open();
@@ -25,18 +25,18 @@ beforeEach(async () => {
   second = await harness.node("n2");
   primary = harness.client(first);
   replica = harness.client(second);
-  await primary.create(createEmpty("a1"));
-  await primary.update(update("a1", 1, []));
+  await primary.create(emptyPrimaryRequest("a1"));
+  await primary.update(updateRequest("a1", 1, []));
 });
 
 afterEach(() => harness.close());
 
 /** Makes the copy b1 on the second node and waits until the masters know it. */
 async function addReplica(): Promise<void> {
-  await primary.update(update("a1", 2, [peer("b1", second, false)]));
-  await replica.create(createReplica("b1", first));
+  await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
+  await replica.create(replicaRequest("b1", first));
   await harness.master.until(() => harness.master.started.length > 0);
-  await primary.update(update("a1", 3, [peer("b1", second, true)]));
+  await primary.update(updateRequest("a1", 3, [peerCopy("b1", second, true)]));
 }
 
 const names = (prefix: string, count: number): string[] =>
@@ -46,11 +46,11 @@ describe("a recovery from the primary", () => {
   it("copies all documents, including concurrent writes, and is reported once", async () => {
     const before = names("before", 200);
     await Promise.all(before.map((id) => primary.put(id, "x".repeat(4000))));
-    await primary.update(update("a1", 2, [peer("b1", second, false)]));
+    await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
     const meanwhile = names("meanwhile", 100);
     const [writes] = await Promise.all([
       Promise.all(meanwhile.map((id) => primary.put(id, id))),
-      replica.create(createReplica("b1", first)),
+      replica.create(replicaRequest("b1", first)),
       harness.master.until(() => harness.master.started.length > 0),
     ]);
     expect(writes).toHaveLength(100);
@@ -73,31 +73,31 @@ describe("a recovery from the primary", () => {
 
   it("waits until the primary knows the copy", async () => {
     await primary.put("d1", "one");
-    await replica.create(createReplica("b1", first));
+    await replica.create(replicaRequest("b1", first));
     expect(await replica.shard()).toMatchObject({ state: "SHARD_STATE_INITIALIZING" });
-    await primary.update(update("a1", 2, [peer("b1", second, false)]));
+    await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
     await harness.master.until(() => harness.master.started.length > 0);
     expect(await replica.get("d1")).toBe("one");
   });
 
   it("is reported repeatedly until a master commits it, and shows as started", async () => {
-    harness.master.verdicts.started = status.UNAVAILABLE;
-    await primary.update(update("a1", 2, [peer("b1", second, false)]));
-    await replica.create(createReplica("b1", first));
+    harness.master.responses.started = status.UNAVAILABLE;
+    await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
+    await replica.create(replicaRequest("b1", first));
     await harness.master.until(() => harness.master.started.length > 1);
     expect(await replica.shard()).toMatchObject({ state: "SHARD_STATE_STARTED", primary_term: 1 });
-    harness.master.verdicts.started = "ok";
+    harness.master.responses.started = "ok";
     const seen = harness.master.started.length;
     await harness.master.until(() => harness.master.started.length > seen);
     expect(harness.master.failed).toEqual([]);
   });
 
   it("is reported again, and not failed, if the masters reject the first report", async () => {
-    harness.master.verdicts.started = status.ABORTED;
-    await primary.update(update("a1", 2, [peer("b1", second, false)]));
-    await replica.create(createReplica("b1", first));
+    harness.master.responses.started = status.ABORTED;
+    await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
+    await replica.create(replicaRequest("b1", first));
     await harness.master.until(() => harness.master.started.length > 0);
-    harness.master.verdicts.started = "ok";
+    harness.master.responses.started = "ok";
     await harness.master.until(() => harness.master.started.length > 1);
     expect(harness.master.failed).toEqual([]);
     expect(await replica.shard()).toMatchObject({ state: "SHARD_STATE_STARTED", failure: "" });
@@ -116,8 +116,8 @@ describe("a recovery from the primary", () => {
       document_id: "never acknowledged",
       body: Buffer.from("x"),
     });
-    await primary.update(update("a1", 4, [peer("b2", second, false)]));
-    await replica.create(createReplica("b2", first));
+    await primary.update(updateRequest("a1", 4, [peerCopy("b2", second, false)]));
+    await replica.create(replicaRequest("b2", first));
     await harness.master.until(() => harness.master.started.length > 1);
     await expect.poll(() => replica.shard()).toMatchObject({ state: "SHARD_STATE_STARTED" });
     expect(await replica.list()).toEqual(["kept"]);
@@ -125,18 +125,18 @@ describe("a recovery from the primary", () => {
   });
 
   it("resumes automatically after a restart", async () => {
-    harness.master.verdicts.started = status.UNAVAILABLE;
-    await primary.update(update("a1", 2, [peer("b1", second, false)]));
-    await replica.create(createReplica("b1", first));
+    harness.master.responses.started = status.UNAVAILABLE;
+    await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
+    await replica.create(replicaRequest("b1", first));
     await harness.master.until(() => harness.master.started.length > 0);
     await second.kill();
     const seen = harness.master.started.length;
-    harness.master.verdicts.started = "ok";
+    harness.master.responses.started = "ok";
     second = await harness.node("n2", { grpcPort: second.port });
     replica = harness.client(second);
     await primary.put("d1", "one");
     await harness.master.until(() => harness.master.started.length > seen);
-    await replica.create(createReplica("b1", first));
+    await replica.create(replicaRequest("b1", first));
     expect(await replica.shard()).toMatchObject({ state: "SHARD_STATE_STARTED" });
     expect(await replica.list()).toEqual(["d1"]);
   });
@@ -174,19 +174,19 @@ describe("a write", () => {
     async (code) => {
       await addReplica();
       await second.kill();
-      harness.master.verdicts.failed = code;
+      harness.master.responses.failed = code;
       await expect(primary.put("d1", "one")).rejects.toMatchObject({ code: status.UNAVAILABLE });
-      harness.master.verdicts.failed = "ok";
+      harness.master.responses.failed = "ok";
       await expect(primary.put("d2", "two")).rejects.toMatchObject({ code: status.UNAVAILABLE });
       expect(await primary.shard()).toMatchObject({ shard_version: 0 });
-      await primary.update(update("a1", 4, []));
+      await primary.update(updateRequest("a1", 4, []));
       await primary.put("d3", "three");
     },
   );
 
   it("is rejected by the replica if its term is outdated, and the old primary stops", async () => {
     await addReplica();
-    const promoted = update("b1", 4, [], { primary_term: 2 });
+    const promoted = updateRequest("b1", 4, [], { primary_term: 2 });
     await replica.update(promoted);
     await expect(primary.put("late", "x")).rejects.toMatchObject({ code: status.UNAVAILABLE });
     expect(await replica.get("late")).toBeUndefined();
@@ -197,26 +197,26 @@ describe("a write", () => {
   it("wins over an unreplicated write of the old primary after a promotion", async () => {
     await addReplica();
     await primary.put("d1", "first");
-    await replica.update(update("b1", 4, [], { primary_term: 2 }));
+    await replica.update(updateRequest("b1", 4, [], { primary_term: 2 }));
     await expect(primary.put("d1", "lost")).rejects.toMatchObject({ code: status.UNAVAILABLE });
     await replica.put("d1", "second");
-    await replica.update(update("b1", 5, [peer("a2", first, false)], { primary_term: 2 }));
-    await primary.create(createReplica("a2", second, { primary_term: 2 }));
+    await replica.update(updateRequest("b1", 5, [peerCopy("a2", first, false)], { primary_term: 2 }));
+    await primary.create(replicaRequest("a2", second, { primary_term: 2 }));
     await harness.master.until(() => harness.master.started.length > 1);
     expect(await primary.get("d1")).toBe("second");
   });
 
   it("reaches a replica that does not exist yet through its later recovery", async () => {
-    await primary.update(update("a1", 2, [peer("b1", second, false)]));
+    await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
     await primary.put("early", "x");
     expect(harness.master.failed).toEqual([]);
-    await replica.create(createReplica("b1", first));
+    await replica.create(replicaRequest("b1", first));
     await harness.master.until(() => harness.master.started.length > 0);
     expect(await replica.list()).toEqual(["early"]);
   });
 
   it("is not accepted for a copy that was deleted meanwhile", async () => {
-    await primary.remove({ index_name: "books", shard_id: 0, order: order("a1") });
+    await primary.remove({ index_name: "books", shard_id: 0, order: shardOrder("a1") });
     await expect(primary.put("d1", "x")).rejects.toMatchObject({ code: status.NOT_FOUND });
   });
 

@@ -25,7 +25,7 @@ describe.each([false, true])("a write to a reused index name (node restarted: %s
       const node = cluster.addNode("n1");
       await Promise.all([node.start(), clock.advance(3_000)]);
       await createLogs(cluster);
-      const backup = plane.cluster.state;
+      const backup = plane.fixture.state;
       await propose(cluster, { kind: "index.delete", name: "logs" });
       await createLogs(cluster);
       const restoring = restores ? cluster.restore(backup) : undefined;
@@ -40,7 +40,7 @@ describe.each([false, true])("a write to a reused index name (node restarted: %s
       const writing = node.handle("PutDocument", request);
       await clock.advance(5_000);
       await writing;
-      expect(node.documents(cluster.plane.cluster.index("logs").uuid, 0)).toHaveLength(1);
+      expect(node.documents(cluster.plane.fixture.index("logs").uuid, 0)).toHaveLength(1);
     },
   );
 });

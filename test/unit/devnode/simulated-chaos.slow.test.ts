@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 
 import { runChaos } from "../../support/devnode/simulated-chaos.js";
 
-const options = { shardsCount: 2, stormMs: 60_000 };
+const options = { shardsCount: 2, faultsMs: 60_000 };
 
 // A storm is much work for one test: a busy machine may take its time.
 describe("data nodes under random faults", { timeout: 60_000 }, () => {
@@ -10,7 +10,7 @@ describe("data nodes under random faults", { timeout: 60_000 }, () => {
     const report = await runChaos({ ...options, seed, nodesCount: 3 + (seed % 3) });
     expect(report.violations, report.copies.join("\n")).toEqual([]);
     expect(report.acknowledgedCount).toBeGreaterThan(20);
-    expect(Object.keys(report.deeds).length).toBeGreaterThan(5);
+    expect(Object.keys(report.actionCounts).length).toBeGreaterThan(5);
   });
 
   it("behave identically in two runs with the same seed", async () => {

@@ -83,7 +83,7 @@ function expectOneTruth(ids: readonly string[]): void {
   );
   expect(held.sort()).toEqual(known);
   for (const copy of shard.copies) expect(idsOn(copy.nodeId)).toEqual([...ids].sort());
-  for (const { dangling } of cluster.plane.cluster.state.nodes.values()) {
+  for (const { dangling } of cluster.plane.fixture.state.nodes.values()) {
     expect(dangling).toEqual([]);
   }
 }
@@ -112,7 +112,7 @@ describe("a stale primary that an operator forces", () => {
     expect(await cluster.untilComplete(index)).toBe(true);
     await cluster.clock.advance(30_000);
     expectOneTruth(["early", "late"]);
-    expect(cluster.losses(index)).toEqual([]);
+    expect(cluster.writesLostOnCopies(index)).toEqual([]);
   });
 
   it("leaves its files dangling if its node crashes before reporting it", async () => {
@@ -125,7 +125,7 @@ describe("a stale primary that an operator forces", () => {
     expect(await cluster.untilComplete(index)).toBe(true);
     expect(idsOn(copyOf("primary").nodeId)).toEqual(["early", "late"]);
     expect(idsOn(stale.nodeId)).toEqual(["early"]);
-    expect(cluster.plane.cluster.state.nodes.get(stale.nodeId)?.dangling).toHaveLength(1);
+    expect(cluster.plane.fixture.state.nodes.get(stale.nodeId)?.dangling).toHaveLength(1);
   });
 
   it("ends with identical copies if its node crashes unnoticed by the leader", async () => {
@@ -176,7 +176,7 @@ describe("a write block", () => {
   it("reaches the primary and any new primary, and can be removed", async () => {
     await write("before");
     const set = async (value: string): Promise<void> => {
-      const done = cluster.setCustom(index, { "index.blocks.write": value });
+      const done = cluster.setCustomSettings(index, { "index.blocks.write": value });
       await cluster.clock.advance(2_000);
       await done;
     };
@@ -211,7 +211,7 @@ describe("a simulated machine", () => {
       equipment: { diskBytes: 1_000_000, ballastBytes: 400_000 },
     });
     await start("n4");
-    expect(cluster.plane.cluster.state.nodes.get("n4")).toMatchObject({
+    expect(cluster.plane.fixture.state.nodes.get("n4")).toMatchObject({
       attributes: { storageTier: "cold", version: "2.0.0", labels: { zone: "b" } },
     });
     const stats = await node.handle("GetNodeStats", {});

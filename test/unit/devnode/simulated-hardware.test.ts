@@ -5,11 +5,11 @@ import type { DevNodeHandle } from "../../../src/devnode/node.js";
 import { nodeClock } from "../../../src/node-library/async.js";
 import {
   LocalDevNodes,
-  createEmpty,
-  createReplica,
-  peer,
-  update,
-  type NodeClient,
+  emptyPrimaryRequest,
+  replicaRequest,
+  peerCopy,
+  updateRequest,
+  type DevNodeClient,
 } from "../../support/devnode/local-dev-nodes.js";
 
 let harness: LocalDevNodes;
@@ -23,23 +23,23 @@ afterEach(() => harness.close());
 /** A node with the started primary a1. */
 async function withPrimary(
   equipment: Parameters<LocalDevNodes["node"]>[1] = {},
-): Promise<{ node: DevNodeHandle; client: NodeClient }> {
+): Promise<{ node: DevNodeHandle; client: DevNodeClient }> {
   const node = await harness.node("n1", equipment);
   const client = harness.client(node);
-  await client.create(createEmpty("a1"));
-  await client.update(update("a1", 1, []));
+  await client.create(emptyPrimaryRequest("a1"));
+  await client.update(updateRequest("a1", 1, []));
   return { node, client };
 }
 
 /** Orders a replica of it on another node and waits until it is started or failed. */
 async function replicate(
-  from: { node: DevNodeHandle; client: NodeClient },
+  from: { node: DevNodeHandle; client: DevNodeClient },
   equipment: Parameters<LocalDevNodes["node"]>[1],
-): Promise<NodeClient> {
+): Promise<DevNodeClient> {
   const to = await harness.node("n2", equipment);
   const replica = harness.client(to);
-  await from.client.update(update("a1", 2, [peer("b1", to, false)]));
-  await replica.create(createReplica("b1", from.node));
+  await from.client.update(updateRequest("a1", 2, [peerCopy("b1", to, false)]));
+  await replica.create(replicaRequest("b1", from.node));
   const { started, failed } = harness.master;
   await harness.master.until(() => started.length + failed.length > 0);
   return replica;
@@ -71,7 +71,7 @@ describe("the disk of a node", () => {
   it.each(["constructor", "toString", "__proto__"])("holds an index named %s", async (name) => {
     const node = await harness.node("n1", { equipment: { diskBytes: 100_000, copyBytes: 5_000 } });
     const client = harness.client(node);
-    await client.create({ ...createEmpty("a1"), index_name: name });
+    await client.create({ ...emptyPrimaryRequest("a1"), index_name: name });
     const { shards, disk_used_bytes } = await client.stats();
     expect(shards[0]).toMatchObject({ index_name: name, size_bytes: 5_008 });
     expect(disk_used_bytes).toBe(5_008);
@@ -96,7 +96,7 @@ describe("the disk of a node", () => {
   it("fails a new copy that does not fit", async () => {
     const small = await harness.node("small", { equipment: { diskBytes: 100, copyBytes: 101 } });
     const client = harness.client(small);
-    await expect(client.create(createEmpty("a1"))).rejects.toMatchObject({
+    await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject({
       code: status.RESOURCE_EXHAUSTED,
     });
     expect((await client.stats()).total_shards).toBe(0);
@@ -133,8 +133,8 @@ describe("a slowed recovery", () => {
     const to = await harness.node("n2", { equipment: { recoveryMs: 400, copyBytes: 1_000_000 } });
     const replica = harness.client(to);
     await replica.setFaults({ fail_recovery_percent: 60 });
-    await from.client.update(update("a1", 2, [peer("b1", to, false)]));
-    await replica.create(createReplica("b1", from.node));
+    await from.client.update(updateRequest("a1", 2, [peerCopy("b1", to, false)]));
+    await replica.create(replicaRequest("b1", from.node));
     const sizes: number[] = [];
     while (harness.master.failed.length === 0) sizes.push((await replica.shard()).size_bytes);
     expect(sizes).toEqual([...sizes].sort((a, b) => a - b));
@@ -171,8 +171,8 @@ describe("a slowed recovery", () => {
     const to = await harness.node("n2", { equipment: { recoveryMs: 300 } });
     const replica = harness.client(to);
     await from.client.put("before", "x");
-    await from.client.update(update("a1", 2, [peer("b1", to, false)]));
-    await replica.create(createReplica("b1", from.node));
+    await from.client.update(updateRequest("a1", 2, [peerCopy("b1", to, false)]));
+    await replica.create(replicaRequest("b1", from.node));
     let count = 0;
     for (; harness.master.started.length === 0; count += 1) {
       await from.client.put(`meanwhile${String(count)}`, "x");

@@ -6,15 +6,15 @@ import { checkLosses } from "../../../src/placement/explain/loss-check.js";
 import { encodePlacement, PlacementDecoder } from "../../../src/placement/threads/messages.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
-import { monitorOf } from "../../support/devnode/simulated-findings.js";
-import { hourMs, LossWatch } from "../../support/placement/loss-watch.js";
+import { findingsMonitorOf } from "../../support/devnode/simulated-findings.js";
+import { hourMs, LossCheckFixture } from "../../support/placement/loss-watch.js";
 
 const gib = 2 ** 30;
 
 /** Two nodes in each of three zones, with four copies each. */
 async function zonedCluster(): Promise<DevNodeCluster> {
   const cluster = await DevNodeCluster.withNodes(1, 0);
-  cluster.plane.cluster.isThorough = false;
+  cluster.plane.fixture.isThorough = false;
   const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
   await cluster.plane.propose(
     { kind: "cluster.settings", changes },
@@ -62,13 +62,13 @@ describe("the zone loss warning, with reference nodes", () => {
   it("names the first day on which a real loss leaves copies unassigned", async () => {
     const cluster = await zonedCluster();
     // An hour of the checks passes whenever the nodes have reported their sizes.
-    const watch = new LossWatch(cluster.controller.leader());
+    const watch = new LossCheckFixture(cluster.controller.leader());
     const percentOn = (day: number): number => 42 + 2 * day;
     for (let hour = 0; hour <= 96; hour += 1) {
       await fillTo(cluster, percentOn(hour / 24));
-      await watch.after(hourMs);
+      await watch.findingsAfter(hourMs);
     }
-    expect((await watch.after(0))[0]?.text).toMatch(/^If zone a is lost on .* \(in 4 days, /);
+    expect((await watch.findingsAfter(0))[0]?.text).toMatch(/^If zone a is lost on .* \(in 4 days, /);
     await fillTo(cluster, percentOn(4 + 3));
     expect(await unassignedAfterLoss(cluster)).toBe(0);
     const later = await zonedCluster();
@@ -97,7 +97,7 @@ describe("the zone loss warning, with reference nodes", () => {
     expect(await risksAfter(120_000)).toBeGreaterThan(0);
     await plane.propose({ kind: "index.delete", name: "old" }, options);
     expect(await risksAfter(30_000)).toBe(0);
-    expect([...plane.cluster.state.tombstones.values()][0]?.kept).toBeDefined();
+    expect([...plane.fixture.state.tombstones.values()][0]?.kept).toBeDefined();
     await unassignedAfterLoss(cluster);
     expect(await cluster.untilComplete("logs", 120_000)).toBe(true);
   }, 60_000);
@@ -105,7 +105,7 @@ describe("the zone loss warning, with reference nodes", () => {
   it("appears in the findings after five minutes, and ends when the zone is lost", async () => {
     const cluster = await zonedCluster();
     await fillTo(cluster, 60);
-    const monitor = monitorOf(cluster);
+    const monitor = findingsMonitorOf(cluster);
     monitor.start();
     await cluster.clock.advance(310_000);
     const { findings } = await monitor.report(false);

@@ -6,7 +6,7 @@ import type { Command } from "../../../src/state/commands.js";
 import { clusterHealth } from "../../../src/state/health.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
-import { monitorOf } from "../../support/devnode/simulated-findings.js";
+import { findingsMonitorOf } from "../../support/devnode/simulated-findings.js";
 import { indexCreate } from "../../support/state/commands.js";
 
 const key = "cluster.routing.allocation.mass_loss_delay";
@@ -22,7 +22,7 @@ async function propose({ plane }: DevNodeCluster, command: Command): Promise<voi
 async function zonedCluster(nodesCount: number): Promise<DevNodeCluster> {
   const cluster = await DevNodeCluster.withNodes(1, 0);
   cluster.plane.useClock(cluster.clock);
-  cluster.plane.cluster.isThorough = false;
+  cluster.plane.fixture.isThorough = false;
   const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
   await propose(cluster, { kind: "cluster.settings", changes });
   const starts: Promise<void>[] = [];
@@ -53,7 +53,7 @@ const isInB = (nodeId: string): boolean => nodeId.startsWith("b");
 /** Returns a function that counts the copies that nodes were ordered to build and never had. */
 function watchCopying({ plane }: DevNodeCluster): () => number {
   const places = (): string[] =>
-    plane.cluster
+    plane.fixture
       .index("logs")
       .shards.flatMap(({ number, copies }) =>
         copies.map(({ nodeId }) => `${nodeId}/${String(number)}`),
@@ -71,7 +71,7 @@ function watchCopying({ plane }: DevNodeCluster): () => number {
 }
 
 async function delayFinding(cluster: DevNodeCluster): Promise<TimedFinding | undefined> {
-  const monitor = monitorOf(cluster);
+  const monitor = findingsMonitorOf(cluster);
   const reported = monitor.report(false);
   await cluster.clock.advance(100);
   monitor.close();
@@ -80,7 +80,7 @@ async function delayFinding(cluster: DevNodeCluster): Promise<TimedFinding | und
 
 /** Writes a document to each shard. */
 async function writeAll(cluster: DevNodeCluster, id: string): Promise<void> {
-  const { shards } = cluster.plane.cluster.index("logs");
+  const { shards } = cluster.plane.fixture.index("logs");
   const writes = shards.map(({ number }) => cluster.write("logs", number, { id, body: id }));
   await cluster.clock.advance(20_000);
   expect(new Set(await Promise.all(writes))).toEqual(new Set([true]));
@@ -103,8 +103,8 @@ describe("a mass loss with reference nodes", () => {
       expect(found?.consequences[0]).toBe("84 copies wait for 14 data nodes to return");
       expect(found?.commands).toEqual([`settings set ${key}=0`]);
 
-      plane.lead(false);
-      plane.lead(true);
+      plane.setLeading(false);
+      plane.setLeading(true);
       await clock.advance(returnMs - clock.monotonicMs());
       const endOf = (text = ""): string | undefined => /until (\S+)/.exec(text)?.[1];
       const later = await delayFinding(cluster);
@@ -114,9 +114,9 @@ describe("a mass loss with reference nodes", () => {
       cluster.cuts.clear();
       expect(await cluster.untilComplete("logs", 2 * minuteMs)).toBe(true);
       await clock.advance(returnMs + 2 * minuteMs - clock.monotonicMs());
-      expect(clusterHealth(plane.cluster.state).status).toBe("GREEN");
+      expect(clusterHealth(plane.fixture.state).status).toBe("GREEN");
       expect(copiedCount()).toBe(0);
-      expect(cluster.losses("logs")).toEqual([]);
+      expect(cluster.writesLostOnCopies("logs")).toEqual([]);
       expect(await delayFinding(cluster)).toBeUndefined();
     },
     patienceMs,
@@ -150,8 +150,8 @@ describe("a mass loss with reference nodes", () => {
       const lostMs = clock.monotonicMs();
       cutOff(cluster, isInB);
       await clock.advance(2 * minuteMs);
-      plane.lead(false);
-      plane.lead(true);
+      plane.setLeading(false);
+      plane.setLeading(true);
       await clock.advanceUntil(() => copiedCount() > 0, 10 * minuteMs);
       expect(clock.monotonicMs() - lostMs).toBeGreaterThan(5 * minuteMs);
       expect(clock.monotonicMs() - lostMs).toBeLessThan(5 * minuteMs + 25_000);

@@ -18,11 +18,11 @@ beforeEach(async () => {
 /** Writes documents one after the other. */
 async function write(...ids: readonly string[]): Promise<boolean[]> {
   const writes = ids.map((id) => cluster.write("books", 0, { id, body: `body of ${id}` }));
-  await cluster.clock.advanceUntil(() => cluster.writesUnderWay === 0, 30_000);
+  await cluster.clock.advanceUntil(() => cluster.pendingWritesCount === 0, 30_000);
   return Promise.all(writes);
 }
 
-const uuid = (): string => cluster.plane.cluster.index("books").uuid;
+const uuid = (): string => cluster.plane.fixture.index("books").uuid;
 const primaryNode = (): string => primaryOf(cluster.shard("books"))?.nodeId ?? "";
 const replicaNode = (): string =>
   cluster.shard("books").copies.find((copy) => copy.role === "replica")?.nodeId ?? "";
@@ -48,7 +48,7 @@ describe("simulated data nodes", () => {
     expect(await cluster.untilComplete("books")).toBe(true);
     expect(await write("after")).toEqual([true]);
     expect(idsOn(heir)).toEqual(["after", "before"]);
-    expect(cluster.losses("books")).toEqual([]);
+    expect(cluster.writesLostOnCopies("books")).toEqual([]);
   });
 
   it("lose no write if the replica's node crashes and returns", async () => {
@@ -60,7 +60,7 @@ describe("simulated data nodes", () => {
     const back = cluster.node(away).start();
     expect(await cluster.untilComplete("books")).toBe(true);
     await back;
-    expect(cluster.losses("books")).toEqual([]);
+    expect(cluster.writesLostOnCopies("books")).toEqual([]);
   });
 
   it("keep acknowledged writes when all of them lose power", async () => {
@@ -70,7 +70,7 @@ describe("simulated data nodes", () => {
     expect(await cluster.untilComplete("books")).toBe(true);
     await Promise.all(starts);
     expect(idsOn(primaryNode())).toEqual(["a", "b"]);
-    expect(cluster.losses("books")).toEqual([]);
+    expect(cluster.writesLostOnCopies("books")).toEqual([]);
   });
 
   it("restart the recovery of a copy whose node crashed during it", async () => {
@@ -84,7 +84,7 @@ describe("simulated data nodes", () => {
     expect(await cluster.untilComplete("books")).toBe(true);
     await again;
     expect(replicaNode()).toBe(rest);
-    expect(cluster.losses("books")).toEqual([]);
+    expect(cluster.writesLostOnCopies("books")).toEqual([]);
   });
 
   it("refuse calls while they are down, and reset those that a crash cuts off", async () => {
@@ -115,14 +115,14 @@ describe("simulated data nodes", () => {
     expect(await node.handle("GetNodeStats", {})).toMatchObject({
       node_id: node.nodeId,
       shards: [],
-      cluster_uuid: cluster.plane.cluster.state.clusterUuid,
+      cluster_uuid: cluster.plane.fixture.state.clusterUuid,
     });
   });
 
   it("unregister when they are stopped", async () => {
     const node = cluster.node(replicaNode());
     const stopped = node.stop();
-    const isGone = (): boolean => !cluster.plane.cluster.state.nodes.has(node.nodeId);
+    const isGone = (): boolean => !cluster.plane.fixture.state.nodes.has(node.nodeId);
     expect(await cluster.clock.advanceUntil(isGone, 5_000)).toBe(true);
     await cluster.clock.advance(2_000);
     await stopped;

@@ -7,27 +7,27 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { DevNodeHandle } from "../../../src/devnode/node.js";
 import {
   LocalDevNodes,
-  createEmpty,
-  createReplica,
-  createStale,
+  emptyPrimaryRequest,
+  replicaRequest,
+  stalePrimaryRequest,
   indexUuid,
-  order,
-  peer,
-  update,
-  type NodeClient,
+  shardOrder,
+  peerCopy,
+  updateRequest,
+  type DevNodeClient,
 } from "../../support/devnode/local-dev-nodes.js";
 
 let harness: LocalDevNodes;
 let node: DevNodeHandle;
-let client: NodeClient;
+let client: DevNodeClient;
 
 /** A node with the started primary a1 of term 1, which holds one document. */
 beforeEach(async () => {
   harness = await LocalDevNodes.open();
   node = await harness.node("n1");
   client = harness.client(node);
-  await client.create(createEmpty("a1"));
-  await client.update(update("a1", 1, []));
+  await client.create(emptyPrimaryRequest("a1"));
+  await client.update(updateRequest("a1", 1, []));
   await client.put("d1", "one");
 });
 
@@ -43,7 +43,7 @@ const folder = (): string => join(harness.dataDir("n1"), "shards", `i-${indexUui
 
 describe("CreateShard that opens a stale copy as primary", () => {
   it("gives the files the new allocation ID, and allows writes after UpdateShard", async () => {
-    await client.create(createStale("a2", { primary_term: 5 }));
+    await client.create(stalePrimaryRequest("a2", { primary_term: 5 }));
     expect(await client.shard()).toMatchObject({
       allocation_id: "a2",
       primary_term: 5,
@@ -52,29 +52,29 @@ describe("CreateShard that opens a stale copy as primary", () => {
       docs_count: 1,
     });
     await expect(client.put("d2", "x")).rejects.toMatchObject({ code: status.UNAVAILABLE });
-    await client.update(update("a2", 9, [], { primary_term: 5 }));
+    await client.update(updateRequest("a2", 9, [], { primary_term: 5 }));
     expect(await client.put("d2", "two")).toMatchObject({ primary_term: 5 });
     expect(await client.list()).toEqual(["d1", "d2"]);
   });
 
   it("makes later requests for the previous allocation ID ineffective", async () => {
-    await client.create(createStale("a2", { primary_term: 2 }));
-    await expect(client.update(update("a1", 8, []))).rejects.toMatchObject({
+    await client.create(stalePrimaryRequest("a2", { primary_term: 2 }));
+    await expect(client.update(updateRequest("a1", 8, []))).rejects.toMatchObject({
       code: status.NOT_FOUND,
     });
-    await client.remove({ index_name: "books", shard_id: 0, order: order("a1") });
+    await client.remove({ index_name: "books", shard_id: 0, order: shardOrder("a1") });
     expect(await client.list()).toEqual(["d1"]);
   });
 
   it("is idempotent, also after a restart", async () => {
-    await client.create(createStale("a2", { primary_term: 2 }));
-    await client.create(createStale("a2", { primary_term: 2 }));
+    await client.create(stalePrimaryRequest("a2", { primary_term: 2 }));
+    await client.create(stalePrimaryRequest("a2", { primary_term: 2 }));
     await restart();
-    await client.create(createStale("a2", { primary_term: 2 }));
+    await client.create(stalePrimaryRequest("a2", { primary_term: 2 }));
     expect(await client.shard()).toMatchObject({ allocation_id: "a2", docs_count: 1, failure: "" });
     // The files count as those of a started copy, so an empty copy never replaces them
     // automatically.
-    await expect(client.create(createEmpty("a3", { primary_term: 3 }))).rejects.toMatchObject({
+    await expect(client.create(emptyPrimaryRequest("a3", { primary_term: 3 }))).rejects.toMatchObject({
       code: status.ALREADY_EXISTS,
     });
   });
@@ -83,9 +83,9 @@ describe("CreateShard that opens a stale copy as primary", () => {
     const second = await harness.node("n2");
     const other = harness.client(second);
     await client.setFaults({ hang: true });
-    await other.create(createReplica("b1", node));
+    await other.create(replicaRequest("b1", node));
     expect(await other.shard()).toMatchObject({ state: "SHARD_STATE_INITIALIZING" });
-    await other.create(createStale("b2", { primary_term: 2 }));
+    await other.create(stalePrimaryRequest("b2", { primary_term: 2 }));
     expect(await other.shard()).toMatchObject({
       allocation_id: "b2",
       state: "SHARD_STATE_STARTED",
@@ -97,13 +97,13 @@ describe("CreateShard that opens a stale copy as primary", () => {
     await node.kill();
     rmSync(join(folder(), "shard.json"));
     await restart();
-    await client.create(createStale("a2", { primary_term: 2 }));
+    await client.create(stalePrimaryRequest("a2", { primary_term: 2 }));
     expect(await client.list()).toEqual(["d1"]);
   });
 
   it("fails with NOT_FOUND and creates nothing if the node has no files", async () => {
     const other = harness.client(await harness.node("n2"));
-    await expect(other.create(createStale("b1"))).rejects.toMatchObject({
+    await expect(other.create(stalePrimaryRequest("b1"))).rejects.toMatchObject({
       code: status.NOT_FOUND,
       details: "no files of books:0 found to open",
     });
@@ -114,30 +114,30 @@ describe("CreateShard that opens a stale copy as primary", () => {
     await node.kill();
     rmSync(join(folder(), "documents.log"));
     await restart();
-    await expect(client.create(createStale("a2", { primary_term: 2 }))).rejects.toMatchObject({
+    await expect(client.create(stalePrimaryRequest("a2", { primary_term: 2 }))).rejects.toMatchObject({
       code: status.DATA_LOSS,
     });
   });
 
   it("is rejected if its primary term is lower than that of the existing copy", async () => {
-    await client.update(update("a1", 2, [], { primary_term: 4 }));
-    await expect(client.create(createStale("a2", { primary_term: 3 }))).rejects.toMatchObject({
+    await client.update(updateRequest("a1", 2, [], { primary_term: 4 }));
+    await expect(client.create(stalePrimaryRequest("a2", { primary_term: 3 }))).rejects.toMatchObject({
       code: status.FAILED_PRECONDITION,
     });
     expect(await client.shard()).toMatchObject({ allocation_id: "a1" });
   });
 
   it("is refused for a replica", async () => {
-    const request = { ...createStale("a2", { primary_term: 2 }), is_primary: false };
+    const request = { ...stalePrimaryRequest("a2", { primary_term: 2 }), is_primary: false };
     await expect(client.create(request)).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
   });
 
   it("stops a running recovery, which delivers no more documents", async () => {
     const slow = await harness.node("n2", { equipment: { recoveryMs: 60_000 } });
     const other = harness.client(slow);
-    await client.update(update("a1", 2, [peer("b1", slow, false)]));
-    await other.create(createReplica("b1", node));
-    await other.create(createStale("b2", { primary_term: 2 }));
+    await client.update(updateRequest("a1", 2, [peerCopy("b1", slow, false)]));
+    await other.create(replicaRequest("b1", node));
+    await other.create(stalePrimaryRequest("b2", { primary_term: 2 }));
     await client.put("later", "x").catch(() => undefined);
     expect(await other.list()).toEqual([]);
     expect(await other.shard()).toMatchObject({ state: "SHARD_STATE_STARTED", failure: "" });
@@ -145,17 +145,17 @@ describe("CreateShard that opens a stale copy as primary", () => {
 });
 
 describe("CreateShard for an empty copy with accept_data_loss", () => {
-  const accepted = (allocationId: string, term: number): ReturnType<typeof createEmpty> => ({
-    ...createEmpty(allocationId, { primary_term: term }),
+  const accepted = (allocationId: string, term: number): ReturnType<typeof emptyPrimaryRequest> => ({
+    ...emptyPrimaryRequest(allocationId, { primary_term: term }),
     accept_data_loss: true,
   });
 
   it("replaces a started copy, unlike a request without the flag", async () => {
-    await expect(client.create(createEmpty("a2", { primary_term: 2 }))).rejects.toMatchObject({
+    await expect(client.create(emptyPrimaryRequest("a2", { primary_term: 2 }))).rejects.toMatchObject({
       code: status.ALREADY_EXISTS,
     });
     await client.create(accepted("a2", 2));
-    await client.update(update("a2", 5, [], { primary_term: 2 }));
+    await client.update(updateRequest("a2", 5, [], { primary_term: 2 }));
     expect(await client.list()).toEqual([]);
     await client.put("d2", "two");
     await client.create(accepted("a2", 2));
@@ -175,7 +175,7 @@ describe("CreateShard for an empty copy with accept_data_loss", () => {
     await node.kill();
     rmSync(join(folder(), "shard.json"));
     await restart();
-    await expect(client.create(createEmpty("a2", { primary_term: 2 }))).rejects.toMatchObject({
+    await expect(client.create(emptyPrimaryRequest("a2", { primary_term: 2 }))).rejects.toMatchObject({
       code: status.ALREADY_EXISTS,
     });
     await client.create(accepted("a2", 2));
@@ -186,11 +186,11 @@ describe("CreateShard for an empty copy with accept_data_loss", () => {
 describe("the process UUID of a node", () => {
   it("must match the process_uuid of a request, or the request is rejected", async () => {
     const meant = (processUuid: string): object => ({ primary_term: 2, process_uuid: processUuid });
-    await expect(client.create(createStale("a2", meant("another")))).rejects.toMatchObject({
+    await expect(client.create(stalePrimaryRequest("a2", meant("another")))).rejects.toMatchObject({
       code: status.FAILED_PRECONDITION,
     });
     await node.registered();
-    await client.create(createStale("a2", meant(harness.master.processOf("n1") ?? "")));
+    await client.create(stalePrimaryRequest("a2", meant(harness.master.processOf("n1") ?? "")));
     expect(await client.shard()).toMatchObject({ allocation_id: "a2" });
   });
 
@@ -206,18 +206,18 @@ describe("the process UUID of a node", () => {
 
 describe("a write block", () => {
   it("rejects client writes until it is removed, and appears in reports", async () => {
-    await client.update({ ...update("a1", 2, []), write_block: true });
+    await client.update({ ...updateRequest("a1", 2, []), write_block: true });
     expect(await client.shard()).toMatchObject({ write_block: true });
     await expect(client.put("d2", "x")).rejects.toMatchObject({
       code: status.FAILED_PRECONDITION,
     });
     expect(await client.get("d1")).toBe("one");
     // An order that does not mention it leaves it unchanged.
-    await client.update(update("a1", 3, []));
+    await client.update(updateRequest("a1", 3, []));
     await expect(client.put("d2", "x")).rejects.toMatchObject({
       code: status.FAILED_PRECONDITION,
     });
-    await client.update({ ...update("a1", 3, []), write_block: false });
+    await client.update({ ...updateRequest("a1", 3, []), write_block: false });
     await client.put("d2", "two");
     expect(await client.list()).toEqual(["d1", "d2"]);
   });
@@ -227,12 +227,12 @@ describe("a copy that is recovered again", () => {
   it("takes the primary's version of a document even if its own is newer", async () => {
     const second = await harness.node("n2");
     const other = harness.client(second);
-    await other.create(createEmpty("b1"));
-    await other.update(update("b1", 1, []));
+    await other.create(emptyPrimaryRequest("b1"));
+    await other.update(updateRequest("b1", 1, []));
     for (const body of ["two", "three", "four"]) await other.put("d1", body);
     // The first node's copy becomes primary, although the other one had written more.
-    await client.update(update("a1", 2, [peer("b2", second, false)], { primary_term: 2 }));
-    await other.create(createReplica("b2", node, { primary_term: 2 }));
+    await client.update(updateRequest("a1", 2, [peerCopy("b2", second, false)], { primary_term: 2 }));
+    await other.create(replicaRequest("b2", node, { primary_term: 2 }));
     await harness.master.until(() => harness.master.started.length > 0);
     expect(await other.get("d1")).toBe("one");
     await second.kill();
@@ -243,15 +243,15 @@ describe("a copy that is recovered again", () => {
 
 describe("a delayed CreateShard for a copy that was already replaced", () => {
   const lateOrders = {
-    empty: () => ({ ...createEmpty("b1"), accept_data_loss: true }),
-    peer: () => createReplica("b1", node),
-    stale: () => createStale("b1"),
+    empty: () => ({ ...emptyPrimaryRequest("b1"), accept_data_loss: true }),
+    peer: () => replicaRequest("b1", node),
+    stale: () => stalePrimaryRequest("b1"),
   };
 
-  async function nodeWithSecondCopy(): Promise<NodeClient> {
+  async function nodeWithSecondCopy(): Promise<DevNodeClient> {
     const other = harness.client(await harness.node("n2"));
-    await other.create({ ...createReplica("b1", node), shard_version: 5 });
-    await other.create({ ...createReplica("b2", node), shard_version: 8 });
+    await other.create({ ...replicaRequest("b1", node), shard_version: 5 });
+    await other.create({ ...replicaRequest("b2", node), shard_version: 8 });
     return other;
   }
 
@@ -268,19 +268,19 @@ describe("a delayed CreateShard for a copy that was already replaced", () => {
 
   it("is rejected if the same leader has deleted the copy instead", async () => {
     const other = await nodeWithSecondCopy();
-    await other.remove({ index_name: "books", shard_id: 0, order: order("b2") });
-    await expect(other.create(createReplica("b2", node))).rejects.toMatchObject({
+    await other.remove({ index_name: "books", shard_id: 0, order: shardOrder("b2") });
+    await expect(other.create(replicaRequest("b2", node))).rejects.toMatchObject({
       code: status.ABORTED,
     });
-    await other.create(createReplica("b2", node, { epoch: 2 }));
+    await other.create(replicaRequest("b2", node, { epoch: 2 }));
     expect(await other.shard()).toMatchObject({ allocation_id: "b2" });
   });
 
   it("is accepted from a new leader, even with a lower shard version or none", async () => {
     const other = await nodeWithSecondCopy();
-    await other.create({ ...createReplica("b3", node, { epoch: 2 }), shard_version: 6 });
-    await other.create(createReplica("b4", node, { epoch: 3 }));
-    await other.create(createReplica("b5", node, { epoch: 3 }));
+    await other.create({ ...replicaRequest("b3", node, { epoch: 2 }), shard_version: 6 });
+    await other.create(replicaRequest("b4", node, { epoch: 3 }));
+    await other.create(replicaRequest("b5", node, { epoch: 3 }));
     expect(await other.shard()).toMatchObject({ allocation_id: "b5" });
   });
 });

@@ -21,7 +21,7 @@ async function started(seed: number, replicas: number): Promise<DevNodeCluster> 
 async function restart(cluster: DevNodeCluster, kind: "power" | "process"): Promise<void> {
   const { nodeId = "" } = primaryOf(cluster.shard("books")) ?? {};
   const back = cluster.node(nodeId).restart(kind);
-  const isBack = (): boolean => cluster.takesWrites(cluster.shard("books"));
+  const isBack = (): boolean => cluster.acceptsWrites(cluster.shard("books"));
   expect(await cluster.clock.advanceUntil(isBack, 20_000)).toBe(true);
   await back;
 }
@@ -32,7 +32,7 @@ async function write(cluster: DevNodeCluster, id: string, body: string): Promise
 
 /** The content of each copy, one line per copy. */
 function contents(cluster: DevNodeCluster): string[] {
-  const { uuid } = cluster.plane.cluster.index("books");
+  const { uuid } = cluster.plane.fixture.index("books");
   return cluster.shard("books").copies.map(({ nodeId }) =>
     cluster
       .node(nodeId)

@@ -10,7 +10,7 @@ import { usageText } from "../../../src/config/args.js";
 import { loadConfig } from "../../../src/config/load.js";
 import { topics } from "../../../src/config/settings.js";
 import { allSettings, loadNodeConfig } from "../../../src/sqlite-node/config/node-config.js";
-import { configurationPage, nodeSampleFile, sampleFile } from "../../support/config-texts.js";
+import { configurationPage, nodeSampleFile, masterSampleFile } from "../../support/config-texts.js";
 import { runBlock } from "../../support/page-commands.js";
 
 const { UPDATE_GOLDEN: update } = globalThis.process.env;
@@ -30,7 +30,7 @@ async function compare(
 
 describe("the table of settings", () => {
   it("matches docs/configuration.md", () => compare(pagePath, configurationPage));
-  it("matches config/master.yml", () => compare(filePath, sampleFile));
+  it("matches config/master.yml", () => compare(filePath, masterSampleFile));
 
   it("matches --help", () => {
     const flags = topics.flatMap(({ settings }) => settings).filter(({ flag }) => flag);

@@ -12,14 +12,14 @@ import { parse } from "yaml";
 
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { runPage } from "../../support/page-commands.js";
-import { callsOf } from "../../support/stub-programs.js";
+import { recordCalls } from "../../support/stub-programs.js";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const chart = join(root, "config/kubernetes");
 let calls: readonly (readonly string[])[] = [];
 
 beforeAll(async () => {
-  calls = await callsOf(["helm", "kubectl", "docker"], (variables) =>
+  calls = await recordCalls(["helm", "kubectl", "docker"], (variables) =>
     runPage("docs/kubernetes.md", { variables }),
   );
   expect(calls.length).toBeGreaterThan(40);

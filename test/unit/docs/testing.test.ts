@@ -10,7 +10,7 @@ import { beforeAll, expect, it } from "vitest";
 import { parseOptions } from "../../chaos/options.js";
 import { parseArguments } from "../../sim/arguments.js";
 import { runPage } from "../../support/page-commands.js";
-import { callsOf } from "../../support/stub-programs.js";
+import { recordCalls } from "../../support/stub-programs.js";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 const testFiles = readdirSync(join(root, "test"), { recursive: true, encoding: "utf8" })
@@ -19,7 +19,7 @@ const testFiles = readdirSync(join(root, "test"), { recursive: true, encoding: "
 let calls: readonly (readonly string[])[] = [];
 
 beforeAll(async () => {
-  const all = await callsOf(["npm", "node", "git", "sudo"], (variables) =>
+  const all = await recordCalls(["npm", "node", "git", "sudo"], (variables) =>
     runPage("docs/testing.md", { variables }),
   );
   calls = all.map((call) => (call[0] === "sudo" ? call.slice(1) : call));

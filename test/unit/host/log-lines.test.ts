@@ -1,6 +1,6 @@
 /** The check that tests run on every log line finds lines that machines cannot parse. */
 import { expect, it } from "vitest";
-import { lineFault, logFaults, mustMakeLine } from "../../support/log-lines.js";
+import { lineFault, logFaults, assertValidLogCall } from "../../support/log-lines.js";
 
 const good =
   '{"level":"info","time":"2026-01-02T03:04:05.678Z","node":"m1","event":"one-two","msg":"text"}';
@@ -35,7 +35,7 @@ it.each([
 it("the log check rejects a field that would overwrite a standard key such as level", () => {
   const fields: Readonly<Record<string, unknown>> = { level: "low" };
   const make = (): void => {
-    mustMakeLine({ event: "disk-low", ...fields }, "text");
+    assertValidLogCall({ event: "disk-low", ...fields }, "text");
   };
   expect(make).toThrow("disk-low has keys of the line: level");
 });

@@ -7,10 +7,10 @@ import { afterAll, expect, it } from "vitest";
 import type { Engine } from "../../../src/node-library/engine.js";
 import { diskFiles } from "../../../src/node-library/files.js";
 import { engineSuite } from "../../contract/engine.suite.js";
-import { createManualProject, manualPrograms } from "../../support/node-library/manual.js";
+import { createExampleProject, examplePrograms } from "../../support/node-library/manual.js";
 import { createMemoryEngine } from "../../support/node-library/memory-engine.js";
 
-const project = createManualProject();
+const project = createExampleProject();
 
 afterAll(() => {
   rmSync(project, { recursive: true });
@@ -26,5 +26,5 @@ engineSuite("the engine in the manual", () => {
 });
 
 it("the example engine in the manual has fewer than 100 lines", () => {
-  expect(manualPrograms().engine.split("\n").length).toBeLessThan(100);
+  expect(examplePrograms().engine.split("\n").length).toBeLessThan(100);
 });

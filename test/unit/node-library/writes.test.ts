@@ -79,7 +79,7 @@ it.each([
 it("rejects writes to an index with a write block, but still serves reads", async () => {
   const shard = await ScriptedShard.open(2);
   await shard.fill(0, 1);
-  await shard.cluster.setCustom("books", { "index.blocks.write": "true" });
+  await shard.cluster.setCustomSettings("books", { "index.blocks.write": "true" });
   await shard.cluster.clock.advance(2000);
   expect(await shard.fill(1, 2)).toMatchObject([{ result: "blocked" }]);
   const results = await shard.resultOf(shard.documents.read("books", ["d0", "d1"]));

@@ -14,12 +14,12 @@ import { StateFixture } from "../../support/state/state-fixture.js";
 
 function stateOf({
   cluster,
-}: OperatedCluster): OperatedCluster["cluster"]["plane"]["cluster"]["state"] {
-  return cluster.plane.cluster.state;
+}: OperatedCluster): OperatedCluster["cluster"]["plane"]["fixture"]["state"] {
+  return cluster.plane.fixture.state;
 }
 
 async function kindsOf(operated: OperatedCluster): Promise<string[]> {
-  return (await operated.report()).findings.map(({ kind }) => kind);
+  return (await operated.findings()).findings.map(({ kind }) => kind);
 }
 
 async function leave(operated: OperatedCluster, how: string, nodeId: string): Promise<void> {
@@ -51,7 +51,7 @@ async function cutUnderWrites(
   );
   for (const lost of lostIds) for (const other of others) cluster.cut(lost, other);
   for (let second = 0; second < 20; second += 1) {
-    for (const { number } of cluster.plane.cluster.index("logs").shards) {
+    for (const { number } of cluster.plane.fixture.index("logs").shards) {
       inBackground(cluster.write("logs", number, { id: `d${String(second)}`, body: "x" }));
     }
     await cluster.clock.advance(1000);
@@ -114,8 +114,8 @@ describe.each(["crash", "stop"])("nodes that leave by a %s", (how) => {
       await leave(operated, how, cluster.shard(name).copies[0]?.nodeId ?? "");
     await cluster.clock.advance(120_000);
     expect(cluster.isComplete("two")).toBe(true);
-    cluster.plane.lead(false);
-    cluster.plane.lead(true);
+    cluster.plane.setLeading(false);
+    cluster.plane.setLeading(true);
     await cluster.clock.advance(90_000);
     expect(await kindsOf(operated)).toContain("copying_delayed");
     expect(cluster.isComplete("three")).toBe(false);

@@ -25,7 +25,7 @@ function isWrittenByName(operated: OperatedCluster): Promise<boolean> {
 }
 
 async function suggestedCommands(operated: OperatedCluster): Promise<readonly string[]> {
-  const { findings } = await operated.report();
+  const { findings } = await operated.findings();
   return findings.find(({ kind }) => kind === "dangling_indices")?.commands ?? [];
 }
 
@@ -45,7 +45,7 @@ it("rejects writes to a dangling index until it is adopted", async () => {
 it("a write to a blocked index does not go to a dangling index of the same name", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.createIndex("logs", 1, 0);
-  await operated.cluster.setCustom("logs", { "index.blocks.write": "true" });
+  await operated.cluster.setCustomSettings("logs", { "index.blocks.write": "true" });
   await undo(operated, () => recreateLogs(operated));
   expect(await isWrittenByName(operated)).toBe(false);
 });
@@ -103,7 +103,7 @@ it("loses no writes if an old backup is restored, and then a newer backup", asyn
   await operated.restore(older);
   await operated.restore(newer);
   expect(await operated.cluster.untilComplete("logs")).toBe(true);
-  expect(operated.cluster.losses("logs")).toEqual([]);
+  expect(operated.cluster.writesLostOnCopies("logs")).toEqual([]);
 });
 
 it.each(["stops", "crashes"])("index adopt fails if a node with a copy %s", async (how) => {

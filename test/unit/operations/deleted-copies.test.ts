@@ -27,7 +27,7 @@ it("warns of the last copy of a deleted index on a drained node that has stopped
   await operated.propose(deletion);
   await operated.admin("node drain n1");
   await operated.stopNode("n1");
-  const { findings } = await operated.report();
+  const { findings } = await operated.findings();
   expect(findings).toMatchObject([{ severity: "warning", commands: ["node undrain n1"] }]);
   expect(findings[0]?.consequences.join()).toContain("last copies");
 });
@@ -51,8 +51,8 @@ it.each(losses)(
     await operated.stopNode(kept);
     await operated.admin("index undelete logs");
     await operated.startNode(kept);
-    expect(cluster.takesWrites(cluster.shard("logs"))).toBe(true);
-    expect(cluster.losses("logs")).toEqual([]);
+    expect(cluster.acceptsWrites(cluster.shard("logs"))).toBe(true);
+    expect(cluster.writesLostOnCopies("logs")).toEqual([]);
   },
 );
 
@@ -89,7 +89,7 @@ it.each([0, 1])(
     await operated.admin("index undelete logs");
     await cluster.untilComplete("logs");
     await operated.write("logs", "b");
-    expect(cluster.losses("logs")).toEqual([]);
+    expect(cluster.writesLostOnCopies("logs")).toEqual([]);
   },
 );
 

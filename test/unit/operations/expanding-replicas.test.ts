@@ -57,7 +57,7 @@ it("removes a replica so that a drain can finish, and loses no documents", async
   await operated.admin("node drain n1");
   expect(await replicasAfter(operated, 15_000)).toBe(1);
   expect(operated.cluster.node("n1").heldShards()).toEqual([]);
-  expect(operated.cluster.losses("logs")).toEqual([]);
+  expect(operated.cluster.writesLostOnCopies("logs")).toEqual([]);
 });
 
 /** The wait of `wait_for_no_relocating_shards`. */
@@ -97,10 +97,10 @@ it.each([
 it("auto_expand_replicas from before the upgrade applies only after it is set again", async () => {
   const operated = await OperatedCluster.start(2, {}, 1, featureVersions.protections - 1);
   await operated.createIndex("logs", 1, 0);
-  await operated.cluster.setCustom("logs", { [key]: "0-1" });
+  await operated.cluster.setCustomSettings("logs", { [key]: "0-1" });
   await operated.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
   expect(await replicasAfter(operated, 5000)).toBe(0);
-  const { findings } = await operated.report();
+  const { findings } = await operated.findings();
   const [line = ""] =
     findings.find(({ kind }) => kind === "setting_without_effect")?.commands ?? [];
   expect(await operated.admin(line)).toMatchObject({ exit: 0 });

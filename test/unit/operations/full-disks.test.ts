@@ -20,7 +20,7 @@ function write(operated: OperatedCluster): Promise<boolean> {
 it("lists the blocked indices for as long as they reject writes", async () => {
   const operated = await withFullDisk();
   const finding = async (): Promise<unknown> =>
-    (await operated.report()).findings.find(({ kind }) => kind === "indices_blocked");
+    (await operated.findings()).findings.find(({ kind }) => kind === "indices_blocked");
   expect(await write(operated)).toBe(false);
   expect(await finding()).toMatchObject({
     severity: "warning",

@@ -47,16 +47,16 @@ describe("a drained node", () => {
     const operated = await withOneCopy(30_000);
     await operated.setIntent("drain", "n1");
     await operated.cluster.clock.advance(10_000);
-    expect((await operated.report()).findings).toMatchObject([
+    expect((await operated.findings()).findings).toMatchObject([
       { kind: "node_intent", consequences: ["It gets no new copies", "1 copy has not left yet"] },
     ]);
     await operated.cluster.clock.advance(60_000);
-    expect((await operated.report()).findings).toMatchObject([{ kind: "node_drained" }]);
+    expect((await operated.findings()).findings).toMatchObject([{ kind: "node_drained" }]);
   });
 
   it("is not empty while it has the last copy of a deleted, unpurged index", async () => {
     const operated = await withOneCopy(0);
-    const { uuid } = operated.cluster.plane.cluster.index("books");
+    const { uuid } = operated.cluster.plane.fixture.index("books");
     await operated.propose({ kind: "index.delete", name: "books" });
     await operated.setIntent("drain", "n1");
     await operated.cluster.clock.advance(10_000);
@@ -65,7 +65,7 @@ describe("a drained node", () => {
       copies_left: 1,
       last_copies: [{ index_uuid: uuid, is_deleted: true }],
     });
-    const { findings } = await operated.report();
+    const { findings } = await operated.findings();
     const ofNode = findings.find(({ subjects }) => subjects.includes("n1"));
     expect(ofNode?.severity).toBe("warning");
     expect(ofNode?.consequences.join()).toContain("last copies that cannot move");
@@ -92,7 +92,7 @@ describe("a drained node", () => {
     await operated.cluster.clock.advance(40_000);
     await operated.addNode("n2");
     await operated.cluster.clock.advance(30_000);
-    expect(operated.cluster.plane.cluster.state.nodes.get("n2")?.status).toBe("healthy");
+    expect(operated.cluster.plane.fixture.state.nodes.get("n2")?.status).toBe("healthy");
     expect(await progressOf(operated)).toMatchObject({ is_empty: false });
   });
 
@@ -141,11 +141,11 @@ async function disturb(operated: OperatedCluster, action: number, nodeId: string
   else if (action === 0) await operated.finish(node.stop());
   else if (action === 1) node.crash();
   else if (action === 2) {
-    plane.lose();
+    plane.loseAllMembers();
     await clock.advance(1_000);
-    plane.replace(plane.cluster.state);
-    plane.lead(true);
-  } else if (plane.cluster.state.indices.has(name)) {
+    plane.restoreAsFollower(plane.fixture.state);
+    plane.setLeading(true);
+  } else if (plane.fixture.state.indices.has(name)) {
     await operated.propose({ kind: "index.delete", name });
   } else await operated.call("UndeleteIndex", { index: name });
 }
@@ -157,7 +157,7 @@ it.each(seeds)("destroying a node reported as empty loses no data (seed %i)", as
   const operated = await OperatedCluster.start(3, { equipment: { recoveryMs: 5_000 } }, seed);
   const { cluster } = operated;
   const names = ["solo", "pair"];
-  const exists = (name: string): boolean => cluster.plane.cluster.state.indices.has(name);
+  const exists = (name: string): boolean => cluster.plane.fixture.state.indices.has(name);
   const restoreAll = async (): Promise<void> => {
     for (const node of cluster.nodes.values()) {
       if (!node.isUp && !isDestroyed(node.nodeId)) await operated.finish(node.start());
@@ -191,6 +191,6 @@ it.each(seeds)("destroying a node reported as empty loses no data (seed %i)", as
   expect(cluster.acknowledged.size).toBeGreaterThan(0);
   for (const name of names) {
     expect(await cluster.untilComplete(name, 300_000)).toBe(true);
-    expect(cluster.losses(name)).toEqual([]);
+    expect(cluster.writesLostOnCopies(name)).toEqual([]);
   }
 });

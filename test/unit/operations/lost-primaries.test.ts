@@ -11,7 +11,7 @@ it.each([2, 3, 4])("starts new primaries although 1 of %i nodes is dead", async 
   cluster.cut("n1", "master");
   await operated.requestIndex("books", nodesCount, nodesCount - 1);
   await cluster.clock.advance(60_000);
-  const { shards } = cluster.plane.cluster.index("books");
+  const { shards } = cluster.plane.fixture.index("books");
   expect(shards.map((shard) => primaryOf(shard)?.state)).toEqual(shards.map(() => "STARTED"));
   const startedCounts = shards.map(
     ({ copies }) => copies.filter(({ state }) => state === "STARTED").length,
@@ -36,7 +36,7 @@ it.each([200, 500, 1_000])(
     await operated.setIntent("drain", "n2");
     await cluster.clock.advance(10_000);
     expect(primaryOf(cluster.shard("logs"))?.nodeId).toBe("n3");
-    const { uuid } = cluster.plane.cluster.index("logs");
+    const { uuid } = cluster.plane.fixture.index("logs");
     const shard = { index_name: "logs", index_uuid: uuid, shard_id: 0 };
     const document = { document_id: "doc", body: Buffer.from("x") };
     let isAcknowledged = false;

@@ -11,17 +11,17 @@ describe.each(["a drain", "a filter"])("a node emptied by %s", (cause) => {
     const cluster = await BusyCluster.withNodes(4);
     cluster.noiseRatio = 0;
     if (cause === "a drain") await cluster.harness.propose(intentSet("n4"));
-    else await cluster.set({ "cluster.routing.allocation.exclude._id": "n4" });
+    else await cluster.setSettings({ "cluster.routing.allocation.exclude._id": "n4" });
     return cluster;
   }
 
   it("does not count towards the mean load in node list", async () => {
     const cluster = await withEmptyNode();
     for (const key of await cluster.createIndex("logs", 12, 1)) cluster.workloads.set(key, 150);
-    await cluster.pass(120_000);
+    await cluster.advance(120_000);
     const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
     const listed = serviceOf(cluster.harness)("ListDataNodes", {}, caller) as Promise<Nodes>;
-    await cluster.pass(1_000);
+    await cluster.advance(1_000);
     const { nodes } = await listed;
     const areBusy = nodes.map((node) => (node.load_ms_per_sec ?? 0) > 500);
     expect(areBusy).toEqual([true, true, true, false]);
@@ -31,11 +31,11 @@ describe.each(["a drain", "a filter"])("a node emptied by %s", (cause) => {
   it("causes no moves between the other nodes if their loads are near their mean", async () => {
     const cluster = await withEmptyNode();
     await cluster.createIndex("logs", 24, 0, false);
-    await cluster.age();
+    await cluster.ageTwoHours();
     for (const [nodeId, msPerSec] of Object.entries({ n1: 290, n2: 250, n3: 210 })) {
       for (const key of cluster.harness.node(nodeId).shards) cluster.workloads.set(key, msPerSec);
     }
-    await cluster.pass(600_000);
+    await cluster.advance(600_000);
     expect(cluster.moves()).toEqual([]);
   });
 });

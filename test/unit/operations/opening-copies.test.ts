@@ -30,7 +30,7 @@ async function findingsAfter(
   ms: number,
 ): Promise<readonly TimedFinding[]> {
   await operated.cluster.clock.advance(ms);
-  return (await operated.report()).findings;
+  return (await operated.findings()).findings;
 }
 
 it("warns of copies still opening after ten minutes, until they are open or deleted", async () => {

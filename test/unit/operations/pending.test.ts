@@ -25,7 +25,7 @@ it("lists pending operations oldest first, with owner, end time and cancel comma
   await operated.setIntent("restart", "n2", restartEndMs);
   await clock.advance(1_000);
   await operated.setIntent("exclude", "n1");
-  const { pending } = await operated.report();
+  const { pending } = await operated.findings();
   expect(pending).toMatchObject([
     { kind: "expiring_setting", owner: "ann", cancel_command: `settings unset ${key}` },
     { kind: "drain", subject: "n3", ends_at_ms: 0, cancel_command: "node undrain n3" },
@@ -36,11 +36,11 @@ it("lists pending operations oldest first, with owner, end time and cancel comma
     expect(parseAdminArguments(line.split(" ")).kind).toBe("command");
   }
   await clock.advance(expiryMs);
-  expect((await operated.report()).pending.map(({ kind }) => kind)).toEqual(["drain", "exclude"]);
+  expect((await operated.findings()).pending.map(({ kind }) => kind)).toEqual(["drain", "exclude"]);
 });
 
 it("the allocation_disabled finding says when the setting expires", async () => {
-  const { findings } = await (await withExpiringSetting()).report();
+  const { findings } = await (await withExpiringSetting()).findings();
   const finding = findings.find(({ kind }) => kind === "allocation_disabled");
   expect(finding?.advice).toMatch(/^It expires in .*, and is then all$/);
 });

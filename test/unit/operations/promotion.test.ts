@@ -15,12 +15,12 @@ function primaryNode(cluster: DevNodeCluster): string {
 }
 
 function lossesOf({ plane }: DevNodeCluster): unknown[] {
-  return plane.proposed.filter((one) => one.kind === "node.verdict" && one.status === "offline");
+  return plane.appliedCommands.filter((one) => one.kind === "node.verdict" && one.status === "offline");
 }
 
 async function startWithIndex(nodesCount: number, ageMs = 0): Promise<DevNodeCluster> {
   const operated = await OperatedCluster.start(nodesCount);
-  operated.cluster.plane.cluster.isThorough = false;
+  operated.cluster.plane.fixture.isThorough = false;
   await operated.createIndex("logs", nodesCount, 1);
   await operated.cluster.clock.advance(ageMs);
   return operated.cluster;
@@ -94,7 +94,7 @@ it(`promotes nothing in ${String(minutesCount)} minutes of pauses, resets and 5 
       return handle(method, request);
     };
   }
-  cluster.weather = { delayMsMax: 2, lostOf1000: 50 };
+  cluster.networkConditions = { delayMsMax: 2, lostOf1000: 50 };
   while (clock.monotonicMs() < minutesCount * 60_000) {
     // Every fourth pause is one of the leader.
     const nodeId = random.below(4) === 0 ? "" : `n${String(1 + random.below(nodesCount))}`;

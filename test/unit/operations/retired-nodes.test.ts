@@ -98,7 +98,7 @@ it("status warns if the target node of a node replace was removed", async () => 
   await operated.stopNode("n3");
   await operated.admin("node replace n1 n3 --future");
   await operated.admin("node remove n3");
-  const { findings } = await operated.report();
+  const { findings } = await operated.findings();
   expect(findings).toMatchObject([{ severity: "warning", commands: ["node undrain n1"] }]);
   expect(findings[0]?.consequences).toContain("Its replacement n3 was removed");
 });
@@ -108,7 +108,7 @@ it("does not suggest removing a lost node that has the last copy", async () => {
   await operated.createIndex("logs", 2, 0);
   operated.cluster.node("n1").crash();
   await operated.cluster.clock.advance(120_000);
-  const { findings } = await operated.report();
+  const { findings } = await operated.findings();
   expect(findings.map(({ kind }) => kind)).toContain("node_lost");
   expect(JSON.stringify(findings)).not.toContain("node remove");
 });

@@ -105,7 +105,7 @@ it("a rollout without a command waits for a node that was down at the start", as
   await cluster.clock.advance(10_000);
   expect(last.exit).toBe(3);
   expect(last.terminal.stdout).toEqual(["restarted 2 of 2 data nodes"]);
-  expect(cluster.plane.cluster.state.intents.size).toBe(0);
+  expect(cluster.plane.fixture.state.intents.size).toBe(0);
 });
 
 it("a shard stays writable if it is created just as a rollout begins", async () => {
@@ -128,7 +128,7 @@ it("a shard stays writable if it is created just as a rollout begins", async () 
     return undefined;
   });
   rollout.beforeCall = async (method) => {
-    if (method !== "SetNodeIntent" || cluster.plane.cluster.state.indices.has("logs")) return;
+    if (method !== "SetNodeIntent" || cluster.plane.fixture.state.indices.has("logs")) return;
     await operated.requestIndex("logs", 1, 1);
     await pause(cluster.clock, 100);
   };
@@ -164,7 +164,7 @@ it("shows an unfinished rollout as pending, and not as a change of settings", as
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   expect((await rollOut(operated, command)).exit).toBe(1);
-  expect((await operated.report()).pending).toContainEqual(
+  expect((await operated.findings()).pending).toContainEqual(
     expect.objectContaining({
       kind: "rollout",
       owner: "eve",
@@ -172,9 +172,9 @@ it("shows an unfinished rollout as pending, and not as a change of settings", as
     }),
   );
   expect((await rollOut(operated, "--cancel")).exit).toBe(0);
-  expect((await operated.report()).pending.map(({ kind }) => kind)).not.toContain("rollout");
+  expect((await operated.findings()).pending.map(({ kind }) => kind)).not.toContain("rollout");
   expect(await operated.call("ListSettingsHistory")).toMatchObject({ changes: [] });
-  const { records } = operated.cluster.plane.cluster.state.settingsHistory;
+  const { records } = operated.cluster.plane.fixture.state.settingsHistory;
   expect(records).toHaveLength(2);
   for (const { version } of records) {
     const revert = operated.call("RevertSettings", { version });

@@ -10,7 +10,7 @@ import { Loads } from "../../../src/placement/view/loads.js";
 import type { DesiredMove } from "../../../src/placement/balancer/planner-port.js";
 import type { NodeRegister } from "../../../src/state/commands/nodes.js";
 import type { ClusterState, ShardCopy } from "../../../src/state/model/model.js";
-import { AllocationLife, type Step } from "../../support/data-nodes/allocation-life.js";
+import { AllocationDriver, type AllocationStep } from "../../support/data-nodes/allocation-life.js";
 import { indexCreate, intentSet, nodeOffline, nodeRegister } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 import { casesCount } from "../../support/cases.js";
@@ -25,10 +25,10 @@ function inZone(n: number): NodeRegister {
   return nodeRegister(`n${String(n)}`, { attributes: { ...attributes, labels } });
 }
 
-function startLife(random: Random): AllocationLife {
+function startLife(random: Random): AllocationDriver {
   const cluster = new StateFixture();
   cluster.isThorough = false;
-  const life = new AllocationLife(cluster);
+  const life = new AllocationDriver(cluster);
   const nodes = 3 + random.below(4);
   for (let n = 1; n <= nodes; n += 1) life.apply(inZone(n));
   const changes: Record<string, string> = {};
@@ -50,7 +50,7 @@ function indexOf(random: Random, name: string): ReturnType<typeof indexCreate> {
 }
 
 /** Moves that no reasonable planner would choose. */
-function nonsense(random: Random, { view }: AllocationLife): DesiredMove[] {
+function nonsense(random: Random, { view }: AllocationDriver): DesiredMove[] {
   const nodes = view.dataNodes.map((node) => node.nodeId);
   const kinds = ["relocate", "swap", "place"] as const;
   const causes = ["must_leave", "balance"] as const;
@@ -66,7 +66,7 @@ function nonsense(random: Random, { view }: AllocationLife): DesiredMove[] {
 }
 
 /** Applies one random event. */
-function happen(random: Random, life: AllocationLife): void {
+function happen(random: Random, life: AllocationDriver): void {
   const nodeId = `n${String(1 + random.below(6))}`;
   const node = life.view.state.nodes.get(nodeId);
   const name = `i${String(random.below(3))}`;
@@ -97,16 +97,16 @@ function happen(random: Random, life: AllocationLife): void {
       fail(random, life);
       return;
     default:
-      for (const copy of life.underWay()) if (random.below(2) === 0) life.start(copy);
+      for (const copy of life.recoveringCopies()) if (random.below(2) === 0) life.start(copy);
   }
 }
 
-function clearDrain(nodeId: string): Parameters<AllocationLife["apply"]>[0] {
+function clearDrain(nodeId: string): Parameters<AllocationDriver["apply"]>[0] {
   return { kind: "node.intentClear", nodeId, intent: "drain", onlyExpired: false, epoch: 0 };
 }
 
-function fail(random: Random, life: AllocationLife): void {
-  const copies = life.underWay();
+function fail(random: Random, life: AllocationDriver): void {
+  const copies = life.recoveringCopies();
   const copy = copies[random.below(Math.max(1, copies.length))];
   if (copy === undefined) return;
   const { allocationId } = life.cluster.copy(copy.name, copy.slot, copy.shard);
@@ -117,7 +117,7 @@ function fail(random: Random, life: AllocationLife): void {
 }
 
 /** Plans once; whatever it decided was allowed by the rules, one decision after the other. */
-function actAllowed(life: AllocationLife): readonly Step[] {
+function actAllowed(life: AllocationDriver): readonly AllocationStep[] {
   const { view, leaderStats } = life;
   const before = view.state;
   const loads = new Loads(view, leaderStats);
@@ -144,7 +144,7 @@ function actAllowed(life: AllocationLife): readonly Step[] {
   return life.applyPlan(planned);
 }
 
-function relocations(steps: readonly Step[]): Step[] {
+function relocations(steps: readonly AllocationStep[]): AllocationStep[] {
   return steps.filter(({ assignment }) => assignment.action === "relocate");
 }
 
@@ -166,7 +166,7 @@ describe("placement under random cluster events", { timeout: 120_000 }, () => {
       const life = startLife(random);
       for (let step = 0; step < 40; step += 1) {
         happen(random, life);
-        if (random.below(4) === 0) life.desire(nonsense(random, life));
+        if (random.below(4) === 0) life.setDesiredMoves(nonsense(random, life));
         else if (random.below(4) === 0) life.replan();
         actAllowed(life);
       }
@@ -194,7 +194,7 @@ describe("placement under random cluster events", { timeout: 120_000 }, () => {
       life.converge();
       const steps = life.steps.length;
       life.replan();
-      expect(life.actAll()).toEqual([]);
+      expect(life.planAndApplyAll()).toEqual([]);
       expect(life.steps.length).toBe(steps);
     }
   });
@@ -215,7 +215,7 @@ describe("placement under random cluster events", { timeout: 120_000 }, () => {
         life.replan();
         actAllowed(life);
       }
-      life.know({ holds: (id) => id === nodeId });
+      life.setLeaderStats({ holds: (id) => id === nodeId });
       life.apply(inZone(Number(nodeId.slice(1))));
       life.replan();
       life.converge();

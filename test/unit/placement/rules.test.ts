@@ -25,12 +25,12 @@ import { clusterSettings, indexSettings } from "../../../src/state/settings/sett
 import { nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 import {
-  askCopy,
-  askNode,
+  copyQuestion,
+  nodeQuestion,
   configure,
-  intend,
+  setIntent,
   register,
-  said,
+  decisionText,
 } from "../../support/placement/questions.js";
 import { createIndex } from "../../support/data-nodes/report-builders.js";
 
@@ -69,10 +69,10 @@ describe("the placement rules", () => {
   it("are evaluated under their names, and each has a test file in rules/", () => {
     const cluster = started();
     const asked = new Set([
-      ...names(copyAnswers(askCopy(cluster, { slot: 0 }))),
-      ...names(copyAnswers(askCopy(cluster, { slot: 1 }))),
-      ...names(allAnswers(askNode(cluster, "n1", { slot: 0 }))),
-      ...names(allAnswers(askNode(cluster, "n1", { slot: 1 }))),
+      ...names(copyAnswers(copyQuestion(cluster, { slot: 0 }))),
+      ...names(copyAnswers(copyQuestion(cluster, { slot: 1 }))),
+      ...names(allAnswers(nodeQuestion(cluster, "n1", { slot: 0 }))),
+      ...names(allAnswers(nodeQuestion(cluster, "n1", { slot: 1 }))),
     ]);
     expect([...asked].sort()).toEqual(Object.keys(rules).sort());
     const tests = filesOf(new URL("test/unit/placement/rules/", root), ".test.ts");
@@ -99,18 +99,18 @@ describe("the placement rules", () => {
     const cluster = started();
     for (const [answers, decision] of [
       [
-        allAnswers(askNode(cluster, "n2", { slot: 1 })),
-        decideNode(askNode(cluster, "n2", { slot: 1 })),
+        allAnswers(nodeQuestion(cluster, "n2", { slot: 1 })),
+        decideNode(nodeQuestion(cluster, "n2", { slot: 1 })),
       ],
-      [allAnswers(askNode(cluster, "n1")), decideRemain(askNode(cluster, "n1"))],
-      [copyAnswers(askCopy(cluster, { slot: 1 })), decideCopy(askCopy(cluster, { slot: 1 }))],
+      [allAnswers(nodeQuestion(cluster, "n1")), decideRemain(nodeQuestion(cluster, "n1"))],
+      [copyAnswers(copyQuestion(cluster, { slot: 1 })), decideCopy(copyQuestion(cluster, { slot: 1 }))],
     ] as const) {
       expect(answers.filter((answer) => answer.decision.verdict !== "yes")).toEqual([]);
-      expect(said(decision)).toBe("yes");
+      expect(decisionText(decision)).toBe("yes");
     }
     cluster.assign("logs", 1, "n2");
     cluster.start("logs", 1);
-    expect(said(decideRebalance(askCopy(cluster)))).toBe("yes");
+    expect(decisionText(decideRebalance(copyQuestion(cluster)))).toBe("yes");
   });
 });
 
@@ -121,13 +121,13 @@ function objectionable(kinds: readonly Verdict[]): NodeQuestion {
     const key = "cluster.routing.allocation.node_concurrent_incoming_recoveries";
     configure(cluster, { [key]: "0" });
   }
-  if (kinds.includes("no")) intend(cluster, "n2", "drain");
+  if (kinds.includes("no")) setIntent(cluster, "n2", "drain");
   const hottest = kinds.includes("not_preferred") ? "n2" : "";
   const cpuLoad = (nodeId: string): NodeCpuLoad => {
     const cpuPercent = nodeId === hottest ? 95 : 5;
     return { cpuPercent, searchPerSec: 0, indexingPerSec: 0 };
   };
-  return askNode(cluster, "n2", { slot: 1, leaderStats: { cpuLoad } });
+  return nodeQuestion(cluster, "n2", { slot: 1, leaderStats: { cpuLoad } });
 }
 
 interface SeverityCase {
@@ -174,11 +174,11 @@ describe("the combined verdict of the rules", () => {
 describe("placement decisions", () => {
   it("a drained node must give up its copies and receives no new ones", () => {
     const cluster = started();
-    intend(cluster, "n1", "drain");
-    expect(decideRemain(askNode(cluster, "n1")).code).toBe("node_drain");
-    expect(decideNode(askNode(cluster, "n2")).verdict).toBe("yes");
+    setIntent(cluster, "n1", "drain");
+    expect(decideRemain(nodeQuestion(cluster, "n1")).code).toBe("node_drain");
+    expect(decideNode(nodeQuestion(cluster, "n2")).verdict).toBe("yes");
     createIndex(cluster, "other");
-    expect(decideNode(askNode(cluster, "n1", { name: "other" })).code).toBe("node_drain");
+    expect(decideNode(nodeQuestion(cluster, "n1", { name: "other" })).code).toBe("node_drain");
   });
 
   it("disabling rebalancing does not block copies that must leave their node", () => {
@@ -190,25 +190,25 @@ describe("placement decisions", () => {
       "cluster.routing.allocation.cluster_concurrent_rebalance": "0",
       "cluster.routing.allocation.exclude._name": "n1",
     });
-    expect(decideRebalance(askCopy(cluster)).code).toBe("rebalance_disabled");
-    expect(decideRemain(askNode(cluster, "n1")).code).toBe("filter");
-    expect(decideNode(askNode(cluster, "n3")).verdict).toBe("yes");
+    expect(decideRebalance(copyQuestion(cluster)).code).toBe("rebalance_disabled");
+    expect(decideRemain(nodeQuestion(cluster, "n1")).code).toBe("filter");
+    expect(decideNode(nodeQuestion(cluster, "n3")).verdict).toBe("yes");
   });
 
   it("allocation.enable=none blocks both new assignments and moves", () => {
     const cluster = started();
     configure(cluster, { "cluster.routing.allocation.enable": "none" });
-    expect(decideCopy(askCopy(cluster, { slot: 1 })).code).toBe("allocation_disabled");
-    expect(decideNode(askNode(cluster, "n2")).code).toBe("allocation_disabled");
-    expect(decideRemain(askNode(cluster, "n1")).verdict).toBe("yes");
+    expect(decideCopy(copyQuestion(cluster, { slot: 1 })).code).toBe("allocation_disabled");
+    expect(decideNode(nodeQuestion(cluster, "n2")).code).toBe("allocation_disabled");
+    expect(decideRemain(nodeQuestion(cluster, "n1")).verdict).toBe("yes");
   });
 
   it("an unhealthy node receives no new copies, but keeps its existing ones", () => {
     const cluster = started();
     cluster.ok(nodeOffline("n1", { status: "unhealthy" }));
     createIndex(cluster, "other");
-    expect(decideNode(askNode(cluster, "n1", { name: "other" })).code).toBe("node_status");
-    expect(decideRemain(askNode(cluster, "n1")).verdict).toBe("yes");
+    expect(decideNode(nodeQuestion(cluster, "n1", { name: "other" })).code).toBe("node_status");
+    expect(decideRemain(nodeQuestion(cluster, "n1")).verdict).toBe("yes");
   });
 
   it("an uneven spread gives the verdict not_preferred, and max_shards gives no", () => {
@@ -219,7 +219,7 @@ describe("placement decisions", () => {
     cluster.assign("logs", 0, "n2", 0);
     for (const shard of [1, 2]) cluster.assign("logs", 0, "n1", shard);
     const verdicts = ["n1", "n2"].map(
-      (nodeId) => decideNode(askNode(cluster, nodeId, { shard: 3 })).verdict,
+      (nodeId) => decideNode(nodeQuestion(cluster, nodeId, { shard: 3 })).verdict,
     );
     expect(verdicts).toEqual(["not_preferred", "no"]);
   });

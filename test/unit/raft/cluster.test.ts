@@ -157,7 +157,7 @@ describe("replication in a cluster (5.3)", () => {
     cluster.member(2).node.stepLocal({ kind: "hup" });
     for (let round = 0; round < 50; round += 1) {
       for (const member of cluster.live) member.settle();
-      for (const message of cluster.wire.splice(0)) {
+      for (const message of cluster.inFlight.splice(0)) {
         if (!carriesNew(message)) cluster.deliver(message);
       }
     }
@@ -172,13 +172,13 @@ describe("replication in a cluster (5.3)", () => {
     const cluster = clusterOf(3, { preVote: false, checkQuorum: false });
     campaign(cluster, 1);
     cluster.member(1).node.propose([new Uint8Array([1])]);
-    cluster.member(1).pump();
-    const late = cluster.wire.splice(0);
+    cluster.member(1).processReadys();
+    const late = cluster.inFlight.splice(0);
     campaign(cluster, 2);
     campaign(cluster, 1);
     propose(cluster, 1, "x");
     const before = [1, 2, 3].map((id) => termsOf(cluster, id));
-    cluster.wire.push(...late);
+    cluster.inFlight.push(...late);
     cluster.settle();
     expect([1, 2, 3].map((id) => termsOf(cluster, id))).toEqual(before);
   });
@@ -188,9 +188,9 @@ describe("replication in a cluster (5.3)", () => {
     campaign(cluster, 1);
     for (let at = 0; at < 6; at += 1) {
       cluster.member(1).node.propose([new Uint8Array([at])]);
-      cluster.member(1).pump();
+      cluster.member(1).processReadys();
     }
-    cluster.wire = [...cluster.wire].reverse().flatMap((message) => [message, message]);
+    cluster.inFlight = [...cluster.inFlight].reverse().flatMap((message) => [message, message]);
     cluster.settle();
     tick(cluster, 2);
     expect(viewOf(cluster, 2)).toMatchObject({ commit: 7, lastLogIndex: 7 });
@@ -390,6 +390,6 @@ describe("a cluster of one", () => {
     expect(textsOf(cluster, 1)).toEqual(["x"]);
     expect(cluster.read(1)).toBeGreaterThan(0);
     cluster.settle();
-    expect(cluster.answeredReads).toMatchObject([{ logIndex: 2 }]);
+    expect(cluster.completedReads).toMatchObject([{ logIndex: 2 }]);
   });
 });

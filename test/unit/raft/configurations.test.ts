@@ -9,7 +9,7 @@ import { RaftCoreCluster } from "../../support/raft/raft-core-cluster.js";
 import {
   ScriptedMember,
   appendTexts,
-  changeOf,
+  parseChange,
   ofKind,
 } from "../../support/raft/scripted-member.js";
 import type { ScriptedMemberOptions } from "../../support/raft/scripted-member.js";
@@ -26,7 +26,7 @@ function carryOut(
   words: string,
   transition?: MembershipChange["transition"],
 ): void {
-  expect(solo.node.proposeMembership(changeOf(words, transition)).ok).toBe(true);
+  expect(solo.node.proposeMembership(parseChange(words, transition)).ok).toBe(true);
   solo.settle();
   solo.acknowledgeAll();
 }
@@ -41,7 +41,7 @@ function changesOf(entries: readonly Entry[]): readonly (readonly [number, numbe
 describe("a membership change", () => {
   it("takes effect when it is applied, not before", () => {
     const solo = settledLeader();
-    solo.node.proposeMembership(changeOf("v4"));
+    solo.node.proposeMembership(parseChange("v4"));
     solo.settle();
     expect(solo.view.membership.voters).toEqual([1, 2, 3]);
     solo.acknowledge(2, 2);
@@ -50,37 +50,37 @@ describe("a membership change", () => {
 
   it("is refused until the previous change is applied", () => {
     const solo = settledLeader();
-    solo.node.proposeMembership(changeOf("v4"));
+    solo.node.proposeMembership(parseChange("v4"));
     const refused = { ok: false, reason: "changePending" };
-    expect(solo.node.proposeMembership(changeOf("v5"))).toEqual(refused);
+    expect(solo.node.proposeMembership(parseChange("v5"))).toEqual(refused);
     solo.settle();
-    expect(solo.node.proposeMembership(changeOf("v5"))).toEqual(refused);
+    expect(solo.node.proposeMembership(parseChange("v5"))).toEqual(refused);
     solo.acknowledge(2, 2);
-    expect(solo.node.proposeMembership(changeOf("v5")).ok).toBe(true);
+    expect(solo.node.proposeMembership(parseChange("v5")).ok).toBe(true);
   });
 
   it("is refused by a new leader until all entries from before its election are applied", () => {
     const solo = ScriptedMember.leader({ terms: [1, 1], term: 1 });
     const refused = { ok: false, reason: "unapplied" };
-    expect(solo.node.proposeMembership(changeOf("v4"))).toEqual(refused);
+    expect(solo.node.proposeMembership(parseChange("v4"))).toEqual(refused);
     solo.acknowledge(2, 3);
-    expect(solo.node.proposeMembership(changeOf("v4")).ok).toBe(true);
+    expect(solo.node.proposeMembership(parseChange("v4")).ok).toBe(true);
   });
 
   it("left in the log by an old leader blocks new changes until it is applied", () => {
     const old = settledLeader();
-    old.node.proposeMembership(changeOf("v4"));
+    old.node.proposeMembership(parseChange("v4"));
     const change = ofKind(old.settle(), "append")[0]?.entries ?? [];
     const solo = new ScriptedMember({ id: 2, term: 1, terms: [1], commit: 1 });
     solo.settle();
-    solo.hear(1, "append", { prevLogIndex: 1, prevLogTerm: 1, entries: change, commit: 1 });
+    solo.receive(1, "append", { prevLogIndex: 1, prevLogTerm: 1, entries: change, commit: 1 });
     solo.elect();
     const refused = { ok: false, reason: "unapplied" };
-    expect(solo.node.proposeMembership(changeOf("v5"))).toEqual(refused);
+    expect(solo.node.proposeMembership(parseChange("v5"))).toEqual(refused);
     solo.acknowledgeAll();
     expect(solo.view.membership.voters).toEqual([1, 2, 3, 4]);
     solo.acknowledgeAll();
-    expect(solo.node.proposeMembership(changeOf("v5")).ok).toBe(true);
+    expect(solo.node.proposeMembership(parseChange("v5")).ok).toBe(true);
   });
 
   it.each([
@@ -90,7 +90,7 @@ describe("a membership change", () => {
   ])("is refused if it %s", (_, words) => {
     const solo = settledLeader();
     const refused = { ok: false, reason: "invalidChange" };
-    expect(solo.node.proposeMembership(changeOf(words))).toEqual(refused);
+    expect(solo.node.proposeMembership(parseChange(words))).toEqual(refused);
     expect(solo.view.lastLogIndex).toBe(1);
   });
 
@@ -127,7 +127,7 @@ describe("a membership change", () => {
 
   it("that adds a member probes it at once, without later proposals", () => {
     const solo = settledLeader({ voters: [1] });
-    solo.node.proposeMembership(changeOf("v2 v3"));
+    solo.node.proposeMembership(parseChange("v2 v3"));
     const sent = solo.settle();
     expect(solo.view.membership).toMatchObject({ votersOutgoing: [1], autoLeave: true });
     expect([appendTexts(sent, 2), appendTexts(sent, 3)]).toEqual([["1/1 [1] 2"], ["1/1 [1] 2"]]);
@@ -135,7 +135,7 @@ describe("a membership change", () => {
 
   it("that shrinks the quorum commits entries that waited for the old quorum", () => {
     const solo = settledLeader({ voters: [1, 2] });
-    solo.node.proposeMembership(changeOf("r2"));
+    solo.node.proposeMembership(parseChange("r2"));
     solo.settle();
     solo.propose(1);
     solo.settle();
@@ -168,14 +168,14 @@ describe("a leader", () => {
     const solo = settledLeader();
     carryOut(solo, words);
     expect(solo.view).toMatchObject({ role: "follower", term: 1, leader: 0 });
-    expect(solo.hup()).toEqual([]);
+    expect(solo.campaign()).toEqual([]);
   });
 });
 
 describe("a joint configuration", () => {
   it("is left automatically, exactly once, after the entering change is applied", () => {
     const solo = settledLeader();
-    solo.node.proposeMembership(changeOf("v4 r3"));
+    solo.node.proposeMembership(parseChange("v4 r3"));
     solo.propose(1, 1, 1);
     solo.settle();
     for (let logIndex = 2; logIndex <= 5; logIndex += 1) {
@@ -207,16 +207,16 @@ describe("a joint configuration", () => {
     }
     expect(changesOf(solo.applied).length).toBe(1);
     const invalid = { ok: false, reason: "invalidChange" };
-    expect(solo.node.proposeMembership(changeOf("v5"))).toEqual(invalid);
-    expect(solo.node.proposeMembership(changeOf("v5", "jointExplicit"))).toEqual(invalid);
+    expect(solo.node.proposeMembership(parseChange("v5"))).toEqual(invalid);
+    expect(solo.node.proposeMembership(parseChange("v5", "jointExplicit"))).toEqual(invalid);
     carryOut(solo, "");
     expect(solo.view.membership).toMatchObject({ voters: [1, 2, 3, 4], votersOutgoing: [] });
-    expect(solo.node.proposeMembership(changeOf(""))).toEqual(invalid);
+    expect(solo.node.proposeMembership(parseChange(""))).toEqual(invalid);
   });
 
   it("commits an entry only with a majority of both the old and the new voters", () => {
     const solo = settledLeader();
-    solo.node.proposeMembership(changeOf("v4 v5 r2 r3", "jointExplicit"));
+    solo.node.proposeMembership(parseChange("v4 v5 r2 r3", "jointExplicit"));
     solo.settle();
     solo.acknowledge(2, 2);
     expect(solo.view.membership).toMatchObject({ voters: [1, 4, 5], votersOutgoing: [1, 2, 3] });
@@ -248,7 +248,7 @@ describe("a joint configuration", () => {
 
   it("is left even if proposals have reached uncommittedBytesMax", () => {
     const solo = settledLeader({ config: { uncommittedBytesMax: 50 } });
-    solo.node.proposeMembership(changeOf("v4 v5"));
+    solo.node.proposeMembership(parseChange("v4 v5"));
     expect(solo.propose(40)).toMatchObject({ ok: false });
     solo.settle();
     solo.acknowledge(2, 2);
@@ -280,7 +280,7 @@ describe("a learner", () => {
     const made = new RaftCoreCluster({ voters: [1], learners: [2], seed: 3 });
     made.member(1).node.stepLocal({ kind: "hup" });
     made.settle();
-    made.leader?.node.proposeMembership(changeOf("v2"));
+    made.leader?.node.proposeMembership(parseChange("v2"));
     for (let tick = 0; tick < 2; tick += 1) made.tickAll();
     made.member(1).node.transferLeadership(2);
     made.settle();
@@ -291,7 +291,7 @@ describe("a learner", () => {
     const made = new RaftCoreCluster({ voters: [1, 2, 3], seed: 3 });
     made.member(1).node.stepLocal({ kind: "hup" });
     made.settle();
-    made.leader?.node.proposeMembership(changeOf("l3"));
+    made.leader?.node.proposeMembership(parseChange("l3"));
     for (let tick = 0; tick < 2; tick += 1) made.tickAll();
     const before = made.member(3).node.inspect();
     expect(before.membership.learners).toEqual([3]);
@@ -309,7 +309,7 @@ describe("a removed member", () => {
     made.settle();
     // Member 3 never learns that it was removed, so it keeps campaigning.
     made.setCut(1, 3, "cut");
-    made.leader?.node.proposeMembership(changeOf("r3"));
+    made.leader?.node.proposeMembership(parseChange("r3"));
     for (let tick = 0; tick < 100; tick += 1) made.tickAll();
     expect(made.leader?.id).toBe(1);
     expect(made.leader?.node.inspect()).toMatchObject({ term: 1, commit: 2 });

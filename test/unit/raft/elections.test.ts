@@ -13,8 +13,8 @@ function inRole(role: Role, options: ScriptedMemberOptions = {}): ScriptedMember
   const config = { preVote: role === "preCandidate", ...options.config };
   const solo = new ScriptedMember({ ...options, config });
   if (role === "leader") solo.elect();
-  else if (role === "follower") solo.hearAppend(2, { term: 1 });
-  else solo.hup();
+  else if (role === "follower") solo.receiveAppend(2, { term: 1 });
+  else solo.campaign();
   expect(solo.role).toBe(role);
   return solo;
 }
@@ -29,22 +29,22 @@ describe("a member (5.1, 5.2)", () => {
 
   it.each(roles)("as %s follows the leader of a higher term", (role) => {
     const solo = inRole(role);
-    solo.hearAppend(3, { term: 5 });
+    solo.receiveAppend(3, { term: 5 });
     expect(solo.view).toMatchObject({ role: "follower", term: 5, leader: 3, vote: 0 });
   });
 
   it.each(roles)("as %s ignores messages from an old term", (role) => {
     const solo = inRole(role, { term: 6, terms: [1] });
     const before = solo.view;
-    solo.hearAppend(2, { term: 2, prev: [1, 1], terms: [2], commit: 2 });
-    solo.hear(2, "heartbeat", { term: 2, commit: 1, readRound: 0 });
-    solo.hear(3, "voteResponse", { term: 2, reject: false });
+    solo.receiveAppend(2, { term: 2, prev: [1, 1], terms: [2], commit: 2 });
+    solo.receive(2, "heartbeat", { term: 2, commit: 1, readRound: 0 });
+    solo.receive(3, "voteResponse", { term: 2, reject: false });
     expect(solo.view).toEqual(before);
   });
 
   it.each(roles)("as %s grants a vote for a higher term and becomes a follower", (role) => {
     const solo = inRole(role);
-    const sent = solo.hear(3, "vote", {
+    const sent = solo.receive(3, "vote", {
       term: 9,
       lastLogIndex: 5,
       lastLogTerm: 8,
@@ -58,7 +58,7 @@ describe("a member (5.1, 5.2)", () => {
     const solo = inRole(role);
     const { term, vote, leader } = solo.view;
     const request = { term: 9, lastLogIndex: 5, lastLogTerm: 8, transfer: false };
-    const sent = solo.hear(3, "preVote", request);
+    const sent = solo.receive(3, "preVote", request);
     expect(ofKind(sent, "preVoteResponse")).toMatchObject([{ to: 3, term: 9, reject: false }]);
     expect(solo.view).toMatchObject({ role, term, vote, leader });
   });
@@ -70,11 +70,11 @@ describe("a member (5.1, 5.2)", () => {
     ["preCandidate", "heartbeat"],
   ] as const)("as %s yields to the leader of the same term that sends %s", (role, kind) => {
     const solo = inRole(role, { term: 3 });
-    if (kind === "append") solo.hearAppend(2, {});
+    if (kind === "append") solo.receiveAppend(2, {});
     else if (kind === "heartbeat") solo.heartbeat(2);
     else {
       const { membership } = solo.view;
-      solo.hear(2, "snapshot", { snapshot: { logIndex: 4, term: 2, membership } });
+      solo.receive(2, "snapshot", { snapshot: { logIndex: 4, term: 2, membership } });
     }
     expect(solo.view).toMatchObject({ role: "follower", leader: 2 });
   });
@@ -82,7 +82,7 @@ describe("a member (5.1, 5.2)", () => {
 
 describe("an election timeout (5.2)", () => {
   it.each(["follower", "candidate"] as const)("makes a %s campaign in a new term", (role) => {
-    const solo = inRole(role, { drawnTicks: 4 });
+    const solo = inRole(role, { extraTimeoutTicks: 4 });
     expect(ofKind(solo.tick(13), "vote")).toEqual([]);
     const sent = solo.tick(1);
     expect(solo.view).toMatchObject({ role: "candidate", term: 2, vote: 1, leader: 0 });
@@ -93,7 +93,7 @@ describe("an election timeout (5.2)", () => {
   });
 
   it.each([1, 5, 14])("never expires if the leader sends a heartbeat every %i ticks", (ticks) => {
-    const solo = inRole("follower", { drawnTicks: 5 });
+    const solo = inRole("follower", { extraTimeoutTicks: 5 });
     for (let round = 0; round < 5; round += 1) {
       solo.tick(ticks);
       solo.heartbeat(2);
@@ -105,7 +105,7 @@ describe("an election timeout (5.2)", () => {
     const solo = new ScriptedMember({ random: seeded(3) });
     const seen = new Map<number, number>();
     for (let round = 0; round < 1000; round += 1) {
-      solo.hearAppend(2, { term: solo.term + 1 });
+      solo.receiveAppend(2, { term: solo.term + 1 });
       let ticks = 0;
       for (; solo.role === "follower"; ticks += 1) solo.tick();
       seen.set(ticks, (seen.get(ticks) ?? 0) + 1);
@@ -140,15 +140,15 @@ describe("an election timeout (5.2)", () => {
   ])("does not start a campaign on %s", (_, options) => {
     const solo = new ScriptedMember(options);
     expect(solo.tick(60)).toEqual([]);
-    solo.hup();
+    solo.campaign();
     expect(solo.view).toMatchObject({ role: "follower", term: 0 });
   });
 
   it("does not start a campaign until a received snapshot is durable", () => {
     const solo = new ScriptedMember({ term: 2 });
     const { membership } = solo.view;
-    solo.say(2, "snapshot", { snapshot: { logIndex: 8, term: 1, membership } });
-    solo.take();
+    solo.deliver(2, "snapshot", { snapshot: { logIndex: 8, term: 1, membership } });
+    solo.takeReady();
     for (let tick = 0; tick < 60; tick += 1) solo.node.tick();
     expect(solo.role).toBe("follower");
     solo.node.persisted(1);
@@ -184,9 +184,9 @@ describe("a campaign (5.2)", () => {
     (size, votes, role) => {
       const voters = Array.from({ length: size }, (_, at) => at + 1);
       const solo = new ScriptedMember({ voters });
-      solo.hup();
+      solo.campaign();
       for (const [from, granted] of Object.entries(votes)) {
-        solo.hear(Number(from), "voteResponse", { reject: !granted, term: 1 });
+        solo.receive(Number(from), "voteResponse", { reject: !granted, term: 1 });
       }
       expect(solo.view).toMatchObject({ role, term: 1 });
     },
@@ -194,19 +194,19 @@ describe("a campaign (5.2)", () => {
 
   it("counts only the first response of each member", () => {
     const solo = new ScriptedMember({ voters: [1, 2, 3, 4, 5] });
-    solo.hup();
-    for (let round = 0; round < 4; round += 1) solo.hear(2, "voteResponse", { reject: false });
+    solo.campaign();
+    for (let round = 0; round < 4; round += 1) solo.receive(2, "voteResponse", { reject: false });
     expect(solo.role).toBe("candidate");
-    solo.hear(2, "voteResponse", { reject: true });
-    solo.hear(3, "voteResponse", { reject: false });
+    solo.receive(2, "voteResponse", { reject: true });
+    solo.receive(3, "voteResponse", { reject: false });
     expect(solo.role).toBe("leader");
   });
 
   it("ignores votes from learners and non-members", () => {
     const solo = new ScriptedMember({ voters: [1, 2, 3], learners: [4] });
-    solo.hup();
-    solo.hear(4, "voteResponse", { reject: false });
-    solo.hear(9, "voteResponse", { reject: false });
+    solo.campaign();
+    solo.receive(4, "voteResponse", { reject: false });
+    solo.receive(9, "voteResponse", { reject: false });
     expect(solo.role).toBe("candidate");
   });
 
@@ -219,11 +219,11 @@ describe("a campaign (5.2)", () => {
       autoLeave: false,
     };
     const solo = new ScriptedMember({ membership });
-    expect(ofKind(solo.hup(), "vote").map(({ to }) => to)).toEqual([2, 3, 4, 5]);
-    solo.hear(2, "voteResponse", { reject: false });
-    solo.hear(3, "voteResponse", { reject: false });
+    expect(ofKind(solo.campaign(), "vote").map(({ to }) => to)).toEqual([2, 3, 4, 5]);
+    solo.receive(2, "voteResponse", { reject: false });
+    solo.receive(3, "voteResponse", { reject: false });
     expect(solo.role).toBe("candidate");
-    solo.hear(5, "voteResponse", { reject: false });
+    solo.receive(5, "voteResponse", { reject: false });
     expect(solo.role).toBe("leader");
   });
 
@@ -233,13 +233,13 @@ describe("a campaign (5.2)", () => {
     { terms: [1, 1, 4], last: [3, 4] },
   ])("requests votes with last log index $last.0 and term $last.1 (5.4.1)", ({ terms, last }) => {
     const solo = new ScriptedMember({ terms });
-    const named = ofKind(solo.hup(), "vote").map((vote) => [vote.lastLogIndex, vote.lastLogTerm]);
+    const named = ofKind(solo.campaign(), "vote").map((vote) => [vote.lastLogIndex, vote.lastLogTerm]);
     expect(named).toEqual([last, last]);
   });
 
   it("is not started by a member that is already the leader", () => {
     const solo = inRole("leader");
-    expect(solo.hup()).toEqual([]);
+    expect(solo.campaign()).toEqual([]);
     expect(solo.view).toMatchObject({ role: "leader", term: 1 });
   });
 
@@ -252,14 +252,14 @@ describe("a campaign (5.2)", () => {
       const [append] = ofKind(leader.settle(), "append");
       const entries = append?.entries ?? [];
       const solo = new ScriptedMember({ id: 2 });
-      solo.hearAppend(1, { term: 1, terms: [1], commit: 1 });
-      solo.say(1, "append", { prevLogIndex: 1, prevLogTerm: 1, entries, commit: 2 });
-      const first = solo.take();
+      solo.receiveAppend(1, { term: 1, terms: [1], commit: 1 });
+      solo.deliver(1, "append", { prevLogIndex: 1, prevLogTerm: 1, entries, commit: 2 });
+      const first = solo.takeReady();
       solo.node.persisted(first.mark);
       solo.node.stepLocal({ kind: "hup" });
       expect(solo.role).toBe("follower");
       solo.settle();
-      solo.hup();
+      solo.campaign();
       expect(solo.role).toBe("candidate");
     }
   });
@@ -277,7 +277,7 @@ describe("a vote (5.2, 5.4.1)", () => {
   ])("is $is to candidate $from if the member has $past in this term", (row) => {
     const solo = new ScriptedMember({ term: 1, vote: row.vote });
     const request = { lastLogIndex: 0, lastLogTerm: 0, transfer: false };
-    const sent = solo.hear(row.from, "vote", request);
+    const sent = solo.receive(row.from, "vote", request);
     expect(ofKind(sent, "voteResponse")).toMatchObject([
       { to: row.from, term: 1, reject: row.reject },
     ]);
@@ -287,7 +287,7 @@ describe("a vote (5.2, 5.4.1)", () => {
     const solo = new ScriptedMember({ term: 1 });
     solo.heartbeat(2);
     const request = { lastLogIndex: 0, lastLogTerm: 0, transfer: false };
-    expect(ofKind(solo.hear(3, "vote", request), "voteResponse")).toMatchObject([{ reject: true }]);
+    expect(ofKind(solo.receive(3, "vote", request), "voteResponse")).toMatchObject([{ reject: true }]);
   });
 
   describe.each(voting)("the up-to-date check of a %s request", (kind) => {
@@ -309,7 +309,7 @@ describe("a vote (5.2, 5.4.1)", () => {
       const solo = new ScriptedMember({ terms, term: 3 });
       const [lastLogIndex = 0, lastLogTerm = 0] = last;
       const request = { term: 4, lastLogIndex, lastLogTerm, transfer: false };
-      const sent = solo.hear(2, kind, request);
+      const sent = solo.receive(2, kind, request);
       const term = reject && kind === "preVote" ? 3 : 4;
       expect(ofKind(sent, `${kind}Response`)).toMatchObject([{ to: 2, reject, term }]);
       const voted = kind === "vote" && !reject ? 2 : 0;
@@ -323,14 +323,14 @@ describe("a vote (5.2, 5.4.1)", () => {
   ])("is also granted by %s", (_, options) => {
     const solo = new ScriptedMember(options);
     const request = { term: 2, lastLogIndex: 4, lastLogTerm: 1, transfer: false };
-    const sent = solo.hear(2, "vote", request);
+    const sent = solo.receive(2, "vote", request);
     expect(ofKind(sent, "voteResponse")).toMatchObject([{ term: 2, reject: false }]);
   });
 
   it("is persisted before the response is sent, even if the term is unchanged", () => {
     const solo = new ScriptedMember({ term: 4 });
-    solo.say(2, "vote", { lastLogIndex: 0, lastLogTerm: 0, transfer: false });
-    const ready = solo.take();
+    solo.deliver(2, "vote", { lastLogIndex: 0, lastLogTerm: 0, transfer: false });
+    const ready = solo.takeReady();
     expect(ready).toMatchObject({ hardState: { term: 4, vote: 2 }, mustSync: true, sendNow: [] });
   });
 
@@ -338,12 +338,12 @@ describe("a vote (5.2, 5.4.1)", () => {
     const request = { lastLogIndex: 9, lastLogTerm: 9, transfer: false };
     const voter = new ScriptedMember();
     voter.tick(9);
-    voter.hear(2, "vote", { ...request, term: 1 });
+    voter.receive(2, "vote", { ...request, term: 1 });
     voter.tick(9);
     expect(voter.role).toBe("follower");
     const asked = new ScriptedMember();
     asked.tick(9);
-    asked.hear(2, "preVote", { ...request, term: 1 });
+    asked.receive(2, "preVote", { ...request, term: 1 });
     asked.tick(1);
     expect(asked.role).toBe("candidate");
   });
@@ -353,8 +353,8 @@ describe("a member's own vote", () => {
   it.each([false, true])("is ignored once the election is lost (pre-vote: %s)", (preVote) => {
     const solo = new ScriptedMember({ config: { preVote } });
     solo.node.stepLocal({ kind: "hup" });
-    const { mark } = solo.take();
-    solo.say(2, "heartbeat", { term: 1, commit: 0, readRound: 0 });
+    const { mark } = solo.takeReady();
+    solo.deliver(2, "heartbeat", { term: 1, commit: 0, readRound: 0 });
     solo.node.persisted(mark);
     solo.settle();
     expect(solo.view).toMatchObject({ role: "follower", leader: 2 });
@@ -363,16 +363,16 @@ describe("a member's own vote", () => {
   it("does not carry over from the pre-vote to the real election", () => {
     const solo = new ScriptedMember({ config: { preVote: true } });
     solo.node.stepLocal({ kind: "hup" });
-    const preVote = solo.take();
-    solo.say(2, "preVoteResponse", { term: 1, reject: false });
-    solo.say(3, "preVoteResponse", { term: 1, reject: false });
+    const preVote = solo.takeReady();
+    solo.deliver(2, "preVoteResponse", { term: 1, reject: false });
+    solo.deliver(3, "preVoteResponse", { term: 1, reject: false });
     expect(solo.role).toBe("candidate");
     solo.node.persisted(preVote.mark);
     expect(solo.role).toBe("candidate");
-    const vote = solo.take();
+    const vote = solo.takeReady();
     solo.node.persisted(vote.mark);
     expect(solo.role).toBe("candidate");
-    solo.say(2, "voteResponse", { term: 1, reject: false });
+    solo.deliver(2, "voteResponse", { term: 1, reject: false });
     expect(solo.role).toBe("leader");
   });
 
@@ -390,20 +390,20 @@ describe("a member's own vote", () => {
 describe("a pre-vote (9.6)", () => {
   function preCandidate(voters: readonly MemberId[] = [1, 2, 3]): ScriptedMember {
     const solo = new ScriptedMember({ voters, term: 4, terms: [4], config: { preVote: true } });
-    solo.hup();
+    solo.campaign();
     return solo;
   }
 
   it("changes neither term nor vote, and asks for the next term", () => {
     const solo = new ScriptedMember({ term: 4, vote: 2, config: { preVote: true } });
-    const sent = solo.hup();
+    const sent = solo.campaign();
     expect(solo.view).toMatchObject({ role: "preCandidate", term: 4, vote: 2, leader: 0 });
     expect(ofKind(sent, "preVote").map(({ term }) => term)).toEqual([5, 5]);
   });
 
   it("that is won starts the real campaign", () => {
     const solo = preCandidate();
-    const sent = solo.hear(2, "preVoteResponse", { term: 5, reject: false });
+    const sent = solo.receive(2, "preVoteResponse", { term: 5, reject: false });
     expect(solo.view).toMatchObject({ role: "candidate", term: 5, vote: 1 });
     expect(ofKind(sent, "vote").map(({ to, term }) => [to, term])).toEqual([
       [2, 5],
@@ -413,21 +413,21 @@ describe("a pre-vote (9.6)", () => {
 
   it("that is lost makes the member a follower in its old term", () => {
     const solo = preCandidate();
-    solo.hear(2, "preVoteResponse", { term: 4, reject: true });
-    solo.hear(3, "preVoteResponse", { term: 4, reject: true });
+    solo.receive(2, "preVoteResponse", { term: 4, reject: true });
+    solo.receive(3, "preVoteResponse", { term: 4, reject: true });
     expect(solo.view).toMatchObject({ role: "follower", term: 4 });
   });
 
   it("that is rejected with a higher term makes the member a follower in that term", () => {
     const solo = preCandidate();
-    solo.hear(2, "preVoteResponse", { term: 8, reject: true });
+    solo.receive(2, "preVoteResponse", { term: 8, reject: true });
     expect(solo.view).toMatchObject({ role: "follower", term: 8, vote: 0 });
   });
 
   it("of an old term is answered with the current term, so that the sender learns it", () => {
     const solo = new ScriptedMember({ term: 7 });
     const request = { term: 3, lastLogIndex: 9, lastLogTerm: 9, transfer: false };
-    const sent = solo.hear(2, "preVote", request);
+    const sent = solo.receive(2, "preVote", request);
     expect(ofKind(sent, "preVoteResponse")).toMatchObject([{ to: 2, term: 7, reject: true }]);
   });
 
@@ -436,30 +436,30 @@ describe("a pre-vote (9.6)", () => {
     (role) => {
       const solo = inRole(role);
       const before = solo.view;
-      for (const from of [2, 3]) solo.hear(from, "preVoteResponse", { term: 2, reject: false });
+      for (const from of [2, 3]) solo.receive(from, "preVoteResponse", { term: 2, reject: false });
       expect(solo.view).toMatchObject({ role, term: before.term, vote: before.vote });
     },
   );
 
   it("granted for a term that has since started is ignored", () => {
     const solo = preCandidate();
-    solo.hearAppend(3, { term: 5, prev: [1, 4] });
-    solo.hup();
-    solo.hear(2, "preVoteResponse", { term: 5, reject: false });
+    solo.receiveAppend(3, { term: 5, prev: [1, 4] });
+    solo.campaign();
+    solo.receive(2, "preVoteResponse", { term: 5, reject: false });
     expect(solo.view).toMatchObject({ role: "preCandidate", term: 5 });
-    solo.hear(2, "preVoteResponse", { term: 6, reject: false });
+    solo.receive(2, "preVoteResponse", { term: 6, reject: false });
     expect(solo.view).toMatchObject({ role: "candidate", term: 6 });
   });
 
   it("granted in an earlier round does not count in a later term", () => {
     const solo = preCandidate([1, 2, 3, 4, 5]);
-    solo.hear(2, "preVoteResponse", { term: 5, reject: false });
-    solo.hearAppend(3, { term: 6, prev: [1, 4] });
-    solo.hup();
-    solo.hear(4, "preVoteResponse", { term: 5, reject: false });
-    solo.hear(5, "preVoteResponse", { term: 7, reject: false });
+    solo.receive(2, "preVoteResponse", { term: 5, reject: false });
+    solo.receiveAppend(3, { term: 6, prev: [1, 4] });
+    solo.campaign();
+    solo.receive(4, "preVoteResponse", { term: 5, reject: false });
+    solo.receive(5, "preVoteResponse", { term: 7, reject: false });
     expect(solo.role).toBe("preCandidate");
-    solo.hear(4, "preVoteResponse", { term: 7, reject: false });
+    solo.receive(4, "preVoteResponse", { term: 7, reject: false });
     expect(solo.view).toMatchObject({ role: "candidate", term: 7 });
   });
 });
@@ -468,26 +468,26 @@ describe("a member in contact with a leader (4.2.3)", () => {
   const request = { term: 6, lastLogIndex: 9, lastLogTerm: 5, transfer: false };
 
   it.each(voting)("ignores a %s request until the minimum election timeout has passed", (kind) => {
-    const solo = new ScriptedMember({ term: 3, drawnTicks: 9, config: { checkQuorum: true } });
+    const solo = new ScriptedMember({ term: 3, extraTimeoutTicks: 9, config: { checkQuorum: true } });
     solo.heartbeat(2);
     solo.tick(9);
-    expect(solo.hear(3, kind, request)).toEqual([]);
+    expect(solo.receive(3, kind, request)).toEqual([]);
     expect(solo.term).toBe(3);
     solo.tick(1);
-    const sent = solo.hear(3, kind, request);
+    const sent = solo.receive(3, kind, request);
     expect(ofKind(sent, `${kind}Response`)).toMatchObject([{ reject: false }]);
   });
 
   it.each(voting)("ignores a %s request if it is the leader itself", (kind) => {
     const solo = inRole("leader", { config: { checkQuorum: true } });
-    expect(solo.hear(3, kind, request)).toEqual([]);
+    expect(solo.receive(3, kind, request)).toEqual([]);
     expect(solo.role).toBe("leader");
   });
 
   it("grants a vote that is requested for a leadership transfer", () => {
     const solo = new ScriptedMember({ term: 3, config: { checkQuorum: true } });
     solo.heartbeat(2);
-    const sent = solo.hear(3, "vote", { ...request, transfer: true });
+    const sent = solo.receive(3, "vote", { ...request, transfer: true });
     expect(ofKind(sent, "voteResponse")).toMatchObject([{ term: 6, reject: false }]);
   });
 
@@ -496,7 +496,7 @@ describe("a member in contact with a leader (4.2.3)", () => {
     solo.heartbeat(2);
     solo.node.stepLocal({ kind: "forgetLeader" });
     expect(solo.view).toMatchObject({ role: "follower", term: 3, leader: 0 });
-    const sent = solo.hear(3, "preVote", { ...request, term: 4 });
+    const sent = solo.receive(3, "preVote", { ...request, term: 4 });
     expect(ofKind(sent, "preVoteResponse")).toMatchObject([{ term: 4, reject: false }]);
     solo.heartbeat(2);
     expect(solo.view.leader).toBe(2);
@@ -530,8 +530,8 @@ describe("a message from the leader of an old term", () => {
       const solo = new ScriptedMember({ term: 5, config: config ?? {} });
       const sent =
         kind === "append"
-          ? solo.hearAppend(2, { term: 2 })
-          : solo.hear(2, "heartbeat", { term: 2, commit: 0, readRound: 0 });
+          ? solo.receiveAppend(2, { term: 2 })
+          : solo.receive(2, "heartbeat", { term: 2, commit: 0, readRound: 0 });
       const terms = ofKind(sent, "appendResponse").map(({ term, to }) => [term, to]);
       expect(terms).toEqual(isAnswered ? [[5, 2]] : []);
     }
@@ -540,7 +540,7 @@ describe("a message from the leader of an old term", () => {
   it("gets a reply from a candidate with a higher term, and the old leader steps down", () => {
     const leader = inRole("leader", { config: { checkQuorum: true } });
     const stuck = new ScriptedMember({ id: 3, term: 6, config: { checkQuorum: true } });
-    stuck.hup();
+    stuck.campaign();
     const beats = ofKind(leader.tick(1), "heartbeat").filter(({ to }) => to === 3);
     expect(beats.length).toBe(1);
     for (const beat of beats) stuck.node.step(beat);
@@ -561,7 +561,7 @@ describe("a leader that checks its quorum (6.2)", () => {
     solo.tick(10);
     for (let tick = 0; tick < 9; tick += 1) {
       solo.tick(1);
-      for (const from of answers) solo.hear(from, "heartbeatResponse", { readRound: 0 });
+      for (const from of answers) solo.receive(from, "heartbeatResponse", { readRound: 0 });
     }
     solo.tick(1);
     expect(solo.view).toMatchObject({ role, term: 1, leader: role === "leader" ? 1 : 0 });
@@ -578,8 +578,8 @@ describe("a leader that checks its quorum (6.2)", () => {
     const solo = ScriptedMember.leader({ membership, config: { checkQuorum: true } });
     solo.acknowledgeAll();
     solo.tick(10);
-    solo.hear(2, "heartbeatResponse", { readRound: 0 });
-    solo.hear(3, "heartbeatResponse", { readRound: 0 });
+    solo.receive(2, "heartbeatResponse", { readRound: 0 });
+    solo.receive(3, "heartbeatResponse", { readRound: 0 });
     solo.tick(10);
     expect(solo.role).toBe("follower");
   });

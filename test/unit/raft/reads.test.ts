@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 import { readWaitingCountMax } from "../../../src/raft/limits.js";
-import { ScriptedMember, changeOf, ofKind } from "../../support/raft/scripted-member.js";
+import { ScriptedMember, parseChange, ofKind } from "../../support/raft/scripted-member.js";
 import type { ScriptedMemberOptions } from "../../support/raft/scripted-member.js";
 
 /** A leader whose first entry, at position 1, is committed. */
@@ -27,7 +27,7 @@ describe("a read at a leader", () => {
     solo.settle();
     solo.acknowledge(2, 2);
     expect(solo.readStates).toEqual([]);
-    solo.hear(3, "heartbeatResponse", { readRound: 1 });
+    solo.receive(3, "heartbeatResponse", { readRound: 1 });
     expect(solo.readStates).toEqual([{ requestId: 7, logIndex: 1 }]);
   });
 
@@ -42,7 +42,7 @@ describe("a read at a leader", () => {
     const solo = settledLeader({ voters: Array.from({ length: row.size }, (_, at) => at + 1) });
     solo.node.readIndex(1);
     solo.settle();
-    for (const from of row.from) solo.hear(from, "heartbeatResponse", { readRound: 1 });
+    for (const from of row.from) solo.receive(from, "heartbeatResponse", { readRound: 1 });
     expect(solo.readStates.length).toBe(row.answered ? 1 : 0);
   });
 
@@ -50,9 +50,9 @@ describe("a read at a leader", () => {
     const solo = settledLeader({ voters: [1, 2, 3, 4, 5], learners: [6] });
     solo.node.readIndex(1);
     solo.settle();
-    for (const from of [6, 2, 2, 2]) solo.hear(from, "heartbeatResponse", { readRound: 1 });
+    for (const from of [6, 2, 2, 2]) solo.receive(from, "heartbeatResponse", { readRound: 1 });
     expect(solo.readStates).toEqual([]);
-    solo.hear(3, "heartbeatResponse", { readRound: 1 });
+    solo.receive(3, "heartbeatResponse", { readRound: 1 });
     expect(solo.readStates.length).toBe(1);
   });
 
@@ -67,9 +67,9 @@ describe("a read at a leader", () => {
     const solo = settledLeader({ membership });
     solo.node.readIndex(1);
     solo.settle();
-    for (const from of [2, 3]) solo.hear(from, "heartbeatResponse", { readRound: 1 });
+    for (const from of [2, 3]) solo.receive(from, "heartbeatResponse", { readRound: 1 });
     expect(solo.readStates).toEqual([]);
-    solo.hear(4, "heartbeatResponse", { readRound: 1 });
+    solo.receive(4, "heartbeatResponse", { readRound: 1 });
     expect(solo.readStates.length).toBe(1);
   });
 
@@ -78,21 +78,21 @@ describe("a read at a leader", () => {
     solo.node.readIndex(1);
     expect(ofKind(solo.settle(), "heartbeat")).toEqual([]);
     solo.tick(1);
-    solo.hear(2, "heartbeatResponse", { readRound: 0 });
+    solo.receive(2, "heartbeatResponse", { readRound: 0 });
     expect(solo.readStates).toEqual([]);
     solo.acknowledge(2, 4);
-    solo.hear(2, "heartbeatResponse", { readRound: 1 });
+    solo.receive(2, "heartbeatResponse", { readRound: 1 });
     expect(solo.readStates).toEqual([{ requestId: 1, logIndex: 4 }]);
   });
 
   it("that is the only voter needs no confirmation, but waits for the first commit", () => {
     const solo = new ScriptedMember({ voters: [1] });
     solo.node.stepLocal({ kind: "hup" });
-    const campaign = solo.take();
+    const campaign = solo.takeReady();
     solo.node.persisted(campaign.mark);
     expect(solo.role).toBe("leader");
     solo.node.readIndex(1);
-    solo.take();
+    solo.takeReady();
     expect(solo.readStates).toEqual([]);
     solo.node.persisted(2);
     solo.settle();
@@ -108,11 +108,11 @@ describe("a read at a leader", () => {
     solo.acknowledge(2, 2);
     solo.node.readIndex(5);
     solo.settle();
-    solo.hear(2, "heartbeatResponse", { readRound: 1 });
+    solo.receive(2, "heartbeatResponse", { readRound: 1 });
     expect(solo.readStates).toEqual([{ requestId: 5, logIndex: 1 }]);
-    solo.hear(3, "heartbeatResponse", { readRound: 1 });
+    solo.receive(3, "heartbeatResponse", { readRound: 1 });
     expect(solo.readStates.length).toBe(1);
-    solo.hear(3, "heartbeatResponse", { readRound: 2 });
+    solo.receive(3, "heartbeatResponse", { readRound: 2 });
     expect(solo.readStates.at(-1)).toEqual({ requestId: 5, logIndex: 2 });
   });
 
@@ -120,20 +120,20 @@ describe("a read at a leader", () => {
     const solo = settledLeader();
     solo.node.readIndex(1);
     solo.settle();
-    solo.hearAppend(2, { term: 2, prev: [1, 1], terms: [2] });
+    solo.receiveAppend(2, { term: 2, prev: [1, 1], terms: [2] });
     solo.elect();
     solo.acknowledgeAll();
     solo.node.readIndex(2);
     solo.settle();
-    solo.hear(3, "heartbeatResponse", { readRound: 1, term: 1 });
+    solo.receive(3, "heartbeatResponse", { readRound: 1, term: 1 });
     expect(solo.readStates).toEqual([]);
-    solo.hear(3, "heartbeatResponse", { readRound: 1 });
+    solo.receive(3, "heartbeatResponse", { readRound: 1 });
     expect(solo.readStates).toEqual([{ requestId: 2, logIndex: 3 }]);
   });
 
   it("is confirmed by the remaining members when a membership change shrinks the quorum", () => {
     const solo = settledLeader({ voters: [1, 2] });
-    solo.node.proposeMembership(changeOf("r2"));
+    solo.node.proposeMembership(parseChange("r2"));
     solo.settle();
     solo.node.readIndex(1);
     solo.settle();
@@ -149,7 +149,7 @@ describe("a read at a leader", () => {
       expect(solo.node.readIndex(id)).toEqual({ ok: true });
     }
     expect(solo.node.readIndex(1)).toMatchObject({ ok: false });
-    solo.hear(3, "readIndex", { requestId: 9, term: 0 });
+    solo.receive(3, "readIndex", { requestId: 9, term: 0 });
     expect(solo.events.at(-1)?.event).toBe("read-dropped");
   });
 });
@@ -161,14 +161,14 @@ describe("a read at a non-leader", () => {
     solo.node.readIndex(4);
     const forwarded = { from: 1, to: 2, term: 0, requestId: 4 };
     expect(ofKind(solo.settle(), "readIndex")).toMatchObject([forwarded]);
-    solo.hear(2, "readIndexResponse", { requestId: 4, logIndex: 9 });
+    solo.receive(2, "readIndexResponse", { requestId: 4, logIndex: 9 });
     expect(solo.readStates).toEqual([{ requestId: 4, logIndex: 9 }]);
   });
 
   it("is answered by the leader with a readIndexResponse to that member", () => {
     const solo = settledLeader({ learners: [4] });
-    solo.hear(4, "readIndex", { requestId: 11, term: 0 });
-    const sent = solo.hear(2, "heartbeatResponse", { readRound: 1 });
+    solo.receive(4, "readIndex", { requestId: 11, term: 0 });
+    const sent = solo.receive(2, "heartbeatResponse", { readRound: 1 });
     expect(ofKind(sent, "readIndexResponse")).toMatchObject([
       { to: 4, requestId: 11, logIndex: 1, term: 1 },
     ]);
@@ -212,7 +212,7 @@ describe("a read at a non-leader", () => {
     },
   ])("needs $needs heartbeat round if it comes from $what", ({ options, from, atOnce }) => {
     const solo = settledLeader(options);
-    const sent = solo.hear(from, "readIndex", { requestId: 11, term: 0 });
+    const sent = solo.receive(from, "readIndex", { requestId: 11, term: 0 });
     const answers = ofKind(sent, "readIndexResponse");
     expect(answers).toMatchObject(atOnce ? [{ to: from, requestId: 11, logIndex: 1 }] : []);
     expect(ofKind(sent, "heartbeat")).toHaveLength(atOnce ? 0 : solo.view.progress.length - 1);
@@ -220,11 +220,11 @@ describe("a read at a non-leader", () => {
 
   it("waits for the first commit of the term, and does not confirm the leader's reads", () => {
     const solo = ScriptedMember.leader({ terms: [1, 1, 2], commit: 3, term: 2 });
-    expect(solo.hear(2, "readIndex", { requestId: 11, term: 0 })).toEqual([]);
+    expect(solo.receive(2, "readIndex", { requestId: 11, term: 0 })).toEqual([]);
     const settled = settledLeader();
     settled.node.readIndex(1);
     settled.settle();
-    expect(settled.hear(2, "readIndex", { requestId: 11, term: 0 })).toHaveLength(1);
+    expect(settled.receive(2, "readIndex", { requestId: 11, term: 0 })).toHaveLength(1);
     expect(settled.readStates).toEqual([]);
   });
 
@@ -232,7 +232,7 @@ describe("a read at a non-leader", () => {
     const solo = new ScriptedMember({ term: 3 });
     expect(solo.node.readIndex(1)).toEqual({ ok: false, reason: "noLeader" });
     solo.heartbeat(2);
-    solo.hear(3, "readIndexResponse", { requestId: 1, logIndex: 9, term: 2 });
+    solo.receive(3, "readIndexResponse", { requestId: 1, logIndex: 9, term: 2 });
     expect(solo.readStates).toEqual([]);
   });
 });

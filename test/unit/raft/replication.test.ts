@@ -8,7 +8,7 @@ import type { Message } from "../../../src/raft/types.js";
 import {
   ScriptedMember,
   appendTexts,
-  changeOf,
+  parseChange,
   ofKind,
 } from "../../support/raft/scripted-member.js";
 import type { ScriptedMemberOptions } from "../../support/raft/scripted-member.js";
@@ -98,11 +98,11 @@ describe("a leader's proposal (5.3)", () => {
     ]) {
       expect(solo.propose(1)).toEqual({ ok: false, reason: "noLeader" });
       solo.heartbeat(2, 0);
-      solo.hear(2, "heartbeat", { term: 1, commit: 0, readRound: 0 });
+      solo.receive(2, "heartbeat", { term: 1, commit: 0, readRound: 0 });
       expect(solo.propose(1)).toEqual({ ok: false, reason: "notLeader" });
     }
     const removed = settledLeader();
-    removed.node.proposeMembership(changeOf("r1"));
+    removed.node.proposeMembership(parseChange("r1"));
     removed.settle();
     removed.acknowledgeAll();
     expect(removed.view.membership.voters).toEqual([2, 3]);
@@ -141,8 +141,8 @@ describe("a new leader (5.4.2)", () => {
   it("does not count its own entries toward a quorum until they are durable", () => {
     const solo = settledLeader();
     solo.propose(1);
-    const ready = solo.take();
-    solo.say(2, "appendResponse", { logIndex: 2, reject: false, hintLogIndex: 0, hintTerm: 0 });
+    const ready = solo.takeReady();
+    solo.deliver(2, "appendResponse", { logIndex: 2, reject: false, hintLogIndex: 0, hintTerm: 0 });
     expect(solo.view.commit).toBe(1);
     solo.node.persisted(ready.mark);
     expect(solo.view.commit).toBe(2);
@@ -151,9 +151,9 @@ describe("a new leader (5.4.2)", () => {
   it("may commit entries that are not yet durable locally, but applies them only afterwards", () => {
     const solo = settledLeader();
     solo.propose(1);
-    const ready = solo.take();
+    const ready = solo.takeReady();
     for (const from of [2, 3]) {
-      solo.say(from, "appendResponse", {
+      solo.deliver(from, "appendResponse", {
         logIndex: 2,
         reject: false,
         hintLogIndex: 0,
@@ -161,37 +161,37 @@ describe("a new leader (5.4.2)", () => {
       });
     }
     expect(solo.view).toMatchObject({ commit: 2, stableLogIndex: 1 });
-    expect(solo.take().committed).toEqual([]);
+    expect(solo.takeReady().committed).toEqual([]);
     solo.node.persisted(ready.mark);
-    expect(solo.take().committed.map(({ logIndex }) => logIndex)).toEqual([2]);
+    expect(solo.takeReady().committed.map(({ logIndex }) => logIndex)).toEqual([2]);
   });
 
   it("applies only locally durable entries when others are ahead of its disk", () => {
     const solo = settledLeader();
     solo.propose(1);
-    const first = solo.take();
+    const first = solo.takeReady();
     solo.propose(1);
-    const second = solo.take();
+    const second = solo.takeReady();
     for (const from of [2, 3]) {
       const rest = { reject: false, hintLogIndex: 0, hintTerm: 0 };
-      solo.say(from, "appendResponse", { logIndex: 3, ...rest });
+      solo.deliver(from, "appendResponse", { logIndex: 3, ...rest });
     }
     solo.node.persisted(first.mark);
     expect(solo.view).toMatchObject({ commit: 3, stableLogIndex: 2 });
-    expect(solo.take().committed.map(({ logIndex }) => logIndex)).toEqual([2]);
+    expect(solo.takeReady().committed.map(({ logIndex }) => logIndex)).toEqual([2]);
     solo.node.persisted(second.mark);
-    expect(solo.take().committed.map(({ logIndex }) => logIndex)).toEqual([3]);
+    expect(solo.takeReady().committed.map(({ logIndex }) => logIndex)).toEqual([3]);
   });
 
   it("counts a late sync from its earlier term as durable if the entries still exist", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
-    solo.take();
-    solo.say(2, "append", { term: 2, prevLogIndex: 1, prevLogTerm: 1, entries: [], commit: 1 });
-    solo.take();
+    solo.takeReady();
+    solo.deliver(2, "append", { term: 2, prevLogIndex: 1, prevLogTerm: 1, entries: [], commit: 1 });
+    solo.takeReady();
     solo.node.stepLocal({ kind: "hup" });
-    const campaign = solo.take();
-    solo.say(3, "voteResponse", { term: 3, reject: false });
+    const campaign = solo.takeReady();
+    solo.deliver(3, "voteResponse", { term: 3, reject: false });
     expect(solo.role).toBe("candidate");
     solo.node.persisted(campaign.mark);
     expect(solo.view).toMatchObject({ role: "leader", commit: 1, stableLogIndex: 3 });
@@ -201,10 +201,10 @@ describe("a new leader (5.4.2)", () => {
   it("does not treat a synced batch as durable if its entries were overwritten", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
-    const overwritten = solo.take();
+    const overwritten = solo.takeReady();
     const entries = [{ logIndex: 2, term: 2, ...normal }];
-    solo.say(2, "append", { term: 2, prevLogIndex: 1, prevLogTerm: 1, entries, commit: 1 });
-    solo.take();
+    solo.deliver(2, "append", { term: 2, prevLogIndex: 1, prevLogTerm: 1, entries, commit: 1 });
+    solo.takeReady();
     solo.node.persisted(overwritten.mark);
     expect(solo.view).toMatchObject({ lastLogIndex: 2, stableLogIndex: 1 });
   });
@@ -227,7 +227,7 @@ describe("a follower that receives an append (5.3)", () => {
     },
   ] as const)("$does previous entry (index $prev.0, term $prev.1)", ({ prev, answer }) => {
     const solo = new ScriptedMember({ terms: [1, 2], term: 2, commit: 1 });
-    const sent = solo.hearAppend(2, { term: 3, prev });
+    const sent = solo.receiveAppend(2, { term: 3, prev });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ to: 2, term: 3, ...answer }]);
     expect(solo.terms).toEqual([1, 2]);
   });
@@ -244,7 +244,7 @@ describe("a follower that receives an append (5.3)", () => {
     ({ prev, terms, after, written }) => {
       const solo = new ScriptedMember({ terms: [1, 2], term: 2 });
       const from = solo.readys.length;
-      solo.hearAppend(2, { term: 4, prev, terms });
+      solo.receiveAppend(2, { term: 4, prev, terms });
       expect(solo.terms).toEqual(after);
       const entries = solo.readys.slice(from).flatMap((ready) => ready.entries);
       expect(entries.map(({ term }) => term)).toEqual(written);
@@ -261,7 +261,7 @@ describe("a follower that receives an append (5.3)", () => {
     "commits up to $expected given leader commit $commit and entry terms $terms",
     (row) => {
       const solo = new ScriptedMember({ term: 1 });
-      solo.hearAppend(2, row);
+      solo.receiveAppend(2, row);
       expect(solo.view.commit).toBe(row.expected);
       expect(solo.applied.length).toBe(row.expected);
     },
@@ -269,31 +269,31 @@ describe("a follower that receives an append (5.3)", () => {
 
   it("commits no more than the append has shown to match, however long its own log is", () => {
     const solo = new ScriptedMember({ terms: [1, 1, 1], term: 1 });
-    solo.hearAppend(2, { term: 2, prev: [1, 1], commit: 3 });
+    solo.receiveAppend(2, { term: 2, prev: [1, 1], commit: 3 });
     expect(solo.view.commit).toBe(1);
   });
 
   it("removes no entries if the append is a duplicate or follows a longer append", () => {
     const solo = new ScriptedMember({ term: 1 });
-    solo.hearAppend(2, { terms: [1, 1, 1], commit: 1 });
-    const sent = solo.hearAppend(2, { terms: [1] });
+    solo.receiveAppend(2, { terms: [1, 1, 1], commit: 1 });
+    const sent = solo.receiveAppend(2, { terms: [1] });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ logIndex: 1, reject: false }]);
-    solo.hearAppend(2, { prev: [1, 1], terms: [1] });
+    solo.receiveAppend(2, { prev: [1, 1], terms: [1] });
     expect(solo.terms).toEqual([1, 1, 1]);
   });
 
   it("acknowledges the entries only after they are durable", () => {
     const solo = new ScriptedMember({ term: 1 });
     const rest = { prevLogIndex: 0, prevLogTerm: 0, commit: 1 };
-    solo.say(2, "append", { ...rest, entries: [{ logIndex: 1, term: 1, ...normal }] });
-    const ready = solo.take();
+    solo.deliver(2, "append", { ...rest, entries: [{ logIndex: 1, term: 1, ...normal }] });
+    const ready = solo.takeReady();
     expect([ready.sendNow, ready.committed]).toEqual([[], []]);
     expect(ready.sendAfterPersist).toMatchObject([{ kind: "appendResponse", logIndex: 1 }]);
   });
 
   it("rejects it if the follower has an empty log and no configuration", () => {
     const solo = new ScriptedMember({ voters: [], term: 1 });
-    const sent = solo.hearAppend(2, { terms: [1, 1], commit: 2 });
+    const sent = solo.receiveAppend(2, { terms: [1, 1], commit: 2 });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ logIndex: 0, reject: true }]);
     expect(solo.view.lastLogIndex).toBe(0);
   });
@@ -386,10 +386,10 @@ describe("repairing a follower's log (5.3)", () => {
     leader.settle();
     leader.acknowledge(2, 4);
     leader.compact(4);
-    leader.refuse(3, 1, [0, 0]);
+    leader.rejectAppend(3, 1, [0, 0]);
     expect(leader.progressOf(3)).toMatchObject({ state: "replicate" });
     leader.node.stepLocal({ kind: "unreachable", member: 3 });
-    const sent = leader.hear(3, "heartbeatResponse", { readRound: 0 });
+    const sent = leader.receive(3, "heartbeatResponse", { readRound: 0 });
     expect(ofKind(sent, "snapshot")).toMatchObject([{ to: 3, snapshot: { logIndex: 4 } }]);
   });
 });
@@ -403,18 +403,18 @@ describe("a response to an append", () => {
     const before = solo.view.progress;
     solo.acknowledge(2, 2);
     solo.acknowledge(2, 3);
-    solo.refuse(2, 2, [1, 1]);
-    solo.refuse(2, 0, [0, 0]);
+    solo.rejectAppend(2, 2, [1, 1]);
+    solo.rejectAppend(2, 0, [0, 0]);
     expect(solo.view.progress).toEqual(before);
   });
 
   it("does not change the probe position if it is a stale rejection", () => {
     const solo = ScriptedMember.leader({ terms: [1, 1, 1, 1], term: 1 });
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", next: 5 });
-    expect(solo.refuse(2, 9, [1, 1])).toEqual([]);
-    expect(solo.refuse(2, 2, [1, 1])).toEqual([]);
+    expect(solo.rejectAppend(2, 9, [1, 1])).toEqual([]);
+    expect(solo.rejectAppend(2, 2, [1, 1])).toEqual([]);
     expect(solo.progressOf(2).next).toBe(5);
-    const sent = solo.refuse(2, 4, [2, 1]);
+    const sent = solo.rejectAppend(2, 4, [2, 1]);
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", next: 3, paused: true });
     expect(appendTexts(sent, 2)).toEqual(["2/1 [1 1 2] 0"]);
   });
@@ -423,11 +423,11 @@ describe("a response to an append", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
     solo.settle();
-    solo.hearAppend(3, { term: 2, prev: [1, 1], terms: [2, 2] });
+    solo.receiveAppend(3, { term: 2, prev: [1, 1], terms: [2, 2] });
     solo.elect();
     expect(solo.view).toMatchObject({ term: 3, lastLogIndex: 4 });
     const rest = { reject: false, hintLogIndex: 0, hintTerm: 0 };
-    solo.hear(2, "appendResponse", { logIndex: 3, term: 1, ...rest });
+    solo.receive(2, "appendResponse", { logIndex: 3, term: 1, ...rest });
     expect(solo.progressOf(2)).toMatchObject({ match: 0, state: "probe" });
     expect(solo.view.commit).toBe(1);
   });
@@ -436,7 +436,7 @@ describe("a response to an append", () => {
     const solo = settledLeader();
     const before = solo.view;
     solo.acknowledge(9, 1);
-    solo.hear(9, "heartbeatResponse", { readRound: 0 });
+    solo.receive(9, "heartbeatResponse", { readRound: 0 });
     expect(solo.view).toEqual(before);
   });
 
@@ -463,7 +463,7 @@ describe("flow control of appends", () => {
       expect(appendTexts(solo.settle(), 2)).toEqual([]);
     }
     expect(ofKind(solo.tick(1), "heartbeat").length).toBe(2);
-    const sent = solo.hear(2, "heartbeatResponse", { readRound: 0 });
+    const sent = solo.receive(2, "heartbeatResponse", { readRound: 0 });
     expect(appendTexts(sent, 2)).toEqual(["0/0 [1 1 1 1] 0"]);
     solo.propose(1);
     expect(appendTexts(solo.settle(), 2)).toEqual([]);
@@ -514,7 +514,7 @@ describe("flow control of appends", () => {
       }
       expect(solo.progressOf(2)).toMatchObject({ inflightCount: 0, inflightBytes: 0 });
       if (round % 7 === 3) solo.node.stepLocal({ kind: "unreachable", member: 2 });
-      if (round % 7 === 3) solo.hear(2, "heartbeatResponse", { readRound: 0 });
+      if (round % 7 === 3) solo.receive(2, "heartbeatResponse", { readRound: 0 });
       if (round % 7 === 3) solo.acknowledge(2, solo.view.lastLogIndex);
     }
   });
@@ -527,10 +527,10 @@ describe("flow control of appends", () => {
     }
     for (let round = 0; round < 3; round += 1) {
       solo.tick(1);
-      const sent = solo.hear(2, "heartbeatResponse", { readRound: 0 });
+      const sent = solo.receive(2, "heartbeatResponse", { readRound: 0 });
       expect(appendTexts(sent, 2)).toEqual(["3/1 [] 1"]);
     }
-    const sent = solo.refuse(2, 3, [1, 1]);
+    const sent = solo.rejectAppend(2, 3, [1, 1]);
     expect(appendTexts(sent, 2)).toEqual(["1/1 [1 1 1 1] 1"]);
   });
 
@@ -564,7 +564,7 @@ describe("uncommitted entries", () => {
     const solo = settledLeader({ config: { uncommittedBytesMax: 1000 } });
     expect(solo.propose(900).ok).toBe(true);
     solo.settle();
-    solo.hearAppend(2, { term: 2, prev: [1, 1], terms: [2] });
+    solo.receiveAppend(2, { term: 2, prev: [1, 1], terms: [2] });
     solo.elect();
     expect(solo.propose(1000).ok).toBe(true);
     solo.settle();

@@ -22,7 +22,7 @@ function compactedLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
 /** A {@link compactedLeader} that has offered member 2 its snapshot. */
 function offeringLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
   const solo = compactedLeader(options);
-  const sent = solo.refuse(2, 11, [0, 0]);
+  const sent = solo.rejectAppend(2, 11, [0, 0]);
   expect(ofKind(sent, "snapshot")).toMatchObject([{ to: 2, snapshot: { logIndex: 11 } }]);
   return solo;
 }
@@ -46,7 +46,7 @@ describe("a leader whose log is compacted", () => {
     solo.acknowledge(2, 2);
     solo.compact(2);
     expect(ofKind(solo.tick(5), "snapshot")).toEqual([]);
-    const sent = solo.hear(3, "heartbeatResponse", { readRound: 0 });
+    const sent = solo.receive(3, "heartbeatResponse", { readRound: 0 });
     expect(ofKind(sent, "snapshot")).toMatchObject([{ to: 3, snapshot: { logIndex: 2 } }]);
   });
 
@@ -56,17 +56,17 @@ describe("a leader whose log is compacted", () => {
     const sent = [...solo.settle(), ...solo.acknowledge(3, 13), ...solo.tick(3)];
     expect(appendTexts(sent, 2)).toEqual([]);
     expect(ofKind(sent, "snapshot")).toEqual([]);
-    expect(solo.refuse(2, 11, [0, 0])).toEqual([]);
+    expect(solo.rejectAppend(2, 11, [0, 0])).toEqual([]);
   });
 
   it("reports snapshot-missing and stops sending appends if there is no snapshot", () => {
     const solo = ScriptedMember.leader({ voters: [1] });
     expect(solo.view.snapshotLogIndex).toBe(0);
     const joined = ScriptedMember.leader();
-    joined.refuse(2, 0, [0, 0]);
+    joined.rejectAppend(2, 0, [0, 0]);
     expect(joined.events.at(-1)?.event).toBe("became-leader");
-    joined.hear(2, "heartbeatResponse", { readRound: 0 });
-    joined.refuse(2, 0, [0, 0]);
+    joined.receive(2, "heartbeatResponse", { readRound: 0 });
+    joined.rejectAppend(2, 0, [0, 0]);
     joined.tick(1);
     expect(joined.events.map(({ event }) => event)).toContain("snapshot-missing");
     expect(ofKind(joined.tick(5), "append")).toEqual([]);
@@ -89,7 +89,7 @@ describe("an offered snapshot", () => {
     const solo = offeringLeader();
     solo.node.stepLocal({ kind: "snapshotStatus", member: 2, failed: false });
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", next: 12, paused: true });
-    const sent = solo.hear(2, "heartbeatResponse", { readRound: 0 });
+    const sent = solo.receive(2, "heartbeatResponse", { readRound: 0 });
     expect(appendTexts(sent, 2)).toEqual(["11/11 [12] 11"]);
   });
 
@@ -114,7 +114,7 @@ describe("an offered snapshot", () => {
     solo.acknowledge(2, 11);
     expect(solo.progressOf(2)).toMatchObject({ state: "snapshot", match: 11 });
     for (let tick = 0; tick < 30; tick += 1) solo.tick(1);
-    const sent = solo.hear(2, "heartbeatResponse", { readRound: 0 });
+    const sent = solo.receive(2, "heartbeatResponse", { readRound: 0 });
     expect(ofKind(sent, "snapshot")).toMatchObject([{ snapshot: { logIndex: 14 } }]);
     solo.acknowledge(2, 14);
     expect(solo.progressOf(2)).toMatchObject({ state: "replicate", match: 14 });
@@ -123,12 +123,12 @@ describe("an offered snapshot", () => {
   it("is offered again only after several election timeouts if it gets lost", () => {
     const solo = offeringLeader();
     solo.tick(29);
-    expect(solo.hear(2, "heartbeatResponse", { readRound: 0 })).toEqual([]);
+    expect(solo.receive(2, "heartbeatResponse", { readRound: 0 })).toEqual([]);
     solo.tick(1);
-    const sent = solo.hear(2, "heartbeatResponse", { readRound: 0 });
+    const sent = solo.receive(2, "heartbeatResponse", { readRound: 0 });
     expect(ofKind(sent, "snapshot").length).toBe(1);
     solo.tick(1);
-    expect(solo.hear(2, "heartbeatResponse", { readRound: 0 })).toEqual([]);
+    expect(solo.receive(2, "heartbeatResponse", { readRound: 0 })).toEqual([]);
   });
 
   it.each(["unreachable", "snapshotStatus"] as const)(
@@ -146,14 +146,14 @@ describe("an offered snapshot", () => {
 describe("a received snapshot", () => {
   it("replaces the log, and counts as committed at once but as applied only when durable", () => {
     const solo = new ScriptedMember({ term: 11, terms: [1, 1] });
-    solo.say(2, "snapshot", { snapshot: snapshotAt(11, 11) });
+    solo.deliver(2, "snapshot", { snapshot: snapshotAt(11, 11) });
     expect(solo.view).toMatchObject({
       commit: 11,
       applied: 0,
       lastLogIndex: 11,
       stableLogIndex: 0,
     });
-    const ready = solo.take();
+    const ready = solo.takeReady();
     expect(ready).toMatchObject({ mustSync: true, entries: [], sendNow: [] });
     expect(ready.snapshot).toEqual(snapshotAt(11, 11));
     expect(ready.sendAfterPersist).toMatchObject([{ kind: "appendResponse", logIndex: 11 }]);
@@ -164,7 +164,7 @@ describe("a received snapshot", () => {
 
   it("of a higher term makes the member follow the sender", () => {
     const solo = new ScriptedMember({ term: 1 });
-    solo.hear(2, "snapshot", { snapshot: snapshotAt(11, 11), term: 12 });
+    solo.receive(2, "snapshot", { snapshot: snapshotAt(11, 11), term: 12 });
     expect(solo.view).toMatchObject({ leader: 2, term: 12, role: "follower" });
   });
 
@@ -172,7 +172,7 @@ describe("a received snapshot", () => {
     const solo = new ScriptedMember({ term: 1, terms: [1, 1, 1], commit: 2 });
     solo.settle();
     for (const logIndex of [1, 2]) {
-      const sent = solo.hear(2, "snapshot", { snapshot: snapshotAt(logIndex, 1) });
+      const sent = solo.receive(2, "snapshot", { snapshot: snapshotAt(logIndex, 1) });
       expect(ofKind(sent, "appendResponse")).toMatchObject([{ logIndex: 2, reject: false }]);
     }
     expect(solo.terms).toEqual([1, 1, 1]);
@@ -180,14 +180,14 @@ describe("a received snapshot", () => {
 
   it("whose last entry is already in the log only advances the commit position", () => {
     const solo = new ScriptedMember({ term: 2, terms: [1, 1, 2], commit: 1 });
-    const sent = solo.hear(2, "snapshot", { snapshot: snapshotAt(2, 1) });
+    const sent = solo.receive(2, "snapshot", { snapshot: snapshotAt(2, 1) });
     expect(solo.view).toMatchObject({ commit: 2, lastLogIndex: 3, snapshotLogIndex: 0 });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ logIndex: 2 }]);
   });
 
   it("that conflicts with an entry of the log replaces the whole log", () => {
     const solo = new ScriptedMember({ term: 3, terms: [1, 1, 1, 1], commit: 1 });
-    solo.hear(2, "snapshot", { snapshot: snapshotAt(2, 3) });
+    solo.receive(2, "snapshot", { snapshot: snapshotAt(2, 3) });
     expect(solo.view).toMatchObject({ lastLogIndex: 2, commit: 2, applied: 2 });
     expect(solo.node.termAt(2)).toBe(3);
   });
@@ -195,17 +195,17 @@ describe("a received snapshot", () => {
   it("of a greater term never replaces committed entries", () => {
     const solo = new ScriptedMember({ term: 3, terms: [1, 1, 1], commit: 3 });
     solo.settle();
-    solo.hear(2, "snapshot", { snapshot: snapshotAt(3, 3) });
+    solo.receive(2, "snapshot", { snapshot: snapshotAt(3, 3) });
     expect([solo.terms, solo.view.snapshotLogIndex]).toEqual([[1, 1, 1], 0]);
   });
 
   it("from before this member was added is installed, and the member does not campaign", () => {
     const solo = new ScriptedMember({ term: 3 });
     const before = { ...emptyMembership, voters: [2, 3, 4] };
-    const sent = solo.hear(2, "snapshot", { snapshot: snapshotAt(9, 3, before) });
+    const sent = solo.receive(2, "snapshot", { snapshot: snapshotAt(9, 3, before) });
     expect(solo.view).toMatchObject({ commit: 9, snapshotLogIndex: 9, membership: before });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ logIndex: 9 }]);
-    solo.hup();
+    solo.campaign();
     expect(solo.view.role).toBe("follower");
   });
 
@@ -217,7 +217,7 @@ describe("a received snapshot", () => {
     ["an outgoing voter that becomes a learner", { ...outgoing, learnersNext: [1] }],
   ])("makes this member %s once it is durable", (_, membership) => {
     const solo = new ScriptedMember({ term: 3 });
-    solo.say(2, "snapshot", { snapshot: snapshotAt(9, 3, membership) });
+    solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3, membership) });
     expect(solo.view.membership).toEqual(three);
     solo.settle();
     expect(solo.view.membership).toEqual(membership);
@@ -225,14 +225,14 @@ describe("a received snapshot", () => {
 
   it("that lists a learner as a voter lets that learner campaign", () => {
     const solo = new ScriptedMember({ voters: [2, 3], learners: [1], term: 3 });
-    solo.hear(2, "snapshot", { snapshot: snapshotAt(9, 3) });
-    solo.hup();
+    solo.receive(2, "snapshot", { snapshot: snapshotAt(9, 3) });
+    solo.campaign();
     expect(solo.view).toMatchObject({ role: "candidate", term: 4 });
   });
 
   it("sets the configuration of a member that has none", () => {
     const solo = new ScriptedMember({ voters: [] });
-    solo.hear(2, "snapshot", { snapshot: snapshotAt(9, 3), term: 3 });
+    solo.receive(2, "snapshot", { snapshot: snapshotAt(9, 3), term: 3 });
     expect(solo.view).toMatchObject({ membership: three, applied: 9 });
   });
 
@@ -242,36 +242,36 @@ describe("a received snapshot", () => {
   ])("is installed along with a second snapshot if both become durable %s", (_, marks) => {
     const solo = new ScriptedMember({ term: 4, terms: [1, 1] });
     const later = { ...emptyMembership, voters: [1, 2, 3, 4] };
-    solo.say(2, "snapshot", { snapshot: snapshotAt(9, 3) });
-    const first = solo.take();
-    solo.say(2, "snapshot", { snapshot: snapshotAt(15, 4, later) });
-    const second = solo.take();
+    solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3) });
+    const first = solo.takeReady();
+    solo.deliver(2, "snapshot", { snapshot: snapshotAt(15, 4, later) });
+    const second = solo.takeReady();
     expect([first.snapshot?.logIndex, second.snapshot?.logIndex]).toEqual([9, 15]);
     for (const mark of marks) solo.node.persisted(mark);
     expect(solo.view).toMatchObject({ applied: 15, stableLogIndex: 15, membership: later });
-    solo.hearAppend(2, { prev: [15, 4], terms: [4], commit: 16 });
+    solo.receiveAppend(2, { prev: [15, 4], terms: [4], commit: 16 });
     expect(solo.applied.map(({ logIndex }) => logIndex)).toEqual([16]);
   });
 
   it("is skipped if a later snapshot arrives in the same batch", () => {
     const solo = new ScriptedMember({ term: 4 });
-    solo.say(2, "snapshot", { snapshot: snapshotAt(9, 3) });
-    solo.say(2, "snapshot", { snapshot: snapshotAt(15, 4) });
-    expect(solo.take().snapshot?.logIndex).toBe(15);
+    solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3) });
+    solo.deliver(2, "snapshot", { snapshot: snapshotAt(15, 4) });
+    expect(solo.takeReady().snapshot?.logIndex).toBe(15);
     solo.node.persisted(1);
     expect(solo.view).toMatchObject({ applied: 15, commit: 15, stableLogIndex: 15 });
   });
 
   it("must be durable before the entries that follow it are applied", () => {
     const solo = new ScriptedMember({ term: 4 });
-    solo.say(2, "snapshot", { snapshot: snapshotAt(9, 3) });
-    const first = solo.take();
+    solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3) });
+    const first = solo.takeReady();
     const entry = { logIndex: 10, term: 4, kind: "normal", data: new Uint8Array(1) } as const;
-    solo.say(2, "append", { prevLogIndex: 9, prevLogTerm: 3, entries: [entry], commit: 10 });
-    const second = solo.take();
+    solo.deliver(2, "append", { prevLogIndex: 9, prevLogTerm: 3, entries: [entry], commit: 10 });
+    const second = solo.takeReady();
     expect([first.committed, second.committed]).toEqual([[], []]);
     solo.node.persisted(second.mark);
-    expect(solo.take().committed).toEqual([entry]);
+    expect(solo.takeReady().committed).toEqual([entry]);
   });
 });
 
@@ -291,7 +291,7 @@ describe("compaction", () => {
 
   it("still lets the leader send the entries directly after the snapshot", () => {
     const solo = compactedLeader();
-    const sent = solo.hear(3, "heartbeatResponse", { readRound: 0 });
+    const sent = solo.receive(3, "heartbeatResponse", { readRound: 0 });
     expect(appendTexts(sent, 3)).toEqual(["11/11 [12] 11"]);
   });
 });

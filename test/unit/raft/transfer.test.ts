@@ -8,7 +8,7 @@ import { RaftCoreCluster } from "../../support/raft/raft-core-cluster.js";
 import {
   ScriptedMember,
   appendTexts,
-  changeOf,
+  parseChange,
   ofKind,
 } from "../../support/raft/scripted-member.js";
 import type { ScriptedMemberOptions } from "../../support/raft/scripted-member.js";
@@ -64,10 +64,10 @@ describe("a leadership transfer", () => {
     solo.settle();
     solo.acknowledge(2, 3);
     solo.compact(3);
-    solo.refuse(3, 1, [0, 0]);
+    solo.rejectAppend(3, 1, [0, 0]);
     solo.node.stepLocal({ kind: "unreachable", member: 3 });
     solo.node.transferLeadership(3);
-    solo.hear(3, "heartbeatResponse", { readRound: 0 });
+    solo.receive(3, "heartbeatResponse", { readRound: 0 });
     expect(solo.progressOf(3).state).toBe("snapshot");
     expect(ofKind(solo.acknowledge(3, 3), "timeoutNow")).toMatchObject([{ to: 3 }]);
   });
@@ -93,12 +93,12 @@ describe("a leadership transfer", () => {
     const solo = settledLeader();
     solo.node.transferLeadership(2);
     expect(solo.propose(1)).toEqual({ ok: false, reason: "transferring" });
-    const change = solo.node.proposeMembership(changeOf("v4"));
+    const change = solo.node.proposeMembership(parseChange("v4"));
     expect(change).toEqual({ ok: false, reason: "transferring" });
     expect(solo.view.lastLogIndex).toBe(1);
     solo.node.readIndex(1);
     solo.settle();
-    solo.hear(3, "heartbeatResponse", { readRound: 1 });
+    solo.receive(3, "heartbeatResponse", { readRound: 1 });
     expect(solo.readStates.length).toBe(1);
   });
 
@@ -147,7 +147,7 @@ describe("a leadership transfer", () => {
   it("ends when the leader steps down", () => {
     const solo = settledLeader();
     solo.node.transferLeadership(2);
-    solo.hear(3, "vote", { term: 2, lastLogIndex: 9, lastLogTerm: 1, transfer: false });
+    solo.receive(3, "vote", { term: 2, lastLogIndex: 9, lastLogTerm: 1, transfer: false });
     expect(solo.view).toMatchObject({ role: "follower", transferTarget: 0 });
   });
 
@@ -156,7 +156,7 @@ describe("a leadership transfer", () => {
     ["demotes", "l2"],
   ])("is cancelled when an earlier membership change %s the target", (_, words) => {
     const solo = settledLeader();
-    solo.node.proposeMembership(changeOf(words));
+    solo.node.proposeMembership(parseChange(words));
     solo.settle();
     solo.node.transferLeadership(2);
     expect(solo.view.transferTarget).toBe(2);
@@ -167,7 +167,7 @@ describe("a leadership transfer", () => {
 
   it("delays leaving a joint configuration until the transfer is abandoned", () => {
     const solo = settledLeader();
-    solo.node.proposeMembership(changeOf("v4 v5"));
+    solo.node.proposeMembership(parseChange("v4 v5"));
     solo.settle();
     solo.node.transferLeadership(2);
     solo.acknowledge(2, 2);
@@ -182,7 +182,7 @@ describe("a member that receives timeoutNow", () => {
   it("campaigns without a pre-vote despite an active leader, and sets the transfer flag", () => {
     const solo = new ScriptedMember({ term: 3, config: { preVote: true, checkQuorum: true } });
     solo.heartbeat(2);
-    const sent = solo.hear(2, "timeoutNow", {});
+    const sent = solo.receive(2, "timeoutNow", {});
     expect(solo.view).toMatchObject({ role: "candidate", term: 4 });
     expect(ofKind(sent, "vote").map(({ transfer }) => transfer)).toEqual([true, true]);
   });
@@ -193,20 +193,20 @@ describe("a member that receives timeoutNow", () => {
   ])("does not campaign if it %s", (_, options) => {
     const solo = new ScriptedMember({ term: 3, ...options });
     solo.heartbeat(2);
-    solo.hear(2, "timeoutNow", {});
+    solo.receive(2, "timeoutNow", {});
     expect(solo.view).toMatchObject({ role: "follower", term: 3, leader: 2 });
   });
 
   it("does not campaign if the timeoutNow has an old term", () => {
     const solo = new ScriptedMember({ term: 3 });
-    solo.hear(2, "timeoutNow", { term: 2 });
+    solo.receive(2, "timeoutNow", { term: 2 });
     expect(solo.role).toBe("follower");
   });
 
   it("ignores timeoutNow before it has applied its promotion, and the transfer times out", () => {
     const leader = settledLeader({ voters: [1, 3], learners: [2] });
     const target = new ScriptedMember({ id: 2, voters: [1, 3], learners: [2], term: 1 });
-    leader.node.proposeMembership(changeOf("v2"));
+    leader.node.proposeMembership(parseChange("v2"));
     leader.settle();
     leader.acknowledge(3, 2);
     expect(leader.view.membership.voters).toEqual([1, 2, 3]);

@@ -40,11 +40,11 @@ describe("index.adopt", () => {
     cluster.ok(indexAdopt("logs", ["n1"], { shards }));
     const empty = { action: "assign", slot: 0, nodeId: "g1", allocationId: "b" } as const;
     const { message } = cluster.rejects(
-      cluster.decide("logs", { ...empty, source: "empty" }),
+      cluster.assignCommand("logs", { ...empty, source: "empty" }),
       "wrong_state",
     );
     expect(message).toContain("held documents, so it can only be resumed");
-    cluster.ok(cluster.decide("logs", { action: "resume", slot: 0 }));
+    cluster.ok(cluster.assignCommand("logs", { action: "resume", slot: 0 }));
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
     expect(cluster.shard("logs").primaryTerm).toBe(8);
   });

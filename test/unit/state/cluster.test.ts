@@ -51,11 +51,11 @@ describe("cluster.move", () => {
     const { result } = dryRun(cluster.state, settings, { nowMs: 0, uuid: "u", epoch: 0 });
     expect(result.ok).toBe(true);
     cluster.unchanged({ kind: "cluster.move", to: "kubernetes" });
-    cluster.home = "kubernetes";
+    cluster.backend = "kubernetes";
     cluster.ok(settings);
     cluster.ok({ kind: "cluster.move", to: "raft" });
     expect(cluster.rejects(settings, "wrong_state").details).toEqual({ home: "raft" });
-    cluster.home = "raft";
+    cluster.backend = "raft";
     cluster.ok({ kind: "cluster.settings", changes: { a: null } });
     const { settingsHistory } = cluster.state;
     expect(cluster.state).toEqual({ ...founded().state, version: 5, settingsHistory });
@@ -82,7 +82,7 @@ describe("cluster.move", () => {
 
   it("is not needed for a cluster created on the Kubernetes backend to accept writes there", () => {
     const cluster = new StateFixture();
-    cluster.home = "kubernetes";
+    cluster.backend = "kubernetes";
     cluster.ok({ ...init, featureVersion: featureVersionMax });
     expect(cluster.state.home).toBe("kubernetes");
     cluster.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });

@@ -101,14 +101,14 @@ describe("replicas that are created empty, without peer recovery", () => {
     cluster.ok(started(cluster, 0));
     const place = { slot: 1, nodeId: "n3", allocationId: "id9" } as const;
     const decision = { action: "assign", source: "empty", ...place } as const;
-    cluster.rejects(cluster.decide("logs", decision), "wrong_state");
+    cluster.rejects(cluster.assignCommand("logs", decision), "wrong_state");
   });
 
   it("can be assigned in the same log entry as the primary", () => {
     const cluster = clusterOf(2);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     const [first, second] = [0, 1].map((slot) =>
-      cluster.decide("logs", {
+      cluster.assignCommand("logs", {
         action: "assign",
         source: "empty",
         slot,

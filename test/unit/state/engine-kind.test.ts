@@ -15,7 +15,7 @@ import {
   nodeOffline,
   nodeRegister,
 } from "../../support/state/commands.js";
-import { type Decision, StateFixture } from "../../support/state/state-fixture.js";
+import { type PartialAssignment, StateFixture } from "../../support/state/state-fixture.js";
 
 const sqlite = { engineKind: "sqlite-1" };
 const rule = "all copies of an index stay on one kind of node";
@@ -28,7 +28,7 @@ function mixed(): StateFixture {
   return cluster;
 }
 
-function assignment(nodeId: string, slot = 0): Decision {
+function assignment(nodeId: string, slot = 0): PartialAssignment {
   const source = slot === 0 ? "empty" : "peer";
   return { action: "assign", slot, nodeId, allocationId: `on-${nodeId}`, source };
 }
@@ -67,7 +67,7 @@ describe("node.register with a storage engine kind", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeRegister("n1", sqlite));
-    const resume = cluster.decide("logs", { action: "resume", slot: 0 });
+    const resume = cluster.assignCommand("logs", { action: "resume", slot: 0 });
     expect(cluster.rejects(resume, "wrong_state").message).toContain(rule);
     cluster.ok(nodeRegister("n1"));
     cluster.ok(resume);
@@ -79,7 +79,7 @@ describe("the engine kind of an index", () => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs"));
     const { version } = cluster.state;
-    cluster.ok(cluster.decide("logs", assignment("e1")));
+    cluster.ok(cluster.assignCommand("logs", assignment("e1")));
     expect(cluster.state.indices.get("logs")).toMatchObject({ ...sqlite, version });
   });
 
@@ -97,8 +97,8 @@ describe("the engine kind of an index", () => {
   ])("is taken from node %s if the same command then assigns to %s", (first, second, kind) => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs", { numberOfShards: 2 }));
-    const command = cluster.decide("logs", assignment(first));
-    const { assignments } = cluster.decide("logs", assignment(second), 1);
+    const command = cluster.assignCommand("logs", assignment(first));
+    const { assignments } = cluster.assignCommand("logs", assignment(second), 1);
     const { result } = cluster.apply({
       ...command,
       assignments: [...command.assignments, ...assignments],
@@ -136,8 +136,8 @@ describe("the engine kind of an index", () => {
     cluster.assign("logs", 0, "e1");
     cluster.start("logs", 0);
     const place = { slot: 0, nodeId: "n1", allocationId: "new" };
-    const expectRejected = (decision: Decision): void => {
-      const { message } = cluster.rejects(cluster.decide("logs", decision), "wrong_state");
+    const expectRejected = (decision: PartialAssignment): void => {
+      const { message } = cluster.rejects(cluster.assignCommand("logs", decision), "wrong_state");
       expect(message).toContain(
         `n1 has no engine, but index logs is on nodes with engine sqlite-1`,
       );
@@ -252,12 +252,12 @@ function randomCommand(cluster: StateFixture, below: (count: number) => number):
   }
   const place = { slot, nodeId, allocationId: cluster.freshId() };
   const source = role === "primary" ? "empty" : "peer";
-  const decisions: Decision[] = [
+  const decisions: PartialAssignment[] = [
     { action: "resume", slot },
     { action: "emptyPrimary", ...place, acceptDataLoss: true },
     { action: "stalePrimary", ...place, acceptDataLoss: true },
   ];
-  const usual: Decision =
+  const usual: PartialAssignment =
     state === "STARTED" ? { action: "relocate", ...place } : { action: "assign", ...place, source };
-  return cluster.decide("logs", decisions[below(8)] ?? usual, number);
+  return cluster.assignCommand("logs", decisions[below(8)] ?? usual, number);
 }

@@ -9,7 +9,7 @@ import {
   nodeOffline,
   nodeRegister,
 } from "../../support/state/commands.js";
-import { StateFixture, type Decision } from "../../support/state/state-fixture.js";
+import { StateFixture, type PartialAssignment } from "../../support/state/state-fixture.js";
 
 type Forced = Extract<Assignment["action"], "stalePrimary" | "emptyPrimary">;
 
@@ -22,9 +22,9 @@ function lost(): StateFixture {
   return cluster;
 }
 
-function force(action: Forced, overrides: Partial<Decision> = {}): Decision {
+function force(action: Forced, overrides: Partial<PartialAssignment> = {}): PartialAssignment {
   const to = { slot: 1, nodeId: "n3", allocationId: "forced" };
-  return { action, ...to, acceptDataLoss: true, ...overrides } as Decision;
+  return { action, ...to, acceptDataLoss: true, ...overrides } as PartialAssignment;
 }
 
 function failure(cluster: StateFixture, allocationId: string, more: object = {}): Command {
@@ -32,15 +32,15 @@ function failure(cluster: StateFixture, allocationId: string, more: object = {})
   return { kind: "shard.failed", epoch: 0, items: [item] };
 }
 
-function refusal(cluster: StateFixture, decision: Decision): string {
-  return cluster.rejects(cluster.decide("logs", decision), "wrong_state").message;
+function refusal(cluster: StateFixture, decision: PartialAssignment): string {
+  return cluster.rejects(cluster.assignCommand("logs", decision), "wrong_state").message;
 }
 
 describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with %s", (action) => {
   it("keeps the lost copy in-sync until the forced primary starts, then supersedes it", () => {
     const cluster = lost();
     const { allocationId } = cluster.copy("logs", 1);
-    cluster.ok(cluster.decide("logs", force(action)));
+    cluster.ok(cluster.assignCommand("logs", force(action)));
     expect(cluster.shard("logs")).toMatchObject({ inSync: [allocationId], primaryTerm: 3 });
     expect(formerPrimaries(cluster.shard("logs"))).toEqual([
       { nodeId: "n2", allocationId, reason: "node_left" },
@@ -63,12 +63,12 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
     ["the new primary fails", (cluster: StateFixture): Command => failure(cluster, "forced")],
     [
       "the allocation is cancelled",
-      (cluster: StateFixture): Command => cluster.decide("logs", { action: "cancel", slot: 1 }),
+      (cluster: StateFixture): Command => cluster.assignCommand("logs", { action: "cancel", slot: 1 }),
     ],
   ])("falls back to the lost in-sync copy if %s", (_, command) => {
     const cluster = lost();
     const before = cluster.copy("logs", 1);
-    cluster.ok(cluster.decide("logs", force(action)));
+    cluster.ok(cluster.assignCommand("logs", force(action)));
     cluster.ok(command(cluster));
     const { nodeId, allocationId } = before;
     const back = { state: "UNASSIGNED", nodeId, allocationId, reason: "node_left" };
@@ -76,27 +76,27 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
     const evidence = action === "emptyPrimary" ? [{ nodeId: "n3", allocationId: "forced" }] : [];
     expect(cluster.shard("logs").superseded).toEqual(evidence);
     cluster.ok(nodeRegister("n2"));
-    cluster.ok(cluster.decide("logs", { action: "resume", slot: 1 }));
+    cluster.ok(cluster.assignCommand("logs", { action: "resume", slot: 1 }));
     expect(cluster.copies("logs")[1]).toBe("1 primary STARTED n2");
     expect(cluster.shard("logs").primaryTerm).toBe(4);
   });
 
   it("records the node of a failed attempt, and can be retried on another node", () => {
     const cluster = lost();
-    cluster.ok(cluster.decide("logs", force(action)));
+    cluster.ok(cluster.assignCommand("logs", force(action)));
     cluster.ok(failure(cluster, "forced", { detail: "no space" }));
     const what = action === "stalePrimary" ? "stale" : "empty";
     expect(cluster.copy("logs", 1)).toMatchObject({
       failedAttempts: 1,
       detail: `${what} primary on node n3 given up: no space`,
     });
-    cluster.ok(cluster.decide("logs", force(action, { nodeId: "n4", allocationId: "again" })));
+    cluster.ok(cluster.assignCommand("logs", force(action, { nodeId: "n4", allocationId: "again" })));
     expect(cluster.shard("logs").primaryTerm).toBe(4);
   });
 
   it("is rejected without acceptDataLoss, and the error says what would be lost", () => {
     const cluster = lost();
-    const command = cluster.decide("logs", force(action, { acceptDataLoss: false }));
+    const command = cluster.assignCommand("logs", force(action, { acceptDataLoss: false }));
     const { message } = cluster.rejects(command, "invalid_argument");
     expect(message).toContain("shard [logs][0]: documents that exist only on its lost copies");
     expect(message).toContain("acceptDataLoss");
@@ -112,8 +112,8 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
     expect(refusal(cluster, force(action))).toContain("its copy on node [n2] is active");
     cluster.ok(nodeOffline("n2"));
     expect(refusal(cluster, force(action, { slot: 0 }))).toContain("slot 0 is a replica");
-    cluster.rejects(cluster.decide("logs", force(action, { slot: 7 })), "shard_not_found");
-    cluster.ok(cluster.decide("logs", force(action)));
+    cluster.rejects(cluster.assignCommand("logs", force(action, { slot: 7 })), "shard_not_found");
+    cluster.ok(cluster.assignCommand("logs", force(action)));
     const again = force(action, { nodeId: "n4", allocationId: "again" });
     expect(refusal(cluster, again)).toContain("slot 1 is INITIALIZING, not unassigned");
   });
@@ -127,10 +127,10 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
         "wait for it to resume, or retry if it is reported missing",
     );
     cluster.ok(failure(cluster, allocationId, { reason: "copy_missing" }));
-    cluster.ok(cluster.decide("logs", force(action)));
+    cluster.ok(cluster.assignCommand("logs", force(action)));
     cluster.ok(failure(cluster, "forced"));
     // That the copy is missing is not forgotten with the failed try.
-    cluster.ok(cluster.decide("logs", force(action, { allocationId: "again" })));
+    cluster.ok(cluster.assignCommand("logs", force(action, { allocationId: "again" })));
   });
 
   it("is allowed while the in-sync copy's node is registered but unhealthy", () => {
@@ -138,14 +138,14 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
     cluster.ok(nodeRegister("n2"));
     const incarnation = 2;
     cluster.ok(nodeOffline("n2", { incarnation, status: "unhealthy", reason: "slow" }));
-    cluster.ok(cluster.decide("logs", force(action)));
+    cluster.ok(cluster.assignCommand("logs", force(action)));
   });
 
   it("is rejected for an unknown, offline or non-data node, or a used allocation ID", () => {
     const cluster = lost();
     const { allocationId } = cluster.copy("logs", 1);
-    const decide = (overrides: Partial<Decision>): Command =>
-      cluster.decide("logs", force(action, overrides));
+    const decide = (overrides: Partial<PartialAssignment>): Command =>
+      cluster.assignCommand("logs", force(action, overrides));
     cluster.rejects(decide({ nodeId: "n9" }), "node_not_found");
     cluster.rejects(decide({ nodeId: "n1" }), "wrong_state");
     cluster.ok(nodeRegister("m1", { nodeType: "master" }));
@@ -161,7 +161,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
     cluster.start("logs", 0);
     cluster.assign("logs", 1, "n2");
     cluster.ok(nodeOffline("n1"));
-    cluster.ok(cluster.decide("logs", force(action, { slot: 0 })));
+    cluster.ok(cluster.assignCommand("logs", force(action, { slot: 0 })));
     expect(cluster.copies("logs")).toEqual([
       "0 primary INITIALIZING n3",
       "1 replica UNASSIGNED n2 allocation_cancelled",
@@ -173,7 +173,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1"));
-    cluster.ok(cluster.decide("logs", force(action, { slot: 0 })));
+    cluster.ok(cluster.assignCommand("logs", force(action, { slot: 0 })));
     cluster.ok({ kind: "index.delete", name: "logs" });
     const [grave] = cluster.state.tombstones.sortedValues();
     expect(grave?.holders).toEqual({ n1: [0], n3: [0] });
@@ -185,7 +185,7 @@ describe("a stale primary that replaces active copies", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.upgrade();
     cluster.startedIndex("logs", 1);
-    cluster.ok(cluster.decide("logs", force("stalePrimary", { slot: 0, replacesActive: true })));
+    cluster.ok(cluster.assignCommand("logs", force("stalePrimary", { slot: 0, replacesActive: true })));
     return cluster;
   }
 
@@ -206,7 +206,7 @@ describe("a stale primary that replaces active copies", () => {
   it("lets the former primary resume if the stale primary fails", () => {
     const cluster = replaced();
     cluster.ok(failure(cluster, "forced"));
-    cluster.ok(cluster.decide("logs", { action: "resume", slot: 0 }));
+    cluster.ok(cluster.assignCommand("logs", { action: "resume", slot: 0 }));
     expect(cluster.copies("logs")[0]).toBe("0 primary STARTED n1");
   });
 
@@ -234,12 +234,12 @@ describe("stalePrimary", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 0);
     cluster.ok(
-      cluster.decide("logs", { action: "relocate", slot: 0, nodeId: "n2", allocationId: "moved" }),
+      cluster.assignCommand("logs", { action: "relocate", slot: 0, nodeId: "n2", allocationId: "moved" }),
     );
     cluster.start("logs", 1);
     expect(cluster.shard("logs").superseded).toHaveLength(1);
     cluster.ok(nodeOffline("n2"));
-    cluster.ok(cluster.decide("logs", force("stalePrimary", { nodeId: "n1" })));
+    cluster.ok(cluster.assignCommand("logs", force("stalePrimary", { nodeId: "n1" })));
     expect(cluster.shard("logs").superseded).toEqual([]);
   });
 
@@ -248,14 +248,14 @@ describe("stalePrimary", () => {
     cluster.ok(nodeRegister("n2"));
     const { allocationId } = cluster.copy("logs", 1);
     cluster.ok(failure(cluster, allocationId, { reason: "copy_missing" }));
-    cluster.ok(cluster.decide("logs", force("stalePrimary", { nodeId: "n2" })));
+    cluster.ok(cluster.assignCommand("logs", force("stalePrimary", { nodeId: "n2" })));
     cluster.start("logs", 1);
     expect(cluster.shard("logs")).toMatchObject({ inSync: ["forced"], superseded: [] });
   });
 
   it("rejects shard.started with an old primary term", () => {
     const cluster = lost();
-    cluster.ok(cluster.decide("logs", force("stalePrimary")));
+    cluster.ok(cluster.assignCommand("logs", force("stalePrimary")));
     for (const primaryTerm of [0, 2]) {
       const item = { ...cluster.ref("logs"), allocationId: "forced", primaryTerm };
       cluster.rejects({ kind: "shard.started", items: [item] }, "wrong_state");
@@ -268,7 +268,7 @@ describe("emptyPrimary", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(nodeRegister("go", { capabilities: [] }));
     cluster.ok(indexCreate("logs"));
-    cluster.ok(cluster.decide("logs", force("emptyPrimary", { slot: 0, nodeId: "go" })));
+    cluster.ok(cluster.assignCommand("logs", force("emptyPrimary", { slot: 0, nodeId: "go" })));
     expect(formerPrimaries(cluster.shard("logs"))).toEqual([]);
     cluster.start("logs", 0);
     expect(cluster.shard("logs")).toMatchObject({ inSync: ["forced"], primaryTerm: 1 });
@@ -279,7 +279,7 @@ describe("shard.assign with the action assign", () => {
   it("rejects the recovery source `stale` for primaries and replicas", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
-    const stale = (slot: number): Decision => {
+    const stale = (slot: number): PartialAssignment => {
       const to = { slot, nodeId: "n2", allocationId: "x" };
       return { action: "assign", ...to, source: "stale" };
     };
@@ -297,7 +297,7 @@ describe("shard.assign with the action cancel", () => {
     cluster.assign("logs", 0, "n1");
     cluster.start("logs", 0);
     const allocationId = cluster.assign("logs", 1, "n2");
-    cluster.ok(cluster.decide("logs", { action: "cancel", slot: 1 }));
+    cluster.ok(cluster.assignCommand("logs", { action: "cancel", slot: 1 }));
     expect(cluster.copy("logs", 1)).toMatchObject({
       state: "UNASSIGNED",
       reason: "allocation_cancelled",
@@ -314,8 +314,8 @@ describe("shard.assign with the action cancel", () => {
     cluster.startedIndex("logs", 1);
     const started = cluster.copies("logs");
     const move = { action: "relocate", slot, nodeId: "n3", allocationId: "target" } as const;
-    cluster.ok(cluster.decide("logs", move));
-    cluster.ok(cluster.decide("logs", { action: "cancel", slot: 2 }));
+    cluster.ok(cluster.assignCommand("logs", move));
+    cluster.ok(cluster.assignCommand("logs", { action: "cancel", slot: 2 }));
     expect(cluster.copies("logs")).toEqual(started);
     expect(cluster.shard("logs")).toMatchObject({
       primaryTerm: 1,
@@ -328,7 +328,7 @@ describe("shard.assign with the action cancel", () => {
     cluster.startedIndex("logs", 1);
     expect(refusal(cluster, { action: "cancel", slot: 0 })).toContain("slot 0 is STARTED");
     const move = { action: "relocate", slot: 0, nodeId: "n3", allocationId: "target" } as const;
-    cluster.ok(cluster.decide("logs", move));
+    cluster.ok(cluster.assignCommand("logs", move));
     const text = refusal(cluster, { action: "cancel", slot: 0 });
     expect(text).toContain("slot 0 is RELOCATING");
     expect(text).toContain("cancel its target in slot 2");

@@ -61,7 +61,7 @@ describe("cluster health", () => {
     cluster.ok(nodeOffline("n2"));
     expect(statuses(cluster)).toEqual(["RED", "RED", "RED"]);
     cluster.ok(nodeRegister("n2"));
-    cluster.ok(cluster.decide("logs", { action: "resume", slot: 1 }));
+    cluster.ok(cluster.assignCommand("logs", { action: "resume", slot: 1 }));
     expect(statuses(cluster)).toEqual(["YELLOW", "YELLOW", "YELLOW"]);
     cluster.ok({ kind: "index.delete", name: "logs" });
     expect(clusterHealth(cluster.state).status).toBe("GREEN");
@@ -154,7 +154,7 @@ describe("cluster health", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1, 2);
     const move = { action: "relocate", slot: 1, nodeId: "n3", allocationId: "moved" } as const;
-    cluster.ok(cluster.decide("logs", move));
+    cluster.ok(cluster.assignCommand("logs", move));
     expect(clusterHealth(cluster.state)).toMatchObject({
       status: "GREEN",
       redShards: 0,

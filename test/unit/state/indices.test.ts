@@ -213,7 +213,7 @@ describe("index.settings", () => {
   it("never removes the primary as a surplus copy, even if it is last in the list", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
-    cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot: 1 }));
+    cluster.ok(cluster.assignCommand("logs", { action: "swapPrimary", slot: 1 }));
     cluster.ok(change({ numberOfReplicas: 0 }));
     expect(cluster.copies("logs")).toEqual(["1 primary STARTED n2"]);
   });
@@ -222,7 +222,7 @@ describe("index.settings", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const move = { action: "relocate", slot: 1, nodeId: "n3", allocationId: "moved" } as const;
-    cluster.ok(cluster.decide("logs", move));
+    cluster.ok(cluster.assignCommand("logs", move));
     cluster.ok(change({ numberOfReplicas: 0 }));
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
     expect(cluster.shard("logs").superseded.map((copy) => copy.nodeId)).toEqual(["n3", "n2"]);
@@ -232,7 +232,7 @@ describe("index.settings", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const move = { action: "relocate", slot: 0, nodeId: "n3", allocationId: "moved" } as const;
-    cluster.ok(cluster.decide("logs", move));
+    cluster.ok(cluster.assignCommand("logs", move));
     cluster.ok(change({ numberOfReplicas: 2 }));
     expect(cluster.copies("logs")).toEqual([
       "0 primary RELOCATING n1",

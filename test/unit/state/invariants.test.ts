@@ -18,7 +18,7 @@ function sound(): StateFixture {
   const cluster = StateFixture.withNodes(4);
   cluster.startedIndex("logs", 1);
   const move = { action: "relocate", slot: 0, nodeId: "n3", allocationId: "moved" } as const;
-  cluster.ok(cluster.decide("logs", move));
+  cluster.ok(cluster.assignCommand("logs", move));
   return cluster;
 }
 
@@ -31,7 +31,7 @@ function forced(): StateFixture {
   cluster.ok(nodeOffline("n1"));
   cluster.ok(nodeOffline("n2"));
   const to = { slot: 1, nodeId: "n3", allocationId: "forced", acceptDataLoss: true };
-  cluster.ok(cluster.decide("logs", { action: "stalePrimary", ...to }));
+  cluster.ok(cluster.assignCommand("logs", { action: "stalePrimary", ...to }));
   return cluster;
 }
 

@@ -35,7 +35,7 @@ function rich(): StateFixture {
     indexCreate("books", { custom: { z: "1", a: "2" } }, { mappings, aliases: { b: "f" } }),
   );
   const move = { action: "relocate", slot: 1, nodeId: "n3", allocationId: "moved" } as const;
-  cluster.ok(cluster.decide("logs", move));
+  cluster.ok(cluster.assignCommand("logs", move));
   cluster.ok(nodeOffline("n1"));
   cluster.ok(intentSet("n1", { intent: "restart", reason: "new kernel" }));
   cluster.ok(intentSet("n9", { intent: "replace", replacementId: "n2" }));
@@ -124,7 +124,7 @@ describe("itemDelta", () => {
     cluster.startedIndex("logs", 0, 5);
     const delta = step(cluster, () => {
       const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "x" } as const;
-      cluster.ok(cluster.decide("logs", move, 3));
+      cluster.ok(cluster.assignCommand("logs", move, 3));
     });
     const { puts, deletes, previous } = itemDelta(delta);
     expect(puts.map(([key]) => key)).toEqual(["meta", "shard/logs/3", "move/6"]);

@@ -36,7 +36,7 @@ describe("the history of shard moves", () => {
     cluster.startedIndex("logs", 0);
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "target" } as const;
     const why = { reason: "n1 is drained", plan: "p7", origin: "operator ann" };
-    cluster.ok({ ...cluster.decide("logs", move), ...why });
+    cluster.ok({ ...cluster.assignCommand("logs", move), ...why });
     expect(newest(cluster)).toEqual({
       ...why,
       seq: 2,
@@ -138,7 +138,7 @@ describe("the chain of move records of a shard", () => {
   it("has all records of that shard, newest first, and none of other shards", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1, 2);
-    cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot: 1 }, 1));
+    cluster.ok(cluster.assignCommand("logs", { action: "swapPrimary", slot: 1 }, 1));
     cluster.ok(nodeOffline("n1"));
     expect(chain(cluster, "logs", 0).map((record) => record.event)).toEqual([
       "promoted",
@@ -179,14 +179,14 @@ describe("the ring buffer of move records", () => {
     const full = { ...cluster.state, moves, lastMoveSeq: size - 1 };
     const resumed = StateFixture.from(full);
     const swap = (slot: number): void => {
-      resumed.ok(resumed.decide("logs", { action: "swapPrimary", slot }));
+      resumed.ok(resumed.assignCommand("logs", { action: "swapPrimary", slot }));
     };
     swap(1);
     expect(resumed.state.moves.size).toBe(size);
     expect(resumed.state.lastMoveSeq).toBe(size);
     const before = resumed.state.moves.get(moveKey(1));
     expect(before?.seq).toBe(1);
-    const { changes } = resumed.apply(resumed.decide("logs", { action: "swapPrimary", slot: 0 }));
+    const { changes } = resumed.apply(resumed.assignCommand("logs", { action: "swapPrimary", slot: 0 }));
     const move = changes.find((change) => change.kind === "move");
     expect(move).toEqual({ kind: "move", slot: "1", before, after: newest(resumed) });
     expect(resumed.state.moves.size).toBe(size);

@@ -37,7 +37,7 @@ import {
   nodeRegister,
   tokenSet,
 } from "../../support/state/commands.js";
-import { StateFixture, type Decision } from "../../support/state/state-fixture.js";
+import { StateFixture, type PartialAssignment } from "../../support/state/state-fixture.js";
 import { textHash } from "../../support/state/text-hash.js";
 
 const indexNames = ["logs", "books"] as const;
@@ -154,8 +154,8 @@ function subjectOf(cluster: StateFixture, step: Step): Subject | undefined {
   return subject && { ...subject, nodeId: pick(nodeIds, step.c) ?? "n1" };
 }
 
-function decide({ cluster, name, shard }: Subject, decision: Decision): Command {
-  return cluster.decide(name, decision, shard.number);
+function decide({ cluster, name, shard }: Subject, decision: PartialAssignment): Command {
+  return cluster.assignCommand(name, decision, shard.number);
 }
 
 function failed(subject: Subject, reason: ShardFailedItem["reason"]): Command {
@@ -338,7 +338,7 @@ function cleanOf(cluster: StateFixture, nodeId: string): Command {
  * it.
  */
 function* moveOf(cluster: StateFixture, step: Step): Generator<Command, undefined> {
-  const from = cluster.home;
+  const from = cluster.backend;
   const to = from === "raft" ? "kubernetes" : "raft";
   yield { kind: "cluster.move", to };
   const closed = cluster.state;
@@ -346,7 +346,7 @@ function* moveOf(cluster: StateFixture, step: Step): Generator<Command, undefine
   if (late !== undefined) yield late;
   yield { kind: "index.delete", name: pick(indexNames, step.b) ?? "logs" };
   expect(cluster.state).toBe(closed);
-  if (step.c > 3) cluster.home = to;
+  if (step.c > 3) cluster.backend = to;
   else yield { kind: "cluster.move", to: from };
   return undefined;
 }

@@ -9,16 +9,16 @@ import {
   nodeRegister,
   failedItem,
 } from "../../support/state/commands.js";
-import { StateFixture, type Decision } from "../../support/state/state-fixture.js";
+import { StateFixture, type PartialAssignment } from "../../support/state/state-fixture.js";
 
-const toNode = (slot: number, nodeId: string, source: "empty" | "peer" = "peer"): Decision => ({
+const toNode = (slot: number, nodeId: string, source: "empty" | "peer" = "peer"): PartialAssignment => ({
   action: "assign",
   slot,
   nodeId,
   allocationId: `id-${nodeId}-${String(slot)}`,
   source,
 });
-const move = (slot: number, nodeId: string): Decision => ({
+const move = (slot: number, nodeId: string): PartialAssignment => ({
   action: "relocate",
   slot,
   nodeId,
@@ -41,7 +41,7 @@ function started(replicas = 1, nodes = 3): StateFixture {
 describe("shard.assign with the action assign", () => {
   it("assigns an empty primary in a new term", () => {
     const cluster = fresh();
-    cluster.ok(cluster.decide("logs", toNode(0, "n1", "empty")));
+    cluster.ok(cluster.assignCommand("logs", toNode(0, "n1", "empty")));
     expect(cluster.shard("logs")).toMatchObject({
       primaryTerm: 1,
       version: cluster.state.version,
@@ -92,7 +92,7 @@ describe("shard.assign with the action assign", () => {
     const cluster = fresh();
     cluster.assign("logs", 0, "n1");
     cluster.start("logs", 0);
-    cluster.ok(cluster.decide("logs", toNode(1, "n2")));
+    cluster.ok(cluster.assignCommand("logs", toNode(1, "n2")));
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1", "1 replica INITIALIZING n2"]);
     expect(cluster.shard("logs").primaryTerm).toBe(1);
   });
@@ -103,8 +103,8 @@ describe("shard.assign with the action assign", () => {
     cluster.ok(nodeRegister("ingest", { nodeType: "ingest" }));
     cluster.ok(nodeRegister("gone"));
     cluster.ok(nodeOffline("gone"));
-    const rejects = (decision: Decision, code: Parameters<typeof cluster.rejects>[1]): string =>
-      cluster.rejects(cluster.decide("logs", decision), code).message;
+    const rejects = (decision: PartialAssignment, code: Parameters<typeof cluster.rejects>[1]): string =>
+      cluster.rejects(cluster.assignCommand("logs", decision), code).message;
     expect(rejects(toNode(0, "n1", "peer"), "wrong_state")).toContain("must be created empty");
     expect(rejects(toNode(1, "n1", "peer"), "wrong_state")).toContain("no active primary");
     expect(rejects(toNode(0, "n9", "empty"), "node_not_found")).toContain("n9");
@@ -125,7 +125,7 @@ describe("shard.assign with the action assign", () => {
     for (const source of ["empty", "peer"] as const) {
       for (const nodeId of ["n1", "n2"]) {
         cluster.ok(nodeRegister(nodeId));
-        cluster.rejects(cluster.decide("logs", toNode(0, nodeId, source)), "wrong_state");
+        cluster.rejects(cluster.assignCommand("logs", toNode(0, nodeId, source)), "wrong_state");
       }
     }
     expect(cluster.shard("logs").inSync).toHaveLength(1);
@@ -138,20 +138,20 @@ describe("shard.assign with the action assign", () => {
     const old = cluster.copy("logs", 1).allocationId;
     for (const used of [allocationId, old]) {
       const decision = { ...toNode(1, "n3"), allocationId: used };
-      cluster.rejects(cluster.decide("logs", decision), "wrong_state");
+      cluster.rejects(cluster.assignCommand("logs", decision), "wrong_state");
     }
     cluster.assign("logs", 1, "n3");
     cluster.start("logs", 1);
     const again = { ...move(0, "n2"), allocationId: old };
     cluster.ok(nodeRegister("n2"));
-    cluster.rejects(cluster.decide("logs", again), "wrong_state");
+    cluster.rejects(cluster.assignCommand("logs", again), "wrong_state");
   });
 
   it("accepts or rejects each assignment of a batch separately", () => {
     const cluster = fresh();
     cluster.ok(indexCreate("books"));
-    const item = (name: string, decision: Decision): Assignment =>
-      cluster.decide(name, decision).assignments[0] as Assignment;
+    const item = (name: string, decision: PartialAssignment): Assignment =>
+      cluster.assignCommand(name, decision).assignments[0] as Assignment;
     const version = cluster.state.version;
     const { result } = cluster.apply({
       kind: "shard.assign",
@@ -183,7 +183,7 @@ describe("shard.assign with the action assign", () => {
   it("rejects a wrong leader epoch, but accepts epoch 0, which operators use", () => {
     const cluster = fresh();
     cluster.epoch = 5;
-    const command = cluster.decide("logs", toNode(0, "n1", "empty"));
+    const command = cluster.assignCommand("logs", toNode(0, "n1", "empty"));
     const rejection = cluster.rejects({ ...command, epoch: 4 }, "wrong_state");
     expect(rejection.details).toEqual({ epoch: 4, currentEpoch: 5 });
     cluster.rejects({ ...command, epoch: 6 }, "wrong_state");
@@ -196,22 +196,22 @@ describe("shard.assign with the action resume", () => {
     const cluster = started(0);
     const { allocationId } = cluster.copy("logs", 0);
     cluster.ok(nodeOffline("n1"));
-    cluster.rejects(cluster.decide("logs", { action: "resume", slot: 0 }), "wrong_state");
+    cluster.rejects(cluster.assignCommand("logs", { action: "resume", slot: 0 }), "wrong_state");
     cluster.ok(nodeRegister("n1"));
-    cluster.ok(cluster.decide("logs", { action: "resume", slot: 0 }));
+    cluster.ok(cluster.assignCommand("logs", { action: "resume", slot: 0 }));
     expect(cluster.shard("logs")).toMatchObject({ primaryTerm: 2, inSync: [allocationId] });
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
   it("refuses a copy that is not in-sync, not unassigned, or whose node has gone", () => {
     const cluster = started();
-    cluster.rejects(cluster.decide("logs", { action: "resume", slot: 0 }), "wrong_state");
-    cluster.rejects(cluster.decide("logs", { action: "resume", slot: 8 }), "shard_not_found");
+    cluster.rejects(cluster.assignCommand("logs", { action: "resume", slot: 0 }), "wrong_state");
+    cluster.rejects(cluster.assignCommand("logs", { action: "resume", slot: 8 }), "shard_not_found");
     cluster.ok({ kind: "node.unregister", nodeId: "n2" });
-    const stale = cluster.decide("logs", { action: "resume", slot: 1 });
+    const stale = cluster.assignCommand("logs", { action: "resume", slot: 1 });
     expect(cluster.rejects(stale, "wrong_state").message).toContain("not in-sync");
     cluster.ok({ kind: "node.unregister", nodeId: "n1" });
-    cluster.rejects(cluster.decide("logs", { action: "resume", slot: 0 }), "node_not_found");
+    cluster.rejects(cluster.assignCommand("logs", { action: "resume", slot: 0 }), "node_not_found");
   });
 });
 
@@ -219,7 +219,7 @@ describe("shard.assign with the action relocate", () => {
   it("moves a replica to another node, and supersedes the source copy", () => {
     const cluster = started();
     const source = cluster.copy("logs", 1);
-    cluster.ok(cluster.decide("logs", move(1, "n3")));
+    cluster.ok(cluster.assignCommand("logs", move(1, "n3")));
     expect(cluster.copies("logs")).toEqual([
       "0 primary STARTED n1",
       "1 replica RELOCATING n2",
@@ -236,7 +236,7 @@ describe("shard.assign with the action relocate", () => {
 
   it("moves a primary to another node in a new term", () => {
     const cluster = started(0);
-    cluster.ok(cluster.decide("logs", move(0, "n2")));
+    cluster.ok(cluster.assignCommand("logs", move(0, "n2")));
     expect(cluster.copies("logs")).toEqual([
       "0 primary RELOCATING n1",
       "1 replica INITIALIZING n2",
@@ -249,16 +249,16 @@ describe("shard.assign with the action relocate", () => {
   it("rejects an unstarted copy, a target that has a copy, and nodes without peer recovery", () => {
     const cluster = started();
     cluster.ok(nodeRegister("go", { capabilities: ["fencing"] }));
-    cluster.rejects(cluster.decide("logs", move(7, "n3")), "shard_not_found");
-    cluster.rejects(cluster.decide("logs", move(1, "n1")), "wrong_state");
-    cluster.rejects(cluster.decide("logs", move(1, "n2")), "wrong_state");
-    cluster.rejects(cluster.decide("logs", move(1, "go")), "wrong_state");
-    cluster.ok(cluster.decide("logs", move(1, "n3")));
+    cluster.rejects(cluster.assignCommand("logs", move(7, "n3")), "shard_not_found");
+    cluster.rejects(cluster.assignCommand("logs", move(1, "n1")), "wrong_state");
+    cluster.rejects(cluster.assignCommand("logs", move(1, "n2")), "wrong_state");
+    cluster.rejects(cluster.assignCommand("logs", move(1, "go")), "wrong_state");
+    cluster.ok(cluster.assignCommand("logs", move(1, "n3")));
     cluster.ok(nodeRegister("n4"));
-    cluster.rejects(cluster.decide("logs", move(1, "n4")), "wrong_state");
-    cluster.rejects(cluster.decide("logs", move(2, "n4")), "wrong_state");
+    cluster.rejects(cluster.assignCommand("logs", move(1, "n4")), "wrong_state");
+    cluster.rejects(cluster.assignCommand("logs", move(2, "n4")), "wrong_state");
     cluster.ok(nodeRegister("n1", { capabilities: [] }));
-    const stuck = cluster.rejects(cluster.decide("logs", move(0, "n4")), "wrong_state");
+    const stuck = cluster.rejects(cluster.assignCommand("logs", move(0, "n4")), "wrong_state");
     expect(stuck.message).toContain("n1");
   });
 });
@@ -267,19 +267,19 @@ describe("shard.assign with the action swapPrimary", () => {
   it("swaps the roles of the primary and a replica in a new term", () => {
     const cluster = started();
     const { inSync } = cluster.shard("logs");
-    cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot: 1 }));
+    cluster.ok(cluster.assignCommand("logs", { action: "swapPrimary", slot: 1 }));
     expect(cluster.copies("logs")).toEqual(["0 replica STARTED n1", "1 primary STARTED n2"]);
     expect(cluster.shard("logs")).toMatchObject({ primaryTerm: 2, inSync });
   });
 
   it("is rejected unless the target is a started replica and the primary is not relocating", () => {
     const cluster = started(2, 4);
-    const swap = (slot: number): Command => cluster.decide("logs", { action: "swapPrimary", slot });
+    const swap = (slot: number): Command => cluster.assignCommand("logs", { action: "swapPrimary", slot });
     cluster.rejects(swap(0), "wrong_state");
     cluster.rejects(swap(9), "shard_not_found");
     cluster.ok(nodeOffline("n3"));
     cluster.rejects(swap(2), "wrong_state");
-    cluster.ok(cluster.decide("logs", move(0, "n4")));
+    cluster.ok(cluster.assignCommand("logs", move(0, "n4")));
     cluster.rejects(swap(1), "wrong_state");
   });
 });

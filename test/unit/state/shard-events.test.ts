@@ -38,7 +38,7 @@ function primaryFails(cluster: StateFixture, slot: number): ReturnType<typeof fa
 
 function relocate(cluster: StateFixture, slot: number, nodeId: string): void {
   const decision = { action: "relocate", slot, nodeId, allocationId: `to-${nodeId}` } as const;
-  cluster.ok(cluster.decide("logs", decision));
+  cluster.ok(cluster.assignCommand("logs", decision));
 }
 
 describe("shard.started", () => {
@@ -73,7 +73,7 @@ describe("shard.started", () => {
     const cluster = started(1);
     cluster.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 2 } });
     cluster.assign("logs", 2, "n3");
-    cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot: 1 }));
+    cluster.ok(cluster.assignCommand("logs", { action: "swapPrimary", slot: 1 }));
     for (const term of [0, 1, 3]) cluster.rejects(report(cluster, 2, term), "wrong_state");
     cluster.ok(report(cluster, 2, 2));
     expect(cluster.shard("logs").inSync).toHaveLength(3);
@@ -159,7 +159,7 @@ describe("shard.failed: copy_missing", () => {
     cluster.ok(failure(cluster, 0, { reason: "copy_missing" }));
     expect(cluster.shard("logs").inSync).toEqual([allocationId]);
     expect(cluster.copies("logs")).toEqual(["0 primary UNASSIGNED n1 copy_missing"]);
-    cluster.ok(cluster.decide("logs", { action: "resume", slot: 0 }));
+    cluster.ok(cluster.assignCommand("logs", { action: "resume", slot: 0 }));
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
@@ -204,7 +204,7 @@ describe("shard.failed: primary_failed (the primary reports a failed replica)", 
   it("is accepted only from the current primary in the current term", () => {
     const cluster = started(2);
     const old = primaryFails(cluster, 2);
-    cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot: 1 }));
+    cluster.ok(cluster.assignCommand("logs", { action: "swapPrimary", slot: 1 }));
     const cases: readonly (readonly [ReturnType<typeof failure>, ErrorCode])[] = [
       [old, "wrong_state"],
       [failure(cluster, 2, { reason: "primary_failed" }), "wrong_state"],
@@ -222,7 +222,7 @@ describe("shard.failed: primary_failed (the primary reports a failed replica)", 
     };
     const old = gone();
     cluster.unchanged(old);
-    cluster.ok(cluster.decide("logs", { action: "swapPrimary", slot: 1 }));
+    cluster.ok(cluster.assignCommand("logs", { action: "swapPrimary", slot: 1 }));
     cluster.rejects(old, "wrong_state");
   });
 
@@ -273,7 +273,7 @@ describe("the loss of a data node", () => {
     ]);
     expect(cluster.shard("logs").inSync).toEqual([survivor]);
     cluster.ok(nodeRegister("n1"));
-    cluster.rejects(cluster.decide("logs", { action: "resume", slot: 0 }), "wrong_state");
+    cluster.rejects(cluster.assignCommand("logs", { action: "resume", slot: 0 }), "wrong_state");
   });
 
   it("cancels a relocation to that node", () => {

@@ -5,7 +5,7 @@
  * unassigned, I initializing, T target of a move, * started, R relocating) and node; then nodes.
  */
 import { describe, expect, it } from "vitest";
-import { lifeIn, situations } from "../../support/state/shard-life.js";
+import { describeTransitions, situations } from "../../support/state/shard-life.js";
 
 const life: Readonly<Record<string, string>> = {
   created: `
@@ -234,7 +234,7 @@ describe("shard state transitions", () => {
   it.each(Object.entries(life))(
     "all events have the expected result in the state %j",
     (situation, expected) => {
-      const lines = lifeIn(situation).split("\n");
+      const lines = describeTransitions(situation).split("\n");
       expect(lines).toEqual(
         expected
           .trim()

@@ -99,7 +99,7 @@ describe("a deleted index", () => {
   it("is restored without the relocation that was running at its deletion", () => {
     const cluster = withLogs();
     const move = { action: "relocate", slot: 0, nodeId: "n3", allocationId: "target" } as const;
-    cluster.ok(cluster.decide("logs", move));
+    cluster.ok(cluster.assignCommand("logs", move));
     cluster.ok(undelete(cluster.ok(remove).indexUuid));
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1", "1 replica STARTED n2"]);
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n3", allocationId: "target" }]);

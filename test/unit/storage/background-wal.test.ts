@@ -156,7 +156,7 @@ describe("the background WAL writer", () => {
     expect(durable.at(-1)).toBe(16);
     expect(wal.stats().segmentsCount).toBe(2);
     await wal.close();
-    expect(memory.openCount).toBe(0);
+    expect(memory.openFileCount).toBe(0);
   });
 
   it("deletes truncated segments even while a write is blocked", async () => {

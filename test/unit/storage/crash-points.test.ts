@@ -11,14 +11,14 @@ import type { CrashStyle, DiskCall, MemoryDisk } from "../../support/storage/mem
 import { crashStyles } from "../../support/storage/memory-disk.js";
 import type { StorageMember } from "../../support/storage/storage-member.js";
 import { stateAt } from "../../support/storage/storage-member.js";
-import type { Promised } from "../../support/storage/storage-workload.js";
+import type { DurableData } from "../../support/storage/storage-workload.js";
 import {
   StorageWorkload,
-  boot,
+  setBootId,
   bootedDisk,
   openMember,
 } from "../../support/storage/storage-workload.js";
-import { pictureOf } from "../../support/storage/wal-fixtures.js";
+import { contentOf } from "../../support/storage/wal-fixtures.js";
 
 /** Fewer points than these mean that a test covers less than it claims. */
 const pointsFloors = { cutOff: 1500, killed: 250, recovering: 500 };
@@ -29,7 +29,7 @@ interface Point {
   readonly call: DiskCall;
   readonly path: string;
   readonly disk: MemoryDisk;
-  readonly promised: Promised;
+  readonly promised: DurableData;
 }
 
 const peers = StorageWorkload.peerSnapshots();
@@ -40,34 +40,34 @@ async function pointsOfLife(): Promise<Point[]> {
   const workload = new StorageWorkload(disk, await peers);
   const points: Point[] = [];
   disk.onMutation = (call, path) => {
-    const { promised } = workload.ledger;
-    points.push({ mutation: points.length + 1, call, path, disk: disk.restart(), promised });
+    const { durableData } = workload.durability;
+    points.push({ mutation: points.length + 1, call, path, disk: disk.restart(), promised: durableData });
   };
   await workload.run();
-  expect(disk.openCount).toBe(0);
+  expect(disk.openFileCount).toBe(0);
   expect(points.length).toBe(disk.mutations);
   return points;
 }
 
 /** Opens what a crash left, checks all of it, and that opening it again finds the same. */
-async function expectKept(disk: MemoryDisk, promised: Promised, label: unknown): Promise<void> {
+async function expectKept(disk: MemoryDisk, promised: DurableData, label: unknown): Promise<void> {
   const member = await openMember(disk);
   expectHeld(member, promised, label);
   expect(member.newestSnapshot).toBeGreaterThanOrEqual(promised.snapshotLogIndex);
-  const picture = pictureOf(member.recovered);
+  const picture = contentOf(member.recovered);
   await member.close();
-  expect(disk.openCount).toBe(0);
+  expect(disk.openFileCount).toBe(0);
   const again = await openMember(disk);
   expectHeld(again, promised, label);
-  expect([label, pictureOf(again.recovered)]).toEqual([label, picture]);
+  expect([label, contentOf(again.recovered)]).toEqual([label, picture]);
   expect(again.recovered.finding.kind).toBe("clean");
   await again.close();
 }
 
-function expectHeld(member: StorageMember, promised: Promised, label: unknown): void {
-  const found = JSON.stringify(pictureOf(member.recovered));
-  const isAllowed = promised.pictures.some((picture) => JSON.stringify(picture) === found);
-  if (!isAllowed) expect([label, pictureOf(member.recovered)]).toEqual([label, promised.pictures]);
+function expectHeld(member: StorageMember, promised: DurableData, label: unknown): void {
+  const found = JSON.stringify(contentOf(member.recovered));
+  const isAllowed = promised.contents.some((picture) => JSON.stringify(picture) === found);
+  if (!isAllowed) expect([label, contentOf(member.recovered)]).toEqual([label, promised.contents]);
   expect(member.items).toEqual(stateAt(member.appliedLogIndex));
   member.catchUp();
   expect(member.items).toEqual(stateAt(member.commitLogIndex));
@@ -75,7 +75,7 @@ function expectHeld(member: StorageMember, promised: Promised, label: unknown): 
 
 function afterCrash(disk: MemoryDisk, seed: number, style: CrashStyle): MemoryDisk {
   const after = disk.crash(createRandom(seed), style);
-  boot(after, `boot-${seed}-${style}`);
+  setBootId(after, `boot-${seed}-${style}`);
   return after;
 }
 
@@ -161,8 +161,8 @@ describe("storage on a failing disk", () => {
         const { running } = workload;
         if (path.includes("/wal/") && running !== undefined) expectSilence(running, disk);
         failures += 1;
-        const { promised } = workload.ledger;
-        await expectKept(afterCrash(disk.restart(), mutation, "any"), promised, label);
+        const { durableData } = workload.durability;
+        await expectKept(afterCrash(disk.restart(), mutation, "any"), durableData, label);
       }
       expect(failures).toBeGreaterThan(100);
     },
@@ -179,7 +179,7 @@ describe("storage on a failing disk", () => {
         disk.unreadable.set(path, new Set([at]));
         try {
           const member = await openMember(disk);
-          expectHeld(member, workload.ledger.promised, { path, at });
+          expectHeld(member, workload.durability.durableData, { path, at });
           outcomes.add("opened");
         } catch (error) {
           if (!(error instanceof FatalError)) throw error;

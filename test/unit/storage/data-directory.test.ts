@@ -106,12 +106,12 @@ describe("the data directory", () => {
 
   it("refuses data without an identity, and a log or snapshots without a bootstrap record", () => {
     const orphan = new MemoryDisk();
-    orphan.plant(segment, Uint8Array.of(1));
+    orphan.putFile(segment, Uint8Array.of(1));
     expect(refusal(() => readIdentity(orphan, directory)).message).toContain(
       `${paths.identity} is missing although ${paths.wal} exists`,
     );
     const unformed = formatted();
-    unformed.plant(segment, Uint8Array.of(1));
+    unformed.putFile(segment, Uint8Array.of(1));
     expect(refusal(() => readBootstrapRecord(unformed, directory)).exit).toBe(exitCode.dataRefused);
     const logless = formatted();
     logless.makeDirectory(paths.snapshots);

@@ -18,7 +18,7 @@ import {
   directory,
   entriesOf,
   identity,
-  openSmall,
+  openSmallLog,
   writtenDisk,
 } from "../../support/storage/wal-fixtures.js";
 import { raiseHeaderVersion } from "../../support/storage/wal-histories.js";
@@ -91,7 +91,7 @@ describe("inspecting a log", () => {
         const found = inspected(damaged);
         expect(found.decision).not.toBe("open");
         const judged = found.findings.find(({ fact }) => fact === found.row);
-        expect(() => openSmall(damaged)).toThrow(judged?.expected ?? "no finding");
+        expect(() => openSmallLog(damaged)).toThrow(judged?.expected ?? "no finding");
         rows.add(found.row);
         const [finding] = found.findings.filter(({ file }) => file === path);
         const distance = at - assertDefined(finding, "the file is named").offset;
@@ -119,12 +119,12 @@ describe("inspecting a log", () => {
       return bytes;
     });
     expect(inspected(disk)).toMatchObject({ decision: "refuse", row: "headerDamaged" });
-    expect(() => openSmall(disk)).toThrow(/damaged segment header.*invalid values/);
+    expect(() => openSmallLog(disk)).toThrow(/damaged segment header.*invalid values/);
   });
 
   it("shows the intact batches after damage, and the log positions that were lost", () => {
     const disk = new MemoryDisk();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     for (const first of [1, 4, 7]) {
       appendAll(writer, [{ seq: first, entries: entriesOf(first, 3) }]);
     }
@@ -190,13 +190,13 @@ describe("inspecting a log", () => {
     disk.unreadable.set(segmentPath(disk, 0), new Set([sector]));
     expect(inspected(disk).findings[0]).toMatchObject({ fact: "sealedDamaged", offset: sector });
     disk.unreadable.clear();
-    disk.vanish(segmentPath(disk, 1));
+    disk.deleteFile(segmentPath(disk, 1));
     expect(inspected(disk).row).toBe("sequenceBroken");
   });
 
   it("reports a torn tail, and lists its saved copy after the log was opened", () => {
     const disk = new MemoryDisk();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 2) }]);
     appendAll(writer, [{ seq: 2, entries: entriesOf(3, 6, { bytes: 200 }) }]);
     writer.close();
@@ -204,7 +204,7 @@ describe("inspecting a log", () => {
     const start = assertDefined(inspected(disk).segments[0]?.batches[1], "a batch").offset;
     disk.damage(path, (bytes) => bytes.fill(0, start, start + sector));
     expect(inspected(disk)).toMatchObject({ decision: "torn", lastLogIndex: 2, tornCopies: [] });
-    openSmall(disk).writer.close();
+    openSmallLog(disk).writer.close();
     expect(inspected(disk)).toMatchObject({ decision: "open", lastLogIndex: 2 });
     expect(inspected(disk).tornCopies).toHaveLength(1);
   });
@@ -236,7 +236,7 @@ describe("inspecting a snapshot", () => {
       isWhole: true,
       findings: [],
     });
-    expect(disk.openCount).toBe(0);
+    expect(disk.openFileCount).toBe(0);
   });
 
   it("names the byte of any damage", async () => {
@@ -251,7 +251,7 @@ describe("inspecting a snapshot", () => {
       const [finding] = await verifySnapshot(damaged, file);
       expect(finding).toMatchObject({ fact: "snapshotDamaged", file });
       expect(finding?.offset).toBeLessThanOrEqual(byteLength);
-      expect(damaged.openCount).toBe(0);
+      expect(damaged.openFileCount).toBe(0);
     }
   });
 

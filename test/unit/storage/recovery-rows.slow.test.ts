@@ -8,16 +8,16 @@ import { FatalError, exitCode } from "../../../src/base/errors.js";
 import { createRandom } from "../../../src/base/random.js";
 import { recoveryTable } from "../../../src/storage/wal/recovery-table.js";
 import type { LogWitness, WalIdentity } from "../../../src/storage/wal/types.js";
-import type { LogPicture } from "../../support/storage/wal-fixtures.js";
+import type { LogContent } from "../../support/storage/wal-fixtures.js";
 import {
   appendAll,
   directory,
   entriesOf,
   identity,
-  modelPictures,
-  openHeld,
-  openSmall,
-  pictureOf,
+  expectedContents,
+  openBlockingLog,
+  openSmallLog,
+  contentOf,
   smallSegmentBytes,
 } from "../../support/storage/wal-fixtures.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
@@ -36,7 +36,7 @@ const sector = 512;
 
 interface Outcome {
   readonly row: string;
-  readonly picture: LogPicture | undefined;
+  readonly picture: LogContent | undefined;
 }
 
 interface Opening {
@@ -49,10 +49,10 @@ function outcomeOf(disk: MemoryDisk, opening: Opening = {}): Outcome {
   const before = new Map(disk.paths.map((path) => [path, disk.bytesOf(path).slice()]));
   const options = { disk, directory, identity, segmentBytes: smallSegmentBytes, witnesses: [] };
   try {
-    const { recovered, writer } = openHeld({ ...options, ...opening, snapshot: undefined });
+    const { recovered, writer } = openBlockingLog({ ...options, ...opening, snapshot: undefined });
     writer.close();
     const { kind } = recovered.finding;
-    return { row: kind === "torn" ? "torn" : "clean", picture: pictureOf(recovered) };
+    return { row: kind === "torn" ? "torn" : "clean", picture: contentOf(recovered) };
   } catch (error) {
     if (!(error instanceof FatalError)) throw error;
     expect(error.exit).toBe(exitCode.dataRefused);
@@ -168,7 +168,7 @@ const situations: readonly Situation[] = [
     name: "a missing middle segment",
     row: "sequenceBroken",
     arrange: (disk) => {
-      disk.vanish(middle(disk));
+      disk.deleteFile(middle(disk));
       return asItIs;
     },
   },
@@ -176,11 +176,11 @@ const situations: readonly Situation[] = [
     name: "a missing first segment with entries that are still needed",
     row: "sequenceBroken",
     arrange: (disk) => {
-      const { writer, recovered } = openSmall(disk);
+      const { writer, recovered } = openSmallLog(disk);
       const from = recovered.lastLogIndex + 1;
       appendAll(writer, [{ seq: 1, entries: entriesOf(from, 3, { term: 99 }) }]);
       writer.close();
-      disk.vanish(segmentPaths(disk)[0] ?? "");
+      disk.deleteFile(segmentPaths(disk)[0] ?? "");
       return asItIs;
     },
   },
@@ -189,7 +189,7 @@ const situations: readonly Situation[] = [
     row: "sequenceBroken",
     arrange: (disk) => {
       const twin = middle(disk).replace(/-[0-9a-f]{16}\.wal$/, "-00000000000fffff.wal");
-      disk.plant(twin, disk.bytesOf(middle(disk)).slice());
+      disk.putFile(twin, disk.bytesOf(middle(disk)).slice());
       return asItIs;
     },
   },
@@ -197,7 +197,7 @@ const situations: readonly Situation[] = [
     name: "a log without segments",
     row: "sequenceBroken",
     arrange: (disk) => {
-      for (const path of segmentPaths(disk)) disk.vanish(path);
+      for (const path of segmentPaths(disk)) disk.deleteFile(path);
       return { witnesses: [{ source: "a snapshot", logIndex: 1 }] };
     },
   },
@@ -241,7 +241,7 @@ const situations: readonly Situation[] = [
     name: "an applied position in a torn batch",
     row: "claimBeyondLast",
     arrange: (disk) => {
-      const lastLogIndex = openSmall(disk).recovered.lastLogIndex + 3;
+      const lastLogIndex = openSmallLog(disk).recovered.lastLogIndex + 3;
       strikeTail(disk, 1, 0);
       return { witnesses: [{ source: "the state store", logIndex: lastLogIndex }] };
     },
@@ -250,7 +250,7 @@ const situations: readonly Situation[] = [
     name: "an applied position in a damaged batch",
     row: "claimBeyondLast",
     arrange: (disk) => {
-      const lastLogIndex = openSmall(disk).recovered.lastLogIndex + 3;
+      const lastLogIndex = openSmallLog(disk).recovered.lastLogIndex + 3;
       strikeTail(disk, 1, 0x77);
       return { witnesses: [{ source: "the state store", logIndex: lastLogIndex }] };
     },
@@ -259,7 +259,7 @@ const situations: readonly Situation[] = [
     name: "a commit position beyond the end",
     row: "claimBeyondLast",
     arrange: (disk) => {
-      const { writer, recovered } = openSmall(disk);
+      const { writer, recovered } = openSmallLog(disk);
       const hardState = { ...recovered.hardState, commit: recovered.lastLogIndex + 1 };
       appendAll(writer, [{ seq: 1, hardState, entries: [] }]);
       writer.close();
@@ -319,7 +319,7 @@ describe("random damage", () => {
       for (let seed = 0; seed < 1500; seed += 1) {
         const random = createRandom(seed);
         const disk = new MemoryDisk();
-        const pictures = modelPictures(writeRandomLog(disk, random));
+        const pictures = expectedContents(writeRandomLog(disk, random));
         const last = pictures.at(-1)?.entries.length ?? 0;
         const names: string[] = [];
         for (let strikes = 1 + random.below(2); strikes > 0; strikes -= 1) {
@@ -354,6 +354,6 @@ describe("random damage", () => {
   );
 });
 
-function isSame(a: LogPicture, b: LogPicture): boolean {
+function isSame(a: LogContent, b: LogContent): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }

@@ -11,11 +11,11 @@ import {
   appendAll,
   directory,
   entriesOf,
-  giveUp,
+  truncatePrefix,
   identity,
-  modelPictures,
-  openHeld,
-  openSmall,
+  expectedContents,
+  openBlockingLog,
+  openSmallLog,
   smallSegmentBytes,
   writtenDisk,
 } from "../../support/storage/wal-fixtures.js";
@@ -32,7 +32,7 @@ const nothing: LogMarker = { logIndex: 0, term: 0 };
 function salvaged(disk: MemoryDisk, base: LogMarker): Salvage {
   const { mutations } = disk;
   const found = salvageLog({ disk, directory, identity }, base);
-  expect([disk.mutations, disk.openCount]).toEqual([mutations, 0]);
+  expect([disk.mutations, disk.openFileCount]).toEqual([mutations, 0]);
   return found;
 }
 
@@ -146,7 +146,7 @@ describe("salvage of a log with a damaged batch", () => {
 
   it("uses the replacement if one batch has both an entry and its replacement", () => {
     const disk = new MemoryDisk();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     appendAll(writer, logOf(1, 1, 1));
     const late = { seq: 4, entries: entriesOf(4, 2) };
     const hardState = { term: 2, vote: 0, commit: 2 };
@@ -176,10 +176,10 @@ describe("salvage of a log with a damaged batch", () => {
 
   it("uses entries after the compaction point even if its record is unreadable", () => {
     const disk = new MemoryDisk();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     for (let n = 1; n <= 30; n += 1) {
       appendAll(writer, [{ seq: n, entries: entriesOf(n, 1, { bytes: 300 }) }]);
-      if (n === 25) giveUp(writer, 10);
+      if (n === 25) truncatePrefix(writer, 10);
     }
     writer.close();
     const [, , third = ""] = segmentPaths(disk);
@@ -193,7 +193,7 @@ describe("salvage of a log with a damaged batch", () => {
 /** A log of several segments, with entries 1 to 30 of one term. */
 function segmented(owner = identity, term = 1): MemoryDisk {
   const disk = new MemoryDisk();
-  const { writer } = openHeld({
+  const { writer } = openBlockingLog({
     disk,
     directory,
     identity: owner,
@@ -219,7 +219,7 @@ describe("salvage of a log with a missing segment", () => {
   it("stops at the gap, unless the state already contains the missing entries", () => {
     const disk = segmented();
     const [, second = "", third = ""] = segmentPaths(disk);
-    disk.vanish(second);
+    disk.deleteFile(second);
     const { last, leftOut } = salvaged(disk, nothing);
     expect(last).toEqual({ logIndex: firstIn(second) - 1, term: 1 });
     expect(leftOut).toEqual({ logIndex: 30, term: 1 });
@@ -283,7 +283,7 @@ describe("salvage of a log from a newer release", () => {
     if (what === "segment") raiseHeaderVersion(disk, segmentPaths(disk)[1] ?? "");
     else appendNewer(disk, what);
     expect(() => salvaged(disk, nothing)).toThrow("a newer program wrote to the log");
-    expect(disk.openCount).toBe(0);
+    expect(disk.openFileCount).toBe(0);
   });
 });
 
@@ -312,7 +312,7 @@ describe("salvage after random damage", () => {
       const random = createRandom(seed);
       const batches = followedLeaders(random);
       const disk = writtenDisk(batches);
-      const pictures = modelPictures(batches);
+      const pictures = expectedContents(batches);
       const final = assertDefined(pictures.at(-1), "a history has an end");
       const logIndex = random.below(final.commit + 1);
       const term = Number(final.entries[logIndex - 1]?.split("/")[1] ?? 0);

@@ -51,11 +51,11 @@ function grown(): MemoryDisk {
   writeIdentity(disk, directory, old);
   writeBootstrapRecord(disk, directory, formation);
   writeSuspicion(disk, directory, { reason: "suspect-tail", detail: "bytes" });
-  disk.plant(`${paths.wal}/000001.wal`, Uint8Array.of(1));
-  disk.plant(`${paths.wal}/000002.wal`, Uint8Array.of(2));
-  disk.plant(`${paths.snapshots}/a.snap`, Uint8Array.of(4));
-  disk.plant(`${paths.state}/gen-1/CURRENT`, Uint8Array.of(5));
-  disk.plant(paths.boots, Uint8Array.of(6));
+  disk.putFile(`${paths.wal}/000001.wal`, Uint8Array.of(1));
+  disk.putFile(`${paths.wal}/000002.wal`, Uint8Array.of(2));
+  disk.putFile(`${paths.snapshots}/a.snap`, Uint8Array.of(4));
+  disk.putFile(`${paths.state}/gen-1/CURRENT`, Uint8Array.of(5));
+  disk.putFile(paths.boots, Uint8Array.of(6));
   return disk;
 }
 
@@ -231,8 +231,8 @@ describe("replacing a member's identity", () => {
     mountLog(disk);
     expect(() => replaceIdentity(disk, directory, plan)).toThrow(/move its content there manually/);
     for (const name of disk.list(paths.wal)) {
-      disk.plant(`${place}/wal/${name}`, disk.bytesOf(`${paths.wal}/${name}`));
-      disk.vanish(`${paths.wal}/${name}`);
+      disk.putFile(`${place}/wal/${name}`, disk.bytesOf(`${paths.wal}/${name}`));
+      disk.deleteFile(`${paths.wal}/${name}`);
     }
     finishIdentityReplacement(disk, directory);
     expectAllOf(disk, place);

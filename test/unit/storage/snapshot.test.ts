@@ -98,7 +98,7 @@ describe("snapshots", () => {
     for await (const chunk of chunks) sizes.push(chunk.byteLength);
     expect(sizes).toEqual([100, snapshotChunkBytesMax, snapshotChunkBytesMax, 200]);
     expect((await bodyFrom(store, id)).equals(bodyOf(77, bytes))).toBe(true);
-    expect(disk.openCount).toBe(0);
+    expect(disk.openFileCount).toBe(0);
   });
 
   it("may be empty", async () => {
@@ -124,7 +124,7 @@ describe("snapshots", () => {
     expect(storeOn(disk.restart()).list()).toEqual([]);
     writer.abort();
     expect(disk.list(directory)).toEqual([]);
-    expect(disk.openCount).toBe(0);
+    expect(disk.openFileCount).toBe(0);
   });
 
   it("with any changed byte are reported as damaged, and the older one is used", async () => {
@@ -145,7 +145,7 @@ describe("snapshots", () => {
       expect(damaged[0]?.error.message).toMatch(
         /\.snap (is damaged at byte \d+|belongs to cluster)/,
       );
-      expect(disk.openCount).toBe(0);
+      expect(disk.openFileCount).toBe(0);
     }
   });
 
@@ -177,7 +177,7 @@ describe("snapshots", () => {
     disk.rename(pathOf(id), pathOf(wrong));
     expect((await newestOf(storeOn(disk))).damaged[0]?.error.message).toContain("its name");
     await expect(storeOn(disk).open(wrong)).rejects.toMatchObject({ code: "corrupt" });
-    expect(disk.openCount).toBe(0);
+    expect(disk.openFileCount).toBe(0);
   });
 
   it("from another cluster cause an error that names it, even if the body is damaged", async () => {
@@ -186,7 +186,7 @@ describe("snapshots", () => {
     await writer.write(bodyOf(20, 2000));
     disk.unreadable.set(pathOf((await writer.finish()).id), new Set([1024]));
     expect((await newestOf(storeOn(disk, "other"))).damaged[0]?.error.message).toContain("other");
-    expect(disk.openCount).toBe(0);
+    expect(disk.openFileCount).toBe(0);
   });
 
   it("that are damaged do not count among the two that are kept", async () => {
@@ -275,7 +275,7 @@ describe("snapshots", () => {
       await expect(writer.finish()).rejects.toMatchObject({ code: "corrupt" });
     }
     expect(disk.list(directory)).toEqual([]);
-    expect(disk.openCount).toBe(0);
+    expect(disk.openFileCount).toBe(0);
   });
 
   it("cannot be read with an invalid or unknown id", async () => {

@@ -15,7 +15,7 @@ describe("setting aside the unfinished data copy of a takeover", () => {
       const disk = new MemoryDisk();
       for (const [at, part] of parts.entries()) {
         disk.makeDirectory(part);
-        if ((mask & (1 << at)) === 0) disk.plant(`${part}/file`, new Uint8Array(1));
+        if ((mask & (1 << at)) === 0) disk.putFile(`${part}/file`, new Uint8Array(1));
       }
       setAsideTakeoverCopy(disk, paths.directory, 0);
       expect(readBootstrapRecord(disk, paths.directory)).toBeUndefined();

@@ -25,11 +25,11 @@ import {
   appendAll,
   directory,
   entriesOf,
-  giveUp,
+  truncatePrefix,
   identity,
-  modelPictures,
-  openSmall,
-  pictureOf,
+  expectedContents,
+  openSmallLog,
+  contentOf,
   sampleBatches,
   smallSegmentBytes,
   writtenDisk,
@@ -42,7 +42,7 @@ function refusalOf(disk: MemoryDisk, witnesses: readonly LogWitness[] = []): Fat
   const { mutations } = disk;
   let thrown: unknown;
   try {
-    openSmall(disk, witnesses);
+    openSmallLog(disk, witnesses);
   } catch (error) {
     thrown = error;
   }
@@ -91,23 +91,23 @@ function referenceDecision(holding: readonly RecoveryFact[]): RecoveryDecision {
 describe("recovery of a log that was closed", () => {
   it("creates an empty log once", () => {
     const disk = new MemoryDisk();
-    const { recovered, writer } = openSmall(disk);
+    const { recovered, writer } = openSmallLog(disk);
     expect(recovered.finding).toEqual({ kind: "created" });
-    expect(pictureOf(recovered)).toEqual(modelPictures([])[0]);
+    expect(contentOf(recovered)).toEqual(expectedContents([])[0]);
     writer.close();
-    expect(openSmall(disk).recovered.finding).toEqual({ kind: "clean" });
+    expect(openSmallLog(disk).recovered.finding).toEqual({ kind: "clean" });
   });
 
   it("returns the appended entries after each prefix of a history", () => {
     const batches = sampleBatches();
-    const pictures = modelPictures(batches);
+    const pictures = expectedContents(batches);
     for (const [count, picture] of pictures.entries()) {
       const disk = new MemoryDisk();
-      const { writer } = openSmall(disk);
+      const { writer } = openSmallLog(disk);
       appendAll(writer, batches.slice(0, count));
       writer.close();
-      const { recovered } = openSmall(disk);
-      expect(pictureOf(recovered)).toEqual(picture);
+      const { recovered } = openSmallLog(disk);
+      expect(contentOf(recovered)).toEqual(picture);
       expect(recovered.finding.kind).toBe("clean");
     }
   });
@@ -116,34 +116,34 @@ describe("recovery of a log that was closed", () => {
     const disk = new MemoryDisk();
     const batches = sampleBatches();
     for (const batch of batches) {
-      const { writer } = openSmall(disk);
+      const { writer } = openSmallLog(disk);
       writer.append(encodeAppend(batch));
       writer.close();
     }
-    expect(pictureOf(openSmall(disk).recovered)).toEqual(modelPictures(batches).at(-1));
-    expect(disk.openCount).toBe(0);
+    expect(contentOf(openSmallLog(disk).recovered)).toEqual(expectedContents(batches).at(-1));
+    expect(disk.openFileCount).toBe(0);
   });
 
   it("merges several appends into one atomic batch", () => {
     const disk = new MemoryDisk();
     const batches = sampleBatches().slice(0, 6);
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     const outcome = writer.append(batches.flatMap((batch) => encodeAppend(batch)));
     expect(outcome.seq).toBe(6);
     writer.close();
-    expect(pictureOf(openSmall(disk).recovered)).toEqual(modelPictures(batches).at(-1));
+    expect(contentOf(openSmallLog(disk).recovered)).toEqual(expectedContents(batches).at(-1));
   });
 
   it("puts a batch larger than a segment into a longer segment", () => {
     const disk = new MemoryDisk();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     const batch = { seq: 1, entries: entriesOf(1, 3, { bytes: 5000 }) };
     appendAll(writer, [batch, { seq: 2, entries: entriesOf(4, 1) }]);
     writer.close();
     const sizes = segmentPaths(disk).map((path) => disk.bytesOf(path).byteLength);
     expect(sizes[0]).toBe(smallSegmentBytes);
     expect(sizes[1]).toBeGreaterThan(15_000);
-    expect(openSmall(disk).recovered.lastLogIndex).toBe(4);
+    expect(openSmallLog(disk).recovered.lastLogIndex).toBe(4);
   });
 
   it("splits a very large append into records, and reports it durable after the last", () => {
@@ -154,11 +154,11 @@ describe("recovery of a log that was closed", () => {
     });
     expect(records.length).toBe(4);
     const disk = new MemoryDisk();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     const seqs = records.map((record) => writer.append([record]).seq);
     expect(seqs).toEqual([0, 0, 0, 9]);
     writer.close();
-    const { recovered } = openSmall(disk);
+    const { recovered } = openSmallLog(disk);
     expect(recovered.hardState).toEqual({ term: 4, vote: 2, commit: 3 });
     expect(recovered.entries.map(({ data }) => data.byteLength)).toEqual(
       [1, 2, 3, 4].map(() => 1_500_000),
@@ -190,12 +190,12 @@ describe("recovery after a crash within a multi-record append", () => {
       const records = encodeAppend(batch, 400);
       const commits = records.map((_, at) => {
         const disk = new MemoryDisk();
-        const { writer } = openSmall(disk);
+        const { writer } = openSmallLog(disk);
         appendAll(writer, [
           { seq: 1, hardState: { term: 1, vote: 0, commit: 1 }, entries: entriesOf(1, 2) },
         ]);
         for (const record of records.slice(0, at + 1)) writer.append([record]);
-        return openSmall(disk.crash(createRandom(1), "lost")).recovered.hardState.commit;
+        return openSmallLog(disk.crash(createRandom(1), "lost")).recovered.hardState.commit;
       });
       expect(commits).toEqual(expected);
     },
@@ -205,17 +205,17 @@ describe("recovery after a crash within a multi-record append", () => {
 describe("truncating a prefix of the log", () => {
   it("deletes whole segments, oldest first, and keeps entries after the truncation point", () => {
     const disk = new MemoryDisk();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     for (let n = 0; n < 40; n += 1) {
       appendAll(writer, [{ seq: n + 1, entries: entriesOf(n * 3 + 1, 3, { bytes: 300 }) }]);
     }
     const before = segmentPaths(disk);
-    giveUp(writer, 60);
+    truncatePrefix(writer, 60);
     const after = segmentPaths(disk);
     expect(after.length).toBeLessThan(before.length);
     expect(before.slice(-after.length)).toEqual(after);
     writer.close();
-    const { recovered } = openSmall(disk);
+    const { recovered } = openSmallLog(disk);
     expect(recovered.floorLogIndex).toBe(60);
     expect(recovered.entries[0]?.logIndex).toBe(61);
     expect(recovered.lastLogIndex).toBe(120);
@@ -223,17 +223,17 @@ describe("truncating a prefix of the log", () => {
 
   it("keeps the vote, commit position and snapshot marker when all older segments are gone", () => {
     const disk = new MemoryDisk();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     appendAll(writer, sampleBatches());
     writer.append(
       encodeAppend({ seq: 11, hardState: { term: 3, vote: 9, commit: 45 }, entries: [] }),
     );
-    giveUp(writer, 45);
+    truncatePrefix(writer, 45);
     writer.rotate();
     writer.deleteUnneededSegments();
     expect(segmentPaths(disk)).toHaveLength(1);
     writer.close();
-    const { recovered } = openSmall(disk);
+    const { recovered } = openSmallLog(disk);
     expect(recovered.hardState).toEqual({ term: 3, vote: 9, commit: 45 });
     expect(recovered.marker).toEqual({ logIndex: 40, term: 3 });
     expect(recovered).toMatchObject({ floorLogIndex: 45, lastLogIndex: 45, entries: [] });
@@ -241,10 +241,10 @@ describe("truncating a prefix of the log", () => {
 
   it("makes opening fail if a missing first segment had entries that were not truncated", () => {
     const disk = new MemoryDisk();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     appendAll(writer, sampleBatches().slice(0, 8));
     writer.close();
-    disk.vanish(segmentPaths(disk)[0] ?? "");
+    disk.deleteFile(segmentPaths(disk)[0] ?? "");
     expect(refusalOf(disk).details["row"]).toBe("sequenceBroken");
   });
 });
@@ -252,7 +252,7 @@ describe("truncating a prefix of the log", () => {
 describe("opening a log that has not recorded the latest snapshot", () => {
   function diskUpTo(lastLogIndex: number): MemoryDisk {
     const disk = new MemoryDisk();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     appendAll(writer, [
       { seq: 1, hardState: { term: 2, vote: 5, commit: 1 }, entries: entriesOf(1, lastLogIndex) },
     ]);
@@ -265,32 +265,32 @@ describe("opening a log that has not recorded the latest snapshot", () => {
     { name: "in conflict with a log entry", snapshot: { logIndex: 4, term: 2 } },
   ])("resets the log if the snapshot is $name", ({ snapshot }) => {
     const disk = diskUpTo(6);
-    const { recovered, writer } = openSmall(disk, [], snapshot);
+    const { recovered, writer } = openSmallLog(disk, [], snapshot);
     const { logIndex } = snapshot;
     const wanted = { floorLogIndex: logIndex, lastLogIndex: logIndex, marker: snapshot };
     expect(recovered).toMatchObject({ ...wanted, entries: [] });
     expect(recovered.hardState).toEqual({ term: 2, vote: 5, commit: 1 });
     appendAll(writer, [{ seq: 1, entries: entriesOf(logIndex + 1, 2, { term: 2 }) }]);
     writer.close();
-    const again = openSmall(disk, [], snapshot).recovered;
+    const again = openSmallLog(disk, [], snapshot).recovered;
     expect(again).toMatchObject({ floorLogIndex: logIndex, lastLogIndex: logIndex + 2 });
   });
 
   it("keeps the log if it has the snapshot's last entry, or was truncated beyond it", () => {
     const disk = diskUpTo(6);
-    const held = openSmall(disk, [], { logIndex: 4, term: 1 });
+    const held = openSmallLog(disk, [], { logIndex: 4, term: 1 });
     expect(held.recovered).toMatchObject({ floorLogIndex: 0, lastLogIndex: 6 });
-    giveUp(held.writer, 5);
+    truncatePrefix(held.writer, 5);
     held.writer.close();
-    const cut = openSmall(disk, [], { logIndex: 4, term: 1 });
+    const cut = openSmallLog(disk, [], { logIndex: 4, term: 1 });
     expect(cut.recovered).toMatchObject({ floorLogIndex: 5, lastLogIndex: 6 });
   });
 
   it("fails despite the snapshot if the log is missing or is behind the state store", () => {
     const disk = diskUpTo(6);
     const witness = { source: "the state store", logIndex: 50 };
-    expect(() => openSmall(disk, [witness], { logIndex: 50, term: 2 })).toThrow(/according to/);
-    expect(() => openSmall(new MemoryDisk(), [], { logIndex: 50, term: 2 })).toThrow(/is missing/);
+    expect(() => openSmallLog(disk, [witness], { logIndex: 50, term: 2 })).toThrow(/according to/);
+    expect(() => openSmallLog(new MemoryDisk(), [], { logIndex: 50, term: 2 })).toThrow(/is missing/);
   });
 });
 
@@ -310,7 +310,7 @@ describe("opening a damaged log", () => {
         expect(Math.abs(distance)).toBeLessThan(smallSegmentBytes);
       }
     }
-    expect(openSmall(disk).recovered.finding.kind).toBe("clean");
+    expect(openSmallLog(disk).recovered.finding.kind).toBe("clean");
   });
 
   it("names the file, byte, reason and remedies in one line", () => {
@@ -331,7 +331,7 @@ describe("opening a damaged log", () => {
     const count = segmentPaths(writtenDisk()).length;
     expect(count).toBeGreaterThanOrEqual(4);
     const missing = writtenDisk();
-    missing.vanish(segmentPaths(missing)[1] ?? "");
+    missing.deleteFile(segmentPaths(missing)[1] ?? "");
     expect(refusalOf(missing).details["row"]).toBe("sequenceBroken");
 
     const repeated = writtenDisk();
@@ -352,7 +352,7 @@ describe("opening a damaged log", () => {
   it("refuses a segment from a different log with the same sequence number", () => {
     const disk = writtenDisk();
     const other = new MemoryDisk();
-    const { writer } = openSmall(other);
+    const { writer } = openSmallLog(other);
     const batches = sampleBatches();
     appendAll(writer, [
       ...batches.slice(0, 2),
@@ -383,7 +383,7 @@ describe("opening a damaged log", () => {
 
   it("refuses a completed segment whose last batch was zeroed", () => {
     const disk = new MemoryDisk();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 1) }]);
     writer.rotate();
     appendAll(writer, [{ seq: 2, entries: entriesOf(2, 1) }]);
@@ -414,7 +414,7 @@ describe("opening a damaged log", () => {
     expect(message).toContain("position 46 (according to the state store)");
 
     const disk = new MemoryDisk();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, hardState: { term: 1, vote: 0, commit: 5 }, entries: [] }]);
     writer.close();
     expect(refusalOf(disk).details["row"]).toBe("claimBeyondLast");
@@ -422,7 +422,7 @@ describe("opening a damaged log", () => {
 
   it("refuses a log without segments if the state store records a position", () => {
     const disk = writtenDisk();
-    for (const path of segmentPaths(disk)) disk.vanish(path);
+    for (const path of segmentPaths(disk)) disk.deleteFile(path);
     const witness = { source: "the state store", logIndex: 3 };
     expect(refusalOf(disk, [witness]).message).toContain(
       "is missing: the state store records position 3",
@@ -450,10 +450,10 @@ describe("a start without disk space for the log", () => {
   /** Fails to open repeatedly, and returns the files and open handles that each attempt left. */
   function expectNothingLeft(disk: MemoryDisk, roomBytes: number): void {
     disk.capacityBytes = disk.capacityBytes - disk.freeBytes() + roomBytes;
-    const { paths, openCount } = disk;
+    const { paths, openFileCount } = disk;
     for (let attempt = 0; attempt < 3; attempt += 1) {
-      expect(() => openSmall(disk)).toThrow(/ENOSPC.*free space/);
-      expect([disk.paths, disk.openCount]).toEqual([paths, openCount]);
+      expect(() => openSmallLog(disk)).toThrow(/ENOSPC.*free space/);
+      expect([disk.paths, disk.openFileCount]).toEqual([paths, openFileCount]);
       expect(disk.freeBytes()).toBe(roomBytes);
     }
   }
@@ -468,7 +468,7 @@ describe("a start without disk space for the log", () => {
 
   it("frees the space that it used to copy a torn tail", () => {
     const disk = new MemoryDisk();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 2, { bytes: 600 }) }]);
     writer.close();
     disk.damage(lastSegment(disk), (bytes) => bytes.fill(0, sector, 2 * sector));
@@ -480,7 +480,7 @@ describe("a torn write at the end of the log", () => {
   /** A log whose last batch takes several sectors. */
   function diskWithWideTail(): { disk: MemoryDisk; start: number; end: number } {
     const disk = new MemoryDisk();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 2) }]);
     const start = writtenEnd(disk.bytesOf(lastSegment(disk)));
     appendAll(writer, [{ seq: 2, entries: entriesOf(3, 6, { bytes: 300 }) }]);
@@ -501,7 +501,7 @@ describe("a torn write at the end of the log", () => {
         return bytes;
       });
       const before = torn.bytesOf(lastSegment(torn)).slice(start, end);
-      const { recovered, writer } = openSmall(torn);
+      const { recovered, writer } = openSmallLog(torn);
       expect(recovered.finding).toMatchObject({ kind: "torn", offset: start });
       expect(recovered.lastLogIndex).toBe(2);
       const copy = recovered.finding.kind === "torn" ? recovered.finding.copy : "";
@@ -509,7 +509,7 @@ describe("a torn write at the end of the log", () => {
       expect(Buffer.compare(saved, before.subarray(0, saved.byteLength))).toBe(0);
       appendAll(writer, [{ seq: 3, entries: entriesOf(3, 1, { term: 2 }) }]);
       writer.close();
-      expect(openSmall(torn).recovered).toMatchObject({
+      expect(openSmallLog(torn).recovered).toMatchObject({
         lastLogIndex: 3,
         finding: { kind: "clean" },
       });
@@ -540,15 +540,15 @@ describe("a torn write at the end of the log", () => {
 
   it("is saved as a copy, and only the newest copies are kept", () => {
     const disk = new MemoryDisk();
-    openSmall(disk).writer.close();
+    openSmallLog(disk).writer.close();
     const offsets: number[] = [];
     for (let round = 1; round <= tornCopiesKeptCount + 4; round += 1) {
-      const { writer } = openSmall(disk);
+      const { writer } = openSmallLog(disk);
       const at = writtenEnd(disk.bytesOf(lastSegment(disk)));
       appendAll(writer, [{ seq: 1, entries: entriesOf(1, 2, { term: round, bytes: 600 }) }]);
       writer.close();
       disk.damage(lastSegment(disk), (bytes) => bytes.fill(0, at, at + sector));
-      const { recovered, writer: next } = openSmall(disk);
+      const { recovered, writer: next } = openSmallLog(disk);
       expect(recovered.finding.kind).toBe("torn");
       if (round % 3 === 0) {
         appendAll(next, [{ seq: 1, hardState: { term: round, vote: 0, commit: 0 }, entries: [] }]);
@@ -565,7 +565,7 @@ describe("a torn write at the end of the log", () => {
 
   it("is refused when a later batch follows", () => {
     const { disk, start } = diskWithWideTail();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 3, entries: entriesOf(9, 1) }]);
     writer.close();
     disk.damage(lastSegment(disk), (bytes) => bytes.fill(0, start, start + sector));
@@ -585,13 +585,13 @@ describe("the log under power cuts", () => {
   function runUntilCrash(disk: MemoryDisk): number {
     let acknowledged = 0;
     try {
-      const { writer } = openSmall(disk);
+      const { writer } = openSmallLog(disk);
       for (const batch of sampleBatches()) {
         writer.append(encodeAppend(batch));
         acknowledged = batch.seq;
         while (writer.prepareStep());
       }
-      giveUp(writer, 42);
+      truncatePrefix(writer, 42);
     } catch (error) {
       if (!isCrash(error)) throw error;
     }
@@ -605,7 +605,7 @@ describe("the log under power cuts", () => {
       disk.crashAt = 20 + (seed % 40);
       const acknowledged = runUntilCrash(disk);
       const start = disk.crash(createRandom(seed));
-      if (openSmall(start.restart()).recovered.finding.kind === "torn") {
+      if (openSmallLog(start.restart()).recovered.finding.kind === "torn") {
         return { start, acknowledged };
       }
     }
@@ -619,7 +619,7 @@ describe("the log under power cuts", () => {
 
   it("keeps all acknowledged entries after a cut at any disk call", { timeout: 60_000 }, () => {
     const whole = new MemoryDisk();
-    const pictures = modelPictures(sampleBatches());
+    const pictures = expectedContents(sampleBatches());
     expect(runUntilCrash(whole)).toBe(10);
     const outcomes = new Set<string>();
     for (let crashAt = 1; crashAt <= whole.mutations + 1; crashAt += 1) {
@@ -627,10 +627,10 @@ describe("the log under power cuts", () => {
         const disk = new MemoryDisk();
         disk.crashAt = crashAt;
         const acknowledged = runUntilCrash(disk);
-        const { recovered } = openSmall(disk.crash(createRandom(crashAt * 100 + seed)));
+        const { recovered } = openSmallLog(disk.crash(createRandom(crashAt * 100 + seed)));
         outcomes.add(recovered.finding.kind);
         const allowed = pictures.slice(acknowledged, acknowledged + 2);
-        const found = { ...pictureOf(recovered) };
+        const found = { ...contentOf(recovered) };
         if (found.floor !== 42) expect(allowed).toContainEqual(found);
         else expect(found.entries).toEqual(pictures.at(-1)?.entries.slice(2));
       }
@@ -639,22 +639,22 @@ describe("the log under power cuts", () => {
   });
 
   it("loses no acknowledged entry after a cut during recovery", () => {
-    const pictures = modelPictures(sampleBatches());
+    const pictures = expectedContents(sampleBatches());
     const { start, acknowledged } = tornDisk();
     const probe = start.restart();
-    openSmall(probe);
+    openSmallLog(probe);
     for (let crashAt = 1; crashAt <= probe.mutations; crashAt += 1) {
       const disk = start.restart();
       disk.crashAt = crashAt;
-      expect(() => openSmall(disk)).toThrow(DiskCrash);
-      const { recovered } = openSmall(disk.crash(createRandom(crashAt)));
-      expect(pictures.slice(acknowledged, acknowledged + 2)).toContainEqual(pictureOf(recovered));
+      expect(() => openSmallLog(disk)).toThrow(DiskCrash);
+      const { recovered } = openSmallLog(disk.crash(createRandom(crashAt)));
+      expect(pictures.slice(acknowledged, acknowledged + 2)).toContainEqual(contentOf(recovered));
     }
   });
 
   it("keeps the entries that a restart has read after a failed sync", () => {
     const disk = new MemoryDisk();
-    const { writer } = openSmall(disk);
+    const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 1) }]);
     disk.failNextSync = true;
     const append = (): unknown => writer.append(encodeAppend({ seq: 2, entries: entriesOf(2, 1) }));
@@ -663,10 +663,10 @@ describe("the log under power cuts", () => {
     expect(append).toThrow(/no further writes are acknowledged/);
     expect(disk.mutations).toBe(syncs);
     const restarted = disk.restart();
-    const { recovered } = openSmall(restarted);
+    const { recovered } = openSmallLog(restarted);
     expect(recovered.lastLogIndex).toBe(2);
     for (let seed = 0; seed < 20; seed += 1) {
-      expect(openSmall(restarted.crash(createRandom(seed))).recovered.lastLogIndex).toBe(2);
+      expect(openSmallLog(restarted.crash(createRandom(seed))).recovered.lastLogIndex).toBe(2);
     }
   });
 });

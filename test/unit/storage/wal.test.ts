@@ -14,9 +14,9 @@ import {
   directory,
   entriesOf,
   identity,
-  modelPictures,
-  openSmall,
-  pictureOf,
+  expectedContents,
+  openSmallLog,
+  contentOf,
   sampleBatches,
   smallSegmentBytes,
 } from "../../support/storage/wal-fixtures.js";
@@ -86,9 +86,9 @@ describe("the log with manually scheduled disk writes", () => {
     for (const batch of sampleBatches()) wal.append(batch);
     await wal.close();
     expect(durable).toEqual([10]);
-    expect(disk.openCount).toBe(0);
-    const last = modelPictures(sampleBatches()).at(-1);
-    expect(pictureOf(openSmall(disk).recovered)).toEqual(last);
+    expect(disk.openFileCount).toBe(0);
+    const last = expectedContents(sampleBatches()).at(-1);
+    expect(contentOf(openSmallLog(disk).recovered)).toEqual(last);
   });
 
   it("deletes truncated segments only after the truncation is durable", () => {
@@ -230,7 +230,7 @@ describe("the log of the daemon", () => {
     await wal.close();
     expect(durable.at(-1)).toBe(10);
     const again = await openWal(options);
-    expect(pictureOf(again.recovered)).toEqual(modelPictures(sampleBatches()).at(-1));
+    expect(contentOf(again.recovered)).toEqual(expectedContents(sampleBatches()).at(-1));
     await again.wal.close();
   });
 

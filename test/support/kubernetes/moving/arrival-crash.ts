@@ -8,25 +8,25 @@ import { createDisk, type Disk } from "../../../../src/storage/disk.js";
 import type { SimCluster } from "../../cluster/sim-cluster.js";
 
 /** The state of the takeover at the moment of the crash, in chronological order. */
-export type ArrivalStep =
+export type TakeoverStep =
   | "the copy has no snapshot"
   | "the log is not taken over"
   | "nobody told it that it has the log"
   | "the cluster is not recorded"
   | "it has not led";
 
-export class ArrivalCrash {
-  readonly #step: ArrivalStep;
+export class TakeoverCrash {
+  readonly #step: TakeoverStep;
   #crash: () => void = () => undefined;
   #hasCrashed = false;
   /** Settles when the process runs again. */
   restarted: Promise<void> = Promise.resolve();
 
-  constructor(step: ArrivalStep) {
+  constructor(step: TakeoverStep) {
     this.#step = step;
   }
 
-  get hasEnded(): boolean {
+  get hasCrashed(): boolean {
     return this.#hasCrashed;
   }
 
@@ -36,20 +36,20 @@ export class ArrivalCrash {
     this.#crash = () => {
       const copy = `${directory}-image`;
       cpSync(directory, copy, { recursive: true });
-      masters.abandon(place);
+      masters.kill(place);
       this.restarted = masters.pass(500).then(() => start(copy));
     };
   }
 
   /** Adds crash points before and after each write to the API server. */
-  readonly around = (api: KubeApi): KubeApi => ({
+  readonly wrapApi = (api: KubeApi): KubeApi => ({
     call: async (method, path, options) => {
       const never = new Promise<never>(() => undefined);
       if (method !== "GET") this.#crashIfAt("the log is not taken over");
       if (this.#hasCrashed) return never;
       const response = await api.call(method, path, options);
       if (method !== "GET") this.#crashIfAt("nobody told it that it has the log");
-      return this.hasEnded ? never : response;
+      return this.hasCrashed ? never : response;
     },
     watch: (path, from, sink) => api.watch(path, from, sink),
     close: () => {
@@ -78,7 +78,7 @@ export class ArrivalCrash {
     };
   }
 
-  #crashIfAt(step: ArrivalStep): void {
+  #crashIfAt(step: TakeoverStep): void {
     if (step !== this.#step || this.#hasCrashed) return;
     this.#hasCrashed = true;
     this.#crash();

@@ -2,20 +2,20 @@
 import { assertDefined } from "../../../../src/base/assert.js";
 import { MasterError } from "../../../../src/base/errors.js";
 import type { Backend } from "../../../../src/state/model/model.js";
-import type { BudgetedPlane } from "../../cluster/budgeted.js";
+import type { PlaneWithTimeouts } from "../../cluster/budgeted.js";
 import { indexCreate } from "../../state/commands.js";
 import type { ModelServer } from "../model-server.js";
-import type { HarnessMove, TwoBackends } from "./two-backends.js";
+import type { MoveCommands, TwoBackends } from "./two-backends.js";
 
 export const noDeadline = { deadlineMs: undefined } as const;
 
-export async function leaderMove(backends: TwoBackends): Promise<HarnessMove> {
-  await backends.until("Raft has a leader", () => backends.leading() >= 0);
-  return assertDefined(backends.moves[backends.leading()], "each master has its move commands");
+export async function leaderMoveCommands(backends: TwoBackends): Promise<MoveCommands> {
+  await backends.until("Raft has a leader", () => backends.raftLeader() >= 0);
+  return assertDefined(backends.moves[backends.raftLeader()], "each master has its move commands");
 }
 
 /** Returns true if all Raft masters report that the cluster has moved away. */
-export function isClosed({ raft }: TwoBackends): boolean {
+export function isRaftClosed({ raft }: TwoBackends): boolean {
   return raft.members.every((place) => raft.plane(place).leader().movedTo !== undefined);
 }
 
@@ -25,25 +25,25 @@ export async function closeWithoutLeader(backends: TwoBackends): Promise<void> {
   const subscription = raft.plane(await raft.leader()).onLeaderChange(({ movedTo }) => {
     if (movedTo !== undefined) for (const place of kubernetes.places) kubernetes.cut(place);
   });
-  await (await leaderMove(backends)).move("kubernetes");
-  await backends.until("Raft is closed", () => isClosed(backends));
+  await (await leaderMoveCommands(backends)).move("kubernetes");
+  await backends.until("Raft is closed", () => isRaftClosed(backends));
   subscription.close();
   await backends.pass(500);
 }
 
 export async function transferLeadership(backends: TwoBackends): Promise<void> {
   const { raft } = backends;
-  const from = backends.leading();
+  const from = backends.raftLeader();
   const [to = 0] = raft.others(from);
   const transfer = { kind: "transfer", memberId: raft.idOf(to) } as const;
   await raft.settle(raft.admin(from).administer(transfer, { budgetMs: 5000 }));
-  await backends.until("another master leads", () => backends.leading() === to);
+  await backends.until("another master leads", () => backends.raftLeader() === to);
 }
 
 /** Returns true if the master acknowledged a new index with this name. */
 export async function acknowledges(
   backends: TwoBackends,
-  plane: BudgetedPlane,
+  plane: PlaneWithTimeouts,
   name: string,
 ): Promise<boolean> {
   const proposing = plane.propose(indexCreate(name), { budgetMs: 3000, origin: "test" });
@@ -56,7 +56,7 @@ export async function acknowledges(
 }
 
 /** Ends the network faults, and returns the backends that then acknowledge a write. */
-export async function writingSides(backends: TwoBackends): Promise<Backend[]> {
+export async function writableBackends(backends: TwoBackends): Promise<Backend[]> {
   backends.interfere = undefined;
   backends.kubernetes.heal();
   await backends.pass(12_000);
@@ -76,8 +76,8 @@ export function outcomeOf(call: Promise<unknown>): Promise<string> {
 export function deleteObjects(server: ModelServer, ...plurals: readonly string[]): void {
   for (const plural of plurals) {
     const path = `/apis/quidditch.io/v1/namespaces/default/${plural}`;
-    for (const { metadata } of server.answer("GET", path).body.items ?? []) {
-      server.answer("DELETE", `${path}/${metadata?.name ?? ""}`);
+    for (const { metadata } of server.respond("GET", path).body.items ?? []) {
+      server.respond("DELETE", `${path}/${metadata?.name ?? ""}`);
     }
   }
 }

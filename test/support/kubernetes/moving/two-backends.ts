@@ -14,16 +14,16 @@ import type { KubeApi, KubeMethod } from "../../../../src/kubernetes/client/type
 import type { Command } from "../../../../src/state/commands.js";
 import type { Backend } from "../../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
-import type { BudgetedPlane } from "../../cluster/budgeted.js";
+import type { PlaneWithTimeouts } from "../../cluster/budgeted.js";
 import type { ProcessLoop } from "../../cluster/process-loop.js";
 import { SimCluster } from "../../cluster/sim-cluster.js";
 import { silentLogger } from "../../cluster/silent-logger.js";
 import { KubernetesCluster } from "../kubernetes-cluster.js";
 import { ModelClient } from "../model-client.js";
 import { ModelServer } from "../model-server.js";
-import type { KubernetesWorld } from "../worlds.js";
-import type { ArrivalCrash } from "./arrival-crash.js";
-import { Writer } from "./writer.js";
+import type { KubernetesEnvironment } from "../worlds.js";
+import type { TakeoverCrash } from "./arrival-crash.js";
+import { RetryingWriter } from "./writer.js";
 
 const ringSize = 512;
 
@@ -34,28 +34,28 @@ export type Interference = (
 ) => Promise<unknown> | "fail" | undefined;
 
 /** The move commands of one Raft master. `move` lets time pass until its request is committed. */
-export interface HarnessMove extends Pick<MoveToKubernetes, "cancel" | "close" | "isMoving"> {
+export interface MoveCommands extends Pick<MoveToKubernetes, "cancel" | "close" | "isMoving"> {
   move(to: Backend, moveId?: number): Promise<MoveView>;
 }
 
-export class TwoBackends implements KubernetesWorld {
+export class TwoBackends implements KubernetesEnvironment {
   readonly raft: SimCluster;
   readonly server: ModelServer;
   /** Set by `start`. */
   kubernetes!: KubernetesCluster<TwoBackends>;
   /** Indexed by the place (0, 1, 2, ...) of the Raft master. */
-  readonly moves: HarnessMove[] = [];
+  readonly moves: MoveCommands[] = [];
   /**
    * Called before a Raft master writes to the API. If it returns true, the process is killed first,
    * and restarts a second later. It is not called for the new process.
    */
-  diesBefore: ((place: number) => boolean) | undefined;
+  crashesBeforeWrite: ((place: number) => boolean) | undefined;
   /** Applies to requests of Raft masters. A delayed request arrives even after its timeout. */
   interfere: Interference | undefined;
   /** Settles when the killed master runs again. */
-  revived: Promise<void> = Promise.resolve();
+  restarted: Promise<void> = Promise.resolve();
   readonly #random: Random = createRandom(7);
-  readonly #writers: Writer[] = [];
+  readonly #writers: RetryingWriter[] = [];
 
   readonly #onFatal = (error: unknown): void => {
     this.raft.fatal.push(error);
@@ -72,7 +72,7 @@ export class TwoBackends implements KubernetesWorld {
     backends.kubernetes = await KubernetesCluster.start(backends, { size: 2, ringSize });
     for (const place of backends.raft.members) backends.openMove(place);
     const identity = { clusterUuid: "moving", clusterName: "c", featureVersion };
-    await backends.change(await backends.raftPlane(), { kind: "cluster.init", ...identity });
+    await backends.commit(await backends.raftPlane(), { kind: "cluster.init", ...identity });
     return backends;
   }
 
@@ -153,10 +153,10 @@ export class TwoBackends implements KubernetesWorld {
   }
 
   #crashIfRequested(place: number): boolean {
-    if (this.diesBefore?.(place) !== true) return false;
-    this.diesBefore = undefined;
+    if (this.crashesBeforeWrite?.(place) !== true) return false;
+    this.crashesBeforeWrite = undefined;
     this.moves[place]?.close();
-    this.revived = this.raft
+    this.restarted = this.raft
       .stop(place)
       .then(() => this.raft.pass(1000))
       .then(() => this.raft.restart(place))
@@ -170,16 +170,16 @@ export class TwoBackends implements KubernetesWorld {
    * Starts a Raft master with an empty directory that waits to take over from Kubernetes. With
    * `crash`, its process crashes once, and restarts from its disk at that moment.
    */
-  async startArriving(
+  async startTakeover(
     place: number,
     onWait: (why: string) => void = () => undefined,
-    { crash, dataDir }: { readonly crash?: ArrivalCrash; readonly dataDir?: string } = {},
+    { crash, dataDir }: { readonly crash?: TakeoverCrash; readonly dataDir?: string } = {},
   ): Promise<void> {
-    const log = this.openLog(place, crash?.around);
+    const log = this.openLog(place, crash?.wrapApi);
     const deps = { log, clock: this.clock, onWait, onFatal: this.#onFatal };
     const newUuid = (): string => "u".repeat(22);
     crash?.prepare(this.raft, place, (copy) =>
-      this.startArriving(place, onWait, { dataDir: copy }),
+      this.startTakeover(place, onWait, { dataDir: copy }),
     );
     await this.raft.restart(
       place,
@@ -194,12 +194,12 @@ export class TwoBackends implements KubernetesWorld {
     );
   }
 
-  async raftPlane(): Promise<BudgetedPlane> {
+  async raftPlane(): Promise<PlaneWithTimeouts> {
     return this.raft.plane(await this.raft.leader());
   }
 
   /** Commits a command that must be accepted; returns its version. */
-  async change(plane: BudgetedPlane, command: Command): Promise<number> {
+  async commit(plane: PlaneWithTimeouts, command: Command): Promise<number> {
     const proposed = plane.propose(command, { budgetMs: 20_000, origin: "test" });
     const { version, result } = await this.raft.settle(proposed);
     if (!result.ok) throw new Error(result.message);
@@ -207,8 +207,8 @@ export class TwoBackends implements KubernetesWorld {
   }
 
   /** Starts clients that write to either backend. */
-  write(count: number): Writer[] {
-    const planes = (): BudgetedPlane[] => [
+  startWriters(count: number): RetryingWriter[] {
+    const planes = (): PlaneWithTimeouts[] => [
       ...this.raft.running().map((place) => this.raft.plane(place)),
       ...this.kubernetes.places
         .filter((place) => this.kubernetes.isRunning(place))
@@ -216,37 +216,37 @@ export class TwoBackends implements KubernetesWorld {
     ];
     const writers = Array.from(
       { length: count },
-      (_, n) => new Writer(`w${String(n)}`, planes, this.clock),
+      (_, n) => new RetryingWriter(`w${String(n)}`, planes, this.clock),
     );
     this.#writers.push(...writers);
     return writers;
   }
 
   /** Stops the clients, and returns their acknowledged writes. */
-  async finish(writers: readonly Writer[]): Promise<string[]> {
+  async stopWriters(writers: readonly RetryingWriter[]): Promise<string[]> {
     await this.raft.settle(Promise.all(writers.map((writer) => writer.stop())));
     return writers.flatMap((writer) => writer.acknowledged).sort();
   }
 
   /** Returns the place of the Raft leader, even after the cluster has moved away, or -1. */
-  leading(): number {
+  raftLeader(): number {
     const leads = (place: number): boolean =>
       this.raft.member(place).running?.replica.leader().isSelf === true;
     return this.raft.running().find(leads) ?? -1;
   }
 
   /** Repeats the move request to the current leader until the new backend has a leader. */
-  async moveOut(): Promise<void> {
+  async moveToKubernetes(): Promise<void> {
     let view: MoveView | undefined;
     while (view?.isDone !== true) {
-      await this.until("the masters have a leader", () => this.leading() >= 0);
-      view = await this.moves[this.leading()]?.move("kubernetes").catch(ignoreTransient);
+      await this.until("the masters have a leader", () => this.raftLeader() >= 0);
+      view = await this.moves[this.raftLeader()]?.move("kubernetes").catch(ignoreTransient);
       await this.pass(1000);
     }
   }
 
   async close(): Promise<void> {
-    await this.finish(this.#writers);
+    await this.stopWriters(this.#writers);
     for (const move of Object.values(this.moves)) move.close();
     await this.kubernetes.close();
     await this.raft.close();

@@ -5,21 +5,21 @@
 import type { Clock } from "../../../../src/base/clock.js";
 import { MasterError } from "../../../../src/base/errors.js";
 import { pause } from "../../../../src/host/pause.js";
-import type { BudgetedPlane } from "../../cluster/budgeted.js";
+import type { PlaneWithTimeouts } from "../../cluster/budgeted.js";
 import { indexCreate } from "../../state/commands.js";
 
 /** Delay between writes, and between retries. */
 const pauseMs = 20;
 
-export class Writer {
+export class RetryingWriter {
   readonly acknowledged: string[] = [];
   readonly #name: string;
-  readonly #planes: () => readonly BudgetedPlane[];
+  readonly #planes: () => readonly PlaneWithTimeouts[];
   readonly #clock: Clock;
   #isStopped = false;
   readonly #done: Promise<void>;
 
-  constructor(name: string, planes: () => readonly BudgetedPlane[], clock: Clock) {
+  constructor(name: string, planes: () => readonly PlaneWithTimeouts[], clock: Clock) {
     this.#name = name;
     this.#planes = planes;
     this.#clock = clock;
@@ -48,12 +48,12 @@ export class Writer {
 }
 
 /** Returns true if the master has the cluster of `TwoBackends`, and it has not moved away. */
-function servesCluster(plane: BudgetedPlane): boolean {
+function servesCluster(plane: PlaneWithTimeouts): boolean {
   return plane.local().state.clusterUuid === "moving" && plane.leader().movedTo === undefined;
 }
 
 /** Returns true if the index exists, even from an earlier attempt with an unknown outcome. */
-async function tryCreate(plane: BudgetedPlane, name: string): Promise<boolean> {
+async function tryCreate(plane: PlaneWithTimeouts, name: string): Promise<boolean> {
   try {
     const options = { budgetMs: 2000, origin: "writer" };
     const { result } = await plane.propose(indexCreate(name), options);

@@ -55,11 +55,11 @@ const definition = {
 
 /** A test replaces the handler that it examines. */
 export interface TestHandlers {
-  one: handleUnaryCall<Buffer, Buffer>;
+  unary: handleUnaryCall<Buffer, Buffer>;
   /** Called once for identical calls, if the server supports that. */
-  alike: handleUnaryCall<Buffer, Buffer>;
-  many: (call: ServerWritableStream<Buffer, Buffer>) => void;
-  both: (call: ServerDuplexStream<Buffer, Buffer>) => void;
+  sharedUnary: handleUnaryCall<Buffer, Buffer>;
+  serverStream: (call: ServerWritableStream<Buffer, Buffer>) => void;
+  bidiStream: (call: ServerDuplexStream<Buffer, Buffer>) => void;
 }
 
 export const requestBytesMax: number = 128 * 1024;
@@ -69,18 +69,18 @@ export interface UnaryOutcome {
   readonly code: number;
   readonly details: string;
   readonly message: Buffer | undefined;
-  readonly head: Metadata | undefined;
+  readonly headers: Metadata | undefined;
   readonly trailer: Metadata;
 }
 
 export class TestService {
   readonly handlers: TestHandlers = {
-    one: echo,
-    alike: echo,
-    many: (call) => {
+    unary: echo,
+    sharedUnary: echo,
+    serverStream: (call) => {
       call.end();
     },
-    both: (call) => {
+    bidiStream: (call) => {
       call.on("data", (message: Buffer) => call.write(message));
       call.on("end", () => {
         call.end();
@@ -101,16 +101,16 @@ export class TestService {
     this.server = kind === "native" ? this.#createNativeServer(clock) : new Server(grpcJsOptions);
     this.server.addService(definition, {
       One: (call: ServerUnaryCall<Buffer, Buffer>, respond: sendUnaryData<Buffer>) => {
-        this.handlers.one(call, respond);
+        this.handlers.unary(call, respond);
       },
       Alike: (call: ServerUnaryCall<Buffer, Buffer>, respond: sendUnaryData<Buffer>) => {
-        this.handlers.alike(call, respond);
+        this.handlers.sharedUnary(call, respond);
       },
       Many: (call: ServerWritableStream<Buffer, Buffer>) => {
-        this.handlers.many(call);
+        this.handlers.serverStream(call);
       },
       Both: (call: ServerDuplexStream<Buffer, Buffer>) => {
-        this.handlers.both(call);
+        this.handlers.bidiStream(call);
       },
     });
     this.#injector = this.server.createConnectionInjector(ServerCredentials.createInsecure());
@@ -150,7 +150,7 @@ export class TestService {
   }
 
   /** Calls a unary method; never rejects. */
-  one(
+  unary(
     message: Buffer,
     options: { metadata?: Metadata; name?: string; deadline?: number } = {},
   ): Promise<UnaryOutcome> {
@@ -176,17 +176,17 @@ export class TestService {
       });
       call.on("status", ({ code, details, metadata: trailer }: StatusObject) => {
         setImmediate(() => {
-          resolve({ code, details, message: response, head, trailer });
+          resolve({ code, details, message: response, headers: head, trailer });
         });
       });
     });
   }
 
-  many(message: Buffer): ClientReadableStream<Buffer> {
+  serverStream(message: Buffer): ClientReadableStream<Buffer> {
     return this.client.makeServerStreamRequest("/test.Bytes/Many", identity, identity, message);
   }
 
-  both(): ClientDuplexStream<Buffer, Buffer> {
+  bidiStream(): ClientDuplexStream<Buffer, Buffer> {
     return this.client.makeBidiStreamRequest("/test.Bytes/Both", identity, identity);
   }
 

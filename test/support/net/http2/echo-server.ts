@@ -71,7 +71,7 @@ export class EchoServer {
   }
 
   /** Resolves when the server has processed all data from a client. */
-  async hasRead(client: Socket): Promise<void> {
+  async untilRead(client: Socket): Promise<void> {
     for (;;) {
       const accepted = [...this.#sockets].find(({ remotePort }) => remotePort === client.localPort);
       if (accepted !== undefined && accepted.bytesRead === client.bytesWritten) return;

@@ -17,14 +17,14 @@ import { windowBytesDefault } from "../../../../src/net/http2/limits.js";
 export const preface: Buffer = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 
 /** A received frame, with a copy of the payload. */
-export interface SeenFrame {
+export interface ReceivedFrame {
   readonly type: number;
   readonly flags: number;
   readonly streamId: number;
   readonly payload: Buffer;
 }
 
-export function copyingFrameReader(onFrame: (frame: SeenFrame) => void): FrameReader {
+export function copyingFrameReader(onFrame: (frame: ReceivedFrame) => void): FrameReader {
   return new FrameReader(({ type, flags, streamId, bytes, start, end }) => {
     onFrame({ type, flags, streamId, payload: Buffer.from(bytes.subarray(start, end)) });
   });
@@ -62,7 +62,7 @@ export function request(
 }
 
 export class RawClient {
-  readonly frames: SeenFrame[] = [];
+  readonly frames: ReceivedFrame[] = [];
   readonly socket: Socket;
   isClosed = false;
   readonly #decoder = new HeaderDecoder();
@@ -83,7 +83,7 @@ export class RawClient {
   }
 
   /** Connects, and sends the connection preface. */
-  static greeted(port: number, settings: readonly (readonly [number, number])[] = []): RawClient {
+  static withPreface(port: number, settings: readonly (readonly [number, number])[] = []): RawClient {
     const client = new RawClient(port);
     client.send(preface, settingsFrame(settings));
     return client;
@@ -94,7 +94,7 @@ export class RawClient {
   }
 
   /** Waits for the first matching frame. Returns undefined if the connection closes first. */
-  async find(matches: (frame: SeenFrame) => boolean): Promise<SeenFrame | undefined> {
+  async find(matches: (frame: ReceivedFrame) => boolean): Promise<ReceivedFrame | undefined> {
     for (;;) {
       const found = this.frames.find(matches);
       if (found !== undefined || this.isClosed) return found;
@@ -108,7 +108,7 @@ export class RawClient {
    * Waits until flow control permits `bytesCount` bytes in total on a stream. No other stream may
    * have a body. Returns false if the stream or the connection has ended.
    */
-  async hasRoom(streamId: number, bytesCount: number): Promise<boolean> {
+  async waitForWindow(streamId: number, bytesCount: number): Promise<boolean> {
     const hasEnded = (): boolean =>
       this.frames.some(
         ({ type, flags, streamId: id }) =>
@@ -144,7 +144,7 @@ export class RawClient {
   }
 
   /** The last stream ID in each GOAWAY frame of the server. */
-  get lastStreams(): readonly number[] {
+  get goAwayStreamIds(): readonly number[] {
     const frames = this.frames.filter(({ type }) => type === frameType.goAway);
     return frames.map(({ payload }) => payload.readUInt32BE(0));
   }
@@ -183,7 +183,7 @@ export class RawClient {
   }
 }
 
-export function endsStream({ type, flags }: SeenFrame): boolean {
+export function endsStream({ type, flags }: ReceivedFrame): boolean {
   const mayEnd = type === frameType.data || type === frameType.headers;
   return mayEnd && (flags & frameFlag.endStream) !== 0;
 }

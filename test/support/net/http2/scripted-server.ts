@@ -7,7 +7,7 @@ import { setImmediate } from "node:timers/promises";
 
 import { frameFlag, frameType, preface, settingsFrame } from "../../../../src/net/http2/frames.js";
 import { encodeHeaders, type Header, HeaderDecoder } from "../../../../src/net/http2/hpack.js";
-import { copyingFrameReader, endsStream, frame, type SeenFrame } from "./raw-client.js";
+import { copyingFrameReader, endsStream, frame, type ReceivedFrame } from "./raw-client.js";
 
 /** Builds a frame of header fields. `isLast` ends the response. */
 export function headers(streamId: number, fields: readonly Header[], isLast = false): Buffer {
@@ -15,13 +15,13 @@ export function headers(streamId: number, fields: readonly Header[], isLast = fa
   return frame(frameType.headers, flags, streamId, encodeHeaders(fields));
 }
 
-export const goodHead: readonly Header[] = [
+export const okHeaders: readonly Header[] = [
   [":status", "200"],
   ["content-type", "application/grpc"],
 ];
 
 /** Prepends the 5-byte prefix of gRPC: the compression flag and the length. */
-export function packed(message: Buffer | string, isCompressed = false): Buffer {
+export function grpcMessage(message: Buffer | string, isCompressed = false): Buffer {
   const bytes = Buffer.from(message);
   const prefix = Buffer.from([isCompressed ? 1 : 0, 0, 0, 0, 0]);
   prefix.writeUInt32BE(bytes.length, 1);
@@ -29,22 +29,22 @@ export function packed(message: Buffer | string, isCompressed = false): Buffer {
 }
 
 /** Builds the complete response of a successful call. */
-export function answer(streamId: number, message: Buffer | string): Buffer {
+export function grpcResponse(streamId: number, message: Buffer | string): Buffer {
   return Buffer.concat([
-    headers(streamId, goodHead),
-    frame(frameType.data, frameFlag.none, streamId, packed(message)),
+    headers(streamId, okHeaders),
+    frame(frameType.data, frameFlag.none, streamId, grpcMessage(message)),
     headers(streamId, [["grpc-status", "0"]], true),
   ]);
 }
 
-export class ScriptedLink {
-  readonly frames: SeenFrame[] = [];
+export class ScriptedConnection {
+  readonly frames: ReceivedFrame[] = [];
   readonly socket: Duplex;
   #prefaceBytesRead = 0;
   readonly #decoder = new HeaderDecoder();
 
   /** `onFrame` is called with each frame of the client. */
-  constructor(onFrame: (frame: SeenFrame, link: ScriptedLink) => void) {
+  constructor(onFrame: (frame: ReceivedFrame, link: ScriptedConnection) => void) {
     const reader = copyingFrameReader((received) => {
       this.frames.push(received);
       onFrame(received, this);
@@ -92,25 +92,25 @@ export class ScriptedLink {
     return Object.fromEntries(fields.map(({ name, value }) => [name, value]));
   }
 
-  #framesOfType(type: number): SeenFrame[] {
+  #framesOfType(type: number): ReceivedFrame[] {
     return this.frames.filter((received) => received.type === type);
   }
 }
 
 export class ScriptedServer {
   /** All connections, oldest first. */
-  readonly links: ScriptedLink[] = [];
+  readonly connections: ScriptedConnection[] = [];
   /** Returns the response to a complete request, or undefined to send none. */
-  reply: (streamId: number, link: ScriptedLink) => Buffer | undefined = () => undefined;
+  reply: (streamId: number, link: ScriptedConnection) => Buffer | undefined = () => undefined;
   /** The first frames of each connection. */
   greeting: Buffer = settingsFrame([]);
   /** If false, new connections are neither accepted nor refused. */
-  isThere = true;
+  isReachable = true;
 
   /** Opens a connection for a client. */
   readonly dial = ({ onOpen }: { readonly onOpen: () => void }): Duplex => {
     const link = this.#addConnection();
-    if (!this.isThere) return Object.assign(link.socket, { connecting: true });
+    if (!this.isReachable) return Object.assign(link.socket, { connecting: true });
     queueMicrotask(() => {
       link.send(this.greeting);
       onOpen();
@@ -126,8 +126,8 @@ export class ScriptedServer {
     link.send(this.greeting);
   }
 
-  #addConnection(): ScriptedLink {
-    const link = new ScriptedLink((received) => {
+  #addConnection(): ScriptedConnection {
+    const link = new ScriptedConnection((received) => {
       if (!endsStream(received)) return;
       // A real server cannot respond before the client's synchronous writes have ended.
       queueMicrotask(() => {
@@ -135,13 +135,13 @@ export class ScriptedServer {
         if (frames !== undefined) link.send(frames);
       });
     });
-    this.links.push(link);
+    this.connections.push(link);
     return link;
   }
 
   /** The newest connection. */
-  get link(): ScriptedLink {
-    const link = this.links.at(-1);
+  get connection(): ScriptedConnection {
+    const link = this.connections.at(-1);
     if (link === undefined) throw new Error("no client has connected");
     return link;
   }

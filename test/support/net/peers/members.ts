@@ -9,7 +9,7 @@ import { GrpcTransport } from "../../../../src/net/peers/transport.js";
 import { confirmationDelayMs } from "../../../../src/net/peers/limits.js";
 import type { ClusterPeers, PeerHandlers } from "../../../../src/net/peers/types.js";
 import type { ConnectionSecurity } from "../../../../src/net/protocol/security.js";
-import { mustMakeLine } from "../../log-lines.js";
+import { assertValidLogCall } from "../../log-lines.js";
 import { eventually, freePorts } from "../../processes.js";
 import { VirtualClock } from "../../virtual-clock.js";
 
@@ -43,13 +43,13 @@ export interface PeerOptions {
   readonly security?: ConnectionSecurity | undefined;
 }
 
-export const chunk: Uint8Array = new Uint8Array(200_000);
+export const snapshotChunk: Uint8Array = new Uint8Array(200_000);
 /** Enough chunks that the receiver applies backpressure more than ten times. */
-export const chunksCount = 250;
+export const snapshotChunksCount = 250;
 
 // oxlint-disable-next-line typescript/require-await -- the interface requires an async source
 async function* snapshotBytes(): AsyncGenerator<Uint8Array> {
-  for (let n = 0; n < chunksCount; n += 1) yield chunk;
+  for (let n = 0; n < snapshotChunksCount; n += 1) yield snapshotChunk;
 }
 
 const openTransports: GrpcTransport[] = [];
@@ -137,7 +137,7 @@ function handlersOf(
 
 function recordingLogger(logged: string[]): Logger {
   const record = (fields: LogFields, text: string): void => {
-    mustMakeLine(fields, text);
+    assertValidLogCall(fields, text);
     logged.push(fields.event);
   };
   const log: Logger = {
@@ -151,7 +151,7 @@ function recordingLogger(logged: string[]): Logger {
 }
 
 /** A cluster whose members 1 to `count` have free ports. */
-export async function formationOf(count: number): Promise<ClusterPeers> {
+export async function clusterPeersOf(count: number): Promise<ClusterPeers> {
   const ports = await freePorts(count);
   const members = ports.map((port, index) => ({
     memberId: index + 1,
@@ -167,23 +167,23 @@ export function addressOf(formation: ClusterPeers, index: number): string {
 }
 
 /** Two members that are connected to each other. */
-export async function pair(
+export async function connectedPair(
   options: PeerOptions = {},
   optionsOfTwo: PeerOptions = options,
-): Promise<{ one: Peer; two: Peer; formation: ClusterPeers }> {
-  const formation = await formationOf(2);
+): Promise<{ one: Peer; two: Peer; clusterPeers: ClusterPeers }> {
+  const formation = await clusterPeersOf(2);
   const one = await listen(1, addressOf(formation, 0), options);
   const two = await listen(2, addressOf(formation, 1), optionsOfTwo);
   one.transport.join(formation);
   two.transport.join(formation);
   const isDirect = options.direct !== false && optionsOfTwo.direct !== false;
-  await connected(one, isDirect);
-  await connected(two, isDirect);
-  return { one, two, formation };
+  await untilConnected(one, isDirect);
+  await untilConnected(two, isDirect);
+  return { one, two, clusterPeers: formation };
 }
 
 /** Resolves when `peer` is connected to one other member, with or without a direct connection. */
-export function connected(peer: Peer, isDirect = true): Promise<true> {
+export function untilConnected(peer: Peer, isDirect = true): Promise<true> {
   return eventually("connected", () => {
     const { connectedPeers, directPeers } = peer.transport.stats();
     return connectedPeers === 1 && directPeers === (isDirect ? 1 : 0) ? true : undefined;
@@ -191,7 +191,7 @@ export function connected(peer: Peer, isDirect = true): Promise<true> {
 }
 
 /** Awaits a call while advancing the receiver's clock, because it delays confirmations. */
-export async function confirmed<T>(call: Promise<T>, receiver: Peer): Promise<T> {
+export async function awaitConfirmation<T>(call: Promise<T>, receiver: Peer): Promise<T> {
   let isSettled = false;
   const result = call.finally(() => {
     isSettled = true;

@@ -18,10 +18,10 @@ const extendedUsages = {
   clientAuth: "06082b06010505070302",
 } as const;
 
-export interface CertificateTraits {
+export interface CertificateOptions {
   readonly name: string;
   /** Omitted for a self-signed certificate. */
-  readonly issuer?: MadeCertificate | undefined;
+  readonly issuer?: IssuedCertificate | undefined;
   readonly isCa?: boolean;
   readonly keyUsages?: readonly (keyof typeof keyUsages)[];
   /** Omitted for a certificate without this restriction. */
@@ -34,7 +34,7 @@ export interface CertificateTraits {
 }
 
 /** `cert` and `key` are in PEM format. */
-export interface MadeCertificate {
+export interface IssuedCertificate {
   readonly name: string;
   readonly cert: string;
   readonly key: string;
@@ -43,7 +43,7 @@ export interface MadeCertificate {
 
 const dayMs = 86_400_000;
 
-export function newCertificate(options: CertificateTraits): MadeCertificate {
+export function newCertificate(options: CertificateOptions): IssuedCertificate {
   const { name, fromDays = -1, toDays = 40 } = options;
   const keys = options.keys ?? generateKeyPairSync("ec", { namedCurve: "P-256" });
   const issuer = options.issuer ?? { name, keys };
@@ -72,7 +72,7 @@ export function newCertificate(options: CertificateTraits): MadeCertificate {
 }
 
 function extensions(
-  options: CertificateTraits,
+  options: CertificateOptions,
   own: KeyPairKeyObjectResult,
   issuer: KeyPairKeyObjectResult,
 ): Buffer[] {

@@ -65,7 +65,7 @@ export class Certificates {
   }
 
   /** Returns the TLS credentials of a client. Without a holder, they have only the CA. */
-  shown(holder: Holder | undefined): { ca: string; cert?: string; key?: string } {
+  clientCredentials(holder: Holder | undefined): { ca: string; cert?: string; key?: string } {
     const read = (file: keyof typeof fileNames): string =>
       readFileSync(this.path(holder ?? "m1", file), "utf8");
     if (holder === undefined) return { ca: read("authority") };
@@ -73,7 +73,7 @@ export class Certificates {
   }
 
   /** Opens the TLS setup of a master that uses the files of `holder` on all listeners. */
-  daemon(
+  openDaemonTls(
     mode: TlsMode,
     deps: { readonly clock: Clock; readonly log: Logger },
     holder: Holder = "m1",

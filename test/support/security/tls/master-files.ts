@@ -7,8 +7,8 @@ import type { ListenerTls, MasterConfig } from "../../../../src/config/model.js"
 import { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
 import {
   newCertificate,
-  type CertificateTraits,
-  type MadeCertificate,
+  type CertificateOptions,
+  type IssuedCertificate,
 } from "./certificate-maker.js";
 
 export type Files = Partial<Record<"ca" | "cert" | "key" | "revoked", string | Buffer>>;
@@ -16,19 +16,19 @@ type TlsConfig = Pick<MasterConfig, "tls" | "clusterName" | "nodeId">;
 
 const fileNames = { ca: "ca.crt", cert: "tls.crt", key: "tls.key", revoked: "revoked.txt" };
 
-export const rootCa: MadeCertificate = newCertificate({
+export const rootCa: IssuedCertificate = newCertificate({
   name: "root",
   isCa: true,
   toDays: 3650,
 });
-export const intermediateCa: MadeCertificate = newCertificate({
+export const intermediateCa: IssuedCertificate = newCertificate({
   name: "intermediate",
   isCa: true,
   issuer: rootCa,
 });
 
 /** A certificate of the master m1 in the cluster c, from the root CA. */
-export function masterCertificate(options: Partial<CertificateTraits> = {}): MadeCertificate {
+export function masterCertificate(options: Partial<CertificateOptions> = {}): IssuedCertificate {
   return newCertificate({
     name: "m1",
     issuer: rootCa,

@@ -10,7 +10,7 @@ import type { Protocol } from "./try-connect.js";
 /** `members` is the listener for Raft traffic between masters. */
 export type ListenerKind = "members" | "gRPC" | "HTTP";
 
-export interface Running {
+export interface RunningListener {
   readonly port: number;
   readonly protocol: Protocol;
   /** Log of the gRPC and HTTP servers. */
@@ -21,12 +21,12 @@ export interface Running {
  * Registers its cleanup functions with `onEnd`. For the kind `members`, the caller must also call
  * `closeAll` of test/support/net/peers/members.ts.
  */
-export async function started(
+export async function startTlsListener(
   kind: ListenerKind,
   tls: DaemonTls,
   onEnd: (stop: () => unknown) => void,
   admission?: Admission,
-): Promise<Running> {
+): Promise<RunningListener> {
   onEnd(() => {
     tls.close();
   });

@@ -7,20 +7,20 @@ import { get as getHttps } from "node:https";
 export type Protocol = "http" | "http2";
 
 /** Credentials of the client. Undefined for plain text. */
-export type Shown = { ca: string; cert?: string; key?: string } | undefined;
+export type ClientCredentials = { ca: string; cert?: string; key?: string } | undefined;
 
 /** Returns "served" if the application behind the port has responded. */
-export function knock(
+export function tryConnect(
   port: number,
   protocol: Protocol,
-  credentials: Shown,
+  credentials: ClientCredentials,
 ): Promise<"served" | "refused"> {
   return protocol === "http" ? tryHttp(port, credentials) : tryHttp2(port, credentials);
 }
 
 const host = "127.0.0.1";
 
-function tryHttp(port: number, credentials: Shown): Promise<"served" | "refused"> {
+function tryHttp(port: number, credentials: ClientCredentials): Promise<"served" | "refused"> {
   return new Promise((resolve) => {
     const target = { host, port, path: "/livez", agent: false };
     const request =
@@ -35,7 +35,7 @@ function tryHttp(port: number, credentials: Shown): Promise<"served" | "refused"
   });
 }
 
-function tryHttp2(port: number, credentials: Shown): Promise<"served" | "refused"> {
+function tryHttp2(port: number, credentials: ClientCredentials): Promise<"served" | "refused"> {
   return new Promise((resolve) => {
     const scheme = credentials === undefined ? "http" : "https";
     const session = connect(`${scheme}://${host}:${String(port)}`, credentials);

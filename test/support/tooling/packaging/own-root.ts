@@ -23,13 +23,13 @@ rm -f "$work/root/var/lib/man-db/auto-update"
 exec chroot "$work/root" "$@"`;
 
 /** Returns the prefix for a command that must run in the overlay. `work` is an empty folder. */
-export function ownRoot(work: string, shared: string): readonly [string, ...string[]] {
+export function overlayCommand(work: string, shared: string): readonly [string, ...string[]] {
   return ["unshare", "--mount", "bash", "-euc", enterScript, "own-root", work, shared];
 }
 
 /** Returns the reason why no overlay is possible here, or undefined. */
-export async function noOwnRoot(work: string, shared: string): Promise<string | undefined> {
-  const [program, ...words] = [...ownRoot(work, shared), "true"];
+export async function overlayUnavailableReason(work: string, shared: string): Promise<string | undefined> {
+  const [program, ...words] = [...overlayCommand(work, shared), "true"];
   return await run(program, words).then(
     () => undefined,
     (error: unknown) => `needs root and the overlay file system: ${String(error)}`,

@@ -5,7 +5,7 @@ import { clusterFindings } from "../../../../src/api/findings/cluster-findings.j
 import { findDanglingShards } from "../../../../src/api/findings/dangling-findings.js";
 import type { ClusterFacts, MasterFacts } from "../../../../src/api/findings/facts.js";
 import { groupMissingCopies } from "../../../../src/api/findings/missing-copies.js";
-import { AllocationScene } from "../../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../../support/api/allocation-scene.js";
 import { FakeControlPlane } from "../../../support/fake-control-plane.js";
 import { indexCreate } from "../../../support/state/commands.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
@@ -14,12 +14,12 @@ import { VirtualClock } from "../../../support/virtual-clock.js";
 const nowMs = 1_700_003_600_000;
 
 let controlPlane: FakeControlPlane;
-let scene: AllocationScene;
+let scene: AllocationSetup;
 
 beforeEach(() => {
   controlPlane = new FakeControlPlane(new VirtualClock());
-  scene = new AllocationScene(controlPlane);
-  scene.nodes("n1", "n2", "n3");
+  scene = new AllocationSetup(controlPlane);
+  scene.registerNodes("n1", "n2", "n3");
 });
 
 function resultOf<Result>(steps: Generator<undefined, Result>): Result {
@@ -81,7 +81,7 @@ it.each([
   ["unhealthy", "silent", "node_unhealthy"],
   ["offline", "wrong_cluster: the node belongs to cluster other", "node_of_other_cluster"],
 ] as const)("a data node that is %s with the reason %j causes %s", (status, reason, kind) => {
-  scene.lose("n2", { status, reason });
+  scene.loseNode("n2", { status, reason });
   expect(found()).toEqual([`${kind} n2`]);
 });
 
@@ -113,8 +113,8 @@ it("a copy that has failed the maximum number of times causes copy_failed", () =
 });
 
 it("a red shard causes shards_unusable only if no other finding is critical", () => {
-  scene.startedIndex("logs", ["n1"]);
-  scene.lose("n1");
+  scene.createStartedIndex("logs", ["n1"]);
+  scene.loseNode("n1");
   expect(found()).toEqual(["node_lost n1"]);
   expect(found({ missing: [] })).toEqual(["shards_unusable", "node_lost n1"]);
 });

@@ -7,12 +7,12 @@ import { wire } from "../../../../src/net/protocol/load.js";
 import { doOverlap } from "../../../../src/api/opensearch/requests/pattern-overlap.js";
 import { toMappingTree } from "../../../../src/state/mappings/mapping.js";
 import type { IndexRecord } from "../../../../src/state/model/model.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(async () => {
-  http = new HttpWrites();
+  http = new HttpHarness();
   await http.start();
 });
 
@@ -21,7 +21,7 @@ afterEach(async () => {
 });
 
 async function create(name: string, body: unknown = {}): Promise<IndexRecord> {
-  const { status, json } = await http.ask(`PUT /${name}?wait_for_active_shards=0`, body);
+  const { status, json } = await http.sendJson(`PUT /${name}?wait_for_active_shards=0`, body);
   expect({ status, json }).toMatchObject({ status: 200 });
   return index(name);
 }
@@ -34,12 +34,12 @@ function index(name: string): IndexRecord {
 
 /** Sends a request that must be accepted. */
 async function done(request: string, body?: unknown): Promise<void> {
-  const { status, json } = await http.ask(request, body);
+  const { status, json } = await http.sendJson(request, body);
   expect({ status, json }).toEqual({ status: 200, json: { acknowledged: true } });
 }
 
 async function refused(request: string, body?: unknown): Promise<string> {
-  const { status, json } = await http.ask(request, body);
+  const { status, json } = await http.sendJson(request, body);
   const { error } = json as { readonly error: { readonly type: string; readonly reason: string } };
   return `${String(status)} ${error.type}: ${error.reason}`;
 }
@@ -173,12 +173,12 @@ describe("index templates", () => {
       },
       overlapping: [{ name: "low", index_patterns: ["*"] }],
     };
-    expect((await http.ask("POST /_index_template/_simulate_index/logs-7")).json).toEqual(
+    expect((await http.sendJson("POST /_index_template/_simulate_index/logs-7")).json).toEqual(
       simulated,
     );
-    expect((await http.ask("POST /_index_template/_simulate/logs")).json).toEqual(simulated);
+    expect((await http.sendJson("POST /_index_template/_simulate/logs")).json).toEqual(simulated);
     const other = { ...template, priority: 6 };
-    expect((await http.ask("POST /_index_template/_simulate", other)).json).toMatchObject({
+    expect((await http.sendJson("POST /_index_template/_simulate", other)).json).toMatchObject({
       template: simulated.template,
       overlapping: [{ name: "logs" }, { name: "low" }],
     });

@@ -1,13 +1,13 @@
 /** Requests to an index with a block are rejected, except those that remove the block. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(async () => {
-  http = new HttpWrites();
+  http = new HttpHarness();
   await http.start();
   for (const name of ["a", "b"]) http.controlPlane.accept(indexCreate(name));
 });
@@ -23,22 +23,22 @@ it.each([
 ])(
   "with a %s block on index a, the requests %j are rejected and %j is allowed",
   async (block, rejected, allowed) => {
-    expect((await http.ask(`PUT /a/_block/${block}`)).json).toEqual({
+    expect((await http.sendJson(`PUT /a/_block/${block}`)).json).toEqual({
       acknowledged: true,
       shards_acknowledged: true,
       indices: [{ name: "a", blocked: true }],
     });
     const { state } = http.controlPlane;
     for (const request of rejected) {
-      const { status, json } = await http.ask(request);
+      const { status, json } = await http.sendJson(request);
       expect({ request, status, json }).toMatchObject({
         status: 403,
         json: { error: { type: "cluster_block_exception" } },
       });
     }
     expect(http.controlPlane.state).toBe(state);
-    expect((await http.ask(allowed)).status).toBe(200);
+    expect((await http.sendJson(allowed)).status).toBe(200);
     const removal = { [`index.blocks.${block}`]: null };
-    if (rejected.length > 0) expect((await http.ask("PUT /a/_settings", removal)).status).toBe(200);
+    if (rejected.length > 0) expect((await http.sendJson("PUT /a/_settings", removal)).status).toBe(200);
   },
 );

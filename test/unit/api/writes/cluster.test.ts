@@ -1,16 +1,16 @@
 /** Settings of the cluster and orders about copies, over HTTP. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 import {
   settingLayers,
   settingsInEffect,
 } from "../../../../src/state/settings/transient-settings.js";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(async () => {
-  http = new HttpWrites();
+  http = new HttpHarness();
   await http.start();
 });
 
@@ -23,10 +23,10 @@ describe("PUT /_cluster/settings", () => {
 
   it("sets and resets settings in OpenSearch's formats", async () => {
     const nested = { cluster: { routing: { allocation: { enable: "primaries" } } } };
-    const first = await http.ask("PUT /_cluster/settings", { persistent: nested });
+    const first = await http.sendJson("PUT /_cluster/settings", { persistent: nested });
     expect(first.json).toEqual({ acknowledged: true, persistent: nested, transient: {} });
     const flat = { [enable]: "none", "search.max_buckets": 7 };
-    const second = await http.ask("PUT /_cluster/settings?flat_settings=true", { transient: flat });
+    const second = await http.sendJson("PUT /_cluster/settings?flat_settings=true", { transient: flat });
     const shown = { [enable]: "none", "search.max_buckets": "7" };
     expect(second.json).toEqual({ acknowledged: true, persistent: {}, transient: shown });
     const { persistent, transient } = settingLayers(http.controlPlane.state.settings);
@@ -35,7 +35,7 @@ describe("PUT /_cluster/settings", () => {
       transient: shown,
     });
     expect(http.controlPlane.state.settings).toMatchObject(shown);
-    await http.ask("PUT /_cluster/settings", { transient: { "cluster.*": null } });
+    await http.sendJson("PUT /_cluster/settings", { transient: { "cluster.*": null } });
     expect(settingsInEffect(http.controlPlane.state.settings)).toEqual({
       [enable]: "primaries",
       "search.max_buckets": "7",
@@ -48,7 +48,7 @@ describe("PUT /_cluster/settings", () => {
     [{ persistent: { foo: 1 } }, "illegal_argument_exception", "persistent setting [foo], not rec"],
     [{ persistent: { [enable]: "some" } }, "illegal_argument_exception", "Illegal value [some]"],
   ])("rejects the body %j", async (body, type, reason) => {
-    const { status, json } = await http.ask("PUT /_cluster/settings", body);
+    const { status, json } = await http.sendJson("PUT /_cluster/settings", body);
     expect({ status, json }).toMatchObject({ status: 400, json: { error: { type } } });
     expect(JSON.stringify(json)).toContain(reason);
   });
@@ -56,7 +56,7 @@ describe("PUT /_cluster/settings", () => {
 
 describe("POST /_cluster/reroute", () => {
   beforeEach(async () => {
-    await http.ask("PUT /logs?wait_for_active_shards=0");
+    await http.sendJson("PUT /logs?wait_for_active_shards=0");
   });
 
   const onto = (node: string, more: object = {}): unknown => ({
@@ -66,7 +66,7 @@ describe("POST /_cluster/reroute", () => {
     http.controlPlane.state.indices.get("logs")?.shards[0]?.copies[0]?.state;
 
   it("executes allocate_empty_primary and cancel, and supports dry_run", async () => {
-    const dry = await http.ask(
+    const dry = await http.sendJson(
       "POST /_cluster/reroute?dry_run=true&explain=true&metric=none",
       onto("n1", { accept_data_loss: true }),
     );
@@ -81,35 +81,35 @@ describe("POST /_cluster/reroute", () => {
       ],
     });
     expect(copyState()).toBe("UNASSIGNED");
-    const real = await http.ask("POST /_cluster/reroute", onto("n1", { accept_data_loss: true }));
+    const real = await http.sendJson("POST /_cluster/reroute", onto("n1", { accept_data_loss: true }));
     expect(real.status).toBe(200);
     expect(copyState()).toBe("INITIALIZING");
     const cancel = { cancel: { index: "logs", shard: 0, node: "n1" } };
-    const kept = await http.ask("POST /_cluster/reroute", { commands: [cancel] });
+    const kept = await http.sendJson("POST /_cluster/reroute", { commands: [cancel] });
     expect([kept.status, copyState()]).toEqual([400, "INITIALIZING"]);
     const given = { cancel: { ...cancel.cancel, allow_primary: true } };
-    await http.ask("POST /_cluster/reroute", { commands: [given] });
+    await http.sendJson("POST /_cluster/reroute", { commands: [given] });
     expect(copyState()).toBe("UNASSIGNED");
   });
 
   it("returns the routing table if there is no body, and accepts retry_failed", async () => {
-    const looked = await http.ask("POST /_cluster/reroute");
+    const looked = await http.sendJson("POST /_cluster/reroute");
     expect(looked).toMatchObject({
       status: 200,
       json: { acknowledged: true, state: { routing_table: { indices: {} } } },
     });
     expect(looked.json).not.toHaveProperty("state.metadata");
-    expect((await http.ask("POST /_cluster/reroute?retry_failed=true")).status).toBe(200);
+    expect((await http.sendJson("POST /_cluster/reroute?retry_failed=true")).status).toBe(200);
   });
 
   it("reports a rejected command as an error, or as a NO decision with ?explain", async () => {
-    const { status, json } = await http.ask("POST /_cluster/reroute", onto("n1"));
+    const { status, json } = await http.sendJson("POST /_cluster/reroute", onto("n1"));
     expect({ status, json }).toMatchObject({
       status: 400,
       json: { error: { type: "illegal_argument_exception" } },
     });
     expect(JSON.stringify(json)).toContain("accept_data_loss");
-    const explained = await http.ask("POST /_cluster/reroute?explain", onto("none"));
+    const explained = await http.sendJson("POST /_cluster/reroute?explain", onto("none"));
     expect(explained.json).toMatchObject({ explanations: [{ decisions: [{ decision: "NO" }] }] });
   });
 
@@ -126,7 +126,7 @@ describe("POST /_cluster/reroute", () => {
       "unknown key [force] in [commands[0].cancel]",
     ],
   ])("rejects %j and names the invalid field", async (body, text) => {
-    const { status, json } = await http.ask("POST /_cluster/reroute", body);
+    const { status, json } = await http.sendJson("POST /_cluster/reroute", body);
     expect([status, JSON.stringify(json)]).toEqual([400, expect.stringContaining(text)]);
   });
 });

@@ -1,13 +1,13 @@
 /** Dangling shards that become an index again or go, as OpenSearch's clients ask for it. */
 import { expect, it, onTestFinished } from "vitest";
 
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 
-async function start(featureVersion?: number): Promise<HttpWrites> {
-  const server = new HttpWrites();
+async function start(featureVersion?: number): Promise<HttpHarness> {
+  const server = new HttpHarness();
   await server.start(featureVersion);
   onTestFinished(() => server.stop());
-  server.showDangling("lost", "n1");
+  server.reportDanglingIndex("lost", "n1");
   return server;
 }
 
@@ -15,7 +15,7 @@ it.each(["lost-uuid", "lost"])(
   "POST /_dangling/%s creates an index from the existing shards",
   async (name) => {
     const server = await start();
-    const { status, json } = await server.ask(`POST /_dangling/${name}?accept_data_loss=true`);
+    const { status, json } = await server.sendJson(`POST /_dangling/${name}?accept_data_loss=true`);
     expect([status, json]).toEqual([200, { acknowledged: true }]);
     const index = server.controlPlane.state.indices.get("lost");
     expect(index?.uuid).toBe("lost-uuid");
@@ -29,7 +29,7 @@ it.each(["lost-uuid", "lost"])(
   "DELETE /_dangling/%s discards the dangling shards",
   async (name) => {
     const server = await start();
-    const { status, json } = await server.ask(`DELETE /_dangling/${name}?accept_data_loss=true`);
+    const { status, json } = await server.sendJson(`DELETE /_dangling/${name}?accept_data_loss=true`);
     expect([status, json]).toEqual([202, { acknowledged: true }]);
     const { tombstones, indices } = server.controlPlane.state;
     expect(tombstones.get("lost-uuid")).toMatchObject({ indexName: "lost", holders: { n1: [0] } });
@@ -51,7 +51,7 @@ it.each([
   "%s is rejected with the reason, and changes nothing",
   async (request, status, text) => {
     const server = await start();
-    const answer = await server.ask(request);
+    const answer = await server.sendJson(request);
     expect([answer.status, JSON.stringify(answer.json)]).toEqual([
       status,
       expect.stringMatching(text),
@@ -63,7 +63,7 @@ it.each([
 
 it("DELETE /_dangling is rejected below feature version 6", async () => {
   const server = await start(1);
-  const answer = await server.ask("DELETE /_dangling/lost?accept_data_loss=true");
+  const answer = await server.sendJson("DELETE /_dangling/lost?accept_data_loss=true");
   expect(answer.status).toBe(400);
   expect(JSON.stringify(answer.json)).toContain("deleting dangling shards needs feature version 6");
 });

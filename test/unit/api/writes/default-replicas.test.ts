@@ -4,17 +4,17 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { creationOf } from "../../../../src/kubernetes/objects/index-spec.js";
 import type { IndexObject } from "../../../../src/kubernetes/objects/index-object.js";
 import { newIndexSettings } from "../../../../src/state/settings/requested-settings.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 import { nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const now = "?wait_for_active_shards=0";
 const warning = "the index gets no replicas";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(async () => {
-  http = new HttpWrites();
+  http = new HttpHarness();
   await http.start();
 });
 
@@ -23,7 +23,7 @@ afterEach(async () => {
 });
 
 async function ask(request: string, body?: unknown): Promise<string> {
-  const { status, json, headers } = await http.ask(request, body);
+  const { status, json, headers } = await http.sendJson(request, body);
   expect(status, `${request}: ${JSON.stringify(json)}`).toBe(200);
   return headers.get("warning") ?? "";
 }
@@ -144,11 +144,11 @@ describe("the replica count of an index over HTTP", () => {
   it("an empty setting value is rejected, and does not select the default", async () => {
     await ask(`PUT /a${now}`);
     for (const settings of [{ number_of_replicas: "" }, { "blocks.write": "" }]) {
-      expect((await http.ask("PUT /a/_settings", settings)).status).toBe(400);
-      expect((await http.ask(`PUT /b${now}`, { settings })).status).toBe(400);
+      expect((await http.sendJson("PUT /a/_settings", settings)).status).toBe(400);
+      expect((await http.sendJson(`PUT /b${now}`, { settings })).status).toBe(400);
     }
     const persistent = { "cluster.routing.allocation.enable": "" };
-    expect((await http.ask("PUT /_cluster/settings", { persistent })).status).toBe(400);
+    expect((await http.sendJson("PUT /_cluster/settings", { persistent })).status).toBe(400);
   });
 });
 

@@ -3,14 +3,14 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { canonicalJson } from "../../../../src/base/canonical-json.js";
 import { limits } from "../../../../src/state/limits.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 import { indexCreate } from "../../../support/state/commands.js";
 import { featureVersions } from "../../../../src/state/versions.js";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(() => {
-  http = new HttpWrites();
+  http = new HttpHarness();
 });
 
 afterEach(async () => {
@@ -18,7 +18,7 @@ afterEach(async () => {
 });
 
 async function accepted(request: string, body?: unknown): Promise<unknown> {
-  const { status, json } = await http.ask(request, body);
+  const { status, json } = await http.sendJson(request, body);
   expect({ request, status, json }).toMatchObject({ request, status: 200 });
   return json;
 }
@@ -92,7 +92,7 @@ describe("an index setting that an earlier release stored", () => {
     expect(valueOf("a")).toBe("8d");
     await accepted("PUT /a/_settings", { [name]: null });
     expect(valueOf("a")).toBeUndefined();
-    expect((await http.ask("PUT /b/_settings", { [name]: "8d" })).status).toBe(400);
+    expect((await http.sendJson("PUT /b/_settings", { [name]: "8d" })).status).toBe(400);
   });
 });
 
@@ -128,7 +128,7 @@ describe("a cluster setting that an earlier release stored", () => {
     await http.start();
     set({ [enable]: "none" });
     const reset = { transient: { [enable]: null } };
-    const { headers } = await http.ask("PUT /_cluster/settings", reset);
+    const { headers } = await http.sendJson("PUT /_cluster/settings", reset);
     expect(headers.get("warning")).toContain("reset it in [persistent]");
   });
 });

@@ -14,7 +14,7 @@ import {
 } from "../../../../src/api/http/access.js";
 import type { TokenVerdict } from "../../../../src/security/access/tokens.js";
 import { httpPermissions, isChange } from "../../../support/api/http-permissions.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 
 describe("isFromThisHost", () => {
   it.each([
@@ -66,7 +66,7 @@ interface Answer {
 
 /** Sends a request with any `Host`, which fetch does not let one choose. */
 function send(
-  { port }: HttpWrites,
+  { port }: HttpHarness,
   what: string,
   headers: Record<string, string>,
 ): Promise<Answer> {
@@ -85,16 +85,16 @@ function send(
 }
 
 describe("DNS rebinding protection of the HTTP port", () => {
-  let http: HttpWrites | undefined;
+  let http: HttpHarness | undefined;
 
   afterEach(async () => {
     await http?.stop();
     http = undefined;
   });
 
-  async function start(openness: Partial<HttpAccessOptions> = {}): Promise<HttpWrites> {
+  async function start(openness: Partial<HttpAccessOptions> = {}): Promise<HttpHarness> {
     await http?.stop();
-    http = new HttpWrites({ ...defaultHttpAccess, ...openness });
+    http = new HttpHarness({ ...defaultHttpAccess, ...openness });
     await http.start();
     return http;
   }
@@ -166,11 +166,11 @@ describe("DNS rebinding protection of the HTTP port", () => {
 it("a change over HTTP records the caller's name and address as its origin", async () => {
   const ann = { name: "ann", via: "token", roles: ["admin"] } as const;
   const tokenOf = (): TokenVerdict => ({ kind: "caller", caller: ann });
-  const http = new HttpWrites(undefined, new Admission({ plainRoles: [], tokenOf }));
+  const http = new HttpHarness(undefined, new Admission({ plainRoles: [], tokenOf }));
   await http.start();
   onTestFinished(() => http.stop());
   const headers = { authorization: "Bearer qm_ann" };
-  await http.ask("PUT /a?wait_for_active_shards=0", undefined, headers);
+  await http.sendJson("PUT /a?wait_for_active_shards=0", undefined, headers);
   const origins = http.controlPlane.proposals.map(({ options }) => options.origin);
   expect(origins.at(-1)).toMatch(/^ann at 127\.0\.0\.1:\d+$/);
 });

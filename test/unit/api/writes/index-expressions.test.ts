@@ -1,13 +1,13 @@
 /** Paths and bodies name indices by aliases, patterns and date math. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(async () => {
-  http = new HttpWrites();
+  http = new HttpHarness();
   await http.start();
 });
 
@@ -20,7 +20,7 @@ const now = "?wait_for_active_shards=0";
 async function ok(request: string, body?: unknown): Promise<unknown> {
   const [method = "", path = ""] = request.split(" ");
   const encoded = path.replace(/<[^>]*>/g, (name) => encodeURIComponent(name));
-  const { status, json } = await http.ask(`${method} ${encoded}`, body);
+  const { status, json } = await http.sendJson(`${method} ${encoded}`, body);
   expect(status, `${request}: ${JSON.stringify(json)}`).toBe(200);
   return json;
 }
@@ -82,7 +82,7 @@ describe("aliases in index expressions", () => {
       ["PUT /one/_alias/other", undefined],
     ];
     for (const [request, body] of refused) {
-      const { status, json } = await http.ask(request, body);
+      const { status, json } = await http.sendJson(request, body);
       expect(status, request).toBe(400);
       expect(JSON.stringify(json), request).toContain("[one] matches an alias");
     }
@@ -94,7 +94,7 @@ describe("aliases in index expressions", () => {
   it("write_index_only=true changes only the mapping of the alias's write index", async () => {
     const mapping = { properties: { at: { type: "date" } } };
     const path = "/both/_mapping?write_index_only=true";
-    expect((await http.ask(`PUT ${path}`, mapping)).status).toBe(400);
+    expect((await http.sendJson(`PUT ${path}`, mapping)).status).toBe(400);
     await ok("PUT /b/_alias/both", { is_write_index: true });
     await ok(`PUT ${path}`, mapping);
     await ok("PUT /one/_mapping?write_index_only=true", mapping);
@@ -138,7 +138,7 @@ describe("date math in index names", () => {
   it("is rejected in template patterns, like other patterns that can never match", async () => {
     for (const pattern of ["<logs-{now/d}>", "a b", "_a*", "a,b", "a#b"]) {
       for (const kind of ["_index_template", "_template"]) {
-        const { status, json } = await http.ask(`PUT /${kind}/t`, { index_patterns: [pattern] });
+        const { status, json } = await http.sendJson(`PUT /${kind}/t`, { index_patterns: [pattern] });
         expect(status, pattern).toBe(400);
         expect(JSON.stringify(json), pattern).toContain("matches no index");
       }
@@ -146,7 +146,7 @@ describe("date math in index names", () => {
   });
 
   it("is rejected with a parse_exception if it is invalid", async () => {
-    const { status, json } = await http.ask(`GET /${encodeURIComponent("<a-{soon}>")}`);
+    const { status, json } = await http.sendJson(`GET /${encodeURIComponent("<a-{soon}>")}`);
     expect({ status, json }).toMatchObject({
       status: 400,
       json: { error: { type: "parse_exception" } },
@@ -172,7 +172,7 @@ describe("alias requests", () => {
     { add: { index: "a", alias: "x", must_exist: true } },
   ])("must_exist is rejected in the action %j, as in OpenSearch", async (action) => {
     http.controlPlane.accept(indexCreate("a"));
-    const { status, json } = await http.ask("POST /_aliases", { actions: [action] });
+    const { status, json } = await http.sendJson("POST /_aliases", { actions: [action] });
     expect(status).toBe(400);
     expect(JSON.stringify(json)).toContain("unknown field [must_exist]");
   });

@@ -3,12 +3,12 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { toMappingTree } from "../../../../src/state/mappings/mapping.js";
 import type { IndexRecord } from "../../../../src/state/model/model.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(async () => {
-  http = new HttpWrites();
+  http = new HttpHarness();
   await http.start();
 });
 
@@ -29,7 +29,7 @@ function names(): string[] {
 }
 
 async function create(...created: readonly string[]): Promise<void> {
-  for (const name of created) expect((await http.ask(`PUT /${name}${now}`)).status).toBe(200);
+  for (const name of created) expect((await http.sendJson(`PUT /${name}${now}`)).status).toBe(200);
 }
 
 describe("PUT /{index}", () => {
@@ -42,7 +42,7 @@ describe("PUT /{index}", () => {
       },
       aliases: { all: {}, mine: { filter: { term: { id: "a" } }, routing: "1" } },
     };
-    const { status, json, headers } = await http.ask(`PUT /logs${now}`, body);
+    const { status, json, headers } = await http.sendJson(`PUT /logs${now}`, body);
     expect({ status, json }).toEqual({
       status: 200,
       json: { acknowledged: true, shards_acknowledged: true, index: "logs" },
@@ -109,7 +109,7 @@ describe("PUT /{index}", () => {
     ["/a?wait=1", {}, "illegal_argument_exception", "unrecognized parameter: [wait]"],
   ])("rejects the path %s with the body %j as %s", async (path, body, type, reason) => {
     await create("there");
-    const { status, json } = await http.ask(`PUT ${path}`, body);
+    const { status, json } = await http.sendJson(`PUT ${path}`, body);
     expect({ status, json }).toMatchObject({ status: 400, json: { status: 400, error: { type } } });
     expect((json as { error: { reason: string } }).error.reason).toContain(reason);
     expect(names()).toEqual(["there"]);
@@ -119,13 +119,13 @@ describe("PUT /{index}", () => {
 describe("a cluster that has not finished its upgrade", () => {
   it("accepts only mappings that members of the older release can store", async () => {
     await http.stop();
-    http = new HttpWrites();
+    http = new HttpHarness();
     await http.start(1);
     const simple = { properties: { id: { type: "keyword" } } };
-    expect((await http.ask(`PUT /a${now}`, { mappings: simple })).status).toBe(200);
+    expect((await http.sendJson(`PUT /a${now}`, { mappings: simple })).status).toBe(200);
     expect(toMappingTree(index("a").mappings)).toEqual(simple);
     const more = { dynamic: "strict", ...simple };
-    const { status, json } = await http.ask(`PUT /b${now}`, { mappings: more });
+    const { status, json } = await http.sendJson(`PUT /b${now}`, { mappings: more });
     expect([status, JSON.stringify(json)]).toEqual([
       400,
       expect.stringContaining("quidditch-admin upgrade finish"),
@@ -144,25 +144,25 @@ describe("DELETE /{index}", () => {
     ["x*", ["a1", "a2", "b", "c"]],
   ])("DELETE /%s leaves %j of the indices a1, a2, b and c", async (expression, left) => {
     await create("a1", "a2", "b", "c");
-    const { status, json } = await http.ask(`DELETE /${expression}`);
+    const { status, json } = await http.sendJson(`DELETE /${expression}`);
     expect({ status, json }).toEqual({ status: 200, json: { acknowledged: true } });
     expect(names()).toEqual(left);
   });
 
   it("deletes nothing if the path names a missing index or an alias", async () => {
     await create("a");
-    await http.ask(`PUT /b${now}`, { aliases: { also: {} } });
-    const missing = await http.ask("DELETE /a,none");
+    await http.sendJson(`PUT /b${now}`, { aliases: { also: {} } });
+    const missing = await http.sendJson("DELETE /a,none");
     expect(missing).toMatchObject({
       status: 404,
       json: { error: { type: "index_not_found_exception", reason: "no such index [none]" } },
     });
-    const alias = await http.ask("DELETE /also");
+    const alias = await http.sendJson("DELETE /also");
     expect(alias).toMatchObject({
       status: 400,
       json: { error: { type: "illegal_argument_exception" } },
     });
-    const nothing = await http.ask("DELETE /x*?allow_no_indices=false");
+    const nothing = await http.sendJson("DELETE /x*?allow_no_indices=false");
     expect(nothing.status).toBe(404);
     expect(names()).toEqual(["a", "b"]);
   });
@@ -171,23 +171,23 @@ describe("DELETE /{index}", () => {
     await create("a");
     const changes = { "action.destructive_requires_name": "true" };
     http.controlPlane.accept({ kind: "cluster.settings", changes });
-    expect((await http.ask("DELETE /_all")).status).toBe(400);
-    expect((await http.ask("POST /*/_close")).status).toBe(400);
-    expect((await http.ask("DELETE /a")).status).toBe(200);
+    expect((await http.sendJson("DELETE /_all")).status).toBe(400);
+    expect((await http.sendJson("POST /*/_close")).status).toBe(400);
+    expect((await http.sendJson("DELETE /a")).status).toBe(200);
   });
 });
 
 describe("changes to existing indices", () => {
   it("_close closes indices, and _open opens them", async () => {
     await create("a1", "a2");
-    const closed = await http.ask(`POST /a*/_close${now}`);
+    const closed = await http.sendJson(`POST /a*/_close${now}`);
     const indices = { a1: { closed: true }, a2: { closed: true } };
     expect(closed.json).toEqual({ acknowledged: true, shards_acknowledged: true, indices });
     expect(index("a1").state).toBe("closed");
-    const opened = await http.ask(`POST /a1/_open${now}`);
+    const opened = await http.sendJson(`POST /a1/_open${now}`);
     expect(opened.json).toEqual({ acknowledged: true, shards_acknowledged: true });
     expect([index("a1").state, index("a2").state]).toEqual(["open", "closed"]);
-    const again = await http.ask(`POST /a2/_close${now}`);
+    const again = await http.sendJson(`POST /a2/_close${now}`);
     expect(again.json).toEqual({ acknowledged: true, shards_acknowledged: false, indices: {} });
   });
 
@@ -198,15 +198,15 @@ describe("changes to existing indices", () => {
   ])("the index block %s rejects changes with status %i", async (block, status, statusOfDelete) => {
     await create("logs");
     const set = (value: boolean | null): Promise<{ readonly status: number }> =>
-      http.ask("PUT /logs/_settings", { [`index.blocks.${block}`]: value });
+      http.sendJson("PUT /logs/_settings", { [`index.blocks.${block}`]: value });
     expect((await set(true)).status).toBe(200);
     const refresh = { "index.refresh_interval": "5s" };
-    expect((await http.ask("PUT /logs/_settings", refresh)).status).toBe(status);
-    expect((await http.ask("POST /logs/_close")).status).toBe(status);
-    expect((await http.ask("DELETE /logs")).status).toBe(statusOfDelete);
+    expect((await http.sendJson("PUT /logs/_settings", refresh)).status).toBe(status);
+    expect((await http.sendJson("POST /logs/_close")).status).toBe(status);
+    expect((await http.sendJson("DELETE /logs")).status).toBe(statusOfDelete);
     if (statusOfDelete === 200) return;
     expect((await set(null)).status).toBe(200);
-    expect((await http.ask("PUT /logs/_settings", refresh)).status).toBe(200);
+    expect((await http.sendJson("PUT /logs/_settings", refresh)).status).toBe(200);
   });
 
   it("PUT _settings supports nested and flat keys, null, and preserve_existing", async () => {
@@ -217,7 +217,7 @@ describe("changes to existing indices", () => {
       { settings: { "index.blocks.write": true } },
       { refresh_interval: "5s" },
     ]) {
-      expect((await http.ask(`PUT ${path}`, body)).json).toEqual({ acknowledged: true });
+      expect((await http.sendJson(`PUT ${path}`, body)).json).toEqual({ acknowledged: true });
     }
     const { numberOfReplicas, refreshInterval, custom } = index("a2").settings;
     expect({ numberOfReplicas, refreshInterval, custom }).toEqual({
@@ -225,9 +225,9 @@ describe("changes to existing indices", () => {
       refreshInterval: "5s",
       custom: { "index.blocks.write": "true" },
     });
-    await http.ask("PUT /_settings", { "index.blocks.*": null, "index.refresh_interval": null });
+    await http.sendJson("PUT /_settings", { "index.blocks.*": null, "index.refresh_interval": null });
     expect(index("a1").settings).toMatchObject({ refreshInterval: "", custom: {} });
-    await http.ask("PUT /a1/_settings?preserve_existing=true", {
+    await http.sendJson("PUT /a1/_settings?preserve_existing=true", {
       number_of_replicas: 0,
       "index.priority": 3,
     });
@@ -236,14 +236,14 @@ describe("changes to existing indices", () => {
   });
 
   it("PUT _settings rejects a change of number_of_shards, and an empty body", async () => {
-    await http.ask(`PUT /two${now}`, { settings: { number_of_shards: 2 } });
+    await http.sendJson(`PUT /two${now}`, { settings: { number_of_shards: 2 } });
     await create("one");
-    const { status, json } = await http.ask("PUT /one,two/_settings", { number_of_shards: 2 });
+    const { status, json } = await http.sendJson("PUT /one,two/_settings", { number_of_shards: 2 });
     expect({ status, json }).toMatchObject({
       status: 400,
       json: { error: { type: "illegal_argument_exception" } },
     });
-    expect((await http.ask("PUT /one/_settings", {})).json).toMatchObject({
+    expect((await http.sendJson("PUT /one/_settings", {})).json).toMatchObject({
       error: { type: "action_request_validation_exception" },
     });
   });
@@ -260,8 +260,8 @@ describe("changes to existing indices", () => {
       const both = (field: object, raw: object): object => ({
         properties: { field, title: { type: "text", fields: { raw } } },
       });
-      await http.ask(`PUT /a${now}`, { mappings: both(before, before) });
-      expect((await http.ask("PUT /a/_mapping", both(before, before))).status).toBe(200);
+      await http.sendJson(`PUT /a${now}`, { mappings: both(before, before) });
+      expect((await http.sendJson("PUT /a/_mapping", both(before, before))).status).toBe(200);
       for (const [name, mapping] of [
         ["field", both(after, before)],
         ["title.raw", both(before, after)],
@@ -274,13 +274,13 @@ describe("changes to existing indices", () => {
   );
 
   it("PUT _mapping adds new fields, but rejects a change of a field's type", async () => {
-    await http.ask(`PUT /a${now}`, { mappings: { properties: { id: { type: "keyword" } } } });
+    await http.sendJson(`PUT /a${now}`, { mappings: { properties: { id: { type: "keyword" } } } });
     const added = { properties: { text: { type: "text" } } };
-    expect((await http.ask("PUT /a/_mapping", added)).json).toEqual({ acknowledged: true });
+    expect((await http.sendJson("PUT /a/_mapping", added)).json).toEqual({ acknowledged: true });
     expect(toMappingTree(index("a").mappings)).toEqual({
       properties: { id: { type: "keyword" }, text: { type: "text" } },
     });
-    const { status, json } = await http.ask("PUT /a/_mapping", {
+    const { status, json } = await http.sendJson("PUT /a/_mapping", {
       properties: { id: { type: "long" } },
     });
     expect({ status, json }).toMatchObject({ status: 400 });

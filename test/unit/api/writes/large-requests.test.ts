@@ -7,17 +7,17 @@ import {
   templateListCountMax,
 } from "../../../../src/api/limits.js";
 import { limits } from "../../../../src/state/limits.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(async () => {
-  http = new HttpWrites();
+  http = new HttpHarness();
   await http.start();
 });
 
 afterEach(async () => {
-  http.clock.ticks = false;
+  http.clock.ticksOnRead = false;
   await http.stop();
 });
 
@@ -28,9 +28,9 @@ function record(count: number, value: unknown): Record<string, unknown> {
 /** Each reading of this clock takes 1 ms, so its time counts the points at which work can pause. */
 async function pausesOf(request: string, body?: object): Promise<number> {
   const startMs = http.clock.monotonicMs();
-  http.clock.ticks = true;
+  http.clock.ticksOnRead = true;
   const { status } = await http.send(request, body && JSON.stringify(body));
-  http.clock.ticks = false;
+  http.clock.ticksOnRead = false;
   expect(status).toBe(200);
   return http.clock.monotonicMs() - startMs;
 }
@@ -55,13 +55,13 @@ it.each([
   ...["/_cat/aliases/x*", "/_cluster/state/metadata/logs", "/_template/t"],
   "/_cluster/state/metadata?filter_path=metadata.templates",
 ])("GET %s yields to the event loop within one large index or template", async (path) => {
-  await http.ask(create, { mappings, aliases });
-  await http.ask("PUT /_template/t", { index_patterns: ["x"], mappings });
+  await http.sendJson(create, { mappings, aliases });
+  await http.sendJson("PUT /_template/t", { index_patterns: ["x"], mappings });
   expect(await pausesOf(`GET ${path}`)).toBeGreaterThanOrEqual(count);
 });
 
 it("a large mapping is returned correctly with ?pretty and ?filter_path", async () => {
-  await http.ask(create, { mappings });
+  await http.sendJson(create, { mappings });
   const views = {
     "/logs/_mapping?pretty": { logs: { mappings } },
     "/_cluster/state?filter_path=**._doc": {
@@ -73,7 +73,7 @@ it("a large mapping is returned correctly with ?pretty and ?filter_path", async 
     "/logs/_mapping?filter_path=none": {},
   };
   for (const [path, expected] of Object.entries(views))
-    expect((await http.ask(`GET ${path}`)).json).toEqual(expected);
+    expect((await http.sendJson(`GET ${path}`)).json).toEqual(expected);
 });
 
 // A later check would reject the first value for another reason.
@@ -104,7 +104,7 @@ it.each([
 
 it("only the first 10 unknown parameters get a 'did you mean' suggestion", async () => {
   const names = Object.keys(record(50, "")).map((name) => `pretty${name}`);
-  const { json } = await http.ask(`GET /?${names.join("&")}`);
+  const { json } = await http.sendJson(`GET /?${names.join("&")}`);
   const { reason } = (json as { error: { reason: string } }).error;
   expect(reason.match(/did you mean/g)).toHaveLength(10);
   expect(reason).toContain("[prettyk9]");
@@ -134,7 +134,7 @@ it.each([
   ["POST /_index_template/_simulate", { composed_of: longList }, "[composed_of] has 20001 items"],
   ["PUT /logs", { settings: record(settingGroupsCountMax, {}) }, "more than 20000 objects"],
 ])("%s rejects a body with too many items before other checks", async (request, body, text) => {
-  const { status, json } = await http.ask(request, body);
+  const { status, json } = await http.sendJson(request, body);
   expect(status).toBe(400);
   expect(JSON.stringify(json)).toContain(text);
 });
@@ -143,7 +143,7 @@ it.each([
   ["POST /_aliases", { actions: [{ add: { index: "x".repeat(900_000), alias: "a" } }] }],
   ["PUT /_alias", { index: `logs${",".repeat(900_000)}x`, alias: "a".repeat(100_000) }],
 ])("%s returns a short error for a huge index name", async (request, body) => {
-  const { status, json } = await http.ask(request, body);
+  const { status, json } = await http.sendJson(request, body);
   expect(status).toBeGreaterThanOrEqual(400);
   expect(JSON.stringify(json).length).toBeLessThan(10 * errorTextLengthMax);
 });

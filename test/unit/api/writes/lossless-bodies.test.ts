@@ -7,17 +7,17 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { httpBodyBytesMax } from "../../../../src/api/limits.js";
 import { itemsOf } from "../../../../src/state/encoding/items.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 
 const now = "wait_for_active_shards=0";
 /** Numbers that a JavaScript number rounds or shortens. */
 const numbers =
   "[1524753829371840599,12345678901234567890,1.0,0.1000,-0,1e400,3.14159265358979323846]";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(async () => {
-  http = new HttpWrites();
+  http = new HttpHarness();
   await http.start();
 });
 
@@ -112,7 +112,7 @@ describe("number precision in request bodies", () => {
 
   it("numbers that would be rounded are rejected below feature version 7", async () => {
     await http.stop();
-    http = new HttpWrites();
+    http = new HttpHarness();
     await http.start(6);
     await accepted(`PUT /docs?${now}`, '{"aliases":{"a":{"filter":{"term":{"id":5}}}}}');
     const requests = [
@@ -137,7 +137,7 @@ describe("number precision in request bodies", () => {
 
   it("numbers such as 1.0 are normalized below feature version 7", async () => {
     await http.stop();
-    http = new HttpWrites();
+    http = new HttpHarness();
     await http.start(6);
     const given = "[1.0,100.50,0.0000001,2.5e3,-0]";
     await accepted(`PUT /docs?${now}`, `{"mappings":{"_meta":{"n":${given}}}}`);

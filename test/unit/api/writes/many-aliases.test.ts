@@ -4,13 +4,13 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { indexNamesOfAlias } from "../../../../src/state/health.js";
 import { limits } from "../../../../src/state/limits.js";
 import { featureVersions } from "../../../../src/state/versions.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(() => {
-  http = new HttpWrites();
+  http = new HttpHarness();
 });
 
 afterEach(() => http.stop());
@@ -23,8 +23,8 @@ function createAll(names: readonly string[]): void {
   for (const name of names) http.controlPlane.accept(indexCreate(name));
 }
 
-function change(...actions: object[]): ReturnType<HttpWrites["ask"]> {
-  return http.ask("POST /_aliases", { actions });
+function change(...actions: object[]): ReturnType<HttpHarness["sendJson"]> {
+  return http.sendJson("POST /_aliases", { actions });
 }
 
 function holdersCount(alias: string): number {

@@ -8,7 +8,7 @@ import type { Command } from "../../../../src/state/commands.js";
 import { itemsOf, stateFromItems } from "../../../../src/state/encoding/items.js";
 import { growthBytes } from "../../../../src/state/encoding/state-growth.js";
 import { copyBytes, stateBytes } from "../../../../src/state/encoding/state-size.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 import {
   aliasAdd,
   aliasRemove,
@@ -21,7 +21,7 @@ const mebibyte = 2 ** 20;
 const capacityBytes = 17 * mebibyte;
 let capacities: Capacity[];
 const pad = "x".repeat(900_000);
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(async () => {
   capacities = [
@@ -29,15 +29,15 @@ beforeEach(async () => {
     { nodeId: "m2", bytes: capacityBytes },
     { nodeId: "down", bytes: Infinity },
   ];
-  http = new HttpWrites(undefined, undefined, { capacities: () => Promise.resolve(capacities) });
+  http = new HttpHarness(undefined, undefined, { capacities: () => Promise.resolve(capacities) });
   await http.start();
 });
 
 afterEach(() => http.stop());
 
-function create(name: string): ReturnType<HttpWrites["ask"]> {
+function create(name: string): ReturnType<HttpHarness["sendJson"]> {
   const body = { settings: { number_of_replicas: 0 }, mappings: { _meta: { pad, name } } };
-  return http.ask(`PUT /${name}?wait_for_active_shards=0`, body);
+  return http.sendJson(`PUT /${name}?wait_for_active_shards=0`, body);
 }
 
 /** Only an index with a copy can be restored. */
@@ -49,7 +49,7 @@ async function deleteRestorably(name: string): Promise<void> {
   const cause = { epoch: 0, reason: "test", plan: "", origin: "test" };
   const assignments = [{ action: "assign", source: "empty", ...ref, ...place } as const];
   controlPlane.accept({ kind: "shard.assign", ...cause, assignments });
-  await http.ask(`DELETE /${name}`);
+  await http.sendJson(`DELETE /${name}`);
 }
 
 async function fill(): Promise<void> {
@@ -73,19 +73,19 @@ it("at the memory limit, rejects growth but accepts deletions and replica change
     ["PUT /logs-*/_alias/a", { filter: { term: { a: pad.slice(850_000) } } }],
   ];
   for (const [request, body] of growth)
-    expect(JSON.stringify((await http.ask(request, body)).json)).toContain(
+    expect(JSON.stringify((await http.sendJson(request, body)).json)).toContain(
       "master [m2] has memory",
     );
-  expect((await http.ask("PUT /logs-1/_settings", { number_of_replicas: 1 })).status).toBe(200);
-  expect((await http.ask("DELETE /logs-1,logs-2")).status).toBe(200);
+  expect((await http.sendJson("PUT /logs-1/_settings", { number_of_replicas: 1 })).status).toBe(200);
+  expect((await http.sendJson("DELETE /logs-1,logs-2")).status).toBe(200);
   expect((await create("books")).status).toBe(200);
 });
 
 it.each([1, 100, 400])(
   "a deleted index is not purged to fit a new index with the same mapping (%i shards)",
   async (shardsCount) => {
-    const put = (name: string, count: number): ReturnType<HttpWrites["ask"]> =>
-      http.ask(`PUT /${name}?wait_for_active_shards=0`, {
+    const put = (name: string, count: number): ReturnType<HttpHarness["sendJson"]> =>
+      http.sendJson(`PUT /${name}?wait_for_active_shards=0`, {
         settings: { number_of_shards: count, number_of_replicas: 0 },
         mappings: { _meta: { pad } },
       });
@@ -97,7 +97,7 @@ it.each([1, 100, 400])(
     // A purge would free nothing that the new index does not need again.
     expect(JSON.stringify((await put("new", shardsCount)).json)).toContain("cannot grow");
     expect([...http.controlPlane.state.tombstones.values()]).toMatchObject([{ kept: {} }]);
-    await http.ask("DELETE /other");
+    await http.sendJson("DELETE /other");
     expect((await put("new", shardsCount)).status).toBe(200);
     expect(stateBytes(http.controlPlane.state)).toBeLessThanOrEqual(bytes);
   },
@@ -108,7 +108,7 @@ it("at the memory limit, accepts a few more replicas but not many more", async (
   const { controlPlane } = http;
   controlPlane.accept(indexCreate("wide", { numberOfShards: 1000, numberOfReplicas: 0 }));
   const statusOf = async (settings: object): Promise<number> =>
-    (await http.ask("PUT /wide/_settings", settings)).status;
+    (await http.sendJson("PUT /wide/_settings", settings)).status;
   expect(await statusOf({ number_of_replicas: 32 })).toBe(400);
   expect(await statusOf({ number_of_replicas: 8 })).toBe(200);
   controlPlane.accept({ kind: "index.settings", name: "wide", patch: { numberOfReplicas: 32 } });
@@ -121,7 +121,7 @@ it("the memory limit counts the replicas that index.auto_expand_replicas adds", 
   const expanding = { auto_expand_replicas: "0-all" };
   capacities = [{ nodeId: "m2", bytes: 150 * copyBytes }];
   const statusOf = async (request: string, body: object): Promise<number> =>
-    (await http.ask(request, body)).status;
+    (await http.sendJson(request, body)).status;
   const creation = "PUT /a?wait_for_active_shards=0";
   expect(await statusOf(creation, { settings: { ...settings, ...expanding } })).toBe(400);
   expect(await statusOf(creation, { settings })).toBe(200);
@@ -188,7 +188,7 @@ it("the oldest deleted index is purged to fit a new index if memory stays low", 
   capacities.pop();
   for (let at = 0; at < 17; at += 1) expect((await create(`a${String(at)}`)).status).toBe(200);
   const block = (value: boolean): unknown =>
-    http.ask("PUT /_cluster/settings", { persistent: { "cluster.blocks.read_only": value } });
+    http.sendJson("PUT /_cluster/settings", { persistent: { "cluster.blocks.read_only": value } });
   await block(true);
   expect((await create("last")).status).toBe(403);
   expect(controlPlane.state.purges).toEqual([]);
@@ -228,7 +228,7 @@ it.each([
 });
 
 it("stateBytes counts two bytes per character for a mapping that is not Latin-1", async () => {
-  await http.ask("PUT /a?wait_for_active_shards=0", { mappings: { _meta: { a: `${pad}名` } } });
+  await http.sendJson("PUT /a?wait_for_active_shards=0", { mappings: { _meta: { a: `${pad}名` } } });
   expect(stateBytes(http.controlPlane.state)).toBeGreaterThan(2 * pad.length);
 });
 

@@ -1,12 +1,12 @@
 /** Checks that concern a request together with the stored templates. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(async () => {
-  http = new HttpWrites();
+  http = new HttpHarness();
   await http.start();
 });
 
@@ -22,11 +22,11 @@ function filters(prefix: string, count: number): object {
 
 it("a component update is rejected if an index template would then exceed a limit", async () => {
   const path = "PUT /_component_template/part";
-  await http.ask(path, { template: {} });
+  await http.sendJson(path, { template: {} });
   const user = { index_patterns: ["a*"], composed_of: ["part"], template: filters("a", 600) };
-  expect((await http.ask("PUT /_index_template/user", user)).status).toBe(200);
-  expect((await http.ask(path, { template: filters("b", 300) })).status).toBe(200);
-  const { status, json } = await http.ask(path, { template: filters("b", 600) });
+  expect((await http.sendJson("PUT /_index_template/user", user)).status).toBe(200);
+  expect((await http.sendJson(path, { template: filters("b", 300) })).status).toBe(200);
+  const { status, json } = await http.sendJson(path, { template: filters("b", 600) });
   expect(status).toBe(400);
   expect(JSON.stringify(json)).toMatch(/invalid composable template \[user\].*1000/);
 });
@@ -43,9 +43,9 @@ it.each([
   "a new index gets a warning only for unknown components of the analyzer %j",
   async (analyzer, missing) => {
     const settings = { "analysis.filter.stored.type": "stop" };
-    await http.ask("PUT /_template/t", { index_patterns: ["a"], settings });
+    await http.sendJson("PUT /_template/t", { index_patterns: ["a"], settings });
     const analysis = { analyzer: { analyzer }, filter: { own: { type: "stop" } } };
-    const { status, headers } = await http.ask("PUT /a?wait_for_active_shards=0", {
+    const { status, headers } = await http.sendJson("PUT /a?wait_for_active_shards=0", {
       settings: { analysis },
     });
     expect(status).toBe(200);
@@ -63,14 +63,14 @@ it.each([
     const [text, keyword] = [{ type: "text", analyzer: "english" }, { type: "keyword" }].map(
       mappingsOf,
     );
-    await http.ask("PUT /_template/low", { index_patterns: ["a*"], mappings: text });
-    await http.ask("PUT /_template/other", { index_patterns: ["a*"], order: 1 });
-    await http.ask("PUT /_template/high", {
+    await http.sendJson("PUT /_template/low", { index_patterns: ["a*"], mappings: text });
+    await http.sendJson("PUT /_template/other", { index_patterns: ["a*"], order: 1 });
+    await http.sendJson("PUT /_template/high", {
       index_patterns: ["a-high"],
       order: 2,
       mappings: keyword,
     });
-    const { json } = await http.ask(`PUT /${name}`, name === "a-own" ? { mappings: keyword } : {});
+    const { json } = await http.sendJson(`PUT /${name}`, name === "a-own" ? { mappings: keyword } : {});
     expect(JSON.stringify(json)).toContain(
       `${source} changes the type that field [o.f] has in legacy template [low]; use the same type`,
     );

@@ -5,24 +5,24 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { knownSettingsOf } from "../../../../src/state/opensearch/known-settings.js";
 import { checkSetting } from "../../../../src/state/settings/requested-settings.js";
 import { isOfFamily } from "../../../../src/state/settings/setting-names.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(async () => {
-  http = new HttpWrites();
+  http = new HttpHarness();
   await http.start();
-  await http.ask("PUT /logs?wait_for_active_shards=0");
+  await http.sendJson("PUT /logs?wait_for_active_shards=0");
 });
 
 afterEach(() => http.stop());
 
 const scopes = ["cluster", "index"] as const;
 
-function change(scope: (typeof scopes)[number], settings: object): ReturnType<HttpWrites["ask"]> {
+function change(scope: (typeof scopes)[number], settings: object): ReturnType<HttpHarness["sendJson"]> {
   return scope === "cluster"
-    ? http.ask("PUT /_cluster/settings", { persistent: settings })
-    : http.ask("PUT /logs/_settings", settings);
+    ? http.sendJson("PUT /_cluster/settings", { persistent: settings })
+    : http.sendJson("PUT /logs/_settings", settings);
 }
 
 it.each(scopes)(

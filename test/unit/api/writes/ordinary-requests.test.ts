@@ -3,24 +3,24 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 
 import { routes } from "../../../../src/api/http/routes.js";
 import { warningHeaders } from "../../../../src/api/rest/warning-headers.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(async () => {
-  http = new HttpWrites();
+  http = new HttpHarness();
   await http.start();
 });
 
 afterEach(async () => {
-  http.clock.ticks = false;
+  http.clock.ticksOnRead = false;
   await http.stop();
 });
 
 it("a change of many indices returns the first warnings and a count of the rest", async () => {
   for (let at = 0; at < 120; at += 1) http.controlPlane.accept(indexCreate(`logs-${String(at)}`));
-  const { status, headers } = await http.ask("PUT /logs-*/_settings", { number_of_replicas: 5 });
+  const { status, headers } = await http.sendJson("PUT /logs-*/_settings", { number_of_replicas: 5 });
   expect(status).toBe(200);
   expect(headers.get("warning")).toMatch(/can never be allocated.*and \d+ more warnings"$/);
 });
@@ -86,8 +86,8 @@ it.each([
   }
   // Each reading of this clock takes 1 ms, so its time counts the points at which work can pause.
   const startMs = http.clock.monotonicMs();
-  http.clock.ticks = true;
-  const { status } = await http.ask(request, body);
+  http.clock.ticksOnRead = true;
+  const { status } = await http.sendJson(request, body);
   expect(status).toBe(200);
   expect(http.clock.monotonicMs() - startMs).toBeGreaterThanOrEqual(names.length);
 });
@@ -100,8 +100,8 @@ it.each([
 ])(
   "setting awareness.force.$name to '$value' warns that the setting is now unset",
   async ({ name, value, kept }) => {
-    const put = (key: string, given: unknown): ReturnType<HttpWrites["ask"]> =>
-      http.ask("PUT /_cluster/settings", {
+    const put = (key: string, given: unknown): ReturnType<HttpHarness["sendJson"]> =>
+      http.sendJson("PUT /_cluster/settings", {
         persistent: { [`cluster.routing.allocation.awareness.force.${key}`]: given },
       });
     await put("zone.values", "a,b");

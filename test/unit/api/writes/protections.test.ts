@@ -3,20 +3,20 @@ import { afterEach, expect, it } from "vitest";
 
 import { protectionFindings } from "../../../../src/api/findings/protection-findings.js";
 import { featureVersionMax, featureVersions } from "../../../../src/state/versions.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 afterEach(() => http.stop());
 
 async function start(featureVersion = featureVersionMax): Promise<void> {
-  http = new HttpWrites();
+  http = new HttpHarness();
   await http.start(featureVersion);
-  await http.ask("PUT /logs?wait_for_active_shards=0");
+  await http.sendJson("PUT /logs?wait_for_active_shards=0");
 }
 
 async function outcome(request: string, body?: object): Promise<string> {
-  const { status, json } = await http.ask(request, body);
+  const { status, json } = await http.sendJson(request, body);
   const { error } = json as { readonly error?: { readonly type: string } };
   return `${String(status)} ${error?.type ?? ""}`.trim();
 }
@@ -85,7 +85,7 @@ it.each([
   ["cluster.max_shards_per_node", "1"],
 ])("%s, if set before the upgrade, has no effect until it is set again", async (key, value) => {
   await start(featureVersions.protections - 1);
-  const { headers } = await http.ask("PUT /_cluster/settings", { persistent: { [key]: value } });
+  const { headers } = await http.sendJson("PUT /_cluster/settings", { persistent: { [key]: value } });
   expect(headers.get("warning")).toContain("upgrade finish");
   http.controlPlane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
   expect(await create("books", { number_of_shards: 3 })).toBe("200");
@@ -128,7 +128,7 @@ it.each([
     ["_component_template", { template }],
     ["_index_template", { ...patterns, template }],
   ] as const) {
-    const { status, json } = await http.ask(`PUT /${path}/t`, body);
+    const { status, json } = await http.sendJson(`PUT /${path}/t`, body);
     expect([path, status]).toEqual([path, 400]);
     expect(JSON.stringify(json)).toMatch(/at most|32/);
   }
@@ -166,7 +166,7 @@ it("a rollover is recorded in rollover_info of the old index", async () => {
   const conditions = { max_docs: 0, max_size: "5gb" };
   await outcome("POST /write/_rollover/logs-2?wait_for_active_shards=0", { conditions });
   const path = "metadata.indices.logs.rollover_info";
-  const { json } = await http.ask(`GET /_cluster/state?filter_path=${path}`);
+  const { json } = await http.sendJson(`GET /_cluster/state?filter_path=${path}`);
   const write = { met_conditions: { max_docs: 0 }, time: expect.any(Number) as number };
   expect(json).toEqual({ metadata: { indices: { logs: { rollover_info: { write } } } } });
 });
@@ -178,7 +178,7 @@ it.each([
 ])("/_cluster/state lists %s as the global block %s", async (name, id) => {
   await start();
   await set({ [`cluster.blocks.${name}`]: true });
-  const { json } = await http.ask("GET /_cluster/state/blocks");
+  const { json } = await http.sendJson("GET /_cluster/state/blocks");
   expect(Object.keys((json as { blocks: { global: object } }).blocks.global)).toEqual([id]);
 });
 
@@ -192,7 +192,7 @@ it.each([
     const body = `{"index_patterns":["old-*"],"template":{"settings":{"${key}":"${value}"}}}`;
     const template = { template: "index", name: "t", body, mustBeNew: false } as const;
     http.controlPlane.accept({ kind: "template.set", ...template });
-    const { status, headers } = await http.ask("PUT /old-1?wait_for_active_shards=0");
+    const { status, headers } = await http.sendJson("PUT /old-1?wait_for_active_shards=0");
     expect([status, headers.get("warning")]).toEqual([200, expect.stringContaining(text)]);
     expect(http.controlPlane.state.indices.get("old-1")?.settings.custom[key]).toContain(value);
     expect(await create("old-2", { [key]: value })).toContain("400");

@@ -1,15 +1,15 @@
 /** Requests that ask for more copies than the data nodes can ever have get a warning. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 
-import { AllocationScene } from "../../../support/api/allocation-scene.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { AllocationSetup } from "../../../support/api/allocation-scene.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 
-let http: HttpWrites;
+let http: HttpHarness;
 
 beforeEach(async () => {
-  http = new HttpWrites();
+  http = new HttpHarness();
   await http.start();
-  new AllocationScene(http.controlPlane).nodes("n1", "n2", "n3", "n4");
+  new AllocationSetup(http.controlPlane).registerNodes("n1", "n2", "n3", "n4");
 });
 
 afterEach(async () => {
@@ -19,7 +19,7 @@ afterEach(async () => {
 const now = "?wait_for_active_shards=0";
 
 async function warningOf(request: string, body: unknown): Promise<string> {
-  const { status, headers } = await http.ask(request, body);
+  const { status, headers } = await http.sendJson(request, body);
   expect([request, status]).toEqual([request, 200]);
   return headers.get("warning") ?? "";
 }

@@ -10,15 +10,15 @@ import {
 } from "../../../../src/state/mappings/mapping-source.js";
 import { mappingPoolOf, stateBytes } from "../../../../src/state/encoding/state-size.js";
 import { featureVersions } from "../../../../src/state/versions.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 import { indexCreate, keywordFields } from "../../../support/state/commands.js";
 
-let http: HttpWrites;
+let http: HttpHarness;
 let proposed: Command[];
 let beforeProposal: (() => void) | undefined;
 
 beforeEach(() => {
-  http = new HttpWrites();
+  http = new HttpHarness();
   proposed = [];
   const propose = http.controlPlane.propose.bind(http.controlPlane);
   http.controlPlane.propose = (command, options) => {
@@ -36,14 +36,14 @@ function mappingWith(name: string): object {
 }
 
 async function putTemplate(field: string): Promise<void> {
-  await http.ask("PUT /_component_template/c", { template: { mappings: mappingWith(field) } });
-  await http.ask("PUT /_index_template/t", { index_patterns: ["logs-*"], composed_of: ["c"] });
+  await http.sendJson("PUT /_component_template/c", { template: { mappings: mappingWith(field) } });
+  await http.sendJson("PUT /_index_template/t", { index_patterns: ["logs-*"], composed_of: ["c"] });
 }
 
 /** Returns the names of the fields of the new index. */
 async function create(name: string, body: object = {}): Promise<string[]> {
-  expect((await http.ask(`PUT /${name}?wait_for_active_shards=0`, body)).status).toBe(200);
-  const { json } = await http.ask(`GET /${name}/_mapping`);
+  expect((await http.sendJson(`PUT /${name}?wait_for_active_shards=0`, body)).status).toBe(200);
+  const { json } = await http.sendJson(`GET /${name}/_mapping`);
   const found = (json as Record<string, { mappings: { properties?: object } }>)[name];
   return Object.keys(found?.mappings.properties ?? {});
 }
@@ -56,7 +56,7 @@ it("a new index gets the current mapping of its template, plus its own fields", 
   expect(await create("logs-2", { mappings })).toEqual(["a", "own"]);
   expect(await create("logs-3")).toEqual(["a"]);
   expect(await create("books")).toEqual([]);
-  await http.ask("PUT /_component_template/c", { template: { mappings: mappingWith("b") } });
+  await http.sendJson("PUT /_component_template/c", { template: { mappings: mappingWith("b") } });
   expect(await create("logs-4")).toEqual(["b"]);
 });
 

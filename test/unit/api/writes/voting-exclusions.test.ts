@@ -4,28 +4,28 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { featureVersionMax, featureVersions } from "../../../../src/state/versions.js";
 import { exclusionKey, requestKey } from "../../../../src/state/settings/voting-exclusions.js";
 import { FakeMemberAdmin } from "../../../support/api/fake-member-admin.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 
 const path = "/_cluster/voting_config_exclusions";
-let http: HttpWrites;
+let http: HttpHarness;
 let memberAdmin: FakeMemberAdmin;
 
 beforeEach(async () => {
   memberAdmin = new FakeMemberAdmin();
   const members = memberAdmin.view.members.map((one) => ({ ...one, lastContactMs: 40 }));
   memberAdmin.view = { ...memberAdmin.view, members };
-  http = new HttpWrites(undefined, undefined, { memberAdmin });
+  http = new HttpHarness(undefined, undefined, { memberAdmin });
   await http.start();
 });
 
 afterEach(() => http.stop());
 
 async function statusOf(request: string): Promise<number> {
-  return (await http.ask(request)).status;
+  return (await http.sendJson(request)).status;
 }
 
 async function listed(): Promise<unknown> {
-  const { json } = await http.ask("GET /_cluster/state/metadata");
+  const { json } = await http.sendJson("GET /_cluster/state/metadata");
   type Body = { metadata: { cluster_coordination: { voting_config_exclusions: unknown } } };
   return (json as Body).metadata.cluster_coordination.voting_config_exclusions;
 }
@@ -59,8 +59,8 @@ it("an exclusion that fails on an overlong name does not block the next request"
 });
 
 it("an excluded master that has not joined is listed with _absent_, as in OpenSearch", async () => {
-  await http.ask(`POST ${path}?node_names=a`);
-  await http.ask(`POST ${path}?node_ids=b`);
+  await http.sendJson(`POST ${path}?node_names=a`);
+  await http.sendJson(`POST ${path}?node_ids=b`);
   expect(await listed()).toEqual([
     { node_id: "_absent_", node_name: "a" },
     { node_id: "b", node_name: "_absent_" },
@@ -68,8 +68,8 @@ it("an excluded master that has not joined is listed with _absent_, as in OpenSe
 });
 
 it("exclusions do not appear in GET /_cluster/settings", async () => {
-  await http.ask(`POST ${path}?node_names=m3`);
-  expect((await http.ask("GET /_cluster/settings")).json).toEqual({
+  await http.sendJson(`POST ${path}?node_names=m3`);
+  expect((await http.sendJson("GET /_cluster/settings")).json).toEqual({
     persistent: {},
     transient: {},
   });
@@ -79,12 +79,12 @@ it.each([featureVersions.transientSettings - 1, featureVersionMax])(
   "PUT /_cluster/settings cannot add or remove an exclusion (feature version %i)",
   async (featureVersion) => {
     await http.stop();
-    http = new HttpWrites(undefined, undefined, { memberAdmin });
+    http = new HttpHarness(undefined, undefined, { memberAdmin });
     await http.start(featureVersion);
-    await http.ask(`POST ${path}?node_names=m3`);
+    await http.sendJson(`POST ${path}?node_names=m3`);
     for (const layer of ["persistent", "transient"]) {
       const put = async (name: string, value: string | null): Promise<number> =>
-        (await http.ask("PUT /_cluster/settings", { [layer]: { [name]: value } })).status;
+        (await http.sendJson("PUT /_cluster/settings", { [layer]: { [name]: value } })).status;
       for (const name of ["*", "cluster.*", exclusionKey("m3")])
         expect(await put(name, null)).toBe(200);
       for (const name of [exclusionKey("m2"), requestKey("a")])

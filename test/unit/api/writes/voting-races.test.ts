@@ -6,11 +6,11 @@ import { MasterError } from "../../../../src/base/errors.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
 import { votingExclusions } from "../../../../src/state/settings/voting-exclusions.js";
 import { FakeMemberAdmin } from "../../../support/api/fake-member-admin.js";
-import { HttpWrites } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-writes.js";
 
 const path = "/_cluster/voting_config_exclusions";
 const memberAdmin = new FakeMemberAdmin();
-const http = new HttpWrites(undefined, undefined, { memberAdmin });
+const http = new HttpHarness(undefined, undefined, { memberAdmin });
 /** Each runs one step of a request. A failure is reported after the step has had its effect. */
 const held: ((fails: boolean) => void)[] = [];
 let isHolding = false;
@@ -39,7 +39,7 @@ async function race(names: readonly string[], random: Random): Promise<Set<strin
   isHolding = true;
   for (const name of names) {
     openCount += 1;
-    const request = http.ask(`POST ${path}?node_names=${name}`).then(({ status }) => {
+    const request = http.sendJson(`POST ${path}?node_names=${name}`).then(({ status }) => {
       if (status === 200) accepted.add(name);
       openCount -= 1;
     });
@@ -73,7 +73,7 @@ it("concurrent requests exclude at most one of three masters, which stays listed
     expect(accepted.size, `seed ${String(seed)}`).toBeLessThan(2);
     expect(listed, `seed ${String(seed)}`).toEqual(expect.arrayContaining([...accepted]));
     acceptedCount += accepted.size;
-    await http.ask(`DELETE ${path}`);
+    await http.sendJson(`DELETE ${path}`);
     expect(controlPlane.state.settings).toEqual({});
   }
   expect(acceptedCount).toBeGreaterThan(30);

@@ -26,11 +26,11 @@ import { createDisk } from "../../../../src/storage/disk.js";
 import { openLevel } from "../../../../src/storage/level-key-value.js";
 import { acquireProcessLock } from "../../../../src/storage/process-lock.js";
 import { RecordedTerminal } from "../../../support/cli/recorded-terminal.js";
-import { untilAllVote, votersAt, write } from "../../../support/cluster/at-a-member.js";
+import { untilAllVote, votersAt, createIndexAt } from "../../../support/cluster/at-a-member.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { greetAsOlderRelease } from "../../../support/cluster/older-release.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelWorld } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
@@ -60,10 +60,10 @@ async function formed(size = 3): Promise<SimCluster> {
   for (const command of commands) {
     await cluster.settle(cluster.plane(0).propose(command, { origin: "test", budgetMs: 8000 }));
   }
-  await write(cluster, 0, "first");
-  await write(cluster, size - 1, "second");
+  await createIndexAt(cluster, 0, "first");
+  await createIndexAt(cluster, size - 1, "second");
   // The member that is checked next has applied it.
-  await cluster.agreement();
+  await cluster.waitForAgreement();
   return cluster;
 }
 
@@ -185,7 +185,7 @@ describe("a cluster whose masters all lost their data", { timeout }, () => {
     await members.restart(0);
     for (const at of members.members) await members.settle(members.joined(at));
     await members.until("all vote", () => votersAt(members, 1).length === 3);
-    await members.agreement();
+    await members.waitForAgreement();
     for (const at of members.members) {
       expect(members.member(at).clusterUuid).toBe(clusterUuid);
       expect(old).not.toContain(members.idOf(at));
@@ -195,16 +195,16 @@ describe("a cluster whose masters all lost their data", { timeout }, () => {
       expect(state.version).toBeGreaterThan(before.version + 1_000_000);
     }
     expect(members.status(0).term).toBeGreaterThan(1_000_000);
-    await write(members, 1, "third");
-    await members.agreement();
+    await createIndexAt(members, 1, "third");
+    await members.waitForAgreement();
     expect(names(members, 2)).toEqual(["first", "second", "third"]);
   });
 
   it("is not restored while an old master with newer data answers", async () => {
     const members = await formed();
     await backUp(members, 0);
-    await write(members, 0, "later");
-    await members.agreement();
+    await createIndexAt(members, 0, "later");
+    await members.waitForAgreement();
     for (const at of members.members) await members.stop(at);
     members.wipe(0);
     await restore(members, 0);
@@ -218,7 +218,7 @@ describe("a cluster whose masters all lost their data", { timeout }, () => {
     // With a second member the old cluster continues and readmits the third, without the backup.
     await members.restart(1);
     await members.settle(members.joined(0));
-    await members.agreement();
+    await members.waitForAgreement();
     expect(names(members, 0)).toEqual(["first", "later", "second"]);
   });
 
@@ -269,7 +269,7 @@ describe("a restored cluster", { timeout }, () => {
       members.members.map((at) => members.addressOf(at)),
     );
     expect(reported.filter(({ rejoins }) => rejoins)).toEqual([]);
-    await write(members, 5, "third");
+    await createIndexAt(members, 5, "third");
   });
 
   it("reports an old master of release 0.5 that exits before it is probed", async () => {
@@ -289,7 +289,7 @@ describe("a restored cluster", { timeout }, () => {
     await backUp(members, 0);
     await members.stop(0);
     await restoreElsewhere(members);
-    await write(members, 5, "third");
+    await createIndexAt(members, 5, "third");
     const { version } = members.plane(5).local().state;
     await members.stop(5);
     members.wipe(0);
@@ -302,7 +302,7 @@ describe("a restored cluster", { timeout }, () => {
     await members.until("the first one exits", () => members.fatal.length > 0);
     expect(members.takeFatal()).toMatchObject([{ exit: 79 }]);
     expect(members.member(5).isSuspect).toBe(true);
-    await write(members, 0, "fourth");
+    await createIndexAt(members, 0, "fourth");
   });
 
   it("can add a second master on which the same backup was restored", async () => {
@@ -356,11 +356,11 @@ describe("a backup of a cluster in Kubernetes mode", { timeout }, () => {
     await restore(source, 5);
     await source.restart(5, { peers: [] });
     await source.leader([5]);
-    expect(source.knows(5)?.members).toMatchObject([{ nodeId: "m6" }]);
+    expect(source.probeResponse(5)?.members).toMatchObject([{ nodeId: "m6" }]);
   });
 
   it("can be restored on Raft masters with local disks", async () => {
-    const there = await KubernetesCluster.start(new ModelWorld(), { size: 2 });
+    const there = await KubernetesCluster.start(new ModelEnvironment(), { size: 2 });
     try {
       const at = await there.leader();
       const name = { kind: "cluster.init", clusterUuid: "k", clusterName: "library" } as const;
@@ -372,13 +372,13 @@ describe("a backup of a cluster in Kubernetes mode", { timeout }, () => {
     } finally {
       await there.close();
     }
-    const members = SimCluster.prepared({ size: 1 });
+    const members = SimCluster.create({ size: 1 });
     cluster = members;
     await restore(members, 0);
     await members.restart(0);
     await members.leader([0]);
     expect(members.member(0).clusterUuid).toBe("k");
-    await write(members, 0, "second");
+    await createIndexAt(members, 0, "second");
     expect(names(members, 0)).toEqual(["first", "second"]);
   });
 });
@@ -433,11 +433,11 @@ describe("backup restore", { timeout }, () => {
 describe("the content of a backup", { timeout }, () => {
   it("is one consistent state version, even during concurrent writes", async () => {
     const members = await formed();
-    await members.agreement();
+    await members.waitForAgreement();
     const { state } = members.plane(0).local();
     const deadlineMs = members.clock.monotonicMs() + 8000;
     const running = await members.settle(members.member(0).backups.backup({ deadlineMs }));
-    await write(members, 0, "meanwhile");
+    await createIndexAt(members, 0, "meanwhile");
     const { head, pages } = await openBackup(createDisk(), await save(running));
     const items: Item[] = [];
     for await (const page of pages) items.push(...page);

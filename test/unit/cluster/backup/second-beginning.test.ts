@@ -21,7 +21,7 @@ describe("a cluster that is restored twice from the same data", { timeout: 30_00
     const cluster = await DevNodeCluster.withNodes(1, 3);
     await cluster.createIndex("logs", 2, 1);
     expect(await cluster.untilComplete("logs")).toBe(true);
-    const { state } = cluster.plane.cluster;
+    const { state } = cluster.plane.fixture;
     const begun = await restored(cluster, cluster.restore(state));
     expect(await cluster.untilComplete("logs")).toBe(true);
     await cluster.setReplicas("logs", 2);
@@ -30,8 +30,8 @@ describe("a cluster that is restored twice from the same data", { timeout: 30_00
     await restored(cluster, cluster.restore(state, begun));
     expect(await cluster.untilComplete("logs")).toBe(true);
     expect(await writeDocument(cluster, "logs", "b", "after")).toBe(true);
-    expect(cluster.losses("logs")).toEqual([]);
-    expect(cluster.rivals()).toEqual([]);
+    expect(cluster.writesLostOnCopies("logs")).toEqual([]);
+    expect(cluster.duplicatePrimaries()).toEqual([]);
   });
 });
 
@@ -41,7 +41,7 @@ describe("a restore that finds the data nodes of another cluster", { timeout: 30
     await cluster.createIndex("logs", 3, 1);
     expect(await cluster.untilComplete("logs")).toBe(true);
     cluster.node("n3").crash();
-    const backup = { ...cluster.plane.cluster.state, clusterUuid: "another-cluster" };
+    const backup = { ...cluster.plane.fixture.state, clusterUuid: "another-cluster" };
     await restored(cluster, cluster.restore(backup));
     expect(cluster.restoreWaits[0]).toMatch(
       /^waiting for data nodes n1, n2, n3 .* 5 min\. The data on n1, n2 belongs to another cluster/,

@@ -14,7 +14,7 @@ describe("restoring an outdated backup after random faults", { timeout: 60_000 }
     // removal of a replica. In 66 no copy is chosen, and there are more copies than places.
     const seeds = [1, 2, 4, 10, 63, 66];
     for (const seed of seeds) {
-      const times = { stormMs: 40_000, backupAtMs: 5_000 * (seed % 8) };
+      const times = { faultsMs: 40_000, backupAtMs: 5_000 * (seed % 8) };
       const report = await runChaos({ ...times, shardsCount: 2, seed, nodesCount: 3 + (seed % 3) });
       expect(report.violations, `${String(seed)}: ${report.copies.join("\n")}`).toEqual([]);
       expect(report.acknowledgedCount).toBeGreaterThan(20);

@@ -385,7 +385,7 @@ describe("a snapshot", () => {
     await writer.write(Buffer.from("x"));
     await writer.finish();
     await expect(readSnapshot(store, id, reader)).rejects.toThrow("this release cannot read");
-    expect(disk.openCount).toBe(0);
+    expect(disk.openFileCount).toBe(0);
   });
 
   it("is verified after a download, and discarded if it differs from the offer", async () => {

@@ -89,7 +89,7 @@ describe("a lost member", () => {
     await become(`${voters}|${name(lost)}`, leader);
     await propose(indexCreate("meanwhile"));
     await members.restart(lost);
-    await members.agreement([...left, 3, lost]);
+    await members.waitForAgreement([...left, 3, lost]);
     await become(`${voters}|${name(lost)}`, lost);
     // The new voters are enough.
     await members.stop(left[0] ?? 0);
@@ -169,7 +169,7 @@ describe("a master with an erased disk", () => {
       members.admin(leader).known()?.removed.includes(oldId) === true;
     await members.until("the old identity is removed", isReplaced);
     await become("123|", leader);
-    await members.agreement();
+    await members.waitForAgreement();
   });
 
   it.each(["is stopped", "has rejoined"])(
@@ -210,7 +210,7 @@ describe("a master with an erased disk", () => {
     await members.stop(lost);
     await reinstall(lost);
     await members.pass(2500);
-    expect(members.knows(lost)?.joining).toBe(false);
+    expect(members.probeResponse(lost)?.joining).toBe(false);
     await administer(leader, { kind: "replace", memberId, peerAddress: members.addressOf(lost) });
     await members.settle(members.joined(lost));
     await members.until(
@@ -242,7 +242,7 @@ describe("a master with an erased disk", () => {
     const paths = members.paths(damaged);
     const restore = copyDirectory(paths.directory);
     damageTail(paths);
-    expect(members.knows(leader)?.leaderEpoch).toBeGreaterThan(0);
+    expect(members.probeResponse(leader)?.leaderEpoch).toBeGreaterThan(0);
     await reinstall(erased);
     await members.restart(damaged);
     await members.pass(8000);
@@ -252,7 +252,7 @@ describe("a master with an erased disk", () => {
     await members.restart(damaged);
     await members.settle(members.joined(erased));
     await become("123|", leader);
-    await members.agreement();
+    await members.waitForAgreement();
   });
 
   it("waits for a member that is still starting", async () => {
@@ -304,7 +304,7 @@ describe("a master with an erased disk", () => {
     for (const at of members.members) await members.settle(members.joined(at));
     for (const at of members.members) expect(members.member(at).clusterUuid).toBe(clusterUuid);
     await members.until("three members vote again", () => /^\d{3}\|\d{2}$/.test(roles(3)));
-    await members.agreement([0, 1, 2, 3, 4]);
+    await members.waitForAgreement([0, 1, 2, 3, 4]);
   });
 });
 

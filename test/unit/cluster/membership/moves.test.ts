@@ -58,13 +58,13 @@ describe("a cluster whose members change addresses", () => {
     await move(members, addresses);
     await members.leader();
     expect(members.members.map((at) => members.idOf(at))).toEqual(ids);
-    await members.agreement();
+    await members.waitForAgreement();
     expect(members.plane(1).local().state.indices.has("before")).toBe(true);
     await members.until("the log says where they are", () =>
       members.members.every((at) => String(recorded(members, at)) === String(addresses)),
     );
     await write(members, "after", 2);
-    await members.agreement();
+    await members.waitForAgreement();
     // From now on the log alone is enough.
     for (const at of members.members) await members.stop(at);
     for (const at of members.members)
@@ -95,7 +95,7 @@ describe("a member with a new address", () => {
     await members.until("it is known", () => recorded(members, leader)[moved] === elsewhere[moved]);
     // The third one has missed all of it.
     await members.restart(dead);
-    await members.agreement();
+    await members.waitForAgreement();
     expect(recorded(members, dead)[moved]).toBe(elsewhere[moved]);
   });
 
@@ -130,7 +130,7 @@ describe("a member with a new address", () => {
     expect(recorded(members, leader)[moved]).toBe(members.addressOf(moved));
     await members.restart(moved, placed(elsewhere[moved]));
     await members.until("it is known", () => recorded(members, leader)[moved] === elsewhere[moved]);
-    await members.agreement();
+    await members.waitForAgreement();
     expect(members.member(7).clusterUuid).not.toBe(members.member(leader).clusterUuid);
   });
 });
@@ -147,7 +147,7 @@ describe("the host name of a member", () => {
     await members.restart(moved);
     const address = members.addressOf(moved);
     await members.until("it is known", () => recorded(members, leader)[moved] === address);
-    await members.agreement();
+    await members.waitForAgreement();
   });
 
   it("stays in the log while correct, although the member announces an IP address", async () => {
@@ -158,7 +158,7 @@ describe("the host name of a member", () => {
     const [again = 0] = members.others(leader);
     await members.stop(again);
     await members.restart(again);
-    await members.agreement();
+    await members.waitForAgreement();
     await members.pass(5000);
     expect(recorded(members, leader)).toEqual(names);
   });

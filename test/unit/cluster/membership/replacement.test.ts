@@ -109,7 +109,7 @@ describe("automatic replacement of lost members, scenario", () => {
     expect(model.directory.removed).toEqual([1, 2, 3]);
     const others = model.directory.members.filter(({ spare }) => spare);
     expect(others.map(({ nodeId }) => nodeId)).toEqual(["m1", "m2"]);
-    expect(model.formationSteps).toMatchObject(
+    expect(model.bootstrapSteps).toMatchObject(
       [1, 2, 3].map((memberId) => ({
         kind: "wait",
         memberToReplace: { memberId, clusterUuid: "c" },

@@ -25,7 +25,7 @@ afterEach(async () => {
 
 /** Three members; those at `older` say that they know feature version 1 only. */
 async function formed(older: readonly number[] = []): Promise<SimCluster> {
-  const members = SimCluster.prepared({ size: 3 });
+  const members = SimCluster.create({ size: 3 });
   cluster = members;
   for (const at of members.members) {
     await members.restart(at, older.includes(at) ? { featureVersion: 1 } : {});
@@ -41,7 +41,7 @@ async function named(older: readonly number[] = []): Promise<SimCluster> {
   const { clusterUuid } = members.member(leader);
   const command = { kind: "cluster.init", clusterName: "c", clusterUuid } as const;
   await members.settle(members.plane(leader).propose(command, { budgetMs: 8000, origin: "" }));
-  await members.agreement();
+  await members.waitForAgreement();
   return members;
 }
 
@@ -75,7 +75,7 @@ describe("the feature version", () => {
     expect(versions(members)).toEqual([1, 1, 1]);
     const after = { featureVersion: featureVersionMax, newest: featureVersionMax, waitsFor: [] };
     expect(await finish(members, follower)).toEqual(after);
-    await members.agreement();
+    await members.waitForAgreement();
     expect(versions(members)).toEqual(members.members.map(() => featureVersionMax));
     const { version } = members.plane(0).local().state;
     expect(await finish(members, follower)).toEqual(after);
@@ -112,7 +112,7 @@ describe("the feature version", () => {
     expect(await refusal(finish(members, leader))).toContain(
       "wrong_state: cannot activate feature version",
     );
-    await members.agreement();
+    await members.waitForAgreement();
     expect(members.fatal).toEqual([]);
   });
 
@@ -176,7 +176,7 @@ describe("the feature version", () => {
     const members = await named();
     await sees(members, 0, []);
     await finish(members, 0);
-    await members.agreement();
+    await members.waitForAgreement();
     await members.stop(2);
     await members.restart(2, { featureVersion: 1 });
     await members.until("it ends", () => members.fatal.length > 0);
@@ -220,7 +220,7 @@ describe("a new cluster", () => {
     const leader = await members.leader();
     await members.settle(members.member(leader).handOver(5000));
     await members.until("it has a name", () => members.plane(0).local().state.clusterName !== "");
-    await members.agreement();
+    await members.waitForAgreement();
     expect(versions(members)).toEqual([expected, expected, expected]);
   });
 

@@ -42,7 +42,7 @@ describe("the error of a failed member list request", () => {
   });
 
   it("names the missing founders if the cluster has not formed", async () => {
-    cluster = SimCluster.prepared({ size: 3 });
+    cluster = SimCluster.create({ size: 3 });
     await cluster.restart(0);
     await cluster.restart(2);
     await cluster.pass(1000);
@@ -75,7 +75,7 @@ describe("the error of a failed member list request", () => {
 });
 
 it("a member without a cluster fails reads and writes with the reason at their timeout", async () => {
-  cluster = SimCluster.prepared({ size: 3 });
+  cluster = SimCluster.create({ size: 3 });
   await cluster.restart(0);
   const reason = "this member is in no cluster yet: no response from 10.0.0.2:9300, 10.0.0.3:9300";
   const plane = cluster.plane(0);

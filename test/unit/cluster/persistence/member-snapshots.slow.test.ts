@@ -10,7 +10,7 @@ import { assertDefined } from "../../../../src/base/assert.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.js";
 import { RecordingSink, codeOf } from "../../../contract/control-plane.suite.js";
-import { SimCluster, type ClusterOptions } from "../../../support/cluster/sim-cluster.js";
+import { SimCluster, type SimClusterOptions } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const caller = { origin: "test", budgetMs: 8000 } as const;
@@ -24,7 +24,7 @@ afterEach(async () => {
   await last?.close();
 });
 
-async function formed(options: Partial<ClusterOptions> = {}): Promise<SimCluster> {
+async function formed(options: Partial<SimClusterOptions> = {}): Promise<SimCluster> {
   cluster = await SimCluster.formed({ size: 3, snapshot: often, ...options });
   return cluster;
 }
@@ -82,9 +82,9 @@ describe("a member that is behind the leader's compacted log", () => {
     const from = members.plane(cut).local().state.version;
     const leader = await leaveBehind(members, cut);
     members.network.heal();
-    await members.agreement();
+    await members.waitForAgreement();
     await write(members, leader, ["after"]);
-    await members.agreement();
+    await members.waitForAgreement();
     expect(members.network.snapshotFetchCount).toBeGreaterThan(0);
     const snapshots = sink.got.filter((one) => one.startsWith("="));
     expect(snapshots).toHaveLength(1);
@@ -99,13 +99,13 @@ describe("a member that is behind the leader's compacted log", () => {
     const cut = await pickFollower(members);
     const leader = await leaveBehind(members, cut);
     members.network.heal();
-    await members.agreement();
+    await members.waitForAgreement();
     await members.stop(cut);
     await write(members, leader, names("down", 3));
     await members.restart(cut);
-    await members.agreement();
+    await members.waitForAgreement();
     await write(members, cut, ["up"]);
-    await members.agreement();
+    await members.waitForAgreement();
   });
 
   it("retries an interrupted snapshot download until it succeeds", async () => {
@@ -118,7 +118,7 @@ describe("a member that is behind the leader's compacted log", () => {
       return breaks >= 0;
     };
     members.network.heal();
-    await members.agreement();
+    await members.waitForAgreement();
     expect(members.network.snapshotFetchCount).toBeGreaterThan(3);
     const failed = members.events.filter(({ event }) => event === "snapshot-fetch-failed");
     expect(failed.length).toBeGreaterThanOrEqual(3);
@@ -145,7 +145,7 @@ describe("a member that is behind the leader's compacted log", () => {
     await members.pass(200);
     members.network.drops = undefined;
     await write(members, leader, ["after"]);
-    await members.agreement();
+    await members.waitForAgreement();
   });
 
   it("installs a snapshot although the leader changes during the download", async () => {
@@ -164,7 +164,7 @@ describe("a member that is behind the leader's compacted log", () => {
     const heir = members.idOf(assertDefined(next, "one that did not lag"));
     const transfer = { kind: "transfer", memberId: heir } as const;
     await members.settle(members.admin(leader).administer(transfer, { budgetMs: 5000 }));
-    await members.agreement();
+    await members.waitForAgreement();
     expect(members.network.snapshotFetchCount).toBe(1);
   });
 
@@ -181,7 +181,7 @@ describe("a member that is behind the leader's compacted log", () => {
     members.network.heal();
     const codes = await members.settle(Promise.all(calls));
     for (const code of codes) expect(["none", "leader_lost"]).toContain(code);
-    await members.agreement();
+    await members.waitForAgreement();
     const held = members.plane(taking).local().state.indices;
     for (const [n, code] of codes.entries()) {
       if (code === "none") expect(held.get(`hidden-${String(n)}`)).toBeDefined();
@@ -203,7 +203,7 @@ describe("a member that is behind the leader's compacted log", () => {
     members.network.drops = undefined;
     members.network.heal();
     expect(await members.settle(code)).toBe("leader_lost");
-    await members.agreement();
+    await members.waitForAgreement();
     expect(members.plane(cut).local().state.indices.has("mine")).toBe(true);
   });
 });
@@ -215,7 +215,7 @@ describe("a restarted member", () => {
     for (let batch = 0; taken(members) < 12; batch += 1) {
       await write(members, at, names(`kept-${String(batch)}`, 10));
     }
-    await members.agreement();
+    await members.waitForAgreement();
     await members.stop(at);
     const leader = await members.leader();
     await write(members, leader, names("more", 3));
@@ -225,7 +225,7 @@ describe("a restarted member", () => {
   it("resumes from its store without rebuilding the state", async () => {
     const { members, at } = await stopped();
     await members.restart(at);
-    await members.agreement();
+    await members.waitForAgreement();
     expect(members.events.some(({ event }) => event === "state-rebuild")).toBe(false);
   });
 
@@ -233,16 +233,16 @@ describe("a restarted member", () => {
     const { members, at } = await stopped();
     rmSync(members.paths(at).state, { recursive: true });
     await members.restart(at);
-    await members.agreement();
+    await members.waitForAgreement();
     await write(members, at, ["after"]);
-    await members.agreement();
+    await members.waitForAgreement();
   });
 
   it("rebuilds the state from snapshot and log if its store is damaged", async () => {
     const { members, at } = await stopped();
     rmSync(`${members.paths(at).state}/current`);
     await members.restart(at);
-    await members.agreement();
+    await members.waitForAgreement();
     expect(members.events.some(({ event }) => event === "state-rebuild")).toBe(true);
   });
 
@@ -265,7 +265,7 @@ describe("a restarted member", () => {
     rmSync(members.paths(at).state, { recursive: true });
     rmSync(members.paths(at).snapshots, { recursive: true });
     await members.restart(at);
-    await members.agreement();
+    await members.waitForAgreement();
     expect(members.plane(at).local().state.indices.size).toBe(30);
   });
 
@@ -277,21 +277,21 @@ describe("a restarted member", () => {
     const leader = await leaveBehindStopped(members, cut);
     await copySnapshot(members, { from: leader, to: cut });
     await members.restart(cut);
-    await members.agreement();
+    await members.waitForAgreement();
     await write(members, cut, ["after"]);
-    await members.agreement();
+    await members.waitForAgreement();
   });
 
   it("keeps all acknowledged writes if all members restart at once", async () => {
     const members = await formed();
     const leader = await members.leader();
     await write(members, leader, names("kept", 45));
-    await members.agreement();
+    await members.waitForAgreement();
     const { stateHash } = members.status(leader);
     for (const at of members.members) await members.stop(at);
     for (const at of members.members) await members.restart(at);
     await members.leader();
-    await members.agreement();
+    await members.waitForAgreement();
     expect(members.members.map((at) => members.status(at).stateHash)).toEqual(
       members.members.map(() => stateHash),
     );

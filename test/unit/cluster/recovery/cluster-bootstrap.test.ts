@@ -454,14 +454,14 @@ describe("a configured cluster uuid", () => {
   });
 
   it("becomes the UUID of the cluster that a single member creates", async () => {
-    cluster = SimCluster.prepared({ size: 1 });
+    cluster = SimCluster.create({ size: 1 });
     await cluster.restart(0, { clusterUuid: "ours" });
     await cluster.settle(cluster.joined(0));
     expect(cluster.member(0).clusterUuid).toBe("ours");
   });
 
   it("becomes the UUID of a new cluster only when all three founders agree on it", async () => {
-    cluster = SimCluster.prepared({ size: 3 });
+    cluster = SimCluster.create({ size: 3 });
     for (const [at, clusterUuid] of ["ours", "ours", "theirs"].entries())
       await cluster.restart(at, { clusterUuid });
     await cluster.pass(3000);

@@ -6,7 +6,7 @@ import { afterEach, expect, it } from "vitest";
 import { exitCode, FatalError } from "../../../../src/base/errors.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { writeSuspicion } from "../../../../src/storage/set-aside.js";
-import { write } from "../../../support/cluster/at-a-member.js";
+import { createIndexAt } from "../../../support/cluster/at-a-member.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
 let cluster: SimCluster | undefined;
@@ -43,7 +43,7 @@ it.each([
 ])("a master exits if it starts on $name of a running member's data", async ({ isOld }) => {
   cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
-  await write(members, 0, "first");
+  await createIndexAt(members, 0, "first");
   await members.stop(1);
   cpSync(members.paths(1).directory, members.paths(3).directory, { recursive: true });
   await members.restart(1);
@@ -55,8 +55,8 @@ it.each([
   }
   expectCopy(await copyOf(members, 3));
   // The member itself is not affected.
-  await members.agreement();
-  await write(members, 1, "second");
+  await members.waitForAgreement();
+  await createIndexAt(members, 1, "second");
   expect(members.takeFatal()).toEqual([]);
 });
 

@@ -175,7 +175,7 @@ describe("opening a data directory", () => {
     expect(error instanceof FatalError && error.exit).toBe(exitCode.dataRefused);
     expect(String(error)).toContain("start the newer program");
     expect(readSuspicion(disk, dataDir)).toBeUndefined();
-    disk.plant(paths.boots, boots);
+    disk.putFile(paths.boots, boots);
     expect(take(disk).boot.count).toBe(2);
   });
 
@@ -226,7 +226,7 @@ describe("resetting a suspect data directory", () => {
     const harmed = (): MemoryDisk => {
       const disk = formed();
       take(disk);
-      disk.plant(`${paths.wal}/1.wal`, Uint8Array.of(1));
+      disk.putFile(`${paths.wal}/1.wal`, Uint8Array.of(1));
       writeSuspicion(disk, dataDir, marked);
       return disk;
     };

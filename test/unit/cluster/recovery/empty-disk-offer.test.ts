@@ -9,11 +9,11 @@ it.each([
 ])(
   "a new cluster %s masters with empty disks if its founders have feature version %i",
   async (_, featureVersion, isOffered) => {
-    const members = SimCluster.prepared({ size: 3 });
+    const members = SimCluster.create({ size: 3 });
     onTestFinished(() => members.close());
     for (const at of members.members) await members.restart(at, { featureVersion });
     const leader = await members.leader();
     expect(members.plane(leader).local().state.clusterUuid).toBe("");
-    expect(members.knows(leader)?.takesEmptyDisks).toBe(isOffered);
+    expect(members.probeResponse(leader)?.takesEmptyDisks).toBe(isOffered);
   },
 );

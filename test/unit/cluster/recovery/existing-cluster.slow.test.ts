@@ -5,7 +5,7 @@ import { FatalError } from "../../../../src/base/errors.js";
 import type { OpenDeps } from "../../../../src/cluster/raft-backend/member-options.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-aside.js";
-import { nameWithoutSpares } from "../../../support/cluster/at-a-member.js";
+import { initWithoutSpares } from "../../../support/cluster/at-a-member.js";
 import { damageTail } from "../../../support/cluster/damage.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
@@ -23,7 +23,7 @@ afterEach(async () => {
 async function fiveVoters(): Promise<SimCluster> {
   cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
-  await nameWithoutSpares(members);
+  await initWithoutSpares(members);
   for (const at of [3, 4]) {
     await members.startJoining(at);
     const peerAddress = members.addressOf(at);
@@ -38,7 +38,7 @@ async function fiveVoters(): Promise<SimCluster> {
 }
 
 function votersOf(members: SimCluster): readonly number[] {
-  const known = members.knows(members.running().at(-1) ?? 0)?.members ?? [];
+  const known = members.probeResponse(members.running().at(-1) ?? 0)?.members ?? [];
   return known.filter((one) => one.suffrage === "voter").map((one) => one.memberId);
 }
 
@@ -127,7 +127,7 @@ describe("a master with an empty disk and without peers", () => {
   it("exits with status 79 instead of creating a cluster if it was a member before", async () => {
     cluster = await SimCluster.formed({ size: 3 });
     const members = cluster;
-    await nameWithoutSpares(members);
+    await initWithoutSpares(members);
     await members.stop(2);
     members.wipe(2);
     await members.restart(2, { peers: [] });
@@ -141,7 +141,7 @@ describe("a master with an empty disk and without peers", () => {
 
 describe("a new cluster", () => {
   it("has a leader before an election timeout has passed", async () => {
-    cluster = SimCluster.prepared({ size: 3 });
+    cluster = SimCluster.create({ size: 3 });
     // Ten minutes. The test fails after one.
     const electionTimeoutTicks = 6000;
     for (const at of cluster.members) await cluster.restart(at, { electionTimeoutTicks });

@@ -20,7 +20,7 @@ afterEach(async () => {
 });
 
 function prepared(): SimCluster {
-  cluster = SimCluster.prepared({ size: 3 });
+  cluster = SimCluster.create({ size: 3 });
   return cluster;
 }
 
@@ -40,11 +40,11 @@ async function write(members: SimCluster, name: string, at = 0): Promise<void> {
 /** All three are in one cluster, and each yielded as often as `gaveWay` specifies. */
 async function areOne(members: SimCluster, gaveWay: readonly number[]): Promise<void> {
   await members.until("they are one cluster", () =>
-    members.members.every((at) => members.knows(at)?.members.length === 3),
+    members.members.every((at) => members.probeResponse(at)?.members.length === 3),
   );
   await members.leader();
   for (const at of members.members) await write(members, `by-${String(at)}`, at);
-  await members.agreement();
+  await members.waitForAgreement();
   const events = members.events.filter(({ event }) => event === "gave-way");
   expect(events.map(({ at }) => Number(at)).sort()).toEqual(gaveWay);
 }

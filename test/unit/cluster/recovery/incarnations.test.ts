@@ -6,7 +6,7 @@ import { assertDefined } from "../../../../src/base/assert.js";
 import type { PeerAddress } from "../../../../src/net/peers/types.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-aside.js";
-import { indexNamesAt, untilAllVote, write } from "../../../support/cluster/at-a-member.js";
+import { indexNamesAt, untilAllVote, createIndexAt } from "../../../support/cluster/at-a-member.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { greetAsOlderRelease } from "../../../support/cluster/older-release.js";
 import { indexCreate } from "../../../support/state/commands.js";
@@ -18,8 +18,8 @@ afterEach(() => members.close());
 
 async function formAndStop(size = 3): Promise<void> {
   members = await SimCluster.formed({ size });
-  await write(members, 0, "first");
-  await members.agreement();
+  await createIndexAt(members, 0, "first");
+  await members.waitForAgreement();
   for (const at of members.members) await members.stop(at);
 }
 
@@ -52,12 +52,12 @@ describe("running cluster revive on two different masters", { timeout: 60_000 },
     await revive(0);
     await members.restart(2);
     await untilAllVote(members, [0, 2]);
-    await write(members, 0, "first-revival");
-    await members.agreement([0, 2]);
+    await createIndexAt(members, 0, "first-revival");
+    await members.waitForAgreement([0, 2]);
     for (const at of [0, 2]) await members.stop(at);
     members.clock.wallOffsetMs = wallOffsetMs;
     await revive(1);
-    await write(members, 1, "second-revival");
+    await createIndexAt(members, 1, "second-revival");
     for (const at of [0, 2]) await members.restart(at);
   }
 
@@ -86,7 +86,7 @@ describe("an old majority that still runs during cluster revive", { timeout: 60_
     await revive(0);
     members.isolate(0);
     for (const at of members.others(0)) await members.restart(at);
-    await write(members, await members.leader(members.others(0)), "old-side");
+    await createIndexAt(members, await members.leader(members.others(0)), "old-side");
   }
 
   it("stops serving at the first contact with the new cluster, and then joins it", async () => {
@@ -144,7 +144,7 @@ describe("an old majority that still runs during cluster revive", { timeout: 60_
 describe("cluster revive on a member that is being replaced", { timeout: 60_000 }, () => {
   it("drops the learner that has the same name", async () => {
     members = await SimCluster.formed({ size: 1 });
-    await write(members, 0, "first");
+    await createIndexAt(members, 0, "first");
     await members.startJoining(1, { nodeId: "m1" });
     const route = { memberId: members.idOf(0), peerAddress: members.addressOf(1) };
     await members.settle(
@@ -152,14 +152,14 @@ describe("cluster revive on a member that is being replaced", { timeout: 60_000 
     );
     for (const at of [1, 0]) await members.stop(at);
     await revive(0);
-    expect(members.knows(0)?.members).toMatchObject([{ address: members.addressOf(0) }]);
+    expect(members.probeResponse(0)?.members).toMatchObject([{ address: members.addressOf(0) }]);
   });
 });
 
 describe("a master from before cluster revive", { timeout: 60_000 }, () => {
   it("rejoins under a new ID even if it had never received a log entry", async () => {
     members = await SimCluster.formed({ size: 1 });
-    await write(members, 0, "first");
+    await createIndexAt(members, 0, "first");
     members.network.drops = () => true;
     await members.startJoining(1);
     const add = { kind: "add", peerAddress: members.addressOf(1), suffrage: "voter" } as const;
@@ -180,7 +180,7 @@ describe("a master from before cluster revive", { timeout: 60_000 }, () => {
     const peerAddress = members.addressOf(7);
     await members.restart(1, { peerAddress, listenAddress: peerAddress });
     await untilAllVote(members, [0, 1]);
-    expect(members.knows(0)?.members).toContainEqual(
+    expect(members.probeResponse(0)?.members).toContainEqual(
       expect.objectContaining({ nodeId: "m2", address: peerAddress }),
     );
   });
@@ -196,7 +196,7 @@ describe("a removed master of release 0.5", { timeout: 60_000 }, () => {
   async function reviveWithLearner(): Promise<PeerAddress> {
     await formAndStop();
     await revive(0);
-    const learner = members.knows(0)?.members.find(({ nodeId }) => nodeId === "m2");
+    const learner = members.probeResponse(0)?.members.find(({ nodeId }) => nodeId === "m2");
     return assertDefined(learner, "a revival keeps the other masters as learners");
   }
 
@@ -222,7 +222,7 @@ describe("a removed master of release 0.5", { timeout: 60_000 }, () => {
     const old = { memberId: members.idOf(2), nodeId: "m3", address: members.addressOf(2) };
     await members.stop(2);
     await remove(old, await members.leader([0, 1]));
-    await members.agreement([0, 1]);
+    await members.waitForAgreement([0, 1]);
     await members.startJoining(3);
     const addition = {
       kind: "add",
@@ -230,7 +230,7 @@ describe("a removed master of release 0.5", { timeout: 60_000 }, () => {
       suffrage: "learner",
     } as const;
     await members.settle(members.admin(0).administer(addition, { budgetMs: 8000 }));
-    await members.until("the removal is applied", () => members.knows(3)?.removed.length === 1);
+    await members.until("the removal is applied", () => members.probeResponse(3)?.removed.length === 1);
     expect(greetAsOlderRelease(members, 3, old)).toBe("removed");
     expect(members.status(3).selfCheck.oldMasters).toEqual([]);
   });

@@ -13,11 +13,11 @@ import {
   copyDirectory,
   damageLastBatch,
   damageTail,
-  endedInAnotherBoot,
-  flip,
+  simulateUncleanReboot,
+  flipBit,
 } from "../../../support/cluster/damage.js";
-import { votersAt, write } from "../../../support/cluster/at-a-member.js";
-import { SimCluster, type ClusterOptions } from "../../../support/cluster/sim-cluster.js";
+import { votersAt, createIndexAt } from "../../../support/cluster/at-a-member.js";
+import { SimCluster, type SimClusterOptions } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const caller = { origin: "test", budgetMs: 8000 } as const;
@@ -30,9 +30,9 @@ afterEach(async () => {
   await last?.close();
 });
 
-async function formed(options: Partial<ClusterOptions> = {}): Promise<SimCluster> {
+async function formed(options: Partial<SimClusterOptions> = {}): Promise<SimCluster> {
   cluster = await SimCluster.formed({ size: 3, ...options });
-  await write(cluster, 0, "first");
+  await createIndexAt(cluster, 0, "first");
   return cluster;
 }
 
@@ -51,7 +51,7 @@ async function comesBack(members: SimCluster, at: number, oldId: number): Promis
       return voters.includes(newId) && !voters.includes(oldId) && voters.length === 3;
     }),
   );
-  await members.agreement();
+  await members.waitForAgreement();
   return newId;
 }
 
@@ -77,9 +77,9 @@ async function votesAgain(members: SimCluster, at: number): Promise<void> {
   const [away, rest] = members.others(at);
   await members.stop(away ?? 0);
   await members.leader([at, rest ?? 0]);
-  await write(members, at, "with-its-vote");
+  await createIndexAt(members, at, "with-its-vote");
   await members.restart(away ?? 0);
-  await members.agreement();
+  await members.waitForAgreement();
 }
 
 function setAside(members: SimCluster, at: number): string[] {
@@ -92,7 +92,7 @@ describe("a member with a suspect log tail", () => {
     const members = await formed();
     const oldId = members.idOf(1);
     await members.stop(1);
-    await write(members, 0, "meanwhile");
+    await createIndexAt(members, 0, "meanwhile");
     const log = join(members.paths(1).wal, readdirSync(members.paths(1).wal).sort()[0] ?? "");
     damageTail(members.paths(1));
     await members.restart(1);
@@ -110,7 +110,7 @@ describe("a member with a suspect log tail", () => {
     await members.restart(1);
     await members.settle(members.joined(1));
     expect(members.idOf(1)).toBe(newId);
-    await members.agreement();
+    await members.waitForAgreement();
     expect(setAside(members, 1)).toHaveLength(1);
   });
 
@@ -118,11 +118,11 @@ describe("a member with a suspect log tail", () => {
     "recovers if its last acknowledged batch is damaged (after a reboot: %s)",
     async (isRestarted) => {
       const members = await formed();
-      await members.agreement();
+      await members.waitForAgreement();
       const oldId = members.idOf(1);
       await members.stop(1);
       damageLastBatch(members.paths(1));
-      if (isRestarted) endedInAnotherBoot(members.paths(1));
+      if (isRestarted) simulateUncleanReboot(members.paths(1));
       await members.leader([0, 2]);
       await members.restart(1);
       await comesBack(members, 1, oldId);
@@ -203,7 +203,7 @@ describe("a member with a suspect log tail", () => {
     const newId = members.idOf(0);
     expect(newId).not.toBe(oldId);
     await members.until("it votes again", () => votersAt(members, 1).includes(newId));
-    await members.agreement([0, 1, 2]);
+    await members.waitForAgreement([0, 1, 2]);
   });
 
   it("resumes its recovery at the next start if it is stopped at any step", async () => {
@@ -230,7 +230,7 @@ describe("members that are damaged one after another", () => {
     const members = await formed({ seed: 7 });
     const written = new Set<string>();
     const keepWriting = async (at: number, name: string): Promise<void> => {
-      await write(members, at, name);
+      await createIndexAt(members, at, name);
       written.add(name);
     };
     for (const round of [0, 1, 2, 3]) {
@@ -251,7 +251,7 @@ describe("members that are damaged one after another", () => {
       }
       await back;
     }
-    await members.agreement();
+    await members.waitForAgreement();
     for (const at of members.members) {
       const { indices } = members.plane(at).local().state;
       expect([...written].filter((name) => !indices.has(name))).toEqual([]);
@@ -267,8 +267,8 @@ describe("a member that starts on an old copy of its data directory", () => {
     const putBack = copyDirectory(members.paths(1).directory);
     await members.restart(1);
     await members.settle(members.joined(1));
-    await write(members, 1, "forgotten-by-the-copy");
-    await members.agreement();
+    await createIndexAt(members, 1, "forgotten-by-the-copy");
+    await members.waitForAgreement();
     const oldId = members.idOf(1);
     await members.stop(1);
     putBack();
@@ -295,7 +295,7 @@ describe("a member that starts on an old copy of its data directory", () => {
     const putBack = copyDirectory(members.paths(1).directory);
     await members.restart(1);
     await members.settle(members.joined(1));
-    await members.agreement();
+    await members.waitForAgreement();
     const oldId = members.idOf(1);
     await members.stop(1);
     putBack();
@@ -317,7 +317,7 @@ describe("a member that starts on an old copy of its data directory", () => {
     const members = await formed();
     const oldId = members.idOf(1);
     await members.stop(1);
-    flip(members.paths(1).boots, 30);
+    flipBit(members.paths(1).boots, 30);
     await members.restart(1);
     await comesBack(members, 1, oldId);
     expect(setAside(members, 1)[0]).toMatch(/boots-damaged$/);
@@ -431,7 +431,7 @@ describe("a diverged state hash", () => {
       members.network.heal();
       await members.settle(settled);
     }
-    await members.agreement();
+    await members.waitForAgreement();
     await members.pass(3000);
     expect(members.fatal).toEqual([]);
     expect(eventsNamed(members, "states-differ")).toEqual([]);
@@ -446,12 +446,12 @@ describe("a restart of the machine without a clean stop", () => {
     const members = await formed();
     await members.stop(1);
     await alterStoredState(members.paths(1), indexCreate("lost-by-the-power-cut"));
-    endedInAnotherBoot(members.paths(1));
+    simulateUncleanReboot(members.paths(1));
     await members.restart(1);
     await members.settle(members.joined(1));
     const [rebuilt] = eventsNamed(members, "state-rebuild");
     expect(rebuilt?.["reason"]).toMatch(/machine restarted while the store was in use/);
-    await members.agreement();
+    await members.waitForAgreement();
     expect(members.plane(1).local().state.indices.has("lost-by-the-power-cut")).toBe(false);
     await members.pass(3000);
     expect(members.fatal).toEqual([]);

@@ -8,7 +8,7 @@ import type { DurablePosition } from "../../../../src/net/peers/types.js";
 import type { Message } from "../../../../src/raft/types.js";
 import { prepareDataDirectory } from "../../../../src/storage/data-directory.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
-import { indexNamesAt, untilAllVote, write } from "../../../support/cluster/at-a-member.js";
+import { indexNamesAt, untilAllVote, createIndexAt } from "../../../support/cluster/at-a-member.js";
 import { copyDirectory } from "../../../support/cluster/damage.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";
@@ -122,8 +122,8 @@ describe("a follower", { timeout: 60_000 }, () => {
     const members = await SimCluster.formed({ size: 3 });
     onTestFinished(() => members.close());
     const a = await members.leader();
-    await write(members, a, "first");
-    await members.agreement();
+    await createIndexAt(members, a, "first");
+    await members.waitForAgreement();
     const [b = 0, c = 0] = members.others(a);
     return { members, a, b, c };
   }
@@ -132,10 +132,10 @@ describe("a follower", { timeout: 60_000 }, () => {
     const { members, a, b, c } = await formed();
     await members.pass(3000);
     const reset = copyDirectory(members.paths(b).directory);
-    await write(members, a, "second");
+    await createIndexAt(members, a, "second");
     await members.pass(2000);
     await members.stop(c);
-    await write(members, a, "precious");
+    await createIndexAt(members, a, "precious");
     for (const place of [b, a]) await members.stop(place);
     reset();
     for (const place of [c, b]) await members.restart(place);

@@ -97,7 +97,7 @@ async function lifeOn(disk: MemoryDisk): Promise<void> {
 async function formed(): Promise<MemoryDisk> {
   const disk = new MemoryDisk();
   await lifeOn(disk);
-  expect(disk.openCount).toBe(0);
+  expect(disk.openFileCount).toBe(0);
   return disk;
 }
 
@@ -115,7 +115,7 @@ describe("a member that cannot be opened", () => {
     const deps = depsOn(disk);
     for (let attempt = 0; attempt < 2; attempt += 1) {
       await expect(RaftMember.open(options, deps)).rejects.toThrow(/identity file .* is damaged/);
-      expect(disk.openCount).toBe(0);
+      expect(disk.openFileCount).toBe(0);
     }
   });
 
@@ -129,7 +129,7 @@ describe("a member that cannot be opened", () => {
       await member.listen();
       await expect(member.join()).rejects.toMatchObject({ exit: exitCode.dataRefused });
       await member.close();
-      expect(disk.openCount).toBe(0);
+      expect(disk.openFileCount).toBe(0);
     }
   });
 });
@@ -197,6 +197,6 @@ describe("a disk that fails while a snapshot arrives", () => {
     });
     await ended;
     expect(fatal.map(({ exit }) => exit)).toEqual([exitCode.temporary]);
-    expect(disk.openCount).toBe(0);
+    expect(disk.openFileCount).toBe(0);
   });
 });

@@ -3,7 +3,7 @@ import { afterEach, expect, it } from "vitest";
 
 import { createDisk } from "../../../../src/storage/disk.js";
 import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-aside.js";
-import { write } from "../../../support/cluster/at-a-member.js";
+import { createIndexAt } from "../../../support/cluster/at-a-member.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
 let members: SimCluster;
@@ -21,7 +21,7 @@ async function add(at: number): Promise<void> {
 
 it("a joining master clears reachedLeaderId once added, even if no state arrives", async () => {
   members = await SimCluster.formed({ size: 1 });
-  await write(members, 0, "first");
+  await createIndexAt(members, 0, "first");
   members.network.drops = () => true;
   await add(1);
   expect(members.member(1).reachedLeaderId).toBeUndefined();
@@ -29,7 +29,7 @@ it("a joining master clears reachedLeaderId once added, even if no state arrives
 
 it("a master from before a revival has no reachedLeaderId left from its first join", async () => {
   members = await SimCluster.formed({ size: 1 });
-  await write(members, 0, "first");
+  await createIndexAt(members, 0, "first");
   await add(1);
   await members.pass(5000);
   members.isolate(1);

@@ -41,15 +41,15 @@ import { encodeAppend } from "../../../../src/storage/wal/record.js";
 import { openLog } from "../../../../src/storage/wal/recovery.js";
 import type { PeerProbeResponse } from "../../../../src/net/peers/types.js";
 import { RecordedTerminal } from "../../../support/cli/recorded-terminal.js";
-import { damageTail, endedInAnotherBoot, flip, logEnd } from "../../../support/cluster/damage.js";
-import { nameWithoutSpares, votersAt, write } from "../../../support/cluster/at-a-member.js";
-import { SimCluster, type ClusterOptions } from "../../../support/cluster/sim-cluster.js";
+import { damageTail, simulateUncleanReboot, flipBit, logEnd } from "../../../support/cluster/damage.js";
+import { initWithoutSpares, votersAt, createIndexAt } from "../../../support/cluster/at-a-member.js";
+import { SimCluster, type SimClusterOptions } from "../../../support/cluster/sim-cluster.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { crashStyles, type MemoryDisk } from "../../../support/storage/memory-disk.js";
 import { memoryKeyValue } from "../../../support/storage/memory-key-value.js";
 import { bootedDisk } from "../../../support/storage/storage-workload.js";
-import { openHeld } from "../../../support/storage/wal-fixtures.js";
+import { openBlockingLog } from "../../../support/storage/wal-fixtures.js";
 
 let cluster: SimCluster | undefined;
 
@@ -59,9 +59,9 @@ afterEach(async () => {
   await last?.close();
 });
 
-async function formed(options: Partial<ClusterOptions> = {}): Promise<SimCluster> {
+async function formed(options: Partial<SimClusterOptions> = {}): Promise<SimCluster> {
   cluster = await SimCluster.formed({ size: 3, ...options });
-  await write(cluster, 0, "first");
+  await createIndexAt(cluster, 0, "first");
   return cluster;
 }
 
@@ -111,14 +111,14 @@ async function allVoteAgain(members: SimCluster, those = members.members): Promi
       return voters.length === those.length && those.every((m) => voters.includes(members.idOf(m)));
     }),
   );
-  await members.agreement(those);
+  await members.waitForAgreement(those);
 }
 
 const timeout = 60_000;
 
 describe("cluster revive on a path without data", () => {
   it("says that the directory does not exist, and does not create it", async () => {
-    cluster = SimCluster.prepared({ size: 1 });
+    cluster = SimCluster.create({ size: 1 });
     const { directory } = cluster.paths(0);
     expect(await revive(cluster, 0)).toEqual({
       code: 1,
@@ -128,7 +128,7 @@ describe("cluster revive on a path without data", () => {
   });
 
   it("mentions Kubernetes mode if the directory exists", async () => {
-    cluster = SimCluster.prepared({ size: 1 });
+    cluster = SimCluster.create({ size: 1 });
     mkdirSync(cluster.paths(0).directory);
     const { code, said } = await revive(cluster, 0);
     expect(code).toBe(1);
@@ -139,7 +139,7 @@ describe("cluster revive on a path without data", () => {
 describe("a cluster in which most members have a suspect log tail", { timeout }, () => {
   it("is revived from the intact member, and the others rejoin automatically", async () => {
     const members = await formed();
-    await members.agreement();
+    await members.waitForAgreement();
     const { version } = members.plane(0).local().state;
     const ids = members.members.map((at) => members.idOf(at));
     for (const at of members.members) await members.stop(at);
@@ -179,7 +179,7 @@ describe("a cluster in which most members have a suspect log tail", { timeout },
     }
     // Whatever a watcher saw of the lost versions, it does not take new ones for them.
     expect(members.plane(1).local().state.version).toBeGreaterThan(version + 1_000_000);
-    await write(members, 2, "second");
+    await createIndexAt(members, 2, "second");
     for (const at of members.members) {
       await members.stop(at);
       await members.leader(members.others(at));
@@ -194,8 +194,8 @@ describe("a cluster in which most members have a suspect log tail", { timeout },
     const trusted = members.idOf(0);
     await members.stop(0);
     await members.leader([1, 2]);
-    for (let n = 0; n < 12; n += 1) await write(members, 1, `more-${String(n)}`);
-    await members.agreement([1, 2]);
+    for (let n = 0; n < 12; n += 1) await createIndexAt(members, 1, `more-${String(n)}`);
+    await members.waitForAgreement([1, 2]);
     for (const at of [1, 2]) await members.stop(at);
     for (const at of [1, 2]) damageTail(members.paths(at));
     await revive(members, 1);
@@ -207,11 +207,11 @@ describe("a cluster in which most members have a suspect log tail", { timeout },
 
   it("sets aside a member's log if it is longer than that of the revived member", async () => {
     const members = await formed();
-    await members.agreement();
+    await members.waitForAgreement();
     await members.stop(2);
     await members.leader([0, 1]);
-    for (let n = 0; n < 20; n += 1) await write(members, 0, `lost-${String(n)}`);
-    await members.agreement([0, 1]);
+    for (let n = 0; n < 20; n += 1) await createIndexAt(members, 0, `lost-${String(n)}`);
+    await members.waitForAgreement([0, 1]);
     const lost = members.status(0).lastLogIndex;
     for (const at of [0, 1]) await members.stop(at);
     damageTail(members.paths(1));
@@ -233,7 +233,7 @@ describe("a cluster in which most members have a suspect log tail", { timeout },
 describe("a cluster whose data nodes may know of newer primaries", { timeout }, () => {
   it("is revived with the state and epoch that were reconciled with the data nodes", async () => {
     const members = await formed();
-    await members.agreement();
+    await members.waitForAgreement();
     for (const at of members.members) await members.stop(at);
     await revive(members, 0);
     const epochs: number[] = [];
@@ -274,10 +274,10 @@ describe("a cluster whose members know each other by name", { timeout }, () => {
 describe("cluster revive without --accept-data-loss", { timeout }, () => {
   it.each(["sound", "damaged"])("changes no file of a %s state store", async (how) => {
     const members = await formed();
-    await members.agreement();
+    await members.waitForAgreement();
     for (const at of members.members) await members.stop(at);
     const { directory, state } = members.paths(0);
-    if (how === "damaged") flip(join(state, "current"), 20);
+    if (how === "damaged") flipBit(join(state, "current"), 20);
     const dataFiles = (): string[] => filesBelow(directory).filter((one) => !/^lock/.test(one));
     const before = dataFiles();
     const { said } = await revive(members, 0, false);
@@ -309,7 +309,7 @@ describe("a single member whose tail is suspect", { timeout }, () => {
     await members.restart(0);
     await allVoteAgain(members);
     expect(namesAt(members, 0)).toEqual(["first"]);
-    await write(members, 0, "second");
+    await createIndexAt(members, 0, "second");
     await expect(revive(members, 0)).rejects.toMatchObject({
       exit: 1,
       message: `the master of ${members.paths(0).directory} is running: stop it first`,
@@ -334,10 +334,10 @@ describe("a single member whose log is damaged in the middle", { timeout }, () =
     ["the state store", 1000],
   ])("loses nothing if %s has the damaged entries", async (holder, entriesCount) => {
     const members = await formed({ size: 1, snapshot: { entriesCount, logBytes: 2 ** 30 } });
-    for (let n = 0; n < 50; n += 1) await write(members, 0, `more-${String(n)}`);
+    for (let n = 0; n < 50; n += 1) await createIndexAt(members, 0, `more-${String(n)}`);
     await members.stop(0);
-    if (holder === "a snapshot") endedInAnotherBoot(members.paths(0));
-    flip(logEnd(members.paths(0)).file, 5 * sectorBytes + 100);
+    if (holder === "a snapshot") simulateUncleanReboot(members.paths(0));
+    flipBit(logEnd(members.paths(0)).file, 5 * sectorBytes + 100);
     const { said } = await revive(members, 0);
     expect(said).toMatch(/its log is damaged: \S+ at byte \d+/);
     expect(said).not.toContain("would be lost, too");
@@ -347,9 +347,9 @@ describe("a single member whose log is damaged in the middle", { timeout }, () =
 
   it("restarts with the entries before a missing segment", async () => {
     const members = await formed({ size: 1, walSegmentBytes: 32 * sectorBytes });
-    for (let n = 0; n < 80; n += 1) await write(members, 0, `more-${String(n)}`);
+    for (let n = 0; n < 80; n += 1) await createIndexAt(members, 0, `more-${String(n)}`);
     await members.stop(0);
-    endedInAnotherBoot(members.paths(0));
+    simulateUncleanReboot(members.paths(0));
     const { wal } = members.paths(0);
     const names = readdirSync(wal).filter((name) => name.endsWith(".wal"));
     expect(names).toHaveLength(3);
@@ -362,9 +362,9 @@ describe("a single member whose log is damaged in the middle", { timeout }, () =
 
   it("restarts from a snapshot when the log is missing", async () => {
     const members = await formed({ size: 1, snapshot: { entriesCount: 20, logBytes: 2 ** 30 } });
-    for (let n = 0; n < 50; n += 1) await write(members, 0, `more-${String(n)}`);
+    for (let n = 0; n < 50; n += 1) await createIndexAt(members, 0, `more-${String(n)}`);
     await members.stop(0);
-    endedInAnotherBoot(members.paths(0));
+    simulateUncleanReboot(members.paths(0));
     rmSync(members.paths(0).wal, { recursive: true });
     const { said } = await revive(members, 0);
     expect(said).toContain("its log is missing");
@@ -375,7 +375,7 @@ describe("a single member whose log is damaged in the middle", { timeout }, () =
   it("cannot be revived without a log, a snapshot or a trusted state store", async () => {
     const members = await formed({ size: 1 });
     await members.stop(0);
-    endedInAnotherBoot(members.paths(0));
+    simulateUncleanReboot(members.paths(0));
     rmSync(members.paths(0).wal, { recursive: true });
     await expect(revive(members, 0)).rejects.toThrow("use the data of another member");
     expect(readIdentity(createDisk(), members.paths(0).directory)?.revives).toBeUndefined();
@@ -388,7 +388,7 @@ describe("a member that is prepared for a revival", { timeout }, () => {
     await members.stop(1);
     await revive(members, 1);
     await members.leader([0, 2]);
-    await write(members, 0, "meanwhile");
+    await createIndexAt(members, 0, "meanwhile");
     await members.restart(1);
     await allVoteAgain(members);
     for (const at of members.members) expect(namesAt(members, at)).toEqual(["first", "meanwhile"]);
@@ -399,7 +399,7 @@ describe("a member that is prepared for a revival", { timeout }, () => {
     ["not set", "no"],
   ])("keeps wiped peers from forming a cluster if cluster_uuid is %s", async (_, named) => {
     const members = await formed();
-    await nameWithoutSpares(members);
+    await initWithoutSpares(members);
     const clusterUuid = named === "that" ? members.member(0).clusterUuid : undefined;
     for (const at of members.members) await members.stop(at);
     for (const at of [1, 2]) members.wipe(at);
@@ -519,7 +519,7 @@ describe("an interrupted revival", { timeout }, () => {
     const members = [{ memberId: 1, nodeId: "m1", address: "m1:1" }];
     writeBootstrapRecord(disk, dataDir, { clusterUuid: "c", members });
     const identity = { memberId: 1, clusterUuid: "c" };
-    const { writer } = openHeld({
+    const { writer } = openBlockingLog({
       disk,
       directory: paths.wal,
       identity,

@@ -10,12 +10,12 @@ import { createRandom } from "../../../../src/base/random.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import type { DataPaths } from "../../../../src/storage/data-directory.js";
 import { writeSuspicion } from "../../../../src/storage/set-aside.js";
-import { write } from "../../../support/cluster/at-a-member.js";
+import { createIndexAt } from "../../../support/cluster/at-a-member.js";
 import {
   copyDirectory,
   damageLastBatch,
   damageTail,
-  flip,
+  flipBit,
 } from "../../../support/cluster/damage.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
@@ -24,7 +24,7 @@ const damages: readonly ((paths: DataPaths) => void)[] = [
   damageTail,
   damageLastBatch,
   ({ boots }) => {
-    flip(boots, 30);
+    flipBit(boots, 30);
   },
   ({ directory }) => {
     writeSuspicion(createDisk(), directory, { reason: "state-diverged", detail: "at 5" });
@@ -53,8 +53,8 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
     const random = createRandom(seed);
     cluster = await SimCluster.formed({ size: 3, seed });
     const members = cluster;
-    await write(members, 0, "first");
-    await members.agreement();
+    await createIndexAt(members, 0, "first");
+    await members.waitForAgreement();
     const leader = await members.leader();
     const damaged = members.others(leader);
     await Promise.all(damaged.map((at) => members.stop(at)));
@@ -63,7 +63,7 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
     for (const at of damaged) {
       assertDefined(damages[random.below(damages.length)], "a kind of damage")(members.paths(at));
     }
-    expect(members.knows(leader)?.leaderEpoch).toBeGreaterThan(0);
+    expect(members.probeResponse(leader)?.leaderEpoch).toBeGreaterThan(0);
     for (const at of damaged) {
       await members.restart(at);
       await members.pass(random.below(300));
@@ -76,8 +76,8 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
     await members.restart(restored);
     await members.settle(members.joined(restored));
     await members.settle(members.joined(other));
-    await members.agreement();
+    await members.waitForAgreement();
     expect(damaged.map((at) => setAsideCount(members, at)).sort()).toEqual([0, 1]);
-    await write(members, other, "after");
+    await createIndexAt(members, other, "after");
   },
 );

@@ -5,10 +5,10 @@ import { assertDefined } from "../../../../src/base/assert.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
 import { waitingProposalsMax, waitingReadsMax } from "../../../../src/cluster/limits.js";
 import type { CallOptions } from "../../../../src/cluster/control-plane.js";
-import type { Budgeted } from "../../../support/cluster/budgeted.js";
+import type { WithTimeout } from "../../../support/cluster/budgeted.js";
 import type { Message } from "../../../../src/raft/types.js";
 import { codeOf } from "../../../contract/control-plane.suite.js";
-import { SimCluster, type ClusterOptions } from "../../../support/cluster/sim-cluster.js";
+import { SimCluster, type SimClusterOptions } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const caller = { origin: "test", budgetMs: 8000 } as const;
@@ -22,7 +22,7 @@ afterEach(async () => {
   await last?.close();
 });
 
-async function formed(options: Partial<ClusterOptions> = {}): Promise<SimCluster> {
+async function formed(options: Partial<SimClusterOptions> = {}): Promise<SimCluster> {
   cluster = await SimCluster.formed({ size: 3, ...options });
   return cluster;
 }
@@ -48,7 +48,7 @@ describe("forwarded proposals", () => {
       const results = await members.settle(Promise.all(calls));
       // Applied twice, the second time would have been a rejection.
       expect(results.filter(({ result }) => !result.ok)).toEqual([]);
-      await members.agreement();
+      await members.waitForAgreement();
       expect(members.plane(follower).local().state.version).toBe(40);
       await cluster?.close();
       cluster = undefined;
@@ -123,7 +123,7 @@ describe("a leader that was paused", () => {
     members.resume(old);
     const results = await members.settle(Promise.all(calls));
     expect(results.every(({ result }) => result.ok)).toBe(true);
-    await members.agreement();
+    await members.waitForAgreement();
     expect(members.plane(old).local().state.version).toBe(10);
   });
 });
@@ -175,7 +175,7 @@ describe("an overloaded member", () => {
     members.transport(leader).handlers.onMessages(flood);
     expect(members.status(leader).droppedMessages).toBeGreaterThan(20_000);
     await members.settle(members.plane(leader).propose(indexCreate("after"), caller));
-    await members.agreement();
+    await members.waitForAgreement();
   });
 });
 
@@ -183,7 +183,7 @@ describe("an overloaded member", () => {
 class Callers {
   readonly #controllers: AbortController[] = [];
 
-  next(): Budgeted<CallOptions> {
+  next(): WithTimeout<CallOptions> {
     const controller = new AbortController();
     this.#controllers.push(controller);
     return { budgetMs: undefined, signal: controller.signal };
@@ -299,7 +299,7 @@ describe("random partitions, pauses and restarts during writes", () => {
       const view = await members.settle(members.plane(0).read("linearizable", caller));
       for (const name of acknowledged) expect(view.state.indices.has(name)).toBe(true);
       expect(acknowledged.length).toBeGreaterThan(50);
-      await members.agreement();
+      await members.waitForAgreement();
       await members.close();
       cluster = undefined;
     }

@@ -98,7 +98,7 @@ describe("a nearly full disk", () => {
     expect(members.status(leader).role).toBe("leader");
     members.network.heal();
     members.freeBytes.delete(full);
-    await members.agreement();
+    await members.waitForAgreement();
     await members.pass(2000);
     expect(members.status(full).selfCheck.diskLow).toBe(false);
     expect((await write(members, full, "after")).result.ok).toBe(true);
@@ -167,7 +167,7 @@ describe("a nearly full disk", () => {
     for (const at of [a, b]) members.freeBytes.set(at, lowBytes * 2);
     await members.pass(8000);
     for (const at of members.members) await write(members, at, `i-${String(at)}`);
-    await members.agreement();
+    await members.waitForAgreement();
     expect(members.plane(next).local().state.indices.size).toBe(3);
   });
 

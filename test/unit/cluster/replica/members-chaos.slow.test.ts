@@ -94,7 +94,7 @@ class Story {
     await this.#buryRemoved();
     const there = this.#placesOfMembers();
     await members.leader(there);
-    await members.agreement(there);
+    await members.waitForAgreement(there);
     return there;
   }
 

@@ -8,7 +8,7 @@ import type {
   MembersView,
 } from "../../../../src/cluster/member.js";
 import { codeOf } from "../../../contract/control-plane.suite.js";
-import { SimCluster, type ClusterOptions } from "../../../support/cluster/sim-cluster.js";
+import { SimCluster, type SimClusterOptions } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const call = { budgetMs: 20_000 } as const;
@@ -23,7 +23,7 @@ afterEach(async () => {
   await last?.close();
 });
 
-async function formed(options: Partial<ClusterOptions> = {}): Promise<SimCluster> {
+async function formed(options: Partial<SimClusterOptions> = {}): Promise<SimCluster> {
   cluster = await SimCluster.formed({ size: 3, ...options });
   return cluster;
 }
@@ -99,7 +99,7 @@ describe("a member that joins", () => {
     expect(shortly(await list(members, 3))).toEqual(["m1*", "m2*", "m3*", "m4*"]);
     const written = await members.settle(members.plane(3).propose(indexCreate("after"), caller));
     expect(written.result.ok).toBe(true);
-    await members.agreement([0, 1, 2, 3]);
+    await members.waitForAgreement([0, 1, 2, 3]);
   });
 
   it("as a learner does not vote until an operator promotes it", async () => {
@@ -178,7 +178,7 @@ describe("a member that joins", () => {
     await members.settle(members.joined(4));
     await becomesVoter(members, 4);
     expect(members.network.snapshotFetchCount).toBeGreaterThan(fetched);
-    await members.agreement([0, 1, 2, 3, 4]);
+    await members.waitForAgreement([0, 1, 2, 3, 4]);
     expect(shortly(await list(members, 4))).toEqual(["m1*", "m2*", "m3*", "m4*", "m5*"]);
   });
 
@@ -204,7 +204,7 @@ describe("a member that joins", () => {
     await becomesVoter(members, 3);
     await again();
     await members.settle(members.joined(3));
-    await members.agreement([0, 1, 2, 3]);
+    await members.waitForAgreement([0, 1, 2, 3]);
   });
 
   it("is not added twice, or under another member's name or address", async () => {
@@ -299,7 +299,7 @@ describe("a cluster", () => {
     expect(view.members).toHaveLength(3);
     expect(view.removed).toHaveLength(2);
     await write(members, 5, rest[0]);
-    await members.agreement(rest);
+    await members.waitForAgreement(rest);
   });
 
   it("grows from one member to three, and continues without its founder", async () => {
@@ -311,7 +311,7 @@ describe("a cluster", () => {
     await endsRemoved(members, 0);
     await members.leader([1, 2]);
     await write(members, 5, 1);
-    await members.agreement([1, 2]);
+    await members.waitForAgreement([1, 2]);
     const only = administer(members, 1, { kind: "remove", memberId: members.idOf(2) });
     await only;
     await endsRemoved(members, 2);
@@ -324,7 +324,7 @@ describe("a cluster", () => {
   });
 
   it("cannot grow while its only member is recorded at a loopback address", async () => {
-    cluster = SimCluster.prepared({ size: 1 });
+    cluster = SimCluster.create({ size: 1 });
     const members = cluster;
     await members.restart(0, { peerAddress: "127.0.0.1:9300" });
     await members.leader();
@@ -358,7 +358,7 @@ describe("a cluster", () => {
     // Its vote is needed now.
     await members.stop(other);
     await write(members, 5, leader);
-    await members.agreement([leader, moved]);
+    await members.waitForAgreement([leader, moved]);
   });
 
   it("replaces a member during writes, and no write fails", async () => {
@@ -377,7 +377,7 @@ describe("a cluster", () => {
     await writers.stop(members);
     expect(writers.failures).toEqual([]);
     expect(writers.writtenCount).toBeGreaterThan(50);
-    await members.agreement([leader, other, 3]);
+    await members.waitForAgreement([leader, other, 3]);
     const view = await list(members, 3);
     expect(view.removed).toEqual([memberId]);
     expect(view.isJoint).toBe(false);
@@ -418,7 +418,7 @@ describe("a cluster", () => {
     await members.leader([...rest, 3]);
     await writers.stop(members);
     expect(writers.failures).toEqual([]);
-    await members.agreement([...rest, 3]);
+    await members.waitForAgreement([...rest, 3]);
   });
 
   it("removes its leader through any member", async () => {
@@ -433,7 +433,7 @@ describe("a cluster", () => {
     await endsRemoved(members, old);
     await members.leader([at, third]);
     await write(members, 3, at);
-    await members.agreement([at, third]);
+    await members.waitForAgreement([at, third]);
   });
 
   it("transfers leadership to the named member, or to any member if none is named", async () => {
@@ -484,7 +484,7 @@ describe("a cluster", () => {
     expect(shortly(after)).toEqual(shortly(before));
     expect(after.removed).toEqual(before.removed);
     await write(members, 3, leader);
-    await members.agreement(rest);
+    await members.waitForAgreement(rest);
   });
 });
 
@@ -637,7 +637,7 @@ describe("a membership change", () => {
       await members.settle(removing);
       members.network.heal();
       await endsRemoved(members, 3);
-      await members.agreement();
+      await members.waitForAgreement();
       await members.close();
       cluster = undefined;
     }
@@ -658,7 +658,7 @@ describe("a membership change", () => {
     await members.pass(3000);
     await administer(members, other, { kind: "transfer", memberId: members.idOf(other) });
     await endsRemoved(members, old);
-    await members.agreement([leader, other, 3]);
+    await members.waitForAgreement([leader, other, 3]);
     expect((await list(members, other)).isJoint).toBe(false);
   });
 });
@@ -693,7 +693,7 @@ describe("a member that was away", () => {
     await members.restart(away);
     await members.settle(members.joined(away));
     await write(members, 5, 3);
-    await members.agreement([3, 4, away]);
+    await members.waitForAgreement([3, 4, away]);
     await write(members, 5, away);
     expect(shortly(await list(members, away))).toHaveLength(3);
   });

@@ -171,7 +171,7 @@ it.each(seeds)(
       inBackground(evictRepeatedly(operated, nodeId, scene, () => (evictionsCount += 1)));
     }
     const isDown = (): boolean =>
-      cluster.plane.cluster
+      cluster.plane.fixture
         .index("books")
         .shards.some(
           ({ copies }) => !copies.some((copy) => isActive(copy) && cluster.node(copy.nodeId).isUp),
@@ -179,7 +179,7 @@ it.each(seeds)(
     for (let step = 0; step < 200; step += 1) {
       for (const one of webhooks) inBackground(one.endAnnouncements().catch(() => undefined));
       const hasLeader = random.below(30) !== 0;
-      if (hasLeader !== cluster.plane.leader().isSelf) cluster.plane.lead(hasLeader);
+      if (hasLeader !== cluster.plane.leader().isSelf) cluster.plane.setLeading(hasLeader);
       expect(await cluster.clock.advanceUntil(isDown, 2000), `step ${step}`).toBe(false);
     }
     expect(evictionsCount).toBeGreaterThan(3);

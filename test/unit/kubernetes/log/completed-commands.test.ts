@@ -3,10 +3,10 @@ import { afterEach, describe, expect, it } from "vitest";
 import { batchBytesMax } from "../../../../src/kubernetes/limits.js";
 import type { Command } from "../../../../src/state/commands.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelWorld } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
-let masters: KubernetesCluster<ModelWorld> | undefined;
+let masters: KubernetesCluster<ModelEnvironment> | undefined;
 
 afterEach(async () => {
   const open = masters;
@@ -17,11 +17,11 @@ afterEach(async () => {
 /** A leader that adds an alias to each new index: `alias-1` to the first, and so on. */
 async function started(
   aliasOf = (count: number): string => `alias-${String(count)}`,
-): Promise<KubernetesCluster<ModelWorld>> {
-  const cluster = await KubernetesCluster.start(new ModelWorld(), { size: 1 });
+): Promise<KubernetesCluster<ModelEnvironment>> {
+  const cluster = await KubernetesCluster.start(new ModelEnvironment(), { size: 1 });
   masters = cluster;
   await cluster.leader();
-  await cluster.world.pass(1000);
+  await cluster.environment.pass(1000);
   let count = 0;
   cluster.plane(0).completeCommands?.((command: Command) => {
     if (command.kind !== "index.create") return command;
@@ -32,7 +32,7 @@ async function started(
 }
 
 async function aliasesOf(
-  cluster: KubernetesCluster<ModelWorld>,
+  cluster: KubernetesCluster<ModelEnvironment>,
   names: readonly string[],
 ): Promise<readonly string[][]> {
   const writes = names.map((name) => cluster.propose(0, indexCreate(name)));
@@ -49,10 +49,10 @@ describe("a command to which the leader adds fields", () => {
 
   it("gets its fields only once, even if the write is retried", async () => {
     const cluster = await started();
-    const { server } = cluster.world;
-    const answer = server.answer.bind(server);
+    const { server } = cluster.environment;
+    const answer = server.respond.bind(server);
     let rejectedCount = 0;
-    server.answer = (method, path, text) => {
+    server.respond = (method, path, text) => {
       const isWrite = method !== "GET" && path.includes("quidditchlogs");
       if (!isWrite || rejectedCount === 3) return answer(method, path, text);
       rejectedCount += 1;

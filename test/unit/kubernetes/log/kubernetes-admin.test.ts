@@ -3,29 +3,29 @@ import { afterEach, describe, expect, it } from "vitest";
 import type { MemberOperation } from "../../../../src/cluster/member.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import { codeOf } from "../../../contract/control-plane.suite.js";
-import { budgetedAdmin, type BudgetedAdmin } from "../../../support/cluster/budgeted.js";
+import { adminWithTimeouts, type AdminWithTimeouts } from "../../../support/cluster/budgeted.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelWorld } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
-type Cluster = KubernetesCluster<ModelWorld>;
+type Cluster = KubernetesCluster<ModelEnvironment>;
 
 const caller = { origin: "test", budgetMs: 8000 } as const;
 const mastersPath = "/apis/quidditch.io/v1/namespaces/default/quidditchmasters";
 let cluster: Cluster | undefined;
 
 async function start(size = 3): Promise<Cluster> {
-  cluster = await KubernetesCluster.start(new ModelWorld(), { size });
+  cluster = await KubernetesCluster.start(new ModelEnvironment(), { size });
   await cluster.leader();
-  await cluster.world.until(
+  await cluster.environment.until(
     "all have joined",
     () => cluster?.places.every((at) => cluster?.member(at).status() !== undefined) === true,
   );
   return cluster;
 }
 
-function adminOf(masters: Cluster, at: number): BudgetedAdmin {
-  return budgetedAdmin(masters.member(at).admin, masters.world.clock);
+function adminOf(masters: Cluster, at: number): AdminWithTimeouts {
+  return adminWithTimeouts(masters.member(at).admin, masters.environment.clock);
 }
 
 function idOf(masters: Cluster, at: number): number {
@@ -44,7 +44,7 @@ describe("the member list in Kubernetes mode", () => {
     const leader = await masters.leader();
     await masters.settle(masters.plane(0).propose(indexCreate("one"), caller));
     // Each reports its position every ten seconds.
-    await masters.world.pass(11_000);
+    await masters.environment.pass(11_000);
     for (const at of masters.places) {
       const view = await masters.settle(adminOf(masters, at).members(caller));
       expect(view.members.map(({ nodeId }) => nodeId).sort()).toEqual(["m0", "m1", "m2"]);
@@ -70,10 +70,10 @@ describe("the member list in Kubernetes mode", () => {
     expect(await after()).toEqual(["m0", "m1"]);
     masters.kill(1);
     expect(await after()).toEqual(["m0", "m1"]);
-    await masters.world.pass(45_000);
+    await masters.environment.pass(45_000);
     expect(await after()).toEqual(["m0"]);
-    await masters.world.pass(15 * 60_000);
-    const { items = [] } = masters.world.server.answer("GET", mastersPath).body;
+    await masters.environment.pass(15 * 60_000);
+    const { items = [] } = masters.environment.server.respond("GET", mastersPath).body;
     expect(items).toHaveLength(1);
   });
 });
@@ -124,10 +124,10 @@ describe("master administration in Kubernetes mode", () => {
   it("a stopping leader transfers leadership to another master within 1.5 s", async () => {
     const masters = await start();
     const leader = await masters.leader();
-    const beforeMs = masters.world.clock.monotonicMs();
+    const beforeMs = masters.environment.clock.monotonicMs();
     await masters.settle(masters.member(leader).handOver(1500));
     await masters.leader(masters.others(leader));
-    expect(masters.world.clock.monotonicMs() - beforeMs).toBeLessThan(1500);
+    expect(masters.environment.clock.monotonicMs() - beforeMs).toBeLessThan(1500);
     expect(masters.plane(leader).leader()).toMatchObject({ isSelf: false });
     expect(masters.plane(leader).leader().nodeId).not.toBe("");
   });
@@ -138,11 +138,11 @@ describe("the feature version", () => {
     const masters = await start(2);
     const { upgrade } = masters.member(0);
     const current = upgrade.upgrade()?.featureVersion ?? 0;
-    const options = { deadlineMs: masters.world.clock.monotonicMs() + 5000 };
+    const options = { deadlineMs: masters.environment.clock.monotonicMs() + 5000 };
     const path = `${mastersPath}/${masters.name}-m1`;
     const setKnown = (featureVersion: number): void => {
       const patch = JSON.stringify({ spec: { featureVersionMax: featureVersion } });
-      expect(masters.world.server.answer("PATCH", path, patch).status).toBe(200);
+      expect(masters.environment.server.respond("PATCH", path, patch).status).toBe(200);
     };
     setKnown(featureVersionMax + 1);
     const refused = upgrade.finishUpgrade(options);

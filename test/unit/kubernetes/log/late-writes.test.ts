@@ -5,10 +5,10 @@ import { assertDefined } from "../../../../src/base/assert.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelWorld } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
-let masters: KubernetesCluster<ModelWorld>;
+let masters: KubernetesCluster<ModelEnvironment>;
 
 afterEach(async () => {
   await masters.close();
@@ -27,8 +27,8 @@ interface Scene {
 }
 
 async function afterRestore(downMs = 2000, featureVersion = featureVersionMax): Promise<Scene> {
-  masters = await KubernetesCluster.start(new ModelWorld(), { size: 3, ringSize: 64 });
-  const { server } = masters.world;
+  masters = await KubernetesCluster.start(new ModelEnvironment(), { size: 3, ringSize: 64 });
+  const { server } = masters.environment;
   const witness = await masters.leader();
   const writer = (witness + 1) % 3;
   const init = {
@@ -39,14 +39,14 @@ async function afterRestore(downMs = 2000, featureVersion = featureVersionMax): 
   } as const;
   await masters.settle(masters.plane(witness).propose(init, { origin: "test", budgetMs: 5000 }));
   await masters.settle(create(writer, "one"));
-  await masters.world.pass(1200);
+  await masters.environment.pass(1200);
   const backup = server.backup();
   masters.cut(writer);
   const late = create(writer, "late");
   expect(await masters.settle(create(witness, "precious"))).toBe("none");
   server.stop();
   server.restore(backup);
-  await masters.world.pass(downMs);
+  await masters.environment.pass(downMs);
   server.start();
   return { witness, writer, late };
 }
@@ -54,7 +54,7 @@ async function afterRestore(downMs = 2000, featureVersion = featureVersionMax): 
 /** Cuts the writer off again after it has applied its late entry. */
 async function interruptWait(writer: number): Promise<void> {
   masters.heal();
-  await masters.world.until("the late entry is applied", () =>
+  await masters.environment.until("the late entry is applied", () =>
     masters.plane(writer).local().state.indices.has("late"),
   );
   masters.cut(writer);
@@ -62,7 +62,7 @@ async function interruptWait(writer: number): Promise<void> {
 
 /** Lets a master read the Lease as release 0.5 does. */
 function ignoreRecordedBatch(at: number): void {
-  const client = assertDefined(masters.world.clients[at], "the master has a client");
+  const client = assertDefined(masters.environment.clients[at], "the master has a client");
   const call = client.call.bind(client);
   client.call = async (...request) => {
     const response = await call(...request);
@@ -89,8 +89,8 @@ it.each(cases)(
     "(watches work: $hasWatches, feature version $featureVersion)",
   async ({ downMs, healMs, hasWatches, featureVersion }) => {
     const { writer, late } = await afterRestore(downMs, featureVersion);
-    await masters.world.pass(healMs);
-    if (!hasWatches) for (const client of masters.world.clients) client.silenceWatches();
+    await masters.environment.pass(healMs);
+    if (!hasWatches) for (const client of masters.environment.clients) client.silenceWatches();
     masters.heal();
     expect(await masters.settle(late)).toBe("leader_lost");
     expect(await masters.settle(create(writer, "more"))).toBe("no_leader");
@@ -103,9 +103,9 @@ it.each(["cut", "kill"] as const)(
   "a write delayed past an etcd restore fails even if the other masters are gone (fault: %s)",
   async (fault) => {
     const { writer, late } = await afterRestore();
-    await masters.world.pass(5000);
+    await masters.environment.pass(5000);
     for (const at of masters.others(writer)) masters[fault](at);
-    masters.world.clients[writer]?.heal();
+    masters.environment.clients[writer]?.heal();
     expect(await masters.settle(late)).toBe("leader_lost");
     expect(await masters.settle(create(writer, "more"))).toBe("no_leader");
     const rewriting = masters.member(writer).log.rewriteLog({ deadlineMs: undefined });
@@ -118,8 +118,8 @@ it.each([true, false])(
   async (hasWatches) => {
     const { writer, late } = await afterRestore(2000, 10);
     ignoreRecordedBatch(writer);
-    await masters.world.pass(5000);
-    if (!hasWatches) for (const client of masters.world.clients) client.silenceWatches();
+    await masters.environment.pass(5000);
+    if (!hasWatches) for (const client of masters.environment.clients) client.silenceWatches();
     masters.heal();
     expect(await masters.settle(late)).toBe("leader_lost");
     expect(await masters.settle(create(writer, "more"))).toBe("no_leader");
@@ -128,13 +128,13 @@ it.each([true, false])(
 
 it("a restarted master does not apply a write delayed past an etcd restore", async () => {
   const { witness, writer } = await afterRestore();
-  await masters.world.pass(5000);
+  await masters.environment.pass(5000);
   masters.kill(witness);
   masters.heal();
   masters.kill(writer);
-  await masters.world.pass(1000);
+  await masters.environment.pass(1000);
   await masters.restart(writer);
-  await masters.world.pass(5000);
+  await masters.environment.pass(5000);
   const rewriting = masters.member(writer).log.rewriteLog({ deadlineMs: undefined });
   expect(await masters.settle(codeOf(rewriting))).toBe("wrong_state");
   expect(masters.plane(writer).local().state.indices.sortedKeys()).toEqual(["one"]);
@@ -143,7 +143,7 @@ it("a restarted master does not apply a write delayed past an etcd restore", asy
 it("a write delayed past an etcd restore fails if a log rewrite has discarded it", async () => {
   const { witness, writer, late } = await afterRestore();
   await interruptWait(writer);
-  await masters.world.pass(2500);
+  await masters.environment.pass(2500);
   const options = { deadlineMs: undefined, acceptsDataLoss: true };
   await masters.settle(masters.member(witness).log.rewriteLog(options));
   masters.heal();
@@ -154,5 +154,5 @@ it("a write delayed past an etcd restore fails as soon as its master begins to s
   const { writer, late } = await afterRestore();
   await interruptWait(writer);
   masters.member(writer).endCalls();
-  expect(await Promise.race([late, masters.world.pass(100)])).toBe("leader_lost");
+  expect(await Promise.race([late, masters.environment.pass(100)])).toBe("leader_lost");
 });

@@ -31,7 +31,7 @@ it("the Lease of a crashed master expires even if its annotations change", async
   next.start();
   await clock.advanceUntil(() => false, 10_000);
   const patch = JSON.stringify({ metadata: { annotations: { "quidditch.io/on-raft": "7 u" } } });
-  expect(server.answer("PATCH", `${leasePath("default")}/leader`, patch).status).toBe(200);
+  expect(server.respond("PATCH", `${leasePath("default")}/leader`, patch).status).toBe(200);
   expect(await clock.advanceUntil(() => next.isMine, 8000)).toBe(true);
   next.stop();
 });

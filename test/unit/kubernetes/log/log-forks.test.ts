@@ -5,13 +5,13 @@ import { assertDefined } from "../../../../src/base/assert.js";
 import { featureVersionMax, featureVersions } from "../../../../src/state/versions.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
 import { deleteObjects, outcomeOf } from "../../../support/kubernetes/moving/move-scenes.js";
-import { ModelWorld } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
 const leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
 const ringSize = 64;
-let masters: KubernetesCluster<ModelWorld>;
+let masters: KubernetesCluster<ModelEnvironment>;
 
 afterEach(async () => {
   await masters.close();
@@ -21,7 +21,7 @@ afterEach(async () => {
 async function start(
   featureVersion: number = featureVersionMax,
 ): Promise<readonly [number, number]> {
-  masters = await KubernetesCluster.start(new ModelWorld(), { size: 2, ringSize });
+  masters = await KubernetesCluster.start(new ModelEnvironment(), { size: 2, ringSize });
   const leader = await masters.leader();
   const init = {
     kind: "cluster.init",
@@ -31,7 +31,7 @@ async function start(
   } as const;
   await masters.settle(masters.plane(leader).propose(init, { origin: "test", budgetMs: 4000 }));
   expect(await write(leader, "first")).toBe(true);
-  await masters.agreement();
+  await masters.untilAgreed();
   return [leader, 1 - leader];
 }
 
@@ -57,9 +57,9 @@ function nameOf(position: number): string {
 
 /** Deletes the object of a position while the watch of one master reports nothing. */
 function deleteUnseenBy(at: number, position: number): void {
-  const client = masters.world.clients[at];
+  const client = masters.environment.clients[at];
   client?.silenceWatches();
-  masters.world.server.answer("DELETE", `${logs}/${nameOf(position)}`);
+  masters.environment.server.respond("DELETE", `${logs}/${nameOf(position)}`);
   client?.reset("the connection was reset");
 }
 
@@ -67,11 +67,11 @@ function reserve(position: number): void {
   const metadata = { name: nameOf(position) };
   const object = { apiVersion: "quidditch.io/v1", kind: "QuidditchLog", metadata };
   const body = { ...object, spec: { position: 1, data: "" } };
-  expect(masters.world.server.answer("POST", logs, JSON.stringify(body)).status).toBe(201);
+  expect(masters.environment.server.respond("POST", logs, JSON.stringify(body)).status).toBe(201);
 }
 
 function untilDamaged(at: number): Promise<void> {
-  return masters.world.until(
+  return masters.environment.until(
     "it reports damage",
     () => masters.member(at).waitsBecause?.includes("rewrite") === true,
   );
@@ -80,19 +80,19 @@ function untilDamaged(at: number): Promise<void> {
 async function upgrade(at: number): Promise<void> {
   const command = { kind: "cluster.upgrade", featureVersion: featureVersionMax } as const;
   await masters.settle(masters.plane(at).propose(command, { origin: "test", budgetMs: 4000 }));
-  await masters.agreement();
+  await masters.untilAgreed();
 }
 
 async function rewriteAfterDamage(at: number): Promise<void> {
-  masters.world.server.answer("DELETE", `${logs}/${nameOf(1)}`);
+  masters.environment.server.respond("DELETE", `${logs}/${nameOf(1)}`);
   await untilDamaged(at);
   expect(await rewrite(at)).toBe("done");
-  await masters.agreement();
+  await masters.untilAgreed();
 }
 
 /** Starts `other` after a restore of etcd has removed a write that only the leader has applied. */
 async function startOnRestoredEtcd(leader: number, other: number): Promise<void> {
-  const { server } = masters.world;
+  const { server } = masters.environment;
   await masters.stop(other);
   const backup = server.backup();
   await write(leader, "precious");
@@ -119,7 +119,7 @@ describe("rewriting a damaged log before the leader notices the damage", () => {
     await untilDamaged(other);
     expect(await write(leader, "precious")).toBe(true);
     expect(await rewrite(other)).toBe("done");
-    await masters.agreement();
+    await masters.untilAgreed();
     expect([await write(leader, "a"), await write(other, "b")]).toEqual([true, true]);
     expect(await storedIndices()).toEqual(["a", "b", "first", "precious"]);
   });
@@ -128,7 +128,7 @@ describe("rewriting a damaged log before the leader notices the damage", () => {
     const [leader, other] = await start();
     deleteUnseenBy(leader, 1);
     await untilDamaged(other);
-    masters.world.clients[other]?.silenceWatches();
+    masters.environment.clients[other]?.silenceWatches();
     await write(leader, "precious");
     await write(leader, "later");
     deleteUnseenBy(leader, masters.status(other).position + 1);
@@ -143,11 +143,11 @@ describe("a log rewrite that would lose acknowledged writes", () => {
     const [leader, other] = await start();
     masters.cut(other);
     await write(leader, "lost");
-    await masters.world.pass(1500);
+    await masters.environment.pass(1500);
     const { epoch } = masters.status(leader);
     await masters.stop(leader);
-    deleteObjects(masters.world.server, "quidditchlogs");
-    masters.world.clients[other]?.reset("the connection was reset");
+    deleteObjects(masters.environment.server, "quidditchlogs");
+    masters.environment.clients[other]?.reset("the connection was reset");
     masters.heal();
     await untilDamaged(other);
     expect(await rewrite(other)).toContain("cluster rewrite --accept-data-loss");
@@ -160,12 +160,12 @@ describe("a log rewrite that would lose acknowledged writes", () => {
 describe("a log whose last entries were lost", () => {
   it("needs --accept-data-loss for a rewrite, even if the Lease is deleted", async () => {
     const [leader, other] = await start();
-    const { server } = masters.world;
+    const { server } = masters.environment;
     await startOnRestoredEtcd(leader, other);
     await untilDamaged(other);
     masters.kill(leader);
     deleteObjects(server, "quidditchmasters");
-    server.answer("DELETE", `${leases}/${masters.name}`);
+    server.respond("DELETE", `${leases}/${masters.name}`);
     expect(await rewrite(other)).toContain("cluster rewrite --accept-data-loss");
   });
 
@@ -182,8 +182,8 @@ describe("a log whose last entries were lost", () => {
     await startOnRestoredEtcd(leader, other);
     await untilDamaged(other);
     await masters.stop(leader);
-    masters.world.server.answer("DELETE", `${leases}/${masters.name}`);
-    await masters.world.pass(2000);
+    masters.environment.server.respond("DELETE", `${leases}/${masters.name}`);
+    await masters.environment.pass(2000);
     await masters.restart(leader);
     expect(await write(leader, "fork", 15_000)).toBe(false);
   });
@@ -197,19 +197,19 @@ describe("a log whose last entries were lost", () => {
     "accepts no write from a master that was %s throughout an etcd restore of %i ms",
     async (fault, downMs) => {
       const [leader, other] = await start();
-      const { server } = masters.world;
+      const { server } = masters.environment;
       masters.cut(other);
       if (fault === "paused") masters.pause(other);
       const backup = server.backup();
       await write(leader, "precious");
       server.stop();
-      await masters.world.pass(downMs);
+      await masters.environment.pass(downMs);
       masters.pause(leader);
       server.restore(backup);
       server.start();
       masters.heal();
       if (fault === "paused") masters.resume(other);
-      masters.world.clock.after(1000, () => {
+      masters.environment.clock.after(1000, () => {
         masters.resume(leader);
       });
       expect(await write(other, "fork")).toBe(false);
@@ -221,15 +221,15 @@ describe("a log whose last entries were lost", () => {
   it("accepts no write from a restarted master after the up-to-date one was cut off", async () => {
     for (let downMs = 20_000; downMs < 23_000; downMs += 300) {
       const [leader, other] = await start();
-      const { server, clients } = masters.world;
+      const { server, clients } = masters.environment;
       const { faults } = assertDefined(clients[other], "the master has a client");
       const backup = server.backup();
       await write(leader, "precious");
-      await masters.agreement();
+      await masters.untilAgreed();
       masters.kill(leader);
       server.restore(backup);
       faults.requestLossRate = 1;
-      await masters.world.pass(downMs);
+      await masters.environment.pass(downMs);
       faults.requestLossRate = 0;
       await masters.restart(leader);
       expect([downMs, await write(leader, "fork")]).toEqual([downMs, false]);
@@ -239,19 +239,19 @@ describe("a log whose last entries were lost", () => {
 
   it("accepts no write from a master whose delayed request filled a lost position", async () => {
     const [leader, other] = await start();
-    const { server } = masters.world;
+    const { server } = masters.environment;
     await write(other, "own");
-    await masters.world.pass(1200);
+    await masters.environment.pass(1200);
     const backup = server.backup();
     masters.cut(other);
     await write(other, "late", 1000);
     await write(leader, "precious");
     server.stop();
     server.restore(backup);
-    await masters.world.pass(20_000);
+    await masters.environment.pass(20_000);
     server.start();
     masters.heal();
-    await masters.world.pass(15_000);
+    await masters.environment.pass(15_000);
     expect(await write(other, "fork")).toBe(false);
     expect(await rewrite(other)).not.toBe("done");
     expect(await rewrite(leader)).toContain("other masters have continued the log");
@@ -263,7 +263,7 @@ describe("a log whose last entries were lost", () => {
     const [leader, other] = await start();
     masters.cut(other);
     await write(leader, "precious");
-    await masters.world.pass(1500);
+    await masters.environment.pass(1500);
     deleteUnseenBy(other, masters.status(leader).position);
     masters.heal();
     expect(await write(other, "fork")).toBe(false);
@@ -273,7 +273,7 @@ describe("a log whose last entries were lost", () => {
 
   it("stops a master if another master has written a different entry at its position", async () => {
     const [leader, other] = await start();
-    const { server } = masters.world;
+    const { server } = masters.environment;
     await masters.stop(other);
     const backup = server.backup();
     await write(leader, "one");
@@ -345,21 +345,21 @@ describe.each([
 describe("a log rewrite after all log objects were deleted", () => {
   it("needs no --accept-data-loss on a master that has watched the deletion", async () => {
     const [leader] = await start();
-    deleteObjects(masters.world.server, "quidditchlogs");
+    deleteObjects(masters.environment.server, "quidditchlogs");
     await untilDamaged(leader);
     expect(await rewrite(leader)).toBe("done");
   });
 
   it("needs no --accept-data-loss if a write arrives between the deletions", async () => {
     const [leader, other] = await start();
-    const { server, clients } = masters.world;
+    const { server, clients } = masters.environment;
     clients[leader]?.silenceWatches();
-    server.answer("DELETE", `${logs}/${nameOf(1)}`);
+    server.respond("DELETE", `${logs}/${nameOf(1)}`);
     await untilDamaged(other);
     expect(await write(leader, "precious")).toBe(true);
     masters.kill(leader);
     deleteObjects(server, "quidditchlogs");
-    await masters.world.pass(100);
+    await masters.environment.pass(100);
     expect(await rewrite(other)).toBe("done");
     expect(await storedIndices()).toEqual(["first", "precious"]);
   });
@@ -369,9 +369,9 @@ describe("a log rewrite after all log objects were deleted", () => {
     masters.cut(other);
     expect(await write(leader, "precious")).toBe(true);
     masters.kill(leader);
-    masters.world.clients[other]?.silenceWatches();
-    deleteObjects(masters.world.server, "quidditchlogs");
-    masters.world.clients[other]?.reset("the connection was reset");
+    masters.environment.clients[other]?.silenceWatches();
+    deleteObjects(masters.environment.server, "quidditchlogs");
+    masters.environment.clients[other]?.reset("the connection was reset");
     masters.heal();
     await untilDamaged(other);
     expect(await rewrite(other)).toContain("may have had changes that this master lacks");
@@ -381,9 +381,9 @@ describe("a log rewrite after all log objects were deleted", () => {
 describe("placeholder objects for future log entries", () => {
   it("are created again after a deletion, so that later writes succeed", async () => {
     const [leader] = await start();
-    await masters.world.pass(100);
-    masters.world.server.answer("DELETE", `${logs}/${nameOf(masters.status(leader).position + 2)}`);
-    await masters.world.pass(100);
+    await masters.environment.pass(100);
+    masters.environment.server.respond("DELETE", `${logs}/${nameOf(masters.status(leader).position + 2)}`);
+    await masters.environment.pass(100);
     expect([await write(leader, "a"), await write(leader, "b")]).toEqual([true, true]);
   });
 
@@ -392,8 +392,8 @@ describe("placeholder objects for future log entries", () => {
     [featureVersions.reservedObjects, 2],
   ])("exist as expected at feature version %i (count: %i)", async (featureVersion, count) => {
     const [leader] = await start(featureVersion);
-    await masters.world.pass(100);
-    const { items = [] } = masters.world.server.answer("GET", logs).body;
+    await masters.environment.pass(100);
+    const { items = [] } = masters.environment.server.respond("GET", logs).body;
     expect(items.length - masters.status(leader).position).toBe(count);
   });
 });
@@ -404,8 +404,8 @@ describe("a rewritten log", () => {
     await rewriteAfterDamage(leader);
     const base = masters.status(leader).position - 1;
     for (const at of masters.places) masters.kill(at);
-    deleteObjects(masters.world.server, "quidditchlogs", "quidditchmasters");
-    masters.world.server.answer("DELETE", `${leases}/${masters.name}`);
+    deleteObjects(masters.environment.server, "quidditchlogs", "quidditchmasters");
+    masters.environment.server.respond("DELETE", `${leases}/${masters.name}`);
     await masters.restart(leader);
     expect(await write(leader, "fork")).toBe(false);
     expect(masters.member(leader).waitsBecause).toContain(`after position ${String(base)} `);
@@ -418,7 +418,7 @@ describe.each([featureVersions.settingsHistory, featureVersionMax])(
   (featureVersion) => {
     it.each([1, ringSize + 5])("recovers %i lost writes from the leader", async (count) => {
       const [leader] = await start(featureVersion);
-      const { server } = masters.world;
+      const { server } = masters.environment;
       const backup = server.backup();
       for (let n = 0; n < count; n += 1) await write(leader, `lost-${String(n)}`);
       server.stop();
@@ -439,7 +439,7 @@ describe("a log with a gap", () => {
       for (const name of ["a", "b", "c", "d"]) await write(leader, name);
       for (const at of masters.places) masters.kill(at);
       for (let n = 0; n < count; n += 1) deleteUnseenBy(0, 2 + n);
-      masters.world.server.answer("DELETE", `${leases}/${masters.name}`);
+      masters.environment.server.respond("DELETE", `${leases}/${masters.name}`);
       await masters.restart(0);
       expect(await write(0, "fork")).toBe(false);
       expect(masters.member(0).waitsBecause).toContain("the log ends at position 1");
@@ -452,9 +452,9 @@ describe("a deleted Lease", () => {
     const [leader] = await start();
     const path = `${leases}/${masters.name}`;
     masters.pause(1 - leader);
-    masters.world.server.answer("DELETE", path);
-    await masters.world.pass(1500);
-    expect(masters.world.server.answer("GET", path).status).toBe(200);
+    masters.environment.server.respond("DELETE", path);
+    await masters.environment.pass(1500);
+    expect(masters.environment.server.respond("GET", path).status).toBe(200);
     expect(masters.status(leader).isLeader).toBe(true);
   });
 });
@@ -463,11 +463,11 @@ describe("a new cluster", () => {
   it.each([1, 2, 3])("does not hang on a leftover placeholder at position %i", async (position) => {
     await start();
     for (const at of masters.places) await masters.stop(at);
-    deleteObjects(masters.world.server, "quidditchlogs", "quidditchsnapshots");
-    masters.world.server.answer("DELETE", `${leases}/${masters.name}`);
+    deleteObjects(masters.environment.server, "quidditchlogs", "quidditchsnapshots");
+    masters.environment.server.respond("DELETE", `${leases}/${masters.name}`);
     reserve(position);
     await masters.restart(0);
-    await masters.world.pass(5000);
+    await masters.environment.pass(5000);
     if (masters.member(0).waitsBecause?.includes("cluster rewrite") === true) {
       expect(await rewrite(0, true)).toBe("done");
     }

@@ -2,17 +2,17 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelWorld } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
-type Cluster = KubernetesCluster<ModelWorld>;
+type Cluster = KubernetesCluster<ModelEnvironment>;
 
 const caller = { origin: "test", budgetMs: 8000 } as const;
 const admin = { origin: "test", deadlineMs: undefined } as const;
 let cluster: Cluster | undefined;
 
 async function start(ringSize: number): Promise<Cluster> {
-  cluster = await KubernetesCluster.start(new ModelWorld(), { size: 3, ringSize });
+  cluster = await KubernetesCluster.start(new ModelEnvironment(), { size: 3, ringSize });
   await cluster.leader();
   return cluster;
 }
@@ -24,8 +24,8 @@ async function create(masters: Cluster, at: number, name: string): Promise<void>
 
 function remove(masters: Cluster, plural: string): void {
   const path = `/apis/quidditch.io/v1/namespaces/default/${plural}`;
-  for (const { metadata } of masters.world.server.answer("GET", path).body.items ?? []) {
-    masters.world.server.answer("DELETE", `${path}/${metadata?.name ?? ""}`);
+  for (const { metadata } of masters.environment.server.respond("GET", path).body.items ?? []) {
+    masters.environment.server.respond("DELETE", `${path}/${metadata?.name ?? ""}`);
   }
 }
 
@@ -47,11 +47,11 @@ describe("a damaged log", () => {
   ])("accepts writes on all masters after a rewrite, if it was deleted %s", async (_, ringSize) => {
     const masters = await start(ringSize);
     for (let no = 0; no < 20; no += 1) await create(masters, no % 3, `before-${String(no)}`);
-    await masters.agreement();
+    await masters.untilAgreed();
     const { version } = masters.plane(0).local().state;
     remove(masters, "quidditchlogs");
     remove(masters, "quidditchsnapshots");
-    await masters.world.until("all say so", () =>
+    await masters.environment.until("all say so", () =>
       masters.places.every((at) => masters.member(at).waitsBecause !== undefined),
     );
     expect(masters.member(0).waitsBecause).toMatch(/deleted.*cluster rewrite/);
@@ -61,12 +61,12 @@ describe("a damaged log", () => {
     );
 
     await rewrite(masters, 1);
-    await masters.world.until("all follow", () =>
+    await masters.environment.until("all follow", () =>
       masters.places.every((at) => masters.member(at).waitsBecause === undefined),
     );
     await masters.leader();
     for (const at of masters.places) await create(masters, at, `after-${String(at)}`);
-    await masters.agreement();
+    await masters.untilAgreed();
     const { state } = masters.plane(2).local();
     expect(state.indices.size).toBe(23);
     expect(state.version).toBeGreaterThan(version + 1000);
@@ -77,28 +77,28 @@ describe("a damaged log", () => {
     const view = await masters.settle(masters.plane(0).read("linearizable", caller));
     expect(view.state.indices.size).toBe(23);
     expect(masters.events.map(({ event }) => event)).not.toContain("log-lost");
-    await masters.world.until("it has joined", () => masters.member(0).status() !== undefined);
-    await masters.agreement();
+    await masters.environment.until("it has joined", () => masters.member(0).status() !== undefined);
+    await masters.untilAgreed();
   });
 
   it("is not rewritten by a lagging master, and an intact log is not rewritten", async () => {
     const masters = await start(64);
     await create(masters, 0, "one");
-    await masters.agreement();
+    await masters.untilAgreed();
     expect(await codeOf(rewrite(masters, 0))).toBe("wrong_state");
     masters.cut(2);
     await create(masters, 0, "two");
     // Their positions are known once they have reported them.
-    await masters.world.pass(11_000);
+    await masters.environment.pass(11_000);
     remove(masters, "quidditchlogs");
-    masters.world.clients[2]?.reset("the connection was reset");
+    masters.environment.clients[2]?.reset("the connection was reset");
     masters.heal();
-    await masters.world.until("it reports the damage", () =>
+    await masters.environment.until("it reports the damage", () =>
       /deleted/.test(masters.member(2).waitsBecause ?? ""),
     );
     await expect(rewrite(masters, 2)).rejects.toThrow(/has applied the log up to .* use that one/);
     await rewrite(masters, 0);
-    await masters.world.until("all follow", () =>
+    await masters.environment.until("all follow", () =>
       masters.places.every((at) => masters.plane(at).local().state.indices.has("two")),
     );
   });
@@ -107,20 +107,20 @@ describe("a damaged log", () => {
     "cannot be rewritten by a lagging master %i ms after an etcd restore",
     async (delayMs) => {
       const masters = await start(64);
-      const { server } = masters.world;
+      const { server } = masters.environment;
       const backup = server.backup();
       await create(masters, 0, "one");
-      await masters.agreement();
+      await masters.untilAgreed();
       masters.cut(2);
       await create(masters, 0, "two");
       server.stop();
       server.restore(backup);
-      await masters.world.pass(2000);
+      await masters.environment.pass(2000);
       masters.heal();
       server.start();
-      await masters.world.pass(delayMs);
+      await masters.environment.pass(delayMs);
       expect(await codeOf(rewrite(masters, 2))).toBe("wrong_state");
-      await masters.world.pass(3000);
+      await masters.environment.pass(3000);
       await rewrite(masters, 0);
       expect(masters.plane(0).local().state.indices.sortedKeys()).toEqual(["one", "two"]);
     },
@@ -132,11 +132,11 @@ describe("a damaged log", () => {
   ])("is not rewritten if %s while the rewrite waits for other masters", async (_, code) => {
     const masters = await start(64);
     await create(masters, 0, "one");
-    await masters.agreement();
+    await masters.untilAgreed();
     remove(masters, "quidditchlogs");
     const call = new AbortController();
     const outcome = codeOf(masters.member(0).log.rewriteLog({ ...admin, signal: call.signal }));
-    await masters.world.pass(1000);
+    await masters.environment.pass(1000);
     if (code === "deadline") call.abort();
     else masters.member(0).endCalls();
     expect(await masters.settle(outcome)).toBe(code);
@@ -146,9 +146,9 @@ describe("a damaged log", () => {
   it("is rewritten only once despite further requests, and later writes are kept", async () => {
     const masters = await start(64);
     await create(masters, 0, "before");
-    await masters.agreement();
+    await masters.untilAgreed();
     remove(masters, "quidditchlogs");
-    await masters.world.until("all say so", () =>
+    await masters.environment.until("all say so", () =>
       masters.places.every((at) => masters.member(at).waitsBecause !== undefined),
     );
     const both = [0, 1].map((at) => codeOf(rewrite(masters, at)));
@@ -158,7 +158,7 @@ describe("a damaged log", () => {
     await masters.leader();
     await create(masters, writer, "since");
     expect(await codeOf(rewrite(masters, 2))).toBe("wrong_state");
-    await masters.agreement();
+    await masters.untilAgreed();
     for (const at of masters.places) {
       const { indices } = masters.plane(at).local().state;
       expect([...indices.keys()].sort()).toEqual(["before", "since"]);
@@ -169,14 +169,14 @@ describe("a damaged log", () => {
     const masters = await start(64);
     await create(masters, 0, "one");
     // The Lease records the last position of the log.
-    await masters.world.pass(2000);
+    await masters.environment.pass(2000);
     masters.kill(0);
     remove(masters, "quidditchlogs");
     await masters.restart(0);
-    await masters.world.until("it says so", () => masters.member(0).waitsBecause !== undefined);
+    await masters.environment.until("it says so", () => masters.member(0).waitsBecause !== undefined);
     expect(masters.member(0).waitsBecause).toMatch(/the log ends at position 0/);
     await rewrite(masters, 1);
-    await masters.world.until("it follows", () =>
+    await masters.environment.until("it follows", () =>
       masters.plane(0).local().state.indices.has("one"),
     );
   });
@@ -184,16 +184,16 @@ describe("a damaged log", () => {
   it("is replaced by a new cluster if the Lease is deleted while no master runs", async () => {
     const masters = await start(64);
     await create(masters, 0, "one");
-    await masters.world.pass(2000);
+    await masters.environment.pass(2000);
     for (const at of masters.places) masters.kill(at);
     remove(masters, "quidditchlogs");
     await masters.restart(0);
-    await masters.world.until("it says so", () => masters.member(0).waitsBecause !== undefined);
+    await masters.environment.until("it says so", () => masters.member(0).waitsBecause !== undefined);
     // The Lease is not kept by a master that could not lead.
-    await masters.world.pass(10_000);
+    await masters.environment.pass(10_000);
     masters.kill(0);
     const leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
-    masters.world.server.answer("DELETE", `${leases}/${masters.name}`);
+    masters.environment.server.respond("DELETE", `${leases}/${masters.name}`);
     await masters.restart(0);
     await masters.leader([0]);
     expect(masters.plane(0).local().state.indices.size).toBe(0);
@@ -204,16 +204,16 @@ describe("a snapshot that was deleted", () => {
   it("is written again by the leader, so that a lagging member catches up", async () => {
     const masters = await start(8);
     for (let no = 0; no < 5; no += 1) await create(masters, 0, `i-${String(no)}`);
-    await masters.agreement();
+    await masters.untilAgreed();
     const [lagging = 0] = masters.others(await masters.leader());
     masters.cut(lagging);
-    masters.world.clients[lagging]?.reset("the connection was reset");
+    masters.environment.clients[lagging]?.reset("the connection was reset");
     const writer = await masters.leader();
     for (let no = 5; no < 25; no += 1) await create(masters, writer, `i-${String(no)}`);
     remove(masters, "quidditchsnapshots");
     masters.heal();
-    await masters.world.pass(40_000);
-    await masters.agreement();
+    await masters.environment.pass(40_000);
+    await masters.untilAgreed();
     expect(masters.member(lagging).waitsBecause).toBeUndefined();
     expect(masters.plane(lagging).local().state.indices.size).toBe(25);
   });
@@ -224,12 +224,12 @@ describe("a snapshot that was deleted", () => {
     const path = "/apis/quidditch.io/v1/namespaces/default/quidditchsnapshots";
     // The second round replaces a snapshot of the same position.
     for (let round = 0; round < 2; round += 1) {
-      const names = (masters.world.server.answer("GET", path).body.items ?? []).map(
+      const names = (masters.environment.server.respond("GET", path).body.items ?? []).map(
         ({ metadata }) => metadata?.name ?? "",
       );
       for (const name of names.filter((one) => one !== masters.name))
-        masters.world.server.answer("DELETE", `${path}/${name}`);
-      await masters.world.pass(32_000);
+        masters.environment.server.respond("DELETE", `${path}/${name}`);
+      await masters.environment.pass(32_000);
     }
     for (const at of masters.places) masters.kill(at);
     await masters.restart(0);
@@ -242,10 +242,10 @@ describe("a snapshot that was deleted", () => {
     for (const at of masters.places) masters.kill(at);
     remove(masters, "quidditchsnapshots");
     await masters.restart(0);
-    await masters.world.pass(60_000);
+    await masters.environment.pass(60_000);
     expect(masters.member(0).waitsBecause).toMatch(/does not exist yet/);
     await expect(rewrite(masters, 0)).rejects.toThrow("--accept-data-loss");
-    await masters.world.pass(70_000);
+    await masters.environment.pass(70_000);
     expect(masters.member(0).waitsBecause).toMatch(/snapshot .* was deleted/);
   });
 });

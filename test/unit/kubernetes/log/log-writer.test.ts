@@ -3,10 +3,10 @@ import { afterEach, describe, expect, it } from "vitest";
 import type { KubeResponse } from "../../../../src/kubernetes/client/types.js";
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelWorld } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
-type Cluster = KubernetesCluster<ModelWorld>;
+type Cluster = KubernetesCluster<ModelEnvironment>;
 
 let cluster: Cluster | undefined;
 
@@ -20,16 +20,16 @@ afterEach(async () => {
 async function cutAfterWrite(
   change: (write: () => KubeResponse) => KubeResponse,
 ): Promise<Cluster> {
-  const world = new ModelWorld();
+  const world = new ModelEnvironment();
   const masters = await KubernetesCluster.start(world, { size: 1 });
   cluster = masters;
   await masters.leader();
-  await masters.world.pass(1000);
-  const answer = world.server.answer.bind(world.server);
-  world.server.answer = (method, path, text) => {
+  await masters.environment.pass(1000);
+  const answer = world.server.respond.bind(world.server);
+  world.server.respond = (method, path, text) => {
     const write = (): KubeResponse => answer(method, path, text);
     if (method === "GET" || !path.includes("quidditchlogs")) return write();
-    world.server.answer = answer;
+    world.server.respond = answer;
     const changed = change(write);
     // The answer arrives, and nothing after it.
     world.clients[0]?.silenceWatches();
@@ -50,7 +50,7 @@ describe("a write that times out", () => {
     const call = masters.plane(0).propose(indexCreate("twice"), { origin: "t", budgetMs: 500 });
     expect(await masters.settle(codeOf(call))).toBe("leader_lost");
     masters.heal();
-    await masters.world.until("it is there", () =>
+    await masters.environment.until("it is there", () =>
       masters.plane(0).local().state.indices.has("twice"),
     );
   });
@@ -65,7 +65,7 @@ describe("a write that times out", () => {
     const call = masters.plane(0).propose(indexCreate("refused"), { origin: "t", budgetMs: 500 });
     expect(await masters.settle(codeOf(call))).toBe("no_leader");
     masters.heal();
-    await masters.world.pass(5000);
+    await masters.environment.pass(5000);
     expect(masters.plane(0).local().state.indices.has("refused")).toBe(false);
   });
 });

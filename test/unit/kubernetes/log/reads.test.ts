@@ -2,12 +2,12 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelWorld } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
 
-let cluster: KubernetesCluster<ModelWorld> | undefined;
+let cluster: KubernetesCluster<ModelEnvironment> | undefined;
 
-async function start(): Promise<KubernetesCluster<ModelWorld>> {
-  cluster = await KubernetesCluster.start(new ModelWorld(), { size: 1 });
+async function start(): Promise<KubernetesCluster<ModelEnvironment>> {
+  cluster = await KubernetesCluster.start(new ModelEnvironment(), { size: 1 });
   await cluster.leader();
   return cluster;
 }
@@ -23,20 +23,20 @@ describe("a linearizable read", () => {
     const masters = await start();
     masters.cut(0);
     const read = codeOf(masters.plane(0).read("linearizable", { budgetMs: undefined }));
-    await masters.world.pass(3000);
+    await masters.environment.pass(3000);
     masters.member(0).endCalls();
-    const beforeMs = masters.world.clock.monotonicMs();
+    const beforeMs = masters.environment.clock.monotonicMs();
     expect(await masters.settle(read)).toBe("stopping");
-    expect(masters.world.clock.monotonicMs() - beforeMs).toBeLessThan(10);
+    expect(masters.environment.clock.monotonicMs() - beforeMs).toBeLessThan(10);
   });
 
   it("times out with an error that names the cause if the log is damaged", async () => {
     const masters = await start();
-    masters.world.server.removeDefinition("quidditchlogs");
-    await masters.world.until("it says so", () => masters.member(0).waitsBecause !== undefined);
-    const beforeMs = masters.world.clock.monotonicMs();
+    masters.environment.server.removeDefinition("quidditchlogs");
+    await masters.environment.until("it says so", () => masters.member(0).waitsBecause !== undefined);
+    const beforeMs = masters.environment.clock.monotonicMs();
     const read = masters.settle(masters.plane(0).read("linearizable", { budgetMs: 700 }));
     await expect(read).rejects.toThrow(/was deleted/);
-    expect(masters.world.clock.monotonicMs() - beforeMs).toBeGreaterThanOrEqual(700);
+    expect(masters.environment.clock.monotonicMs() - beforeMs).toBeGreaterThanOrEqual(700);
   });
 });

@@ -2,10 +2,10 @@
 import { afterEach, describe, expect, it } from "vitest";
 import type { KubeResponse } from "../../../../src/kubernetes/client/types.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelWorld } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
-let masters: KubernetesCluster<ModelWorld> | undefined;
+let masters: KubernetesCluster<ModelEnvironment> | undefined;
 
 afterEach(async () => {
   const open = masters;
@@ -26,8 +26,8 @@ type Reject = (request: Request) => Partial<KubeResponse> | undefined;
 async function rejecting(
   size: number,
   reject: Reject,
-): Promise<{ cluster: KubernetesCluster<ModelWorld>; requests: Request[] }> {
-  const world = new ModelWorld();
+): Promise<{ cluster: KubernetesCluster<ModelEnvironment>; requests: Request[] }> {
+  const world = new ModelEnvironment();
   const cluster = await KubernetesCluster.start(world, { size });
   masters = cluster;
   await cluster.leader();
@@ -41,8 +41,8 @@ async function rejecting(
     requests.push(request);
     return request;
   };
-  const answer = server.answer.bind(server);
-  server.answer = (method, path, text) => {
+  const answer = server.respond.bind(server);
+  server.respond = (method, path, text) => {
     const rejection = reject(note(method, path));
     const body = { message: "rejected by the test" };
     if (rejection === undefined) return answer(method, path, text);
@@ -75,7 +75,7 @@ describe("the leader", () => {
           .plane(0)
           .read("linearizable", { budgetMs: 90 })
           .catch(() => undefined);
-        await cluster.world.pass(100);
+        await cluster.environment.pass(100);
         expect(cluster.plane(0).leader()).toMatchObject({ isSelf: true, epoch });
       }
       await cluster.settle(write);
@@ -105,11 +105,11 @@ describe("a master whose requests are rejected", () => {
       const { cluster, requests } = await rejecting(1, ({ kind }) =>
         kind === rejectedKind ? answer : undefined,
       );
-      cluster.world.server.endWatches("closed by the server");
+      cluster.environment.server.endWatches("closed by the server");
       const write = cluster.propose(0, indexCreate("one")).catch(() => undefined);
-      await cluster.world.pass(3000);
+      await cluster.environment.pass(3000);
       requests.length = 0;
-      await cluster.world.pass(10_000);
+      await cluster.environment.pass(10_000);
       await cluster.settle(write);
       const counts = new Map<string, number>();
       for (const { kind, path } of requests) {
@@ -126,7 +126,7 @@ describe("a master whose requests are rejected", () => {
 describe("a master whose connections are refused", () => {
   it("sends at most 45 requests in 10 s, and leads once the API server is back", async () => {
     const { cluster } = await rejecting(1, () => undefined);
-    const { server, clients } = cluster.world;
+    const { server, clients } = cluster.environment;
     let attempts = 0;
     for (const client of clients) {
       const call = client.call.bind(client);
@@ -136,9 +136,9 @@ describe("a master whose connections are refused", () => {
       };
     }
     server.stop();
-    await cluster.world.pass(2000);
+    await cluster.environment.pass(2000);
     attempts = 0;
-    await cluster.world.pass(10_000);
+    await cluster.environment.pass(10_000);
     expect(attempts).toBeLessThanOrEqual(45);
     expect(attempts).toBeGreaterThan(10);
     server.start();

@@ -3,14 +3,14 @@ import { afterEach, describe, expect, it } from "vitest";
 import { averageTextLengthMax } from "../../../../src/kubernetes/limits.js";
 import { type LogRing, RingCleaner } from "../../../../src/kubernetes/log/log-ring.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelWorld } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { indexCreate } from "../../../support/state/commands.js";
 import { createRandom } from "../../../../src/base/random.js";
 
 const caller = { origin: "test", budgetMs: 8000 } as const;
 const ringSize = 16;
-let cluster: KubernetesCluster<ModelWorld> | undefined;
+let cluster: KubernetesCluster<ModelEnvironment> | undefined;
 
 afterEach(async () => {
   const open = cluster;
@@ -19,15 +19,15 @@ afterEach(async () => {
 });
 
 /** The current content of the log objects. */
-function texts({ server }: ModelWorld): string[] {
+function texts({ server }: ModelEnvironment): string[] {
   const path = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
-  const items = server.answer("GET", path).body.items ?? [];
+  const items = server.respond("GET", path).body.items ?? [];
   return items.map(({ spec }) => (spec as { readonly data: string }).data);
 }
 
 describe("a log of large batches", () => {
   it("stays small in etcd, and lagging or restarted masters still catch up", async () => {
-    const world = new ModelWorld();
+    const world = new ModelEnvironment();
     const masters = await KubernetesCluster.start(world, { size: 3, ringSize });
     cluster = masters;
     const leader = await masters.leader();
@@ -59,7 +59,7 @@ describe("a log of large batches", () => {
     masters.kill(leader);
     await masters.restart(leader);
     await world.until("it has joined", () => masters.member(leader).status() !== undefined);
-    await masters.agreement();
+    await masters.untilAgreed();
     expect(masters.plane(lagging).local().state.indices.size).toBe(40);
   });
 });

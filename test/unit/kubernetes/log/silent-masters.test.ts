@@ -7,21 +7,21 @@ import { masterRenewMs, masterSilentMs } from "../../../../src/kubernetes/limits
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
 import type { Backup } from "../../../support/kubernetes/model-server.js";
-import { ModelWorld } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const lagging = 2;
 const witnesses = [0, 1];
-let masters: KubernetesCluster<ModelWorld>;
+let masters: KubernetesCluster<ModelEnvironment>;
 
 afterEach(async () => {
   await masters.close();
 });
 
 async function start(): Promise<void> {
-  masters = await KubernetesCluster.start(new ModelWorld(), { size: 3, ringSize: 64 });
+  masters = await KubernetesCluster.start(new ModelEnvironment(), { size: 3, ringSize: 64 });
   await masters.leader();
-  await masters.world.pass(masterRenewMs);
+  await masters.environment.pass(masterRenewMs);
 }
 
 function create(at: number, name: string): Promise<string> {
@@ -41,16 +41,16 @@ function rewrite(at: number, acceptsDataLoss = false): Promise<string> {
 }
 
 function remove(plural: string): void {
-  const { server } = masters.world;
+  const { server } = masters.environment;
   const path = `/apis/quidditch.io/v1/namespaces/default/${plural}`;
-  for (const { metadata } of server.answer("GET", path).body.items ?? []) {
-    server.answer("DELETE", `${path}/${metadata?.name ?? ""}`);
+  for (const { metadata } of server.respond("GET", path).body.items ?? []) {
+    server.respond("DELETE", `${path}/${metadata?.name ?? ""}`);
   }
 }
 
 /** Responds with `Retry-After: 30` until the returned function is called. */
 function reject(at: number, pathPart: string): () => void {
-  const client = assertDefined(masters.world.clients[at], "the master has a client");
+  const client = assertDefined(masters.environment.clients[at], "the master has a client");
   const call = client.call.bind(client);
   const rejection = { status: 429, body: {}, retryAfterMs: 30_000, dateMs: undefined };
   client.call = (method, path, options) =>
@@ -61,10 +61,10 @@ function reject(at: number, pathPart: string): () => void {
 }
 
 async function restore(backup: Backup, downMs = 2100): Promise<void> {
-  const { server } = masters.world;
+  const { server } = masters.environment;
   server.stop();
   server.restore(backup);
-  await masters.world.pass(downMs);
+  await masters.environment.pass(downMs);
   masters.heal();
   server.start();
 }
@@ -73,9 +73,9 @@ async function restore(backup: Backup, downMs = 2100): Promise<void> {
 async function loseTwoWrites({ isListed = true } = {}): Promise<void> {
   await start();
   if (!isListed) remove("quidditchmasters");
-  const backup = masters.world.server.backup();
+  const backup = masters.environment.server.backup();
   await create(0, "one");
-  await masters.world.pass(masterRenewMs * 2);
+  await masters.environment.pass(masterRenewMs * 2);
   masters.cut(lagging);
   await create(0, "two");
   await restore(backup);
@@ -84,7 +84,7 @@ async function loseTwoWrites({ isListed = true } = {}): Promise<void> {
 async function expectBothWrites(): Promise<void> {
   expect(await rewrite(0)).toBe("done");
   await masters.leader();
-  await masters.agreement();
+  await masters.untilAgreed();
   expect(masters.plane(lagging).local().state.indices.sortedKeys()).toEqual(["one", "two"]);
 }
 
@@ -98,22 +98,22 @@ describe("a log rewrite without --accept-data-loss", () => {
     async ({ afterMs, isListed }) => {
       await loseTwoWrites({ isListed });
       for (const at of witnesses) masters.cut(at);
-      await masters.world.pass(afterMs);
+      await masters.environment.pass(afterMs);
       expect(await rewrite(lagging)).toMatch(/have not reported their position .*: m0 .*, m1 /);
       masters.heal();
-      await masters.world.pass(5000);
+      await masters.environment.pass(5000);
       await expectBothWrites();
     },
   );
 
   it.each([450, 700])("does not overlook newer masters with %i ms latency", async (delayMs) => {
     await loseTwoWrites();
-    const slow = masters.world.clients.slice(0, lagging);
+    const slow = masters.environment.clients.slice(0, lagging);
     for (const { faults } of slow) faults.latencyMinMs = delayMs;
-    await masters.world.pass(50);
+    await masters.environment.pass(50);
     expect(await rewrite(lagging)).not.toBe("done");
     for (const { faults } of slow) faults.latencyMinMs = 1;
-    await masters.world.pass(5000);
+    await masters.environment.pass(5000);
     await expectBothWrites();
   });
 
@@ -121,14 +121,14 @@ describe("a log rewrite without --accept-data-loss", () => {
     "is rejected while masters are unreachable, even if the server's clock went back %i ms",
     async (backMs) => {
       await loseTwoWrites();
-      const { server } = masters.world;
-      const answer = server.answer.bind(server);
-      server.answer = (...request) => {
+      const { server } = masters.environment;
+      const answer = server.respond.bind(server);
+      server.respond = (...request) => {
         const response = answer(...request);
         return { ...response, dateMs: (response.dateMs ?? 0) - backMs };
       };
       for (const at of witnesses) masters.cut(at);
-      await masters.world.pass(3000);
+      await masters.environment.pass(3000);
       expect(await rewrite(lagging)).toMatch(/have not reported their position/);
     },
   );
@@ -137,29 +137,29 @@ describe("a log rewrite without --accept-data-loss", () => {
     await loseTwoWrites();
     for (const at of witnesses) masters.cut(at);
     const end = reject(lagging, "/quidditchlogs");
-    await masters.world.pass(2 * masterSilentMs);
+    await masters.environment.pass(2 * masterSilentMs);
     end();
-    await masters.world.pass(masterSilentMs);
+    await masters.environment.pass(masterSilentMs);
     expect(await rewrite(lagging)).toMatch(/have not reported their position/);
   });
 
   it("is rejected if a master crashed during the etcd restore", async () => {
     await loseTwoWrites();
     masters.kill(1);
-    await masters.world.pass(5000);
+    await masters.environment.pass(5000);
     expect(await rewrite(0)).toMatch(/have not reported their position .*--accept-data-loss/);
     expect(await rewrite(0, true)).toBe("done");
   });
 
   it.each(["stopped", "killed"])("ignores a master %s long before a restore", async (how) => {
     await start();
-    const backup = masters.world.server.backup();
+    const backup = masters.environment.server.backup();
     await create(0, "one");
     if (how === "stopped") await masters.stop(1);
     else masters.kill(1);
-    await masters.world.pass(masterSilentMs + masterRenewMs);
+    await masters.environment.pass(masterSilentMs + masterRenewMs);
     await restore(backup);
-    await masters.world.pass(1500);
+    await masters.environment.pass(1500);
     expect(await rewrite(0)).toBe("done");
   });
 
@@ -167,10 +167,10 @@ describe("a log rewrite without --accept-data-loss", () => {
     await start();
     await create(0, "one");
     masters.kill(1);
-    await restore(masters.world.server.backup());
-    await masters.world.pass(masterSilentMs + 2 * masterRenewMs);
+    await restore(masters.environment.server.backup());
+    await masters.environment.pass(masterSilentMs + 2 * masterRenewMs);
     remove("quidditchlogs");
-    await masters.world.pass(1500);
+    await masters.environment.pass(1500);
     expect(await rewrite(0)).not.toMatch(/have not reported/);
   });
 });
@@ -182,13 +182,13 @@ it.each([true, false])(
     masters.kill(0);
     await masters.leader();
     await create(lagging, "one");
-    await masters.agreement();
-    const backup = masters.world.server.backup();
+    await masters.untilAgreed();
+    const backup = masters.environment.server.backup();
     masters.cut(lagging);
     await create(1, "two");
     const end = reject(1, hasEnded ? "/" : "/leases");
-    if (hasEnded) masters.world.server.endWatches("closed");
-    await masters.world.pass(1100);
+    if (hasEnded) masters.environment.server.endWatches("closed");
+    await masters.environment.pass(1100);
     end();
     await restore(backup);
     expect(await create(lagging, "fork")).toBe("no_leader");

@@ -39,7 +39,7 @@ function setUp(): { server: ModelServer; writerOf: (writer: string) => Snapshots
 }
 
 function namesIn(server: ModelServer): string[] {
-  return (server.answer("GET", path).body.items ?? []).map(({ metadata }) => metadata?.name ?? "");
+  return (server.respond("GET", path).body.items ?? []).map(({ metadata }) => metadata?.name ?? "");
 }
 
 describe("a snapshot", () => {
@@ -62,9 +62,9 @@ describe("a snapshot", () => {
       metadata: { name: "quidditch-3-9-0" },
       spec: { position: 3, data: "x" },
     };
-    server.answer("POST", path, JSON.stringify(leftover));
+    server.respond("POST", path, JSON.stringify(leftover));
     const foreign = { ...leftover, metadata: { name: "quidditch-b-3-9-0" } };
-    server.answer("POST", path, JSON.stringify(foreign));
+    server.respond("POST", path, JSON.stringify(foreign));
     await writerOf("1").save({ position: 7, base: 0, state: stateOf(10) });
     const late = await writerOf("2").save({ position: 6, base: 0, state: stateOf(5) });
     expect(late.position).toBe(7);
@@ -81,11 +81,11 @@ describe("a snapshot", () => {
     const { server, writerOf } = setUp();
     await writerOf("1").save({ position: 7, base: 0, state: stateOf(10) });
     const chunk = "quidditch-7-1-0";
-    server.answer("DELETE", `${path}/${chunk}`);
+    server.respond("DELETE", `${path}/${chunk}`);
     if (data !== undefined) {
       const spec = { position: 7, data };
       const object = { apiVersion: "quidditch.io/v1", kind: "QuidditchSnapshot", spec };
-      server.answer("POST", path, JSON.stringify({ ...object, metadata: { name: chunk } }));
+      server.respond("POST", path, JSON.stringify({ ...object, metadata: { name: chunk } }));
     }
     const loading = writerOf("2").load(0);
     await expect(loading).rejects.toMatchObject({ code: "corrupt" });

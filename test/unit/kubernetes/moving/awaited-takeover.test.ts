@@ -14,7 +14,7 @@ beforeEach(async () => {
   homes = await TwoBackends.start();
   const init = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
   const leader = homes.kubernetes.plane(await homes.kubernetes.leader());
-  await homes.change(leader, { kind: "cluster.init", ...init });
+  await homes.commit(leader, { kind: "cluster.init", ...init });
 });
 
 afterEach(() => homes.close());
@@ -26,12 +26,12 @@ function requestMove(): Promise<MoveView> {
 
 function notices(): string[] {
   const path = "/apis/quidditch.io/v1/namespaces/default/quidditchmasters";
-  const { items = [] } = homes.server.answer("GET", path).body;
+  const { items = [] } = homes.server.respond("GET", path).body;
   return items.map(({ metadata }) => metadata?.name ?? "").filter((name) => name.includes("."));
 }
 
 async function startReady(): Promise<void> {
-  await homes.startArriving(arriving);
+  await homes.startTakeover(arriving);
   await homes.until("it is ready", () => notices().length > 0);
 }
 

@@ -35,7 +35,7 @@ describe("a move from Raft to Kubernetes", () => {
       seen.push(isSelf ? "self" : movedTo);
     });
     const { version } = await propose(leader, { kind: "cluster.move", to: "kubernetes" });
-    await members.agreement();
+    await members.waitForAgreement();
     expect(seen).toEqual(["kubernetes"]);
     for (const at of members.members) {
       const plane = members.plane(at);

@@ -7,24 +7,24 @@ import { emptyMachineState, hashText } from "../../../../src/cluster/machine/mac
 import { Machine, type MachineState } from "../../../../src/cluster/machine/machine.js";
 import type { MoveView } from "../../../../src/cluster/member.js";
 import type { OpenDeps } from "../../../../src/cluster/raft-backend/member-options.js";
-import type { BudgetedPlane } from "../../../support/cluster/budgeted.js";
+import type { PlaneWithTimeouts } from "../../../support/cluster/budgeted.js";
 import {
-  ArrivalCrash,
-  type ArrivalStep,
+  TakeoverCrash,
+  type TakeoverStep,
 } from "../../../support/kubernetes/moving/arrival-crash.js";
 import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
-import type { Writer } from "../../../support/kubernetes/moving/writer.js";
+import type { RetryingWriter } from "../../../support/kubernetes/moving/writer.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 /** Location of the first Raft master that takes over the cluster. */
 const newcomer = 5;
 
 let homes: TwoBackends;
-let writers: Writer[];
+let writers: RetryingWriter[];
 
 beforeEach(async () => {
   homes = await TwoBackends.start();
-  writers = homes.write(1);
+  writers = homes.startWriters(1);
   await homes.pass(200);
 });
 
@@ -35,7 +35,7 @@ afterEach(async () => {
 /** True if Raft masters have started to copy their state to the API. */
 function copyBegins(): () => boolean {
   let writesCount = 0;
-  homes.diesBefore = () => {
+  homes.crashesBeforeWrite = () => {
     writesCount += 1;
     return false;
   };
@@ -43,7 +43,7 @@ function copyBegins(): () => boolean {
 }
 
 /** All that may lead the cluster now; never more than one does. */
-function leaders(): BudgetedPlane[] {
+function leaders(): PlaneWithTimeouts[] {
   const raft = homes.raft.running().map((at) => homes.raft.plane(at));
   const { kubernetes } = homes;
   const there = kubernetes.places.filter((at) => kubernetes.isRunning(at));
@@ -55,23 +55,23 @@ function leaders(): BudgetedPlane[] {
 async function expectWhole(): Promise<"raft" | "kubernetes"> {
   await homes.until("somebody leads", () => leaders().length > 0);
   await homes.pass(1000);
-  const acknowledged = await homes.finish(writers);
+  const acknowledged = await homes.stopWriters(writers);
   await homes.until("somebody leads", () => leaders().length > 0);
   expect(leaders()).toHaveLength(1);
   const plane = assertDefined(leaders()[0], "somebody leads");
-  await homes.change(plane, indexCreate("after"));
+  await homes.commit(plane, indexCreate("after"));
   const { indices, home = "raft" } = plane.local().state;
   expect(acknowledged.length).toBeGreaterThan(5);
   expect(indices.sortedKeys()).toEqual(expect.arrayContaining(acknowledged));
   return home;
 }
 
-async function startNewcomer(crash?: ArrivalCrash): Promise<void> {
+async function startNewcomer(crash?: TakeoverCrash): Promise<void> {
   let why = "";
   const onWait = (text: string): void => {
     why = text;
   };
-  await homes.startArriving(newcomer, onWait, crash === undefined ? {} : { crash });
+  await homes.startTakeover(newcomer, onWait, crash === undefined ? {} : { crash });
   await homes.until("it follows the log", () => why.includes("at position"));
 }
 
@@ -97,7 +97,7 @@ describe("an outage of the API server", () => {
     ["begins after Raft has stopped accepting writes", true],
   ])("only delays a move to Kubernetes if it %s", async (_, isClosed) => {
     const isCopying = copyBegins();
-    const moving = homes.moveOut();
+    const moving = homes.moveToKubernetes();
     const isThere = (): boolean =>
       isClosed
         ? homes.raft.members.some((at) => homes.raft.plane(at).leader().movedTo !== undefined)
@@ -114,7 +114,7 @@ describe("an outage of the API server", () => {
     ["3 s", 3000],
     ["12 s", 12_000],
   ])("loses no write during a move to Raft if it lasts %s", async (_, lostMs) => {
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     await startNewcomer();
     const moving = moveBack();
     const { kubernetes } = homes;
@@ -130,18 +130,18 @@ describe("an outage of the API server", () => {
 });
 
 describe("a Raft master that takes over a cluster from Kubernetes", () => {
-  it.each<[string, ArrivalStep]>([
+  it.each<[string, TakeoverStep]>([
     ["before it saves its first snapshot", "the copy has no snapshot"],
     ["before its write to the Kubernetes log", "the log is not taken over"],
     ["before its write to the Kubernetes log returns", "nobody told it that it has the log"],
     ["before it records the cluster on its disk", "the cluster is not recorded"],
     ["before it becomes the leader", "it has not led"],
   ])("completes the takeover after a crash %s", async (_, step) => {
-    await homes.moveOut();
-    const crash = new ArrivalCrash(step);
+    await homes.moveToKubernetes();
+    const crash = new TakeoverCrash(step);
     await startNewcomer(crash);
     await moveBack();
-    await homes.until("its process ended", () => crash.hasEnded);
+    await homes.until("its process ended", () => crash.hasCrashed);
     await homes.raft.settle(crash.restarted);
     expect(await expectWhole()).toBe("raft");
   });
@@ -172,9 +172,9 @@ describe("a Raft master that copies the state from Kubernetes", () => {
   }
 
   it("completes the takeover even if it must restart the copy at any moment", async () => {
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     const step = await recordSteps();
-    await homes.finish(writers);
+    await homes.stopWriters(writers);
     const { epoch } = step(3).state.leader;
     // Iterations of the event loop between an append and the restart; -1 restarts during the open.
     for (const [n, iterationsCount] of [-1, 0, 1, 2, 3, 4, 20].entries()) {
@@ -201,9 +201,9 @@ describe("a Raft master that copies the state from Kubernetes", () => {
 describe("a Raft leader that is deposed during a move", () => {
   it("does not disturb the move, although it can still reach the API", async () => {
     const isCopying = copyBegins();
-    const moving = homes.moveOut();
+    const moving = homes.moveToKubernetes();
     await homes.until("it copies the state", isCopying);
-    homes.raft.isolate(homes.leading());
+    homes.raft.isolate(homes.raftLeader());
     await homes.pass(3000);
     await homes.raft.settle(moving);
     homes.raft.network.heal();
@@ -216,12 +216,12 @@ describe("a move whose source has stopped accepting writes", () => {
     homes.raft.settle(call).catch((thrown: unknown) => MasterError.from(thrown).code);
 
   it.each([0, 10])("has one leader if cancelled %i ms later (to Kubernetes)", async (delayMs) => {
-    const moving = orRefused(homes.moveOut());
+    const moving = orRefused(homes.moveToKubernetes());
     await homes.until("the masters are closed", () =>
       homes.raft.members.some((at) => homes.raft.plane(at).leader().movedTo !== undefined),
     );
     await homes.pass(delayMs);
-    const move = assertDefined(homes.moves[homes.leading()], "somebody leads the masters");
+    const move = assertDefined(homes.moves[homes.raftLeader()], "somebody leads the masters");
     const taken = await orRefused(move.cancel({ deadlineMs: undefined }));
     const home = await expectWhole();
     expect(home).toBe(typeof taken === "string" ? "kubernetes" : "raft");
@@ -229,7 +229,7 @@ describe("a move whose source has stopped accepting writes", () => {
   });
 
   it.each([0, 10])("has one leader if cancelled %i ms later (to Raft)", async (delayMs) => {
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     await startNewcomer();
     const { move } = homes.kubernetes.member(await homes.kubernetes.leader());
     await homes.raft.settle(move.move("raft", { deadlineMs: undefined }));

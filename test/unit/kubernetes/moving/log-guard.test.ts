@@ -11,7 +11,7 @@ import {
   acknowledges,
   closeWithoutLeader,
   deleteObjects,
-  leaderMove,
+  leaderMoveCommands,
   noDeadline,
   outcomeOf,
 } from "../../../support/kubernetes/moving/move-scenes.js";
@@ -33,7 +33,7 @@ async function cancelMove(): Promise<Backup> {
   await closeWithoutLeader(homes);
   await homes.pass(4000);
   const backup = homes.server.backup();
-  const cancelling = outcomeOf((await leaderMove(homes)).cancel(noDeadline));
+  const cancelling = outcomeOf((await leaderMoveCommands(homes)).cancel(noDeadline));
   expect(await homes.raft.settle(cancelling)).toBe("done");
   return backup;
 }
@@ -43,7 +43,7 @@ async function moveToRaft(): Promise<Backup> {
   const { kubernetes } = homes;
   const identity = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
   const leader = kubernetes.plane(await kubernetes.leader());
-  await homes.change(leader, { kind: "cluster.init", ...identity });
+  await homes.commit(leader, { kind: "cluster.init", ...identity });
   const backup = homes.server.backup();
   await takeOver();
   return backup;
@@ -51,7 +51,7 @@ async function moveToRaft(): Promise<Backup> {
 
 async function takeOver(): Promise<void> {
   const { kubernetes, raft } = homes;
-  await homes.startArriving(4);
+  await homes.startTakeover(4);
   await raft.settle(kubernetes.member(0).move.move("raft", noDeadline));
   await raft.leader([4]);
   homes.openMove(4);
@@ -84,7 +84,7 @@ async function revive(at: number): Promise<void> {
 }
 
 async function cancel(acceptsDataLoss: boolean): Promise<string> {
-  const move = await leaderMove(homes);
+  const move = await leaderMoveCommands(homes);
   return homes.raft.settle(outcomeOf(move.cancel({ ...noDeadline, acceptsDataLoss })));
 }
 
@@ -104,8 +104,8 @@ function leaseName(): string {
   return `${leasePath("default")}/${homes.kubernetes.name}`;
 }
 
-function lease(): ReturnType<TwoBackends["server"]["answer"]> {
-  return homes.server.answer("GET", leaseName());
+function lease(): ReturnType<TwoBackends["server"]["respond"]> {
+  return homes.server.respond("GET", leaseName());
 }
 
 describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (downMs) => {
@@ -138,7 +138,7 @@ describe("a finished move to Raft", () => {
       "a rejected move back",
       async () => {
         const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
-        homes.server.answer("DELETE", `${logs}/${homes.kubernetes.name}-0001`);
+        homes.server.respond("DELETE", `${logs}/${homes.kubernetes.name}-0001`);
         await requestMove();
         await homes.pass(5000);
         expect(await requestMove()).toContain("discard the log");
@@ -162,12 +162,12 @@ describe("Raft masters whose move to Kubernetes an etcd restore has erased", () 
     const { kubernetes, raft } = homes;
     const backup = await moveToRaft();
     await stopRaft([0, 1, 2]);
-    await homes.change(raft.plane(4), indexCreate("newer"));
+    await homes.commit(raft.plane(4), indexCreate("newer"));
     const closing = raft.plane(4).onLeaderChange(({ movedTo }) => {
       if (movedTo !== undefined) kubernetes.cut(0);
     });
     await kubernetes.restart(0);
-    await (await leaderMove(homes)).move("kubernetes");
+    await (await leaderMoveCommands(homes)).move("kubernetes");
     await homes.until("Raft is closed", () => raft.plane(4).leader().movedTo !== undefined);
     closing.close();
     await kubernetes.stop(0);
@@ -185,7 +185,7 @@ describe("Raft masters whose move to Kubernetes an etcd restore has erased", () 
       failuresCount += 1;
       return "fail";
     };
-    await homes.change(raft.plane(4), {
+    await homes.commit(raft.plane(4), {
       kind: "cluster.moveStep",
       event: { step: "cancel", acceptsDataLoss: true },
     });
@@ -214,18 +214,18 @@ describe("a move directly after a restore of etcd", () => {
     const { server, kubernetes } = homes;
     for (const at of kubernetes.places) await kubernetes.stop(at);
     await restore({ ...server.backup(), objects: new Map() }, 10_000);
-    await (await leaderMove(homes)).move("kubernetes");
+    await (await leaderMoveCommands(homes)).move("kubernetes");
     await homes.pass(1500);
     const snapshots = "/apis/quidditch.io/v1/namespaces/default/quidditchsnapshots";
-    expect(server.answer("GET", snapshots).body.items).toEqual([]);
+    expect(server.respond("GET", snapshots).body.items).toEqual([]);
   });
 });
 
 describe("a fallback to the old Raft masters after a move to Kubernetes", () => {
   it("needs cluster revive if the log is lost and the cluster has data nodes", async () => {
     const { kubernetes, raft, server } = homes;
-    await homes.change(await homes.raftPlane(), nodeRegister("n1"));
-    await homes.moveOut();
+    await homes.commit(await homes.raftPlane(), nodeRegister("n1"));
+    await homes.moveToKubernetes();
     const lostEpoch = kubernetes.plane(await kubernetes.leader()).leader().epoch;
     for (const at of kubernetes.places) await kubernetes.stop(at);
     deleteObjects(server, "quidditchlogs", "quidditchsnapshots");
@@ -238,15 +238,15 @@ describe("a fallback to the old Raft masters after a move to Kubernetes", () => 
   });
 
   it("is rejected without a hint to cluster revive if the Kubernetes log is intact", async () => {
-    await homes.change(await homes.raftPlane(), nodeRegister("n1"));
-    await homes.moveOut();
+    await homes.commit(await homes.raftPlane(), nodeRegister("n1"));
+    await homes.moveToKubernetes();
     const message = await cancel(true);
     expect(message).toContain("already led by masters in Kubernetes mode");
     expect(message).not.toContain("revive");
   });
 
   it("is not triggered by cluster revive if the Kubernetes log is intact", async () => {
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     await stopRaft([1, 2]);
     await revive(0);
     await homes.pass(10_000);
@@ -259,7 +259,7 @@ describe("cancelling a move with --accept-data-loss after a rewritten log is los
   /** Returns a backup of that log, and its last version. */
   async function loseRewrittenLog(): Promise<{ backup: Backup; version: number }> {
     const { kubernetes, server } = homes;
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     deleteObjects(server, "quidditchlogs");
     await homes.pass(12_000);
     expect(await rewrite(true)).toBe("done");
@@ -326,7 +326,7 @@ describe.each(["restored", "deleted"])("old Raft masters with a %s Kubernetes lo
   it("can resume once the operator removes the newer masters' Lease annotation", async () => {
     await stopRaft([4]);
     const patch = { metadata: { annotations: { "quidditch.io/on-raft": null } } };
-    homes.server.answer("PATCH", leaseName(), JSON.stringify(patch));
+    homes.server.respond("PATCH", leaseName(), JSON.stringify(patch));
     expect(await cancel(true)).toBe("done");
     expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
   });
@@ -336,7 +336,7 @@ describe("an obsolete Kubernetes log of a cluster that runs on Raft", () => {
   it("rejects writes after the Lease is deleted, even if no move was recorded", async () => {
     const { kubernetes, raft, server } = homes;
     const identity = { clusterUuid: "moving", clusterName: "c", featureVersion: featureVersionMax };
-    await homes.change(kubernetes.plane(await kubernetes.leader()), {
+    await homes.commit(kubernetes.plane(await kubernetes.leader()), {
       kind: "cluster.init",
       ...identity,
     });
@@ -344,7 +344,7 @@ describe("an obsolete Kubernetes log of a cluster that runs on Raft", () => {
     await stopRaft([1, 2]);
     await revive(0);
     await homes.pass(3000);
-    server.answer("DELETE", leaseName());
+    server.respond("DELETE", leaseName());
     await kubernetes.restart(0);
     expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
     expect(await acknowledges(homes, raft.plane(0), "open")).toBe(true);
@@ -379,7 +379,7 @@ describe("the on-raft annotation of the Lease", () => {
     const { kubernetes, raft, server } = homes;
     await stopRaft([1, 2]);
     await revive(0);
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     deleteObjects(server, "quidditchlogs");
     await homes.pass(12_000);
     expect(await rewrite(true)).toBe("done");
@@ -427,7 +427,7 @@ describe("the on-raft annotation of the Lease", () => {
   it("blocks a move by older Raft masters if newer Raft masters have set it", async () => {
     await homes.kubernetes.leader();
     await homes.raft.settle(homes.openLog(3).keepMark({ clusterUuid: "moving", version: 500 }));
-    const move = await leaderMove(homes);
+    const move = await leaderMoveCommands(homes);
     await move.move("kubernetes");
     await homes.pass(5000);
     expect(await outcomeOf(move.move("kubernetes"))).toContain("kubectl annotate lease");
@@ -438,14 +438,14 @@ describe("the on-raft annotation of the Lease", () => {
     await cancelMove();
     homes.kubernetes.heal();
     await homes.pass(6000);
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     expect(await acknowledges(homes, homes.kubernetes.plane(0), "moved")).toBe(true);
   });
 
   it("costs one request per second if there is no Lease and the log is forbidden", async () => {
     const { kubernetes, server, raft } = homes;
     for (const at of kubernetes.places) await kubernetes.stop(at);
-    server.answer("DELETE", leaseName());
+    server.respond("DELETE", leaseName());
     const paths: string[] = [];
     const openLog = homes.openLog.bind(homes);
     const forbidden = { status: 403, body: {}, retryAfterMs: 0, dateMs: undefined };

@@ -8,7 +8,7 @@ import { leasePath } from "../../../../src/kubernetes/client/paths.js";
 import { raftSideOf } from "../../../../src/kubernetes/moving/raft-side.js";
 import { hashState } from "../../../../src/state/encoding/hash.js";
 import type { ClusterState } from "../../../../src/state/model/model.js";
-import type { BudgetedPlane } from "../../../support/cluster/budgeted.js";
+import type { PlaneWithTimeouts } from "../../../support/cluster/budgeted.js";
 import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
 
@@ -27,17 +27,17 @@ function contentOf(state: ClusterState): string {
   return hashState({ ...state, home: undefined, backendMove: undefined, version: 0 }, hashText);
 }
 
-async function kubernetesPlane(): Promise<BudgetedPlane> {
+async function kubernetesPlane(): Promise<PlaneWithTimeouts> {
   return homes.kubernetes.plane(await homes.kubernetes.leader());
 }
 
 describe("a cluster on Raft masters", () => {
   it("moves to the Kubernetes API with its whole state, and accepts writes there", async () => {
     const plane = await homes.raftPlane();
-    for (let n = 0; n < 5; n += 1) await homes.change(plane, indexCreate(`before-${String(n)}`));
-    await homes.change(plane, { kind: "cluster.backedUp", version: 1 });
+    for (let n = 0; n < 5; n += 1) await homes.commit(plane, indexCreate(`before-${String(n)}`));
+    await homes.commit(plane, { kind: "cluster.backedUp", version: 1 });
     const before = plane.local();
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     const there = await kubernetesPlane();
     const after = there.local();
     expect(contentOf(after.state)).toBe(contentOf(before.state));
@@ -46,18 +46,18 @@ describe("a cluster on Raft masters", () => {
     // One version for the request, and one for closing Raft.
     expect(after.state.version).toBe(before.state.version + 2);
     expect(after.leader.epoch).toBe(before.leader.epoch + 1);
-    expect(await homes.change(there, indexCreate("after"))).toBe(after.state.version + 1);
-    await homes.kubernetes.agreement();
+    expect(await homes.commit(there, indexCreate("after"))).toBe(after.state.version + 1);
+    await homes.kubernetes.untilAgreed();
     expect(plane.leader().movedTo).toBe("kubernetes");
   });
 
   it("loses no acknowledged write when it moves to the API and back", async () => {
-    const writers = homes.write(2);
+    const writers = homes.startWriters(2);
     await homes.pass(500);
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     await homes.pass(500);
     const waits: string[] = [];
-    await homes.startArriving(5, (why) => waits.push(why));
+    await homes.startTakeover(5, (why) => waits.push(why));
     await homes.until("it follows the log", () => waits.some((why) => why.includes("position")));
     const at = await homes.kubernetes.leader();
     const left = homes.kubernetes.plane(at).local();
@@ -68,7 +68,7 @@ describe("a cluster on Raft masters", () => {
     await homes.raft.settle(homes.raft.joined(5));
     const back = homes.raft.plane(await homes.raft.leader([5]));
     await homes.pass(500);
-    const acknowledged = await homes.finish(writers);
+    const acknowledged = await homes.stopWriters(writers);
     const { state, leader } = back.local();
     expect(state.indices.sortedKeys()).toEqual(expect.arrayContaining(acknowledged));
     expect(acknowledged.length).toBeGreaterThan(20);
@@ -80,8 +80,8 @@ describe("a cluster on Raft masters", () => {
 
   it("leaves the Lease without a holder after a move to Kubernetes and back", async () => {
     const { kubernetes, raft, server } = homes;
-    await homes.moveOut();
-    await homes.startArriving(5, () => undefined);
+    await homes.moveToKubernetes();
+    await homes.startTakeover(5, () => undefined);
     await homes.pass(5000);
     const { move } = kubernetes.member(await kubernetes.leader());
     await raft.settle(move.move("raft", { deadlineMs: undefined }));
@@ -90,7 +90,7 @@ describe("a cluster on Raft masters", () => {
       await raft.settle(kubernetes.member(at).handOver(1000));
       await kubernetes.stop(at);
     }
-    const lease = server.answer("GET", `${leasePath("default")}/${kubernetes.name}`);
+    const lease = server.respond("GET", `${leasePath("default")}/${kubernetes.name}`);
     expect(lease.body.spec).toMatchObject({ holderIdentity: "" });
   });
 
@@ -102,21 +102,21 @@ describe("a cluster on Raft masters", () => {
     raft.plane(0).onLeaderChange(({ movedTo }) => {
       if (movedTo !== undefined) closedMs = homes.clock.monotonicMs();
     });
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     expect(homes.clock.monotonicMs() - closedMs).toBeLessThan(3000);
   });
 
   it("refuses to move if another cluster has data on the Kubernetes API", async () => {
-    await homes.change(await kubernetesPlane(), nodeRegister("n1"));
-    await expect(homes.moveOut()).rejects.toMatchObject({ code: "wrong_state" });
-    await homes.change(await homes.raftPlane(), indexCreate("logs"));
-    await homes.change(await kubernetesPlane(), indexCreate("logs"));
+    await homes.commit(await kubernetesPlane(), nodeRegister("n1"));
+    await expect(homes.moveToKubernetes()).rejects.toMatchObject({ code: "wrong_state" });
+    await homes.commit(await homes.raftPlane(), indexCreate("logs"));
+    await homes.commit(await kubernetesPlane(), indexCreate("logs"));
   });
 
   it("does not replace another cluster when its move is cancelled", async () => {
-    await homes.change(await kubernetesPlane(), nodeRegister("n1"));
-    await homes.change(await homes.raftPlane(), { kind: "cluster.move", to: "kubernetes" });
-    const move = assertDefined(homes.moves[homes.leading()], "somebody leads the masters");
+    await homes.commit(await kubernetesPlane(), nodeRegister("n1"));
+    await homes.commit(await homes.raftPlane(), { kind: "cluster.move", to: "kubernetes" });
+    const move = assertDefined(homes.moves[homes.raftLeader()], "somebody leads the masters");
     const cancelled = homes.raft.settle(move.cancel({ deadlineMs: undefined }));
     await expect(cancelled).rejects.toThrow("newer or other data");
     const { cluster } = await homes.raft.settle(homes.openLog(0).read());
@@ -128,8 +128,8 @@ describe("a cluster on Raft masters", () => {
     const [log, there] = [homes.openLog(0), await kubernetesPlane()];
     await homes.pass(500);
     const before = await homes.raft.settle(log.read());
-    for (let n = 0; n < count; n += 1) await homes.change(there, nodeRegister("n1"));
-    const state = raftSideOf(homes.raft.member(homes.leading())).state();
+    for (let n = 0; n < count; n += 1) await homes.commit(there, nodeRegister("n1"));
+    const state = raftSideOf(homes.raft.member(homes.raftLeader())).state();
     const begun = homes.raft.settle(log.begin(before, state));
     await expect(begun).rejects.toMatchObject({ code: "version_conflict" });
   });
@@ -146,17 +146,17 @@ const crashes: readonly (readonly [string, number, "open" | "closed"])[] = [
 
 describe("a move to Kubernetes", () => {
   it.each(crashes)("completes if the Raft leader crashes %s", async (_, nth, side) => {
-    const writers = homes.write(1);
+    const writers = homes.startWriters(1);
     let count = 0;
-    homes.diesBefore = (at) => {
+    homes.crashesBeforeWrite = (at) => {
       const { home } = homes.raft.plane(at).local().state;
       if ((home === undefined) === (side === "open")) count += 1;
       return count === nth;
     };
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     expect(count).toBe(nth);
-    await homes.raft.settle(homes.revived);
-    const acknowledged = await homes.finish(writers);
+    await homes.raft.settle(homes.restarted);
+    const acknowledged = await homes.stopWriters(writers);
     const { state } = (await kubernetesPlane()).local();
     expect(state.clusterUuid).toBe("moving");
     expect(state.indices.sortedKeys()).toEqual(expect.arrayContaining(acknowledged));
@@ -164,21 +164,21 @@ describe("a move to Kubernetes", () => {
     for (const at of homes.raft.members) {
       expect(homes.raft.plane(at).leader().movedTo).toBe("kubernetes");
     }
-    await homes.change(await kubernetesPlane(), indexCreate("after"));
+    await homes.commit(await kubernetesPlane(), indexCreate("after"));
   });
 });
 
 describe("the cancellation of a move", () => {
   const takeBack = async (): Promise<unknown> => {
-    await homes.until("the masters have a leader", () => homes.leading() >= 0);
-    const move = assertDefined(homes.moves[homes.leading()], "each master has its part");
+    await homes.until("the masters have a leader", () => homes.raftLeader() >= 0);
+    const move = assertDefined(homes.moves[homes.raftLeader()], "each master has its part");
     return homes.raft.settle(move.cancel({ deadlineMs: undefined }));
   };
 
   it("makes the Raft masters writable again, and no Kubernetes-mode master leads", async () => {
-    const writers = homes.write(1);
+    const writers = homes.startWriters(1);
     // The caller that requested the move keeps polling and gets the result.
-    const moving = homes.moveOut().then(
+    const moving = homes.moveToKubernetes().then(
       () => "moved",
       (thrown: unknown) => MasterError.from(thrown).code,
     );
@@ -196,9 +196,9 @@ describe("the cancellation of a move", () => {
     await takeBack();
     homes.kubernetes.heal();
     const plane = await homes.raftPlane();
-    await homes.change(plane, indexCreate("after"));
+    await homes.commit(plane, indexCreate("after"));
     await homes.pass(20_000);
-    const acknowledged = await homes.finish(writers);
+    const acknowledged = await homes.stopWriters(writers);
     expect(plane.local().state.indices.sortedKeys()).toEqual(expect.arrayContaining(acknowledged));
     for (const at of homes.kubernetes.places) {
       expect(homes.kubernetes.plane(at).leader().isSelf).toBe(false);
@@ -207,19 +207,19 @@ describe("the cancellation of a move", () => {
   });
 
   it("is rejected once a Kubernetes-mode master is the leader", async () => {
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     await expect(takeBack()).rejects.toMatchObject({ code: "wrong_state" });
-    await homes.change(await kubernetesPlane(), indexCreate("after"));
+    await homes.commit(await kubernetesPlane(), indexCreate("after"));
   });
 
   it("happens automatically if no Raft master takes over the cluster", async () => {
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     const { move } = homes.kubernetes.member(await homes.kubernetes.leader());
     const ask = (): Promise<unknown> =>
       homes.raft.settle(move.move("raft", { deadlineMs: undefined }));
     expect(await ask()).toMatchObject({ backend: "raft", isDone: false });
     await homes.pass(12_000);
-    await homes.change(await kubernetesPlane(), indexCreate("after"));
+    await homes.commit(await kubernetesPlane(), indexCreate("after"));
     await expect(ask()).rejects.toMatchObject({ code: "wrong_state" });
   });
 });

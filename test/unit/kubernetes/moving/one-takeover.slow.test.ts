@@ -20,7 +20,7 @@ let homes: TwoBackends;
 beforeEach(async () => {
   homes = await TwoBackends.start();
   const init = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
-  await homes.change(homes.kubernetes.plane(await homes.kubernetes.leader()), {
+  await homes.commit(homes.kubernetes.plane(await homes.kubernetes.leader()), {
     kind: "cluster.init",
     ...init,
   });
@@ -32,7 +32,7 @@ afterEach(async () => {
 
 async function startWaiting(at: number): Promise<void> {
   let why = "";
-  await homes.startArriving(at, (text) => {
+  await homes.startTakeover(at, (text) => {
     why = text;
   });
   await homes.until("it follows the log", () => why.includes("at position"));
@@ -45,13 +45,13 @@ async function requestMove(at = 0): Promise<void> {
 async function moveTo(at: number): Promise<void> {
   await startWaiting(at);
   await requestMove();
-  await homes.change(homes.raft.plane(await homes.raft.leader([at])), indexCreate("precious"));
+  await homes.commit(homes.raft.plane(await homes.raft.leader([at])), indexCreate("precious"));
 }
 
 /** Starts a master with --from-kubernetes, and returns the error with which it exits. */
 async function failedStart(at: number): Promise<string> {
   const outcome = await homes.raft.settle(
-    outcomeOf(homes.startArriving(at).then(() => homes.raft.joined(at))),
+    outcomeOf(homes.startTakeover(at).then(() => homes.raft.joined(at))),
   );
   if (homes.raft.running().includes(at)) await homes.raft.stop(at);
   return outcome;
@@ -61,11 +61,11 @@ describe("a second master with --from-kubernetes", () => {
   // The log is read in batches of growing size, which must also end between the two entries.
   it.each([0, 1, 2, 3, 4])("exits and suggests --join (%i extra log entries)", async (count) => {
     for (let n = 0; n < count; n += 1)
-      await homes.change(homes.kubernetes.plane(0), indexCreate(`i-${String(n)}`));
+      await homes.commit(homes.kubernetes.plane(0), indexCreate(`i-${String(n)}`));
     await moveTo(first);
     expect(await failedStart(second)).toMatch(/m5 .* has taken over the cluster.*--join/);
     await homes.raft.restart(second, { join: true, peers: [homes.raft.addressOf(first)] });
-    expect(homes.raft.knows(second)?.joining).toBe(true);
+    expect(homes.raft.probeResponse(second)?.joining).toBe(true);
   });
 
   it("exits and moves its data aside if another master wins the takeover", async () => {
@@ -99,11 +99,11 @@ describe("a master that restarts with --from-kubernetes after its takeover", () 
     await homes.raft.stop(first);
     const { boots } = homes.raft.paths(first);
     writeFileSync(boots, readFileSync(boots).reverse());
-    await homes.change(
+    await homes.commit(
       homes.raft.plane(await homes.raft.leader([second, third])),
       indexCreate("meanwhile"),
     );
-    await homes.startArriving(first);
+    await homes.startTakeover(first);
     await homes.raft.settle(homes.raft.joined(first));
     await homes.until("it has caught up", () =>
       homes.raft.plane(first).local().state.indices.has("meanwhile"),
@@ -137,7 +137,7 @@ describe("a master that restarts with --from-kubernetes after its takeover", () 
     const { directory } = homes.raft.paths(first);
     cpSync(directory, `${directory}-copy`, { recursive: true });
     await requestMove();
-    await homes.change(homes.raft.plane(await homes.raft.leader([first])), indexCreate("precious"));
+    await homes.commit(homes.raft.plane(await homes.raft.leader([first])), indexCreate("precious"));
     await homes.pass(200);
     await homes.raft.stop(first);
     homes.raft.wipe(first);
@@ -149,12 +149,12 @@ describe("a master that restarts with --from-kubernetes after its takeover", () 
 describe("a move to Raft while no Raft master runs", () => {
   it("can be cancelled through a master that has just started", async () => {
     const { kubernetes } = homes;
-    await homes.change(kubernetes.plane(0), { kind: "cluster.move", to: "raft" });
+    await homes.commit(kubernetes.plane(0), { kind: "cluster.move", to: "raft" });
     kubernetes.kill(1);
     await kubernetes.restart(1);
     const view = await homes.raft.settle(kubernetes.member(1).move.cancel(noDeadline));
     expect(view).toMatchObject({ backend: "kubernetes", isDone: true });
-    await homes.change(kubernetes.plane(1), indexCreate("after"));
+    await homes.commit(kubernetes.plane(1), indexCreate("after"));
   });
 
   it("cannot be cancelled if the log was deleted, and suggests cluster rewrite", async () => {
@@ -176,7 +176,7 @@ describe("a move to Raft while no Raft master runs", () => {
     for (const at of kubernetes.places) kubernetes.kill(at);
     for (const at of kubernetes.places) await kubernetes.restart(at);
     await homes.pass(12_000);
-    await homes.change(kubernetes.plane(await kubernetes.leader()), indexCreate("after"));
+    await homes.commit(kubernetes.plane(await kubernetes.leader()), indexCreate("after"));
     await expect(requestMove(1)).rejects.toThrow("no Raft master has taken over");
   });
 });

@@ -8,12 +8,12 @@ import {
   acknowledges,
   closeWithoutLeader,
   deleteObjects,
-  isClosed,
-  leaderMove,
+  isRaftClosed,
+  leaderMoveCommands,
   noDeadline,
   outcomeOf,
   transferLeadership,
-  writingSides,
+  writableBackends,
 } from "../../../support/kubernetes/moving/move-scenes.js";
 import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate, tokenSet } from "../../../support/state/commands.js";
@@ -51,10 +51,10 @@ describe("cancelling a move after Raft has stopped accepting writes", () => {
       method === "POST" && path.endsWith("/quidditchsnapshots")
         ? pause(homes.clock, 3000)
         : undefined;
-    const move = await leaderMove(homes);
+    const move = await leaderMoveCommands(homes);
     const both = Promise.all([move.cancel(noDeadline), move.cancel(noDeadline)]);
     expect(await homes.raft.settle(both)).toMatchObject([{ isDone: true }, { isDone: true }]);
-    expect(await writingSides(homes)).toEqual(["raft"]);
+    expect(await writableBackends(homes)).toEqual(["raft"]);
   });
 
   it.each([0, 1, 2, 3])(
@@ -62,7 +62,7 @@ describe("cancelling a move after Raft has stopped accepting writes", () => {
     async (nth) => {
       homes = await TwoBackends.start();
       await closeWithoutLeader(homes);
-      const followers = homes.raft.others(homes.leading());
+      const followers = homes.raft.others(homes.raftLeader());
       const stall = (): void => {
         for (const at of followers) homes.raft.pause(at);
       };
@@ -72,12 +72,12 @@ describe("cancelling a move after Raft has stopped accepting writes", () => {
         return undefined;
       };
       if (nth === 0) stall();
-      const cancelling = outcomeOf((await leaderMove(homes)).cancel(noDeadline));
+      const cancelling = outcomeOf((await leaderMoveCommands(homes)).cancel(noDeadline));
       await homes.pass(7000);
       for (const at of followers) homes.raft.resume(at);
       await homes.raft.settle(cancelling);
       // The first stall precedes the entry of the cancellation, which may therefore be lost.
-      expect(await writingSides(homes)).toEqual(nth === 0 ? [expect.any(String)] : ["raft"]);
+      expect(await writableBackends(homes)).toEqual(nth === 0 ? [expect.any(String)] : ["raft"]);
     },
   );
 
@@ -86,13 +86,13 @@ describe("cancelling a move after Raft has stopped accepting writes", () => {
     await closeWithoutLeader(homes);
     homes.interfere = () => "fail";
     const deadlineMs = homes.clock.monotonicMs() + 1000;
-    const view = await homes.raft.settle((await leaderMove(homes)).cancel({ deadlineMs }));
+    const view = await homes.raft.settle((await leaderMoveCommands(homes)).cancel({ deadlineMs }));
     expect(view.isDone).toBe(false);
-    await expect((await leaderMove(homes)).move("kubernetes")).rejects.toThrow("being cancelled");
+    await expect((await leaderMoveCommands(homes)).move("kubernetes")).rejects.toThrow("being cancelled");
     await transferLeadership(homes);
     homes.interfere = undefined;
     await homes.raft.leader();
-    expect(await writingSides(homes)).toEqual(["raft"]);
+    expect(await writableBackends(homes)).toEqual(["raft"]);
   });
 });
 
@@ -100,21 +100,21 @@ describe("cancelling a move while Raft still accepts writes", () => {
   it("rejects a delayed step of that move, and keeps only Raft writable", async () => {
     homes = await TwoBackends.start();
     await stopPods();
-    const move = await leaderMove(homes);
+    const move = await leaderMoveCommands(homes);
     const { moveId = 0 } = await move.move("kubernetes");
     await homes.pass(500);
     await homes.raft.settle(move.cancel(noDeadline));
     const close: Command = { kind: "cluster.moveStep", event: { step: "close", id: moveId } };
-    await expect(homes.change(await homes.raftPlane(), close)).rejects.toThrow(
+    await expect(homes.commit(await homes.raftPlane(), close)).rejects.toThrow(
       "the move has changed",
     );
     await startPods();
     await transferLeadership(homes);
     await homes.pass(6000);
-    await expect((await leaderMove(homes)).move("kubernetes", moveId)).rejects.toThrow(
+    await expect((await leaderMoveCommands(homes)).move("kubernetes", moveId)).rejects.toThrow(
       "was cancelled",
     );
-    expect(await writingSides(homes)).toEqual(["raft"]);
+    expect(await writableBackends(homes)).toEqual(["raft"]);
   });
 });
 
@@ -122,7 +122,7 @@ describe("a move to Kubernetes", () => {
   it("continues after a new leader and a restart of all masters", async () => {
     homes = await TwoBackends.start();
     await stopPods();
-    await (await leaderMove(homes)).move("kubernetes");
+    await (await leaderMoveCommands(homes)).move("kubernetes");
     await transferLeadership(homes);
     for (const at of homes.raft.members) await homes.raft.stop(at);
     for (const at of homes.raft.members) {
@@ -130,18 +130,18 @@ describe("a move to Kubernetes", () => {
       homes.openMove(at);
     }
     await startPods();
-    await homes.until("Raft is closed", () => isClosed(homes));
-    expect(await writingSides(homes)).toEqual(["kubernetes"]);
+    await homes.until("Raft is closed", () => isRaftClosed(homes));
+    expect(await writableBackends(homes)).toEqual(["kubernetes"]);
   });
 
   it("loses no write if API requests of two former leaders arrive late", async () => {
     homes = await TwoBackends.start();
     const [pointer, claim] = [gate(), gate()];
-    const leader = homes.raft.plane(homes.leading());
+    const leader = homes.raft.plane(homes.raftLeader());
     homes.interfere = (method, path) =>
       isLogWrite(method, path) && leader.leader().movedTo ? "fail" : undefined;
-    await (await leaderMove(homes)).move("kubernetes");
-    await homes.until("Raft is closed", () => isClosed(homes));
+    await (await leaderMoveCommands(homes)).move("kubernetes");
+    await homes.until("Raft is closed", () => isRaftClosed(homes));
     await transferLeadership(homes);
     await homes.pass(1500);
     const held: string[] = [];
@@ -162,12 +162,12 @@ describe("a move to Kubernetes", () => {
     await homes.until("the claim is on its way", () => held.includes("claim"));
     pointer.open();
     await homes.pass(6000);
-    await homes.change(
+    await homes.commit(
       homes.kubernetes.plane(await homes.kubernetes.leader()),
       indexCreate("early"),
     );
     claim.open();
-    expect(await writingSides(homes)).toEqual(["kubernetes"]);
+    expect(await writableBackends(homes)).toEqual(["kubernetes"]);
     await stopPods();
     await startPods();
     const { state } = homes.kubernetes.plane(await homes.kubernetes.leader()).local();
@@ -179,18 +179,18 @@ describe("a move to Kubernetes", () => {
     async (nth) => {
       homes = await TwoBackends.start();
       await stopPods();
-      await (await leaderMove(homes)).move("kubernetes");
+      await (await leaderMoveCommands(homes)).move("kubernetes");
       for (const name of ["a", "b", "c"]) {
         await homes.pass(500);
-        await homes.change(await homes.raftPlane(), indexCreate(name));
+        await homes.commit(await homes.raftPlane(), indexCreate(name));
       }
       await homes.pass(500);
       const { snapshot } = (await homes.raft.settle(homes.openLog(0).read())).survey;
       const place = String(((snapshot?.base ?? 0) + nth) % 512).padStart(4, "0");
       const path = `/apis/quidditch.io/v1/namespaces/default/quidditchlogs/${homes.kubernetes.name}-${place}`;
-      expect(homes.server.answer("DELETE", path).status).toBe(200);
+      expect(homes.server.respond("DELETE", path).status).toBe(200);
       await startPods();
-      await expect(homes.moveOut()).rejects.toThrow("is damaged");
+      await expect(homes.moveToKubernetes()).rejects.toThrow("is damaged");
     },
   );
 
@@ -198,14 +198,14 @@ describe("a move to Kubernetes", () => {
     homes = await TwoBackends.start();
     const plane = homes.kubernetes.plane(await homes.kubernetes.leader());
     // The copy of a move into an empty log would start at 513.
-    for (let n = 0; n < 520; n += 1) await homes.change(plane, indexCreate(`old-${String(n)}`));
+    for (let n = 0; n < 520; n += 1) await homes.commit(plane, indexCreate(`old-${String(n)}`));
     await homes.pass(1500);
     await stopPods();
     deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
-    await (await leaderMove(homes)).move("kubernetes");
+    await (await leaderMoveCommands(homes)).move("kubernetes");
     await startPods();
-    await homes.until("Raft is closed", () => isClosed(homes));
-    expect(await writingSides(homes)).toEqual(["kubernetes"]);
+    await homes.until("Raft is closed", () => isRaftClosed(homes));
+    expect(await writableBackends(homes)).toEqual(["kubernetes"]);
   });
 
   const template = {
@@ -228,9 +228,9 @@ describe("a move to Kubernetes", () => {
       clusterName: "o",
       featureVersion: 11,
     } as const;
-    for (const command of [init, ...commands]) await homes.change(plane, command);
-    await expect(homes.moveOut()).rejects.toThrow("newer or other data (cluster other");
-    expect(await writingSides(homes)).toEqual(["raft", "kubernetes"]);
+    for (const command of [init, ...commands]) await homes.commit(plane, command);
+    await expect(homes.moveToKubernetes()).rejects.toThrow("newer or other data (cluster other");
+    expect(await writableBackends(homes)).toEqual(["raft", "kubernetes"]);
   });
 });
 
@@ -239,11 +239,11 @@ describe("a move that another cluster's data blocks", () => {
     "reports the cause, and succeeds once that data is deleted (polled by move ID: %s)",
     async (hasId) => {
       homes = await TwoBackends.start();
-      await homes.change(
+      await homes.commit(
         homes.kubernetes.plane(await homes.kubernetes.leader()),
         indexCreate("other"),
       );
-      const move = await leaderMove(homes);
+      const move = await leaderMoveCommands(homes);
       const { moveId } = await move.move("kubernetes");
       await homes.pass(1000);
       await expect(move.move("kubernetes", hasId ? moveId : undefined)).rejects.toThrow(
@@ -252,8 +252,8 @@ describe("a move that another cluster's data blocks", () => {
       await stopPods();
       deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
       await startPods();
-      await homes.moveOut();
-      expect(await writingSides(homes)).toEqual(["kubernetes"]);
+      await homes.moveToKubernetes();
+      expect(await writableBackends(homes)).toEqual(["kubernetes"]);
     },
   );
 });
@@ -261,7 +261,7 @@ describe("a move that another cluster's data blocks", () => {
 describe("old Raft masters after a move, if the Kubernetes log is deleted", () => {
   it("do not copy their old state after the move has finished", async () => {
     homes = await TwoBackends.start();
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     await stopPods();
     deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
     await transferLeadership(homes);
@@ -271,8 +271,8 @@ describe("old Raft masters after a move, if the Kubernetes log is deleted", () =
 
   it("serve their old state again only after --cancel --accept-data-loss", async () => {
     homes = await TwoBackends.start();
-    await homes.moveOut();
-    const move = await leaderMove(homes);
+    await homes.moveToKubernetes();
+    const move = await leaderMoveCommands(homes);
     const cancel = (acceptsDataLoss: boolean): Promise<string> =>
       homes.raft.settle(outcomeOf(move.cancel({ ...noDeadline, acceptsDataLoss })));
     expect(await cancel(true)).toContain("already led by masters in Kubernetes mode");
@@ -281,7 +281,7 @@ describe("old Raft masters after a move, if the Kubernetes log is deleted", () =
     expect(await cancel(false)).toContain("--cancel --accept-data-loss");
     expect(await cancel(true)).toBe("done");
     await startPods();
-    expect(await writingSides(homes)).toEqual(["raft"]);
+    expect(await writableBackends(homes)).toEqual(["raft"]);
   });
 
   it("reject writes until --accept-data-loss if the outcome of the move is unknown", async () => {
@@ -289,12 +289,12 @@ describe("old Raft masters after a move, if the Kubernetes log is deleted", () =
     await closeWithoutLeader(homes);
     deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
     await transferLeadership(homes);
-    const move = await leaderMove(homes);
+    const move = await leaderMoveCommands(homes);
     const outcome = await homes.raft.settle(outcomeOf(move.cancel(noDeadline)));
     expect(outcome).toContain("cluster move --cancel --accept-data-loss");
     expect(await acknowledges(homes, homes.raft.plane(0), "early")).toBe(false);
     await homes.raft.settle(move.cancel({ ...noDeadline, acceptsDataLoss: true }));
-    expect(await writingSides(homes)).toEqual(["raft"]);
+    expect(await writableBackends(homes)).toEqual(["raft"]);
   });
 });
 
@@ -304,27 +304,27 @@ describe("a cluster with feature version 10", () => {
     homes = await TwoBackends.start(10);
     await stopPods();
     const log = homes.openLog(0);
-    const state = raftSideOf(homes.raft.member(homes.leading())).state();
+    const state = raftSideOf(homes.raft.member(homes.raftLeader())).state();
     await homes.raft.settle(log.read().then((found) => log.begin(found, state)));
-    await homes.change(await homes.raftPlane(), { kind: "cluster.move", to: "kubernetes" });
+    await homes.commit(await homes.raftPlane(), { kind: "cluster.move", to: "kubernetes" });
   }
 
   it("rejects a new move, and names the command that enables it", async () => {
     homes = await TwoBackends.start(10);
-    await expect(homes.moveOut()).rejects.toThrow(/needs feature version 11.*upgrade finish/);
+    await expect(homes.moveToKubernetes()).rejects.toThrow(/needs feature version 11.*upgrade finish/);
   });
 
   it("finishes a move that release 0.5 began", async () => {
     await beginOldMove();
     await startPods();
-    await homes.moveOut();
-    expect(await writingSides(homes)).toEqual(["kubernetes"]);
+    await homes.moveToKubernetes();
+    expect(await writableBackends(homes)).toEqual(["kubernetes"]);
   });
 
   it("cancels a move that release 0.5 began, even if the leader changes meanwhile", async () => {
     await beginOldMove();
     await homes.pass(1500);
-    const leader = homes.leading();
+    const leader = homes.raftLeader();
     homes.interfere = (method, path) => {
       if (method === "PUT" && path.includes("/quidditchsnapshots/")) {
         homes.interfere = undefined;
@@ -332,10 +332,10 @@ describe("a cluster with feature version 10", () => {
       }
       return undefined;
     };
-    await homes.raft.settle(outcomeOf((await leaderMove(homes)).cancel(noDeadline)));
+    await homes.raft.settle(outcomeOf((await leaderMoveCommands(homes)).cancel(noDeadline)));
     await homes.raft.leader(homes.raft.others(leader));
     homes.raft.network.heal();
     await startPods();
-    expect(await writingSides(homes)).toEqual(["raft"]);
+    expect(await writableBackends(homes)).toEqual(["raft"]);
   });
 });

@@ -8,7 +8,7 @@ import type { Backup } from "../../../support/kubernetes/model-server.js";
 import {
   acknowledges,
   closeWithoutLeader,
-  leaderMove,
+  leaderMoveCommands,
   noDeadline,
   outcomeOf,
 } from "../../../support/kubernetes/moving/move-scenes.js";
@@ -47,7 +47,7 @@ async function restoreAndWrite(backup: Backup): Promise<void> {
 async function foundOnKubernetes(): Promise<void> {
   const identity = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
   const leader = homes.kubernetes.plane(await homes.kubernetes.leader());
-  await homes.change(leader, { kind: "cluster.init", ...identity });
+  await homes.commit(leader, { kind: "cluster.init", ...identity });
 }
 
 async function restoreCancelledMove(): Promise<void> {
@@ -69,7 +69,7 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
     await restoreCancelledMove();
     await homes.pass(downMs);
     server.start();
-    await homes.startArriving(4);
+    await homes.startTakeover(4);
     await homes.pass(8000);
     expect(raft.member(4).running).toBeUndefined();
     expect(indicesInKubernetes()).toEqual(["precious"]);
@@ -83,7 +83,7 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
     kubernetes.heal();
     await homes.pass(12_000);
     await writeAndRestore(backup);
-    const move = await leaderMove(homes);
+    const move = await leaderMoveCommands(homes);
     await raft.settle(outcomeOf(move.cancel({ deadlineMs: homes.clock.monotonicMs() + 3000 })));
     await homes.pass(downMs);
     server.start();
@@ -111,7 +111,7 @@ describe("a new Raft master that was paused during an etcd restore", () => {
         watch: () => () => undefined,
         close: api.close.bind(api),
       }));
-    await homes.startArriving(4);
+    await homes.startTakeover(4);
     await homes.pass(8000);
     isPaused = true;
     await homes.until("a response waits", () => held.length > 0);
@@ -139,7 +139,7 @@ describe("cancelling a move to Kubernetes", () => {
       isDown ||= method !== "GET" && path.includes("quidditchsnapshots");
       return isDown ? "fail" : undefined;
     };
-    const cancelling = outcomeOf((await leaderMove(homes)).cancel(noDeadline));
+    const cancelling = outcomeOf((await leaderMoveCommands(homes)).cancel(noDeadline));
     await homes.until("the fence is written", () => isDown);
     await restoreAndWrite(backup);
     homes.interfere = undefined;
@@ -171,7 +171,7 @@ describe("cancelling a move to Kubernetes", () => {
     await homes.pass(4000);
     const backup = server.backup();
     isArmed = true;
-    const cancelling = outcomeOf((await leaderMove(homes)).cancel(noDeadline));
+    const cancelling = outcomeOf((await leaderMoveCommands(homes)).cancel(noDeadline));
     await homes.until("the fence is written", () => resume !== undefined);
     await restoreAndWrite(backup);
     resume?.();
@@ -195,7 +195,7 @@ describe("cancelling a move to Kubernetes", () => {
     await closeWithoutLeader(homes);
     homes.interfere = (_, path) =>
       path.includes("continue=") ? pause(homes.clock, outageMs + 500) : undefined;
-    const cancelling = outcomeOf((await leaderMove(homes)).cancel(noDeadline));
+    const cancelling = outcomeOf((await leaderMoveCommands(homes)).cancel(noDeadline));
     expect(await homes.raft.settle(cancelling)).toBe("done");
     expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
   });

@@ -41,7 +41,7 @@ it("the source masters of a move are retired only once the destination has a lea
   expect(retirements().raft).toEqual([undefined, undefined, undefined]);
 
   kubernetes.heal();
-  await homes.moveOut();
+  await homes.moveToKubernetes();
   const onKubernetes = {
     raft: ["kubernetes", "kubernetes", "kubernetes"],
     kubernetes: [undefined, undefined],
@@ -50,7 +50,7 @@ it("the source masters of a move are retired only once the destination has a lea
 
   await raft.settle(kubernetes.member(0).move.move("raft", noDeadline));
   expect(retirements()).toEqual(onKubernetes);
-  await homes.startArriving(4);
+  await homes.startTakeover(4);
   await raft.leader([4]);
   await homes.pass(500);
   expect(retirements().kubernetes).toEqual(["raft", "raft"]);

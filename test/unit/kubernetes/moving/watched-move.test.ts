@@ -6,7 +6,7 @@ import type { ControlPlane } from "../../../../src/cluster/control-plane.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import {
   closeWithoutLeader,
-  leaderMove,
+  leaderMoveCommands,
   noDeadline,
 } from "../../../support/kubernetes/moving/move-scenes.js";
 import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
@@ -58,9 +58,9 @@ describe("a watch of the cluster state", () => {
   it("gets the first change after a move when it resumes on Kubernetes", async () => {
     const { raft, kubernetes } = homes;
     const client = new WatchClient(raft.plane(0));
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     await homes.pass(2000);
-    await homes.change(kubernetes.plane(0), indexCreate("first"));
+    await homes.commit(kubernetes.plane(0), indexCreate("first"));
     client.resumeOn(kubernetes.plane(0));
     expect(raft.plane(0).local().state.backendMove?.phase).toBe("finished");
     expect(client.indices).toContain("first");
@@ -69,14 +69,14 @@ describe("a watch of the cluster state", () => {
   it("gets the first change after a move when it resumes on Raft", async () => {
     const { raft, kubernetes } = homes;
     const identity = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
-    await homes.change(kubernetes.plane(await kubernetes.leader()), {
+    await homes.commit(kubernetes.plane(await kubernetes.leader()), {
       kind: "cluster.init",
       ...identity,
     });
     const client = new WatchClient(kubernetes.plane(0));
-    await homes.startArriving(4);
+    await homes.startTakeover(4);
     await raft.settle(kubernetes.member(0).move.move("raft", noDeadline));
-    await homes.change(raft.plane(await raft.leader([4])), indexCreate("first"));
+    await homes.commit(raft.plane(await raft.leader([4])), indexCreate("first"));
     await homes.pass(2000);
     client.resumeOn(raft.plane(4));
     expect(kubernetes.plane(0).local().state.backendMove?.phase).toBe("finished");
@@ -84,7 +84,7 @@ describe("a watch of the cluster state", () => {
   });
 
   it("is rejected if it starts on the source masters after the move", async () => {
-    await homes.moveOut();
+    await homes.moveToKubernetes();
     await homes.pass(2000);
     const plane = homes.raft.plane(0);
     const calls: string[] = [];
@@ -99,8 +99,8 @@ describe("a watch of the cluster state", () => {
     const { raft } = homes;
     const client = new WatchClient(raft.plane(0));
     await closeWithoutLeader(homes);
-    await raft.settle((await leaderMove(homes)).cancel(noDeadline));
-    await homes.change(raft.plane(0), indexCreate("first"));
+    await raft.settle((await leaderMoveCommands(homes)).cancel(noDeadline));
+    await homes.commit(raft.plane(0), indexCreate("first"));
     const [from = 0] = client.versions;
     const count = raft.plane(0).local().state.version - from + 1;
     expect(client.versions).toEqual(Array.from({ length: count }, (_, at) => from + at));

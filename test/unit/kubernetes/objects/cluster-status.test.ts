@@ -12,7 +12,7 @@ import { KubectlHarness } from "../../../support/kubernetes/kubectl-harness.js";
 let kubectl: KubectlHarness;
 
 beforeEach(async () => {
-  kubectl = await KubectlHarness.leading();
+  kubectl = await KubectlHarness.start();
 });
 
 function status(): object | undefined {
@@ -54,7 +54,7 @@ it("the cluster's Ready condition is Unknown only while no leader updates it", a
   kubectl.writes.length = 0;
   await kubectl.pass(60_000);
   expect(kubectl.writes).toHaveLength(6);
-  kubectl.leader.plane.lead(false);
+  kubectl.leader.plane.setLeading(false);
   await kubectl.pass(30_000);
   expect(status()).toMatchObject(ready("Unknown"));
   expect(status()).not.toHaveProperty("health");
@@ -74,7 +74,7 @@ it.each([
   await kubectl.changeLeader();
   await kubectl.pass(3_000);
   const { epoch } = kubectl.leader.plane.leader();
-  kubectl.leader.plane.lead(false);
+  kubectl.leader.plane.setLeading(false);
   await resultOf(masterWith("me", leaderIds, epoch + laterEpochsCount).noteStop());
   expect(status()).toMatchObject(ready(expected));
 });
@@ -82,7 +82,7 @@ it.each([
 it("a stopping leader sets Ready to Unknown even if its first write gets 409", async () => {
   const { client } = kubectl;
   const call = client.call.bind(client);
-  kubectl.leader.plane.lead(false);
+  kubectl.leader.plane.setLeading(false);
   const conflict = { status: 409, body: {}, retryAfterMs: 0, dateMs: undefined };
   vi.spyOn(client, "call").mockImplementationOnce(call).mockResolvedValueOnce(conflict);
   await resultOf(masterWith("me", ["me", ""], 99).noteStop());
@@ -124,9 +124,9 @@ it.each([
         0,
       ),
     );
-  kubectl.leader.plane.lead(false);
+  kubectl.leader.plane.setLeading(false);
   const path = "/apis/quidditch.io/v1/namespaces/search/quidditchclusters/quidditch/status";
-  kubectl.server.answer("PATCH", path, JSON.stringify({ status: { clusterUuid: "earlier" } }));
+  kubectl.server.respond("PATCH", path, JSON.stringify({ status: { clusterUuid: "earlier" } }));
   expect(await why({})).toContain(way);
   expect(await why({ cluster: "other" })).toBeUndefined();
   expect(await why({ clusterUuid: "earlier" })).toBeUndefined();

@@ -12,7 +12,7 @@ const names = Array.from({ length: 9 }, (_, at) => `books-${at}`);
 let kubectl: KubectlHarness;
 
 beforeEach(async () => {
-  kubectl = await KubectlHarness.leading();
+  kubectl = await KubectlHarness.start();
   for (const name of names) kubectl.create(name, { shards: 1 });
   await kubectl.pass(10_000);
   expect(protectedNames()).toEqual(names);
@@ -57,7 +57,7 @@ it("masters remove their own finalizer, and no other, in a terminating namespace
   for (const name of names) kubectl.delete(name);
   await kubectl.pass(10_000);
   expect(kubectl.names()).toEqual(["books-0"]);
-  expect(kubectl.leader.plane.cluster.state.indices.size).toBe(names.length);
+  expect(kubectl.leader.plane.fixture.state.indices.size).toBe(names.length);
 });
 
 it.each([
@@ -73,7 +73,7 @@ it.each([
 });
 
 it("finalizers are also removed from objects being deleted or changed concurrently", async () => {
-  kubectl.leader.plane.lead(false);
+  kubectl.leader.plane.setLeading(false);
   kubectl.server.terminatingNamespaces.add("search");
   kubectl.delete("books-1");
   const master = masterWith("", (method, path, options) => {
@@ -92,7 +92,7 @@ it.each([
   [404, "404 page not found"],
   [503, "the server is terminating"],
 ])("finalizers stay if the namespace termination check gets %i %j", async (status, message) => {
-  kubectl.leader.plane.lead(false);
+  kubectl.leader.plane.setLeading(false);
   const master = masterWith("", (method, path, options) =>
     method === "POST" ? response(status, message) : kubectl.client.call(method, path, options),
   );

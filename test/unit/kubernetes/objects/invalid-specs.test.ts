@@ -8,7 +8,7 @@ import { indexCreate } from "../../../support/state/commands.js";
 let kubectl: KubectlHarness;
 
 beforeEach(async () => {
-  kubectl = await KubectlHarness.leading();
+  kubectl = await KubectlHarness.start();
 });
 
 const field = (parameters: object): object => ({ properties: { title: parameters } });
@@ -33,13 +33,13 @@ describe("a QuidditchIndex", () => {
     [{ settings: { shard_count: "3" } }, "unknown setting [index.shard_count]"],
     [{ settings: { priority: "1", "index.priority": "2" } }, "[index.priority] is given twice"],
   ])("is rejected, as in the REST API, if its spec has %j", async (body, reason) => {
-    const { state } = kubectl.leader.plane.cluster;
+    const { state } = kubectl.leader.plane.fixture;
     expect(() => runToEnd(indexBodyOf(body, state))).toThrow();
     kubectl.create("products", { shards: 1, ...body });
     await kubectl.pass(1_000);
     expect(kubectl.status("products")).toMatchObject({ state: "ERROR" });
     expect(kubectl.status("products").message).toContain(reason);
-    expect(kubectl.leader.plane.cluster.state.indices.has("products")).toBe(false);
+    expect(kubectl.leader.plane.fixture.state.indices.has("products")).toBe(false);
   });
 
   it("stores fields and settings under the same names as the REST API", async () => {
@@ -49,7 +49,7 @@ describe("a QuidditchIndex", () => {
     };
     kubectl.create("products", { shards: 1, ...body });
     await kubectl.pass(1_000);
-    const { settings, mappings } = kubectl.leader.plane.cluster.index("products");
+    const { settings, mappings } = kubectl.leader.plane.fixture.index("products");
     expect(settings.custom).toEqual({ "index.max_result_window": "500" });
     expect(mappings).toMatchObject({ author: { properties: { name: { type: "keyword" } } } });
     expect(kubectl.condition("products", "Synced")).toBe("True InForce");
@@ -58,7 +58,7 @@ describe("a QuidditchIndex", () => {
     );
     kubectl.patch("products", { spec: { settings: null } });
     await kubectl.pass(2_000);
-    expect(kubectl.leader.plane.cluster.index("products").settings.custom).toEqual({});
+    expect(kubectl.leader.plane.fixture.index("products").settings.custom).toEqual({});
   });
 
   it("can update an index in which an older release stored invalid settings", async () => {
@@ -74,6 +74,6 @@ describe("a QuidditchIndex", () => {
     kubectl.patch(name, { spec: { replicas: 1, ...older } });
     await kubectl.pass(2_000);
     expect(kubectl.condition(name, "Synced")).toBe("True InForce");
-    expect(kubectl.leader.plane.cluster.index(name).settings.numberOfReplicas).toBe(1);
+    expect(kubectl.leader.plane.fixture.index(name).settings.numberOfReplicas).toBe(1);
   });
 });

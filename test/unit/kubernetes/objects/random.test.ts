@@ -48,7 +48,7 @@ async function act(kubectl: KubectlHarness, random: Random, doomed: Set<string>)
 }
 
 function expectTruth(kubectl: KubectlHarness): void {
-  const { indices } = kubectl.leader.plane.cluster.state;
+  const { indices } = kubectl.leader.plane.fixture.state;
   const objects = kubectl.names().map((name) => kubectl.index(name));
   for (const { name, settings } of indices.values()) {
     const own = objects.filter((object) => indexNameOf(object) === name);
@@ -67,7 +67,7 @@ describe("QuidditchIndex objects", () => {
     "match the indices after random actions and faults (seed %i)",
     async (seed) => {
       const random = createRandom(seed);
-      const kubectl = await KubectlHarness.leading(3);
+      const kubectl = await KubectlHarness.start(3);
       const doomed = new Set<string>();
       Object.assign(kubectl.client.faults, {
         latencyMeanMs: 20,
@@ -80,7 +80,7 @@ describe("QuidditchIndex objects", () => {
       const seen = new Set<string>();
       for (let step = 0; step < 40; step += 1) {
         await act(kubectl, random, doomed);
-        for (const name of kubectl.leader.plane.cluster.state.indices.keys()) seen.add(name);
+        for (const name of kubectl.leader.plane.fixture.state.indices.keys()) seen.add(name);
       }
       Object.assign(kubectl.client.faults, {
         requestLossRate: 0,
@@ -92,7 +92,7 @@ describe("QuidditchIndex objects", () => {
       expectTruth(kubectl);
       for (const name of seen) {
         if (!doomed.has(name)) {
-          expect(kubectl.leader.plane.cluster.state.indices.has(name)).toBe(true);
+          expect(kubectl.leader.plane.fixture.state.indices.has(name)).toBe(true);
         }
       }
       kubectl.writes.length = 0;

@@ -8,11 +8,11 @@ import { indexCreate } from "../../../support/state/commands.js";
 let kubectl: KubectlHarness;
 
 beforeEach(async () => {
-  kubectl = await KubectlHarness.leading();
+  kubectl = await KubectlHarness.start();
 });
 
 function proposalsCount(): number {
-  return kubectl.leader.plane.proposed.length;
+  return kubectl.leader.plane.appliedCommands.length;
 }
 
 const template = {
@@ -68,7 +68,7 @@ describe("a rejected QuidditchIndex", () => {
     await kubectl.leader.propose(indexCreate("other"));
     await kubectl.pass(10_000);
     expect(kubectl.status("products").message).toMatch(reason);
-    const names = kubectl.leader.plane.proposed
+    const names = kubectl.leader.plane.appliedCommands
       .slice(count)
       .filter((command) => "name" in command && command.name === "products");
     expect(names).toEqual([]);
@@ -89,17 +89,17 @@ describe("a rejected QuidditchIndex", () => {
       const patch = { numberOfReplicas: 0 };
       await kubectl.leader.propose({ kind: "index.settings", name: "shared", patch });
       await kubectl.pass(70_000);
-      const { uuid } = kubectl.leader.plane.cluster.index("shared");
+      const { uuid } = kubectl.leader.plane.fixture.index("shared");
       kubectl.delete("team-a");
       await kubectl.pass(3_000);
       expect(kubectl.names()).toEqual(["team-b"]);
       expect(kubectl.status("team-b")).toMatchObject({ state: "ACTIVE", replicas: 0 });
-      const isSame = kubectl.leader.plane.cluster.index("shared").uuid === uuid;
+      const isSame = kubectl.leader.plane.fixture.index("shared").uuid === uuid;
       expect(isSame).toBe(deletionPolicy === "Retain");
       const count = proposalsCount();
       await kubectl.changeLeader();
       await kubectl.pass(5_000);
-      expect(kubectl.leader.plane.proposed.slice(count).map(({ kind }) => kind)).toEqual([]);
+      expect(kubectl.leader.plane.appliedCommands.slice(count).map(({ kind }) => kind)).toEqual([]);
     },
   );
 });

@@ -6,7 +6,7 @@ import { KubectlHarness } from "../../../support/kubernetes/kubectl-harness.js";
 let kubectl: KubectlHarness;
 
 beforeEach(async () => {
-  kubectl = await KubectlHarness.leading(3);
+  kubectl = await KubectlHarness.start(3);
   kubectl.create("books", { shards: 2, replicas: 2 });
   await kubectl.pass(5_000);
 });

@@ -8,15 +8,15 @@ import { indexCreate } from "../../../support/state/commands.js";
 let kubectl: KubectlHarness;
 
 beforeEach(async () => {
-  kubectl = await KubectlHarness.leading();
+  kubectl = await KubectlHarness.start();
 });
 
 function hasIndex(name: string): boolean {
-  return kubectl.leader.plane.cluster.state.indices.has(name);
+  return kubectl.leader.plane.fixture.state.indices.has(name);
 }
 
 function proposedAbout(name: string): string[] {
-  return kubectl.leader.plane.proposed.flatMap((command) =>
+  return kubectl.leader.plane.appliedCommands.flatMap((command) =>
     command.kind.startsWith("index.") && "name" in command && command.name === name
       ? [command.kind]
       : [],
@@ -27,7 +27,7 @@ describe("a new QuidditchIndex", () => {
   it("creates the index, and shows the index's health in its status", async () => {
     kubectl.create("products", { shards: 3, replicas: 1, refreshInterval: "5s" });
     await kubectl.pass(3_000);
-    const { settings } = kubectl.leader.plane.cluster.index("products");
+    const { settings } = kubectl.leader.plane.fixture.index("products");
     expect(settings).toMatchObject({
       numberOfShards: 3,
       numberOfReplicas: 1,
@@ -84,7 +84,7 @@ describe("a new QuidditchIndex", () => {
       mappings: { properties: { title, size } },
     });
     await kubectl.pass(1_000);
-    const { settings, mappings } = kubectl.leader.plane.cluster.index("products");
+    const { settings, mappings } = kubectl.leader.plane.fixture.index("products");
     expect(settings.custom).toEqual({ "index.allocation.max_retries": "7" });
     expect(settings.compression.codec).toBe("best_compression");
     expect(mappings).toMatchObject({
@@ -159,7 +159,7 @@ describe("a new QuidditchIndex", () => {
     await kubectl.pass(3_000);
     expect(kubectl.condition("wrong", "Synced")).toBe("False Refused");
     expect(kubectl.status("wrong").message).toMatch(/shards/);
-    const { settings } = kubectl.leader.plane.cluster.index("logs");
+    const { settings } = kubectl.leader.plane.fixture.index("logs");
     expect(settings).toMatchObject({ numberOfShards: 2, numberOfReplicas: 0 });
     kubectl.delete("wrong");
     await kubectl.pass(1_000);
@@ -180,7 +180,7 @@ describe("an index that a QuidditchIndex manages", () => {
   it("gets the settings of a changed spec, and defaults for removed settings", async () => {
     kubectl.patch("products", { spec: { replicas: 1, settings: { "index.blocks.write": null } } });
     await kubectl.pass(3_000);
-    const { settings } = kubectl.leader.plane.cluster.index("products");
+    const { settings } = kubectl.leader.plane.fixture.index("products");
     expect(settings).toMatchObject({ numberOfReplicas: 1, custom: {} });
     expect(kubectl.status("products")).toMatchObject({
       state: "ACTIVE",
@@ -194,10 +194,10 @@ describe("an index that a QuidditchIndex manages", () => {
   });
 
   it("stays unchanged if the new spec is rejected", async () => {
-    const before = kubectl.leader.plane.cluster.index("products").settings;
+    const before = kubectl.leader.plane.fixture.index("products").settings;
     kubectl.patch("products", { spec: { replicas: 1, settings: { "index.blocks.write": "no" } } });
     await kubectl.pass(3_000);
-    expect(kubectl.leader.plane.cluster.index("products").settings).toEqual(before);
+    expect(kubectl.leader.plane.fixture.index("products").settings).toEqual(before);
     expect(kubectl.status("products")).toMatchObject({ state: "ERROR", replicas: 0 });
     expect(kubectl.status("products").message).toMatch(/does not take \[no\]/);
     expect(proposedAbout("products")).toEqual(["index.create"]);
@@ -210,13 +210,13 @@ describe("an index that a QuidditchIndex manages", () => {
     const settle = { kind: "index.settings", name: "products" } as const;
     await kubectl.leader.propose({ ...settle, patch: { numberOfReplicas: 1 } });
     await kubectl.pass(120_000);
-    expect(kubectl.leader.plane.cluster.index("products").settings.numberOfReplicas).toBe(1);
+    expect(kubectl.leader.plane.fixture.index("products").settings.numberOfReplicas).toBe(1);
     expect(kubectl.condition("products", "Synced")).toBe("False ChangedElsewhere");
     expect(kubectl.condition("products", "Ready")).toBe("True PrimariesActive");
     expect(kubectl.status("products").message).toMatch(/spec would change replicas 1 -> 0/);
     kubectl.patch("products", { spec: { refreshInterval: "9s" } });
     await kubectl.pass(3_000);
-    expect(kubectl.leader.plane.cluster.index("products").settings).toMatchObject({
+    expect(kubectl.leader.plane.fixture.index("products").settings).toMatchObject({
       numberOfReplicas: 0,
       refreshInterval: "9s",
     });
@@ -304,7 +304,7 @@ describe("an index whose QuidditchIndex is deleted", () => {
       retryAfterMs: 0,
       dateMs: undefined,
     };
-    kubectl.answerFor = (method, path) =>
+    kubectl.responseFor = (method, path) =>
       method === "POST" && path.includes("/quidditchindices") ? refusal : undefined;
     kubectl.delete("products");
     await kubectl.pass(3_000);
@@ -316,12 +316,12 @@ describe("an index whose QuidditchIndex is deleted", () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     const refusal = { status: 500, body: { message: "etcd" }, retryAfterMs: 0, dateMs: undefined };
-    kubectl.answerFor = (_, path) => (path.includes("dryRun=All") ? refusal : undefined);
+    kubectl.responseFor = (_, path) => (path.includes("dryRun=All") ? refusal : undefined);
     kubectl.delete("products");
     await kubectl.pass(10_000);
     expect(hasIndex("products")).toBe(true);
     expect(kubectl.status("products").state).toBe("DELETING");
-    kubectl.answerFor = () => undefined;
+    kubectl.responseFor = () => undefined;
     await kubectl.pass(60_000);
     expect(hasIndex("products")).toBe(false);
     expect(kubectl.names()).toEqual([]);
@@ -333,7 +333,7 @@ describe("a new leader", () => {
   async function interruptAfter(writes: number, act: () => void): Promise<void> {
     let left = writes;
     const lost = new MasterError("no_leader", "the connection is gone");
-    kubectl.answerFor = (method) => {
+    kubectl.responseFor = (method) => {
       if (method === "GET") return undefined;
       if (left === 0) throw lost;
       left -= 1;
@@ -341,7 +341,7 @@ describe("a new leader", () => {
     };
     act();
     await kubectl.pass(500);
-    kubectl.answerFor = () => undefined;
+    kubectl.responseFor = () => undefined;
     await kubectl.changeLeader();
     await kubectl.pass(3_000);
   }

@@ -13,7 +13,7 @@ import { indexCreate, intentSet } from "../../../support/state/commands.js";
 let kubectl: KubectlHarness;
 
 beforeEach(async () => {
-  kubectl = await KubectlHarness.leading();
+  kubectl = await KubectlHarness.start();
 });
 
 /** The most writes in any second. */
@@ -83,7 +83,7 @@ describe("an auto-generated QuidditchIndex", () => {
     kubectl.delete("logs");
     await kubectl.pass(3_000);
     expect(kubectl.names()).toEqual([]);
-    expect(kubectl.leader.plane.cluster.state.indices.has("logs")).toBe(false);
+    expect(kubectl.leader.plane.fixture.state.indices.has("logs")).toBe(false);
   });
 
   it("becomes a user-owned object when a user changes its spec", async () => {
@@ -91,7 +91,7 @@ describe("an auto-generated QuidditchIndex", () => {
     await kubectl.pass(3_000);
     kubectl.patch("logs", { spec: { replicas: 1 } });
     await kubectl.pass(3_000);
-    expect(kubectl.leader.plane.cluster.index("logs").settings.numberOfReplicas).toBe(1);
+    expect(kubectl.leader.plane.fixture.index("logs").settings.numberOfReplicas).toBe(1);
     expect(kubectl.index("logs").metadata.labels).toEqual({ "quidditch.io/cluster": "quidditch" });
     const change = {
       kind: "index.settings",
@@ -104,7 +104,7 @@ describe("an auto-generated QuidditchIndex", () => {
     expect(kubectl.condition("logs", "Synced")).toBe("False ChangedElsewhere");
     kubectl.delete("logs");
     await kubectl.pass(3_000);
-    expect(kubectl.leader.plane.cluster.state.indices.has("logs")).toBe(true);
+    expect(kubectl.leader.plane.fixture.state.indices.has("logs")).toBe(true);
   });
 
   it("becomes a user-owned object after a kubectl apply that changes nothing", async () => {
@@ -255,7 +255,7 @@ describe("the leader's writes of custom resources", () => {
   it.each([1, 2, 3])("are retried if write number %i gets no response", async (number) => {
     await kubectl.pass(5_000);
     kubectl.writes.length = 0;
-    kubectl.answerFor = (method) => {
+    kubectl.responseFor = (method) => {
       if (method === "GET" || kubectl.writes.length !== number) return undefined;
       throw new MasterError("no_leader", "the connection is gone");
     };
@@ -267,7 +267,7 @@ describe("the leader's writes of custom resources", () => {
   });
 
   it("stop when the master is no longer the leader", async () => {
-    kubectl.leader.plane.lead(false);
+    kubectl.leader.plane.setLeading(false);
     kubectl.writes.length = 0;
     kubectl.create("products", { shards: 1 });
     await kubectl.leader.createIndex("logs", {});

@@ -12,9 +12,9 @@ import { systemClock } from "../../../../src/host/system-clock.js";
 import { frame } from "../../../support/net/http2/raw-client.js";
 import {
   ScriptedServer,
-  goodHead,
+  okHeaders,
   headers,
-  packed,
+  grpcMessage,
 } from "../../../support/net/http2/scripted-server.js";
 
 const responseBytesMax = 1000;
@@ -86,7 +86,7 @@ function theirs(): Promise<Failure | undefined> {
 
 const data = (id: number, body: Buffer, isLast = false): Buffer =>
   frame(frameType.data, isLast ? frameFlag.endStream : frameFlag.none, id, body);
-const good = (id: number): Buffer => headers(id, goodHead);
+const good = (id: number): Buffer => headers(id, okHeaders);
 const end = (id: number, ...fields: readonly Header[]): Buffer => headers(id, fields, true);
 const ok: Header = ["grpc-status", "0"];
 
@@ -96,19 +96,19 @@ type Row = readonly [string, (id: number) => readonly Buffer[], status, string];
 const shared: readonly Row[] = [
   [
     "a trailers-only error response",
-    (id) => [end(id, ...goodHead, ["grpc-status", "5"], ["grpc-message", "not%20h%C3%A9re"])],
+    (id) => [end(id, ...okHeaders, ["grpc-status", "5"], ["grpc-message", "not%20h%C3%A9re"])],
     status.NOT_FOUND,
     "not hére",
   ],
   [
     "an error status after a message",
-    (id) => [good(id), data(id, packed("m")), end(id, ["grpc-status", "13"])],
+    (id) => [good(id), data(id, grpcMessage("m")), end(id, ["grpc-status", "13"])],
     status.INTERNAL,
     "",
   ],
   [
     "a grpc-message that is not percent-encoded",
-    (id) => [end(id, ...goodHead, ["grpc-status", "9"], ["grpc-message", "100% full"])],
+    (id) => [end(id, ...okHeaders, ["grpc-status", "9"], ["grpc-message", "100% full"])],
     status.FAILED_PRECONDITION,
     "100% full",
   ],
@@ -132,7 +132,7 @@ const shared: readonly Row[] = [
   ],
   [
     "a response without grpc-status",
-    (id) => [good(id), data(id, packed("m"), true)],
+    (id) => [good(id), data(id, grpcMessage("m"), true)],
     status.INTERNAL,
     "the response has no grpc-status",
   ],
@@ -144,7 +144,7 @@ const shared: readonly Row[] = [
   ],
   [
     "a message that is too large",
-    (id) => [good(id), data(id, packed(Buffer.alloc(responseBytesMax + 1))), end(id, ok)],
+    (id) => [good(id), data(id, grpcMessage(Buffer.alloc(responseBytesMax + 1))), end(id, ok)],
     status.RESOURCE_EXHAUSTED,
     "the answer message is larger than max (1001 vs 1000)",
   ],
@@ -178,7 +178,7 @@ const shared: readonly Row[] = [
 const own: readonly Row[] = [
   [
     "two messages in a unary response",
-    (id) => [good(id), data(id, packed("m")), data(id, packed("m")), end(id, ok)],
+    (id) => [good(id), data(id, grpcMessage("m")), data(id, grpcMessage("m")), end(id, ok)],
     status.UNIMPLEMENTED,
     "Too many responses received",
   ],
@@ -195,19 +195,19 @@ const own: readonly Row[] = [
   ],
   [
     "an unexpectedly compressed message",
-    (id) => [good(id), data(id, packed("m", true)), end(id, ok)],
+    (id) => [good(id), data(id, grpcMessage("m", true)), end(id, ok)],
     status.INTERNAL,
     "the response is compressed, but the call does not allow that",
   ],
   [
     "a truncated message",
-    (id) => [good(id), data(id, packed("m").subarray(0, 5)), end(id, ok)],
+    (id) => [good(id), data(id, grpcMessage("m").subarray(0, 5)), end(id, ok)],
     status.INTERNAL,
     "the response is incomplete",
   ],
   [
     "an unknown grpc-status",
-    (id) => [end(id, ...goodHead, ["grpc-status", "99"])],
+    (id) => [end(id, ...okHeaders, ["grpc-status", "99"])],
     status.UNKNOWN,
     "unknown grpc-status 99: ",
   ],
@@ -238,7 +238,7 @@ describe("an idle connection", () => {
     ["was reset", (socket: Socket): unknown => socket.resetAndDestroy()],
     ["was closed", (socket: Socket): unknown => once(socket.end(), "close")],
   ])("does not fail the next call if it %s by the server", async (_name, endIt) => {
-    scripted.reply = (id) => Buffer.concat([good(id), data(id, packed("m")), end(id, ok)]);
+    scripted.reply = (id) => Buffer.concat([good(id), data(id, grpcMessage("m")), end(id, ok)]);
     const client = newClient();
     sockets.clear();
     expect(await client.call(echo, Buffer.from("a"), limits)).toMatchObject({ ok: true });

@@ -55,7 +55,7 @@ describe.each(["native", "grpc-js"] as const)("the unary client with the %s serv
   it("gets the response to a running call from a draining server", async () => {
     let finish: () => void = () => undefined;
     const begun = new Promise<void>((resolve) => {
-      service.handlers.one = (call, respond) => {
+      service.handlers.unary = (call, respond) => {
         finish = () => {
           respond(null, call.request);
         };
@@ -71,7 +71,7 @@ describe.each(["native", "grpc-js"] as const)("the unary client with the %s serv
 
   it("fails a call at its deadline, and the handler gets a cancelled event", async () => {
     const cancelled = new Promise<void>((resolve) => {
-      service.handlers.one = (call) => {
+      service.handlers.unary = (call) => {
         call.on("cancelled", resolve);
       };
     });

@@ -23,11 +23,11 @@ import { responseWindowBytes, connectionWindowBytes } from "../../../../src/net/
 import { frame } from "../../../support/net/http2/raw-client.js";
 import {
   ScriptedServer,
-  answer,
-  goodHead,
+  grpcResponse,
+  okHeaders,
   headers,
 } from "../../../support/net/http2/scripted-server.js";
-import { packed, settled } from "../../../support/net/http2/scripted-server.js";
+import { grpcMessage, settled } from "../../../support/net/http2/scripted-server.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
 const deadlineMs = 2_000;
@@ -66,13 +66,13 @@ function outcomeOf(result: UnaryResult<Buffer, CallStatus>): string {
   return `${status[code] ?? String(code)}: ${details}`;
 }
 
-const echoed = (id: number): Buffer => answer(id, server.link.bodyOf(id).subarray(5));
+const echoed = (id: number): Buffer => grpcResponse(id, server.connection.bodyOf(id).subarray(5));
 
 describe("a call", () => {
   it("sends the standard gRPC headers, and returns the response message", async () => {
     server.reply = echoed;
     expect(await ask("hello")).toBe("hello");
-    expect(server.link.fields).toMatchObject({
+    expect(server.connection.fields).toMatchObject({
       ":method": "POST",
       ":scheme": "http",
       ":path": "/test.Bytes/One",
@@ -82,9 +82,9 @@ describe("a call", () => {
       "grpc-accept-encoding": "identity",
     });
     // The server may take a little longer than the call has.
-    expect(server.link.fields["grpc-timeout"]).toBe("2048m");
+    expect(server.connection.fields["grpc-timeout"]).toBe("2048m");
     expect(await ask("again")).toBe("again");
-    expect(server.links).toHaveLength(1);
+    expect(server.connections).toHaveLength(1);
   });
 
   it("accepts answers that are split, padded and continued in every legal way", async () => {
@@ -92,12 +92,12 @@ describe("a call", () => {
       const block = Buffer.concat([
         // The table gets other sizes, and a field that the trailers name by its number.
         Buffer.from([0x20, 0x3f, 0xe1, 0x1f]),
-        encodeHeaders(goodHead),
+        encodeHeaders(okHeaders),
         Buffer.from([0x40, 11]),
         Buffer.from("grpc-status"),
         Buffer.from([1, 0x30]),
       ]);
-      const body = packed("in pieces");
+      const body = grpcMessage("in pieces");
       const padded = Buffer.concat([Buffer.from([3]), body.subarray(7), Buffer.alloc(3)]);
       return Buffer.concat([
         headers(id, [[":status", "103"]]),
@@ -124,12 +124,12 @@ describe("a call", () => {
     clock.advanceSync(deadlineMs);
     expect(await asked).toBe("DEADLINE_EXCEEDED: no answer within 2000 ms");
     await settled();
-    expect(server.link.resetCodeOf(1)).toBe(errorCode.cancel);
+    expect(server.connection.resetCodeOf(1)).toBe(errorCode.cancel);
     // Data that is still in flight does no harm.
-    server.link.send(answer(1, "late"));
+    server.connection.send(grpcResponse(1, "late"));
     server.reply = echoed;
     expect(await ask("next")).toBe("next");
-    expect(server.links).toHaveLength(1);
+    expect(server.connections).toHaveLength(1);
   });
 
   it("shares one abort listener with the other calls that use the same signal", async () => {
@@ -139,7 +139,7 @@ describe("a call", () => {
     session.abort();
     expect(new Set(await Promise.all(asked))).toEqual(new Set(["CANCELLED: Cancelled on client"]));
     await settled();
-    expect(server.link.resetCodeOf(99)).toBe(errorCode.cancel);
+    expect(server.connection.resetCodeOf(99)).toBe(errorCode.cancel);
     expect(await ask()).toBe("CANCELLED: Cancelled on client");
   });
 
@@ -165,36 +165,36 @@ describe("large messages", () => {
     server.greeting = settingsFrame([[settingId.initialWindowBytes, 100]]);
     server.reply = echoed;
     expect(await ask("small")).toBe("small");
-    server.reply = (id) => answer(id, "taken");
+    server.reply = (id) => grpcResponse(id, "taken");
     const asked = ask("x".repeat(100_000));
     await settled();
-    expect(server.link.bodyOf(3)).toHaveLength(100);
-    server.link.send(windowUpdateFrame(3, 200_000));
+    expect(server.connection.bodyOf(3)).toHaveLength(100);
+    server.connection.send(windowUpdateFrame(3, 200_000));
     await settled();
     // Now the connection is full.
-    expect(server.link.bodyOf(3).length).toBe(65_535 - "small".length - 5);
-    server.link.send(windowUpdateFrame(0, 200_000));
+    expect(server.connection.bodyOf(3).length).toBe(65_535 - "small".length - 5);
+    server.connection.send(windowUpdateFrame(0, 200_000));
     await settled();
-    expect(server.link.bodyOf(3)).toHaveLength(100_005);
+    expect(server.connection.bodyOf(3)).toHaveLength(100_005);
     expect(await asked).toBe("taken");
   });
 
   it("are received in many frames while the client sends window updates", async () => {
-    const bytes = packed(Buffer.alloc(2 * connectionWindowBytes - 1000, "y"));
+    const bytes = grpcMessage(Buffer.alloc(2 * connectionWindowBytes - 1000, "y"));
     const pieceBytes = 16 * 1024;
     const asked = ask();
     await settled();
-    server.link.send(headers(1, goodHead));
+    server.connection.send(headers(1, okHeaders));
     for (let at = 0; at < bytes.length; at += responseWindowBytes / 2) {
       for (let piece = at; piece < at + responseWindowBytes / 2; piece += pieceBytes) {
-        server.link.send(frame(frameType.data, 0, 1, bytes.subarray(piece, piece + pieceBytes)));
+        server.connection.send(frame(frameType.data, 0, 1, bytes.subarray(piece, piece + pieceBytes)));
       }
       await settled();
     }
-    server.link.send(headers(1, [["grpc-status", "0"]], true));
+    server.connection.send(headers(1, [["grpc-status", "0"]], true));
     expect(await asked).toHaveLength(bytes.length - 5);
     const taken = (streamId: number): number =>
-      server.link.frames
+      server.connection.frames
         .filter((one) => one.type === frameType.windowUpdate && one.streamId === streamId)
         .reduce((sum, { payload }) => sum + payload.readUInt32BE(0), 0);
     expect(taken(1) + responseWindowBytes).toBeGreaterThanOrEqual(bytes.length);
@@ -210,9 +210,9 @@ describe("a server that limits concurrent streams", () => {
     server.reply = () => undefined;
     const asked = [ask("a"), ask("b"), ask("c")];
     await settled();
-    expect(server.link.requests).toEqual([1, 3]);
+    expect(server.connection.requests).toEqual([1, 3]);
     server.reply = echoed;
-    server.link.send(echoed(3));
+    server.connection.send(echoed(3));
     expect(await Promise.all(asked)).toEqual(["a", "b", "c"]);
   });
 
@@ -226,11 +226,11 @@ describe("a server that limits concurrent streams", () => {
     server.reply = echoed;
     server.greeting = settingsOf(first);
     expect(await ask()).toBe("?");
-    server.link.send(settingsOf(later));
+    server.connection.send(settingsOf(later));
     server.reply = () => undefined;
     const asked = Array.from({ length: 300 }, () => ask());
     await settled();
-    expect(server.link.requests).toHaveLength(1 + expected);
+    expect(server.connection.requests).toHaveLength(1 + expected);
     client.close();
     session.abort();
     await Promise.all(asked);
@@ -242,7 +242,7 @@ describe("a server that limits concurrent streams", () => {
     expect(await ask("taken")).toBe("taken");
     server.reply = refused;
     expect(await ask()).toBe("UNAVAILABLE: Stream refused by server");
-    expect(server.link.requests).toEqual([1, 3, 5, 7]);
+    expect(server.connection.requests).toEqual([1, 3, 5, 7]);
   });
 });
 
@@ -250,13 +250,13 @@ describe("a server that shuts down", () => {
   it("finishes started calls, and the client sends the rest on a new connection", async () => {
     const asked = [ask("a"), ask("b")];
     await settled();
-    const [first] = server.links;
+    const [first] = server.connections;
     server.reply = echoed;
     first?.send(goAwayFrame(1, errorCode.none, ""));
     expect(await asked[1]).toBe("b");
     expect(await ask("c")).toBe("c");
-    expect(server.links).toHaveLength(2);
-    first?.send(answer(1, "a"));
+    expect(server.connections).toHaveLength(2);
+    first?.send(grpcResponse(1, "a"));
     expect(await asked[0]).toBe("a");
     await settled();
     expect(first?.socket.destroyed).toBe(true);
@@ -265,18 +265,18 @@ describe("a server that shuts down", () => {
   it("causes no failure between calls, because the client reconnects", async () => {
     server.reply = echoed;
     expect(await ask("a")).toBe("a");
-    server.link.socket.push(null);
+    server.connection.socket.push(null);
     await settled();
     expect(await ask("b")).toBe("b");
-    server.link.socket.destroy();
+    server.connection.socket.destroy();
     expect(await ask("c")).toBe("c");
-    expect(server.links).toHaveLength(3);
+    expect(server.connections).toHaveLength(3);
   });
 
   it("fails the running call at once with UNAVAILABLE if it resets the connection", async () => {
     const asked = ask();
     await settled();
-    server.link.socket.destroy(new Error("read ECONNRESET"));
+    server.connection.socket.destroy(new Error("read ECONNRESET"));
     expect(await asked).toBe("UNAVAILABLE: read ECONNRESET");
   });
 
@@ -285,7 +285,7 @@ describe("a server that shuts down", () => {
     server.greeting = Buffer.concat([settingsFrame([[settingId.streamsCountMax, 0]]), away]);
     const asked = [ask(), ask()];
     expect(await Promise.all(asked)).toEqual(Array(2).fill(expect.stringMatching(/^UNAVAILABLE/)));
-    expect(server.links.length).toBeLessThanOrEqual(3);
+    expect(server.connections.length).toBeLessThanOrEqual(3);
   });
 });
 
@@ -300,7 +300,7 @@ describe("after a call times out", () => {
     expect(await asked).toMatch(/^DEADLINE_EXCEEDED/);
     server.reply = echoed;
     expect(await ask("c")).toBe("c");
-    expect(server.links.map(({ socket }) => socket.destroyed)).toEqual([true, false]);
+    expect(server.connections.map(({ socket }) => socket.destroyed)).toEqual([true, false]);
   });
 
   it("a connection that received any data is kept, because only the call hangs", async () => {
@@ -313,14 +313,14 @@ describe("after a call times out", () => {
     expect(await asked).toMatch(/^DEADLINE_EXCEEDED/);
     server.reply = echoed;
     expect(await ask("c")).toBe("c");
-    expect(server.links).toHaveLength(1);
+    expect(server.connections).toHaveLength(1);
   });
 
   it.each([
     ["a pending connection", connectMsMax, false],
     ["an accepted but silent connection", firstResponseMsMax, true],
   ])("%s is kept until the connection's timeout", async (_name, patienceMs, isTaken) => {
-    server.isThere = isTaken;
+    server.isReachable = isTaken;
     server.greeting = Buffer.alloc(0);
     const linksCounts: number[] = [];
     for (const withinMs of [patienceMs - 100, 99, 1, 100]) {
@@ -328,16 +328,16 @@ describe("after a call times out", () => {
       await settled();
       clock.advanceSync(withinMs);
       expect(await asked).toMatch(/^DEADLINE_EXCEEDED/);
-      linksCounts.push(server.links.length);
+      linksCounts.push(server.connections.length);
     }
     expect(linksCounts).toEqual([1, 1, 1, 2]);
   });
 
   it("other calls that wait for a stalled connection use the next connection", async () => {
-    server.isThere = false;
+    server.isReachable = false;
     const patient = ask("patient", 30_000);
     const brief = ask("brief", connectMsMax);
-    server.isThere = true;
+    server.isReachable = true;
     server.reply = echoed;
     clock.advanceSync(connectMsMax);
     expect(await brief).toMatch(/^DEADLINE_EXCEEDED/);
@@ -356,9 +356,9 @@ describe("a client that is closed", () => {
     client.close();
     expect(await asked[1]).toBe("UNAVAILABLE: Channel closed before call started");
     expect(await ask("d")).toBe("UNAVAILABLE: Channel closed before call started");
-    server.link.send(echoed(3));
+    server.connection.send(echoed(3));
     expect(await asked[0]).toBe("b");
     await settled();
-    expect(server.links.map(({ socket }) => socket.destroyed)).toEqual([true]);
+    expect(server.connections.map(({ socket }) => socket.destroyed)).toEqual([true]);
   });
 });

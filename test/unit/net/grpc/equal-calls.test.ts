@@ -31,11 +31,11 @@ beforeEach(async () => {
   service = new TestService("native", clock);
   served = [];
   settlingId = 99;
-  service.handlers.alike = (call, respond) => {
+  service.handlers.sharedUnary = (call, respond) => {
     served.push({ call, respond });
   };
   await service.start();
-  client = RawClient.greeted(service.port);
+  client = RawClient.withPreface(service.port);
 });
 
 afterEach(async () => {
@@ -158,7 +158,7 @@ it("does not merge a new call with an identical call that was cancelled", async 
 });
 
 it("reports a handler failure to all callers", async () => {
-  service.handlers.alike = () => {
+  service.handlers.sharedUnary = () => {
     throw new Error("secret");
   };
   client.send(call(1, "a"), call(3, "a"));
@@ -167,7 +167,7 @@ it("reports a handler failure to all callers", async () => {
 });
 
 it("sends a shared response to each stream only as far as its window allows", async () => {
-  const small = RawClient.greeted(service.port, [[settingId.initialWindowBytes, 10]]);
+  const small = RawClient.withPreface(service.port, [[settingId.initialWindowBytes, 10]]);
   small.send(call(1, "a"), call(3, "a"));
   await small.find(({ type }) => type === frameType.settings);
   while (served.length === 0) await settled();

@@ -18,7 +18,7 @@ beforeEach(async () => {
   clock = new VirtualClock();
   service = new TestService("native", clock);
   await service.start();
-  client = RawClient.greeted(service.port);
+  client = RawClient.withPreface(service.port);
 });
 
 afterEach(async () => {
@@ -77,7 +77,7 @@ describe("a request", () => {
 
   it("exposes only the headers whose names are valid in gRPC metadata", async () => {
     let names: string[] = [];
-    service.handlers.one = (call, respond) => {
+    service.handlers.unary = (call, respond) => {
       names = Object.keys(call.metadata.getMap());
       respond(null, call.request);
     };
@@ -122,7 +122,7 @@ describe("the grpc-timeout header", () => {
   ])("ends an unanswered call after %s (%i ms)", async (timeout, ms) => {
     let over = false;
     const begun = new Promise<void>((resolve) => {
-      service.handlers.one = (call) => {
+      service.handlers.unary = (call) => {
         call.on("cancelled", () => {
           over = true;
         });
@@ -148,7 +148,7 @@ describe("the grpc-timeout header", () => {
     ["500000n", 0.5],
   ])("converts %s to %d ms", async (timeout, ms) => {
     let deadlineMs: unknown;
-    service.handlers.one = (call, respond) => {
+    service.handlers.unary = (call, respond) => {
       deadlineMs = call.getDeadline();
       respond(null, call.request);
     };
@@ -183,7 +183,7 @@ describe("a client", () => {
 
   it("gets no response after it resets a call, and the handler is cancelled", async () => {
     const gone = new Promise<void>((resolve) => {
-      service.handlers.one = (call, respond) => {
+      service.handlers.unary = (call, respond) => {
         call.on("cancelled", () => {
           respond(null, call.request);
           resolve();

@@ -32,7 +32,7 @@ describe("the server", () => {
 
   it("passes request metadata to the handler, and sends its headers and trailers", async () => {
     const bytes = Buffer.from([0, 255, 10, 13]);
-    service.handlers.one = (call, respond) => {
+    service.handlers.unary = (call, respond) => {
       const { metadata } = call;
       expect(metadata.get("x-name")).toEqual(["a value, and more"]);
       expect(metadata.get("x-many-bin")).toEqual([bytes, Buffer.from("two")]);
@@ -50,21 +50,21 @@ describe("the server", () => {
     metadata.set("x-name", "a value, and more");
     metadata.add("x-many-bin", bytes);
     metadata.add("x-many-bin", Buffer.from("two"));
-    const answer = await service.one(Buffer.from("hello"), { metadata });
+    const answer = await service.unary(Buffer.from("hello"), { metadata });
     expect(answer).toMatchObject({ code: status.OK, message: Buffer.from("hello") });
-    expect(answer.head?.get("x-head")).toEqual(["first"]);
+    expect(answer.headers?.get("x-head")).toEqual(["first"]);
     expect(answer.trailer.get("x-tail-bin")).toEqual([bytes]);
   });
 
   it.each(["plain", "100% sure", "Grüße 🦆", "two\nlines", "a space at the end ", "a:b/c?d=e&f"])(
     "sends the text of an error unchanged: %j",
     async (details) => {
-      service.handlers.one = (_call, respond) => {
+      service.handlers.unary = (_call, respond) => {
         const metadata = new Metadata();
         metadata.set("x-why", "because");
         respond({ code: status.NOT_FOUND, details, metadata });
       };
-      const answer = await service.one(Buffer.alloc(0));
+      const answer = await service.unary(Buffer.alloc(0));
       expect(answer).toMatchObject({ code: status.NOT_FOUND, details });
       expect(answer.trailer.get("x-why")).toEqual(["because"]);
     },
@@ -73,20 +73,20 @@ describe("the server", () => {
   it("gives the handler the deadline, and a cancelled event when the call ends", async () => {
     const deadline = Date.now() + 20_000;
     const over = new Promise<void>((resolve) => {
-      service.handlers.one = (call, respond) => {
+      service.handlers.unary = (call, respond) => {
         expect(Math.abs(Number(call.getDeadline()) - deadline)).toBeLessThan(10_000);
         call.on("cancelled", resolve);
         respond(null, call.request);
       };
     });
-    await service.one(Buffer.alloc(0), { deadline });
+    await service.unary(Buffer.alloc(0), { deadline });
     await over;
   });
 
   it("sends the handler a cancelled event when the client cancels a stream", async () => {
     const events: string[] = [];
     const gone = new Promise<void>((resolve) => {
-      service.handlers.many = (call) => {
+      service.handlers.serverStream = (call) => {
         call.on("cancelled", () => {
           events.push("cancelled");
           resolve();
@@ -94,7 +94,7 @@ describe("the server", () => {
         call.write(Buffer.from("one"));
       };
     });
-    const call = service.many(Buffer.alloc(0));
+    const call = service.serverStream(Buffer.alloc(0));
     call.on("error", () => undefined);
     call.on("data", () => {
       call.cancel();
@@ -104,47 +104,47 @@ describe("the server", () => {
   });
 
   it("rejects oversized requests, oversized responses and unknown methods", async () => {
-    expect(await service.one(Buffer.alloc(requestBytesMax))).toMatchObject({ code: status.OK });
-    const larger = await service.one(Buffer.alloc(requestBytesMax + 1));
+    expect(await service.unary(Buffer.alloc(requestBytesMax))).toMatchObject({ code: status.OK });
+    const larger = await service.unary(Buffer.alloc(requestBytesMax + 1));
     expect(larger).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
     expect(larger.details).toContain("larger than max");
-    service.handlers.one = (_call, respond) => {
+    service.handlers.unary = (_call, respond) => {
       respond(null, Buffer.alloc(responseBytesMax + 1));
     };
-    const tooLong = await service.one(Buffer.alloc(1));
+    const tooLong = await service.unary(Buffer.alloc(1));
     expect(tooLong).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
     expect(tooLong.details).toContain("larger than max");
     for (const name of ["Missing", "Unheard"]) {
-      const unknown = await service.one(Buffer.alloc(1), { name });
+      const unknown = await service.unary(Buffer.alloc(1), { name });
       expect(unknown).toMatchObject({ code: status.UNIMPLEMENTED });
       expect(unknown.details).toMatch(/does not implement the method .*(Missing|Unheard)$/);
     }
   });
 
   it("hides the text of a handler's exception from the client", async () => {
-    const { one } = service.handlers;
+    const { unary } = service.handlers;
     const fail = (): never => {
       throw new Error("canary");
     };
     Object.assign(service.handlers, { one: fail, alike: fail, many: fail, both: fail });
-    const streams = [service.many(Buffer.alloc(0)), service.both()];
+    const streams = [service.serverStream(Buffer.alloc(0)), service.bidiStream()];
     for (const stream of streams) stream.on("error", () => undefined);
     const ends = await Promise.all([
-      ...["One", "Alike"].map((name) => service.one(Buffer.alloc(0), { name })),
+      ...["One", "Alike"].map((name) => service.unary(Buffer.alloc(0), { name })),
       ...streams.map(ended),
     ]);
     for (const end of ends) {
       expect(end).toMatchObject({ code: status.UNKNOWN, details: "Unknown error" });
     }
-    service.handlers.one = one;
-    expect(await service.one(Buffer.from("again"))).toMatchObject({ code: status.OK });
+    service.handlers.unary = unary;
+    expect(await service.unary(Buffer.from("again"))).toMatchObject({ code: status.OK });
   });
 
   it("applies backpressure to a handler whose client does not read", async () => {
     const message = Buffer.alloc(32 * 1024, 1);
     const messagesCount = 200;
     let writtenCount = 0;
-    service.handlers.many = (call) => {
+    service.handlers.serverStream = (call) => {
       const next = (): void => {
         if (writtenCount === messagesCount) call.end();
         else {
@@ -154,7 +154,7 @@ describe("the server", () => {
       };
       next();
     };
-    const call = service.many(Buffer.alloc(0));
+    const call = service.serverStream(Buffer.alloc(0));
     const whole = ended(call);
     let bytes = 0;
     await new Promise<void>((resolve) => {
@@ -165,7 +165,7 @@ describe("the server", () => {
       });
     });
     // An answer on the same connection comes although the stream is full.
-    for (let n = 0; n < 20; n += 1) await service.one(Buffer.from("beside"));
+    for (let n = 0; n < 20; n += 1) await service.unary(Buffer.from("beside"));
     expect(writtenCount).toBeLessThan(messagesCount / 2);
     call.on("data", (more: Buffer) => {
       bytes += more.length;
@@ -176,12 +176,12 @@ describe("the server", () => {
   });
 
   it("ends a stream with its handler's error, after the written messages", async () => {
-    service.handlers.many = (call) => {
+    service.handlers.serverStream = (call) => {
       call.write(Buffer.from("one"));
       call.write(Buffer.from("two"));
       call.emit("error", { code: status.ABORTED, details: "enough" });
     };
-    const call = service.many(Buffer.alloc(0));
+    const call = service.serverStream(Buffer.alloc(0));
     const seen: string[] = [];
     call.on("data", (message: Buffer) => seen.push(String(message)));
     call.on("error", () => undefined);
@@ -190,7 +190,7 @@ describe("the server", () => {
   });
 
   it("gives each of many concurrent calls its own answer, whatever their sizes", async () => {
-    service.handlers.one = (call, respond) => {
+    service.handlers.unary = (call, respond) => {
       const turns = (call.request[0] ?? 0) % 4;
       const later = (left: number): void => {
         if (left === 0) respond(null, call.request);
@@ -202,14 +202,14 @@ describe("the server", () => {
     const messages = fc.array(fc.tuple(sizes, fc.nat(255)), { minLength: 1, maxLength: 25 });
     await fc.assert(
       fc.asyncProperty(messages, async (all) => {
-        const both = service.both();
+        const both = service.bidiStream();
         const echoed: Buffer[] = [];
         both.on("data", (message: Buffer) => echoed.push(message));
         const whole = ended(both);
         const sent = all.map(([size, byte]) => Buffer.alloc(size, byte));
         const answers = sent.map((message) => {
           both.write(message);
-          return service.one(message);
+          return service.unary(message);
         });
         both.end();
         for (const [n, answer] of (await Promise.all(answers)).entries()) {
@@ -226,7 +226,7 @@ describe("the server", () => {
   it("lets running calls finish during a drain, and aborts the rest at the timeout", async () => {
     let finish: () => void = () => undefined;
     const running = new Promise<void>((resolve) => {
-      service.handlers.one = (call, respond) => {
+      service.handlers.unary = (call, respond) => {
         if (String(call.request) === "never") return;
         finish = () => {
           respond(null, call.request);
@@ -234,8 +234,8 @@ describe("the server", () => {
         resolve();
       };
     });
-    const never = service.one(Buffer.from("never"));
-    const soon = service.one(Buffer.from("soon"));
+    const never = service.unary(Buffer.from("never"));
+    const soon = service.unary(Buffer.from("soon"));
     await running;
     service.drain(200);
     const closed = service.closed();

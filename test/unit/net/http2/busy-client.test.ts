@@ -19,7 +19,7 @@ import {
 } from "../../../../src/net/http2/frames.js";
 import * as limits from "../../../../src/net/http2/limits.js";
 import { EchoServer } from "../../../support/net/http2/echo-server.js";
-import { frame, preface, request, type SeenFrame } from "../../../support/net/http2/raw-client.js";
+import { frame, preface, request, type ReceivedFrame } from "../../../support/net/http2/raw-client.js";
 
 const MiB = 1024 * 1024;
 const streamsCountMax = 1000;
@@ -35,7 +35,7 @@ beforeEach(() => {
 
 /** A client whose frames arrive within one iteration. It reads incoming data or lets it pile up. */
 class MemoryClient {
-  readonly frames: SeenFrame[] = [];
+  readonly frames: ReceivedFrame[] = [];
   readonly socket: Duplex;
 
   constructor(settings: readonly (readonly [number, number])[] = [], reads = true) {

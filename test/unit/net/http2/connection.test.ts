@@ -29,7 +29,7 @@ let client: RawClient;
 
 beforeEach(async () => {
   server = new EchoServer();
-  client = RawClient.greeted(await server.listen());
+  client = RawClient.withPreface(await server.listen());
 });
 
 afterEach(async () => {
@@ -129,8 +129,8 @@ describe("a connection", () => {
 
   it("sends GOAWAY after the maximum idle time", async () => {
     const brief = new EchoServer({ idleMsMax: 3000 });
-    const idle = RawClient.greeted(await brief.listen());
-    await brief.hasRead(idle.socket);
+    const idle = RawClient.withPreface(await brief.listen());
+    await brief.untilRead(idle.socket);
     brief.clock.advanceSync(2000);
     idle.send(request(1, true));
     expect(await idle.body(1)).toBe("/echo");
@@ -148,19 +148,19 @@ describe("a connection", () => {
       client.close();
       await server.close();
       server = new EchoServer(limits);
-      client = RawClient.greeted(await server.listen());
-      await server.hasRead(client.socket);
+      client = RawClient.withPreface(await server.listen());
+      await server.untilRead(client.socket);
       if (waitMs === 0) server.http2.drain(10_000);
       else server.clock.advanceSync(waitMs);
       await client.find(({ type }) => type === frameType.goAway);
     });
 
     it("closes after it has served the requests in progress", async () => {
-      expect(client.lastStreams).toEqual([streamIdMax]);
+      expect(client.goAwayStreamIds).toEqual([streamIdMax]);
       client.send(request(1, true), request(3, false), client.pong());
       expect(await client.body(1)).toBe("/echo");
-      await client.find(() => client.lastStreams.length === 2);
-      expect(client.lastStreams).toEqual([streamIdMax, 3]);
+      await client.find(() => client.goAwayStreamIds.length === 2);
+      expect(client.goAwayStreamIds).toEqual([streamIdMax, 3]);
       // The client knows that this request is not served, and can repeat it elsewhere.
       client.send(request(5, true), frame(frameType.data, 1, 3, Buffer.from("finished")));
       expect(await client.body(3)).toBe("finished");
@@ -173,32 +173,32 @@ describe("a connection", () => {
     it("closes as soon as an idle client has acknowledged the shutdown ping", async () => {
       client.send(client.pong());
       await client.find(() => false);
-      expect(client.lastStreams).toEqual([streamIdMax, 0]);
+      expect(client.goAwayStreamIds).toEqual([streamIdMax, 0]);
     });
 
     it("closes after a timeout if the client does not acknowledge the shutdown ping", async () => {
       server.clock.advanceSync(testLimits.keepaliveTimeoutMs + sweepMs);
       await client.find(() => false);
-      expect(client.lastStreams).toEqual([streamIdMax, 0]);
+      expect(client.goAwayStreamIds).toEqual([streamIdMax, 0]);
     });
   });
 
   it("serves the first request of a client that connects while the server stops", async () => {
     server.http2.drain(10_000);
-    const late = RawClient.greeted(server.port);
+    const late = RawClient.withPreface(server.port);
     late.send(request(1, true));
     expect(await late.body(1)).toBe("/echo");
     late.send(late.pong());
     await late.find(() => false);
-    expect(late.lastStreams).toEqual([streamIdMax, 1]);
+    expect(late.goAwayStreamIds).toEqual([streamIdMax, 1]);
   });
 
   it("sends GOAWAY with the last accepted stream when the drain timeout expires", async () => {
     client.send(request(1, true, [], [":path", "/silent"]));
-    await server.hasRead(client.socket);
+    await server.untilRead(client.socket);
     server.http2.drain(500);
     server.clock.advanceSync(500);
     await client.find(() => false);
-    expect(client.lastStreams).toEqual([streamIdMax, 1]);
+    expect(client.goAwayStreamIds).toEqual([streamIdMax, 1]);
   });
 });

@@ -43,7 +43,7 @@ afterEach(async () => {
 });
 
 function greeted(settings: readonly (readonly [number, number])[] = []): RawClient {
-  const client = RawClient.greeted(server.port, settings);
+  const client = RawClient.withPreface(server.port, settings);
   clients.push(client);
   return client;
 }
@@ -157,7 +157,7 @@ describe.each(floods)("the limit on %s", (_name, allowed, tooMuch, code) => {
   it("disconnects a client only when it exceeds the limit", async () => {
     const client = greeted();
     client.send(allowed());
-    await server.hasRead(client.socket);
+    await server.untilRead(client.socket);
     expect(server.failures).toEqual([]);
     client.send(tooMuch);
     expect(await client.goAwayCode()).toBe(code);
@@ -171,7 +171,7 @@ describe("a slow client", () => {
     const client = new RawClient(server.port);
     clients.push(client);
     client.send(preface);
-    await server.hasRead(client.socket);
+    await server.untilRead(client.socket);
     server.clock.advanceSync(limits.greetingMsMax);
     await othersAreServed();
     expect(client.isClosed).toBe(false);
@@ -182,7 +182,7 @@ describe("a slow client", () => {
   it("is disconnected if it does not finish the headers of a request in time", async () => {
     const client = greeted();
     client.send(frame(frameType.headers, frameFlag.none, 1, block));
-    await server.hasRead(client.socket);
+    await server.untilRead(client.socket);
     server.clock.advanceSync(limits.headerBlockMsMax);
     await othersAreServed();
     expect(server.failures).toEqual([]);
@@ -193,11 +193,11 @@ describe("a slow client", () => {
   it("loses only the affected stream if it does not send a request body in time", async () => {
     const client = greeted();
     client.send(request(1, false));
-    await server.hasRead(client.socket);
+    await server.untilRead(client.socket);
     for (let ms = 0; ms <= limits.requestMsMax; ms += limits.sweepMs) {
       // Its answers to the pings that it receives.
       client.send(pingFrame(Buffer.alloc(8), true));
-      await server.hasRead(client.socket);
+      await server.untilRead(client.socket);
       server.clock.advanceSync(limits.sweepMs);
     }
     expect(await client.resetCode(1)).toBe(errorCode.cancel);
@@ -211,7 +211,7 @@ describe("a slow client", () => {
     await client.find(({ type }) => type === frameType.headers);
     for (let ms = 0; ms <= limits.responseUnreadMsMax; ms += limits.sweepMs) {
       client.send(pingFrame(Buffer.alloc(8), true));
-      await server.hasRead(client.socket);
+      await server.untilRead(client.socket);
       expect(server.openCount).toBe(1);
       server.clock.advanceSync(limits.sweepMs);
     }
@@ -223,7 +223,7 @@ describe("a slow client", () => {
 
   it("is disconnected if it does not answer a keepalive ping in time", async () => {
     const client = greeted();
-    await server.hasRead(client.socket);
+    await server.untilRead(client.socket);
     server.clock.advanceSync(testLimits.keepaliveIntervalMs);
     await client.find(({ type }) => type === frameType.ping);
     await othersAreServed();

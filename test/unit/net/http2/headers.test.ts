@@ -216,7 +216,7 @@ describe("Node's HTTP/2", () => {
     await fc.assert(
       fc.asyncProperty(blocks, async (requests) => {
         received.length = 0;
-        const client = RawClient.greeted(nodePort);
+        const client = RawClient.withPreface(nodePort);
         for (const [n, headers] of requests.entries()) {
           const unique = Object.entries(Object.fromEntries(headers));
           client.send(request(2 * n + 1, true, unique));

@@ -9,7 +9,7 @@ import { frameMessagesMax, membersCountMax } from "../../../../src/net/peers/lim
 import type { ForwardProposalRequest__Output } from "../../../../src/generated/quidditch/raft/ForwardProposalRequest.js";
 import type { RaftMessage } from "../../../../src/generated/quidditch/raft/RaftMessage.js";
 import { wire } from "../../../../src/net/protocol/load.js";
-import { throughWire } from "../../../support/cluster/through-wire.js";
+import { messagesThroughWire } from "../../../support/cluster/through-wire.js";
 import { anyMessage, comparable } from "../../../support/net/peers/messages.js";
 
 /** Wire messages as they come from a socket. */
@@ -34,7 +34,7 @@ describe("the codec of Raft messages", () => {
   it("round-trips every kind of message", () => {
     fc.assert(
       fc.property(fc.array(anyMessage, { maxLength: 20 }), (messages) => {
-        expect(comparable(throughWire(messages))).toEqual(comparable(messages));
+        expect(comparable(messagesThroughWire(messages))).toEqual(comparable(messages));
       }),
       { seed: 1, numRuns: 300 },
     );
@@ -42,9 +42,9 @@ describe("the codec of Raft messages", () => {
 
   it("decodes a vote rejection without a commit index if that is absent or 0", () => {
     const refusal: Message = { from: 1, to: 2, term: 3, kind: "voteResponse", reject: true };
-    expect(throughWire([refusal])).toEqual([refusal]);
+    expect(messagesThroughWire([refusal])).toEqual([refusal]);
     const nothing: Message = { ...refusal, commit: 0, commitTerm: 0 };
-    expect(throughWire([nothing])).toEqual([refusal]);
+    expect(messagesThroughWire([nothing])).toEqual([refusal]);
   });
 
   const good: RaftMessage = { kind: "KIND_HEARTBEAT", from: 1, to: 2, term: 3 };

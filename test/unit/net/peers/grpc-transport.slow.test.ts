@@ -23,10 +23,10 @@ import { GrpcHarness } from "../../../support/api/grpc-harness.js";
 import * as members from "../../../support/net/peers/members.js";
 import {
   addressOf,
-  chunk,
-  chunksCount,
-  confirmed,
-  formationOf,
+  snapshotChunk,
+  snapshotChunksCount,
+  awaitConfirmation,
+  clusterPeersOf,
   type Peer,
 } from "../../../support/net/peers/members.js";
 
@@ -99,7 +99,7 @@ describe("a probe of a port that is not a Raft port", () => {
     ["recognizes an HTTP port", "an HTTP port", httpPort],
     ["names no service at an unused port", undefined, unusedPort],
   ])("%s", async (_name, service, open) => {
-    const { one } = await members.pair();
+    const { one } = await members.connectedPair();
     const port = await open();
     const probing = one.transport.probe(`127.0.0.1:${String(port)}`, 2000);
     const thrown = await probing.catch((error: unknown) => error);
@@ -126,7 +126,7 @@ describe("a member that restarts at new addresses", () => {
   async function afterRestarts(
     msPerPoll: number,
   ): Promise<{ one: Peer; dialed: string[]; round: string[] }> {
-    const all = await formationOf(5);
+    const all = await clusterPeersOf(5);
     const cluster = { ...all, members: all.members.slice(0, 2) };
     const dialed: string[] = [];
     await silenceAt(addressOf(all, 1), dialed);
@@ -180,11 +180,11 @@ describe.each([
 ])("Raft members (%s)", (_, isPlain) => {
   const listen = (memberId: number, address: string, bootCount = 1): Promise<Peer> =>
     members.listen(memberId, address, { bootCount, direct: isPlain });
-  const pair = (): ReturnType<typeof members.pair> => members.pair({ direct: isPlain });
-  const connected = (peer: Peer): Promise<true> => members.connected(peer, isPlain);
+  const pair = (): ReturnType<typeof members.connectedPair> => members.connectedPair({ direct: isPlain });
+  const connected = (peer: Peer): Promise<true> => members.untilConnected(peer, isPlain);
 
   it("connect to a new or returned member as soon as it sends a message", async () => {
-    const formation = await formationOf(2);
+    const formation = await clusterPeersOf(2);
     const one = await listen(1, addressOf(formation, 0));
     one.transport.join(formation);
     for (let round = 0; round < 3; round += 1) {
@@ -239,7 +239,7 @@ describe.each([
   });
 
   it("redial a peer that accepts connections but is silent, with a growing timeout", async () => {
-    const formation = await formationOf(2);
+    const formation = await clusterPeersOf(2);
     const silent = createServer();
     const sockets: Socket[] = [];
     silent.on("connection", (socket) => {
@@ -280,14 +280,14 @@ describe.each([
   });
 
   it("do not connect to a member of another cluster", async () => {
-    const formation = await formationOf(2);
+    const formation = await clusterPeersOf(2);
     const one = await listen(1, addressOf(formation, 0));
     const two = await listen(2, addressOf(formation, 1));
     two.transport.join({ ...formation, clusterUuid: "another" });
     one.transport.join(formation);
     const answer = await one.transport.forward(
       2,
-      { from: 1, epoch: 7, command: chunk, tag: { member: 1, boot: 1, sequence: 1 }, origin: "" },
+      { from: 1, epoch: 7, command: snapshotChunk, tag: { member: 1, boot: 1, sequence: 1 }, origin: "" },
       2000,
     );
     expect(answer).toMatchObject({ accepted: false, code: "not_leader" });
@@ -299,9 +299,9 @@ describe.each([
   it("forward proposals, and report acceptance, rejection, bad values or no response", async () => {
     const { one, two } = await pair();
     const tag = { member: 1, boot: 1, sequence: 1 };
-    const request = { from: 1, epoch: 7, command: chunk, tag, origin: "o" };
+    const request = { from: 1, epoch: 7, command: snapshotChunk, tag, origin: "o" };
     const taken = one.transport.forward(2, request, 2000);
-    expect(await confirmed(taken, two)).toEqual({ accepted: true });
+    expect(await awaitConfirmation(taken, two)).toEqual({ accepted: true });
     expect(await one.transport.forward(2, { ...request, epoch: 8 }, 2000)).toMatchObject({
       accepted: false,
       code: "not_leader",
@@ -321,7 +321,7 @@ describe.each([
     for await (const piece of one.transport.fetchSnapshot(2, { logIndex: 9, term: 1 })) {
       bytes += piece.byteLength;
     }
-    expect(bytes).toBe(chunksCount * chunk.byteLength);
+    expect(bytes).toBe(snapshotChunksCount * snapshotChunk.byteLength);
     const missing = one.transport.fetchSnapshot(2, { logIndex: 8, term: 1 });
     await expect(missing[Symbol.asyncIterator]().next()).rejects.toThrow("ended a snapshot early");
     for await (const piece of one.transport.fetchSnapshot(2, { logIndex: 9, term: 1 })) {
@@ -338,7 +338,7 @@ describe.each([
   });
 
   it("explain a rejected handshake: wrong cluster, wrong receiver, older disk", async () => {
-    const cluster = await formationOf(3);
+    const cluster = await clusterPeersOf(3);
     const two = await listen(2, addressOf(cluster, 1));
     two.transport.join(cluster);
     const one = await listen(1, addressOf(cluster, 0));
@@ -358,7 +358,7 @@ describe.each([
   });
 
   it("reject a member with an outdated release, and connect after its upgrade", async () => {
-    const formation = await formationOf(2);
+    const formation = await clusterPeersOf(2);
     const one = await listen(1, addressOf(formation, 0));
     const old = await members.listen(2, addressOf(formation, 1), {
       featureVersion: 13,
@@ -384,7 +384,7 @@ describe.each([
   });
 
   it("deliver state reports, and notify and then ignore a removed member", async () => {
-    const { one, two, formation } = await pair();
+    const { one, two, clusterPeers } = await pair();
     const report = {
       term: 1,
       lastLogIndex: 9,
@@ -399,13 +399,13 @@ describe.each([
     one.transport.sendReport(report);
     await eventually("it arrives", () => (two.reports.length > 0 ? true : undefined));
     expect(two.reports).toEqual(["1 abc"]);
-    const [, second] = formation.members;
+    const [, second] = clusterPeers.members;
     two.transport.setPeers({ members: second === undefined ? [] : [second], removed: [1] });
     await eventually("it is told", () => (one.refused.length > 0 ? true : undefined));
     expect(one.refused).toEqual(["2 removed"]);
     one.transport.send([heartbeat(1)]);
     const tag = { member: 1, boot: 1, sequence: 1 };
-    const forward = { from: 1, epoch: 7, command: chunk, tag, origin: "o" };
+    const forward = { from: 1, epoch: 7, command: snapshotChunk, tag, origin: "o" };
     expect(await one.transport.forward(2, forward, 2000)).toMatchObject({ code: "stopping" });
     expect(two.received).toEqual([]);
     expect(two.transport.stats().connectedPeers).toBe(0);
@@ -413,7 +413,7 @@ describe.each([
   });
 
   it("connect to an added member, and reconnect after its address has changed", async () => {
-    const cluster = await formationOf(3);
+    const cluster = await clusterPeersOf(3);
     const [first, second] = cluster.members;
     const one = await listen(1, addressOf(cluster, 0));
     one.transport.join({ ...cluster, members: first === undefined ? [] : [first] });
@@ -435,7 +435,7 @@ describe.each([
   });
 
   it("dial a member's last working address if its recorded and announced ones fail", async () => {
-    const cluster = await formationOf(4);
+    const cluster = await clusterPeersOf(4);
     const [first, second] = cluster.members;
     if (first === undefined || second === undefined) throw new Error("there are four");
     const known = [first, { ...second, address: addressOf(cluster, 2) }];
@@ -458,7 +458,7 @@ describe.each([
   });
 
   it("reach a moved member at the address that it announces", async () => {
-    const cluster = await formationOf(3);
+    const cluster = await clusterPeersOf(3);
     const one = await listen(1, addressOf(cluster, 0));
     const members = cluster.members.slice(0, 2);
     one.transport.join({ ...cluster, members });
@@ -473,7 +473,7 @@ describe.each([
   });
 
   it("connect to a member that a probe found at an unannounced address", async () => {
-    const cluster = await formationOf(4);
+    const cluster = await clusterPeersOf(4);
     const [first, second, third, fourth] = cluster.members;
     if (!first || !second || !third || !fourth) throw new Error("four addresses");
     const one = await listen(1, first.address);
@@ -491,7 +491,7 @@ describe.each([
   });
 
   it("send to a member outside the configuration only while it stays connected", async () => {
-    const cluster = await formationOf(2);
+    const cluster = await clusterPeersOf(2);
     const two = await listen(2, addressOf(cluster, 1));
     const [, second] = cluster.members;
     two.transport.join({ ...cluster, members: second === undefined ? [] : [second] });
@@ -513,9 +513,9 @@ describe.each([
   });
 
   it("forward membership operations only within the same cluster", async () => {
-    const { one, formation } = await pair();
+    const { one, clusterPeers } = await pair();
     const call = { clusterUuid: "c", request: { kind: "list" }, budgetMs: 1000 } as const;
-    const address = addressOf(formation, 1);
+    const address = addressOf(clusterPeers, 1);
     expect(await one.transport.administer(address, call)).toEqual({
       accepted: false,
       code: "not_leader",

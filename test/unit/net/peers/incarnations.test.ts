@@ -2,7 +2,7 @@
 import { afterEach, expect, it } from "vitest";
 
 import type { Introduction } from "../../../../src/net/peers/types.js";
-import { addressOf, closeAll, formationOf, listen } from "../../../support/net/peers/members.js";
+import { addressOf, closeAll, clusterPeersOf, listen } from "../../../support/net/peers/members.js";
 import { eventually } from "../../../support/processes.js";
 
 afterEach(() => closeAll());
@@ -12,7 +12,7 @@ const newer = { ...lineage, clusterUuid: "c", memberId: 9, nodeId: "m9", address
 const original = { incarnationId: 0, firstTerm: 0, logTerm: 3 };
 
 it("a revived master rejects an old master's handshake, and names the newer master", async () => {
-  const formation = await formationOf(2);
+  const formation = await clusterPeersOf(2);
   const met: Introduction[] = [];
   const learned: Introduction[] = [];
   const old = await listen(1, addressOf(formation, 0), {
@@ -34,7 +34,7 @@ it("a revived master rejects an old master's handshake, and names the newer mast
 });
 
 it("handshakes carry the log position; probes name the sender and the newer master", async () => {
-  const formation = await formationOf(2);
+  const formation = await clusterPeersOf(2);
   const startPosition = { term: 5, vote: 4, logIndex: 30, logTerm: 3, commitLogIndex: 20 };
   const seen: unknown[] = [];
   const note = (fact: unknown): undefined => {
@@ -55,7 +55,7 @@ it("handshakes carry the log position; probes name the sender and the newer mast
 });
 
 it("a restored master contacts a removed master, and rejects it as removed", async () => {
-  const formation = await formationOf(2);
+  const formation = await clusterPeersOf(2);
   const address = addressOf(formation, 0);
   const old = await listen(1, address);
   const describeData = (): { lineage: typeof lineage } => ({ lineage });

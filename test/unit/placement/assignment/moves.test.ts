@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { limits } from "../../../../src/placement/limits.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
-import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-life.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import {
   indexCreate,
@@ -13,7 +13,7 @@ import {
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 /** Four nodes; shard s of `docs` has its primary on n1 and its replica on n2. */
-function life(shards = 6): AllocationLife {
+function life(shards = 6): AllocationDriver {
   const cluster = StateFixture.withNodes(4);
   createIndex(cluster, "docs", { numberOfShards: shards, numberOfReplicas: 1 });
   for (let shard = 0; shard < shards; shard += 1) {
@@ -22,7 +22,7 @@ function life(shards = 6): AllocationLife {
       cluster.start("docs", slot, shard);
     }
   }
-  return new AllocationLife(cluster);
+  return new AllocationDriver(cluster);
 }
 
 function move(shard: number, more: Partial<DesiredMove> = {}): DesiredMove {
@@ -43,11 +43,11 @@ function swap(shard: number, more: Partial<DesiredMove> = {}): DesiredMove {
 }
 
 /** Drains the node. */
-function drain(made: AllocationLife, nodeId: string): void {
+function drain(made: AllocationDriver, nodeId: string): void {
   made.apply(intentSet(nodeId, { intent: "drain" }));
 }
 
-function setting(made: AllocationLife, key: string, value: string): void {
+function setting(made: AllocationDriver, key: string, value: string): void {
   made.apply({ kind: "cluster.settings", changes: { [key]: value } });
 }
 
@@ -55,7 +55,7 @@ function shardsOf(made: readonly { readonly assignment: { readonly shard: number
   return made.map(({ assignment }) => assignment.shard);
 }
 
-let made: AllocationLife;
+let made: AllocationDriver;
 beforeEach(() => {
   made = life();
 });
@@ -63,16 +63,16 @@ beforeEach(() => {
 describe("rebalancing moves", () => {
   it("run in plan order, two at a time, and continue as recoveries end", () => {
     setting(made, "cluster.routing.allocation.node_concurrent_recoveries", "3");
-    made.desire([move(0), move(1), move(2), move(3, { toNode: "n4" })]);
-    const first = made.actAll();
+    made.setDesiredMoves([move(0), move(1), move(2), move(3, { toNode: "n4" })]);
+    const first = made.planAndApplyAll();
     expect(shardsOf(first)).toEqual([0, 1]);
     expect(first[0]).toMatchObject({ plan: "p1-1", reason: "copies spread evenly", from: "n2" });
     expect(first[0]?.assignment).toMatchObject({ action: "relocate", slot: 1, nodeId: "n3" });
     expect(made.moves.isDone).toBe(false);
-    expect(made.actAll()).toEqual([]);
-    const [ended] = made.underWay();
+    expect(made.planAndApplyAll()).toEqual([]);
+    const [ended] = made.recoveringCopies();
     if (ended !== undefined) made.start(ended);
-    expect(shardsOf(made.actAll())).toEqual([2]);
+    expect(shardsOf(made.planAndApplyAll())).toEqual([2]);
     made.settle();
     expect(shardsOf(made.steps)).toEqual([0, 1, 2, 3]);
     expect(made.moves.isDone).toBe(true);
@@ -80,62 +80,62 @@ describe("rebalancing moves", () => {
 
   it("are refused if cluster.routing.rebalance.enable is none", () => {
     setting(made, "cluster.routing.rebalance.enable", "none");
-    made.desire([move(0), swap(1)]);
-    expect(made.actAll()).toEqual([]);
+    made.setDesiredMoves([move(0), swap(1)]);
+    expect(made.planAndApplyAll()).toEqual([]);
     expect(made.moves.refusedCount).toBe(2);
   });
 
   it("are dropped if the index, shard, copy, source or target does not match the state", () => {
-    made.desire([
+    made.setDesiredMoves([
       move(0, { fromNode: "n4" }),
       move(1, { indexName: "gone" }),
       move(99),
       move(2, { slot: 7 }),
       move(3, { toNode: "stranger" }),
     ]);
-    expect(made.actAll()).toEqual([]);
+    expect(made.planAndApplyAll()).toEqual([]);
     expect(made.moves.isDone).toBe(true);
   });
 
   it("never target a node that the rules reject", () => {
-    made.desire([move(0, { toNode: "n1" })]);
-    expect(made.actAll()).toEqual([]);
+    made.setDesiredMoves([move(0, { toNode: "n1" })]);
+    expect(made.planAndApplyAll()).toEqual([]);
     expect(made.moves.refusedCount).toBe(1);
   });
 
   it("move a copy a second time only after the set of nodes has changed", () => {
-    made.desire([move(0)]);
+    made.setDesiredMoves([move(0)]);
     made.settle();
     const back = move(0, { slot: made.cluster.shard("docs").copies[1]?.slot ?? -1 });
     const away = { ...back, fromNode: "n3", toNode: "n4" };
-    made.desire([away]);
-    expect(made.actAll()).toEqual([]);
+    made.setDesiredMoves([away]);
+    expect(made.planAndApplyAll()).toEqual([]);
     made.apply(nodeRegister("n5"));
-    made.desire([away]);
-    expect(made.actAll()).toHaveLength(1);
+    made.setDesiredMoves([away]);
+    expect(made.planAndApplyAll()).toHaveLength(1);
   });
 
   it("may move the same copy a second time after a long wait", () => {
-    made.desire([move(0)]);
+    made.setDesiredMoves([move(0)]);
     made.settle();
     made.nowMs += limits.movedCopyRestMs;
     const slot = made.cluster.shard("docs").copies[1]?.slot ?? -1;
-    made.desire([move(0, { slot, fromNode: "n3", toNode: "n4" })]);
-    expect(made.actAll()).toHaveLength(1);
+    made.setDesiredMoves([move(0, { slot, fromNode: "n3", toNode: "n4" })]);
+    expect(made.planAndApplyAll()).toHaveLength(1);
   });
 
   it("pause while the cluster waits for a lost node, which gets its copies back", () => {
     made.apply(nodeOffline("n2"));
     const other = move(0, { slot: 0, fromNode: "n1", toNode: "n3" });
-    made.desire([other]);
-    expect(made.actAll()).toEqual([]);
-    made.know({ isReady: (id) => id !== "n2" });
+    made.setDesiredMoves([other]);
+    expect(made.planAndApplyAll()).toEqual([]);
+    made.setLeaderStats({ isReady: (id) => id !== "n2" });
     made.apply(nodeRegister("n2"));
-    made.desire([other]);
-    expect(made.actAll()).toEqual([]);
-    made.know({ isReady: () => true });
+    made.setDesiredMoves([other]);
+    expect(made.planAndApplyAll()).toEqual([]);
+    made.setLeaderStats({ isReady: () => true });
     made.view.touchAllUnassigned();
-    const back = made.act();
+    const back = made.planAndApply();
     expect(back).toHaveLength(2);
     made.settle();
     for (const { assignment } of made.steps) {
@@ -146,27 +146,27 @@ describe("rebalancing moves", () => {
   it("stop waiting for a lost node after the delay", () => {
     made.apply(nodeOffline("n2"));
     setting(made, "cluster.routing.allocation.enable", "primaries");
-    made.desire([swap(0)]);
-    expect(made.actAll()).toEqual([]);
+    made.setDesiredMoves([swap(0)]);
+    expect(made.planAndApplyAll()).toEqual([]);
     expect(made.view.awaitsNodes(made.nowMs)).toBe(true);
     made.nowMs += 60_000;
     expect(made.view.awaitsNodes(made.nowMs)).toBe(false);
   });
 
   it("are checked again after a node joins or leaves, and dropped if they gain nothing", () => {
-    made.desire([move(1)]);
+    made.setDesiredMoves([move(1)]);
     made.apply(nodeRegister("n5"));
-    expect(shardsOf(made.actAll())).toEqual([1]);
+    expect(shardsOf(made.planAndApplyAll())).toEqual([1]);
     const other = life(1);
-    other.desire([move(0)]);
+    other.setDesiredMoves([move(0)]);
     other.apply(nodeOffline("n4"));
     // One copy on each of two nodes: moving one of them to a third gains nothing.
-    expect(other.actAll()).toEqual([]);
+    expect(other.planAndApplyAll()).toEqual([]);
   });
 
   it("are checked in bounded batches if there are 20 000 of them", () => {
     const many = Array.from({ length: 20_000 }, (_, i) => move(i % 6, { fromNode: "n4" }));
-    made.desire(many);
+    made.setDesiredMoves(many);
     let rounds = 0;
     while (made.moves.hasMore) {
       const { units } = made.plan();
@@ -183,8 +183,8 @@ describe("copies that must leave their node", () => {
     setting(made, "cluster.routing.rebalance.enable", "none");
     drain(made, "n2");
     const forced = [0, 1, 2].map((shard) => move(shard, { cause: "must_leave" }));
-    made.desire(forced);
-    const first = made.actAll();
+    made.setDesiredMoves(forced);
+    const first = made.planAndApplyAll();
     expect(shardsOf(first)).toEqual([0, 1]);
     expect(first[0]?.reason).toContain("n2");
     made.settle();
@@ -194,8 +194,8 @@ describe("copies that must leave their node", () => {
   it("move before copies that only move for balance", () => {
     drain(made, "n1");
     const forced = { slot: 0, fromNode: "n1", cause: "must_leave", toNode: "n4" } as const;
-    made.desire([move(0), move(1), move(2, forced), move(3, forced)]);
-    expect(shardsOf(made.actAll())).toEqual([2, 3]);
+    made.setDesiredMoves([move(0), move(1), move(2, forced), move(3, forced)]);
+    expect(shardsOf(made.planAndApplyAll())).toEqual([2, 3]);
   });
 
   it.each(["must_leave", "balance"] as const)(
@@ -207,10 +207,10 @@ describe("copies that must leave their node", () => {
       for (const name of ["far", "farther"]) {
         made.apply(indexCreate(name, { numberOfShards: 1_000, custom, tiering }));
       }
-      made.desire([move(0, { cause })]);
+      made.setDesiredMoves([move(0, { cause })]);
       for (let plans = 0; plans < 20; plans += 1) {
         made.view.touchAllUnassigned();
-        made.act();
+        made.planAndApply();
       }
       expect(shardsOf(made.steps)).toEqual([0]);
     },
@@ -218,7 +218,7 @@ describe("copies that must leave their node", () => {
 
   it("stay if the drain is cancelled before they move", () => {
     drain(made, "n2");
-    made.desire([move(0, { cause: "must_leave" })]);
+    made.setDesiredMoves([move(0, { cause: "must_leave" })]);
     made.apply({
       kind: "node.intentClear",
       nodeId: "n2",
@@ -226,35 +226,35 @@ describe("copies that must leave their node", () => {
       onlyExpired: false,
       epoch: 0,
     });
-    expect(made.actAll()).toEqual([]);
+    expect(made.planAndApplyAll()).toEqual([]);
     expect(made.moves.isDone).toBe(true);
   });
 
   it("may leave a node that they were just moved to", () => {
-    made.desire([move(0)]);
+    made.setDesiredMoves([move(0)]);
     made.settle();
     drain(made, "n3");
     const slot = made.cluster.shard("docs").copies[1]?.slot ?? -1;
-    made.desire([move(0, { slot, fromNode: "n3", toNode: "n4", cause: "must_leave" })]);
-    expect(made.actAll()).toHaveLength(1);
+    made.setDesiredMoves([move(0, { slot, fromNode: "n3", toNode: "n4", cause: "must_leave" })]);
+    expect(made.planAndApplyAll()).toHaveLength(1);
   });
 });
 
 describe("primary roles", () => {
   it("are all swapped at once, even while relocations are throttled", () => {
     setting(made, "cluster.routing.allocation.node_concurrent_recoveries", "3");
-    made.desire([move(3), move(4), move(5), swap(0), swap(1), swap(2)]);
-    const actions = made.act().map(({ assignment }) => assignment.action);
+    made.setDesiredMoves([move(3), move(4), move(5), swap(0), swap(1), swap(2)]);
+    const actions = made.planAndApply().map(({ assignment }) => assignment.action);
     expect(actions.filter((action) => action === "swapPrimary")).toHaveLength(3);
     expect(actions.filter((action) => action === "relocate")).toHaveLength(2);
   });
 
   it("never go to a copy that is not in-sync or to a node that is being emptied", () => {
-    made.desire([swap(0, { toNode: "n3" }), swap(1, { slot: 0 }), swap(2, { fromNode: "n4" })]);
-    expect(made.actAll()).toEqual([]);
+    made.setDesiredMoves([swap(0, { toNode: "n3" }), swap(1, { slot: 0 }), swap(2, { fromNode: "n4" })]);
+    expect(made.planAndApplyAll()).toEqual([]);
     drain(made, "n2");
-    made.desire([swap(0)]);
-    expect(made.actAll()).toEqual([]);
+    made.setDesiredMoves([swap(0)]);
+    expect(made.planAndApplyAll()).toEqual([]);
     expect(made.moves.refusedCount).toBe(1);
   });
 });
@@ -263,8 +263,8 @@ describe("planned nodes for unassigned copies", () => {
   it("are used when the copies are assigned", () => {
     const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "docs", { numberOfReplicas: 1 });
-    const fresh = new AllocationLife(cluster);
-    fresh.desire([
+    const fresh = new AllocationDriver(cluster);
+    fresh.setDesiredMoves([
       move(0, { slot: 0, fromNode: "", toNode: "n4", kind: "place", cause: "place" }),
       move(0, { slot: 1, fromNode: "", toNode: "n3", kind: "place", cause: "place" }),
     ]);
@@ -276,8 +276,8 @@ describe("planned nodes for unassigned copies", () => {
   it("are discarded if a node goes offline", () => {
     const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "docs");
-    const fresh = new AllocationLife(cluster);
-    fresh.desire([move(0, { slot: 0, fromNode: "", toNode: "n4", kind: "place", cause: "place" })]);
+    const fresh = new AllocationDriver(cluster);
+    fresh.setDesiredMoves([move(0, { slot: 0, fromNode: "", toNode: "n4", kind: "place", cause: "place" })]);
     fresh.apply(nodeOffline("n3"));
     fresh.settle();
     expect(fresh.cluster.copy("docs", 0).nodeId).toBe("n1");

@@ -21,7 +21,7 @@ function pick<T>(random: Random, values: readonly [T, ...T[]]): T {
 /** Nodes and settings of all kinds, and some indices whose copies are placed. */
 function randomWorld(random: Random): PlacementCluster {
   const world = new PlacementCluster();
-  world.cluster.isThorough = false;
+  world.fixture.isThorough = false;
   const nodesCount = 2 + random.below(7);
   for (let n = 1; n <= nodesCount; n += 1) {
     const nodeId = `n${String(n)}`;
@@ -33,7 +33,7 @@ function randomWorld(random: Random): PlacementCluster {
     world.ok(nodeRegister(nodeId, { bindAddr: `h${String(n)}`, attributes, capabilities }));
     const usedBytes = pick(random, [100, 100, 860, 910]);
     if (random.below(3) === 0) world.disks.set(nodeId, { totalBytes: 1_000, usedBytes });
-    if (random.below(12) === 0) world.silent.add(nodeId);
+    if (random.below(12) === 0) world.unreportedNodes.add(nodeId);
   }
   for (let i = random.below(4); i > 0; i -= 1) {
     world.apply(indexCreate(`old${String(i)}`, { numberOfShards: 1 + random.below(4) }));
@@ -101,7 +101,7 @@ describe("the nodes chosen when an index is created", () => {
       // The choice leaves nothing behind.
       expect(placesNow(world, command), `seed ${String(seed)}`).toEqual(atCreation);
       world.ok(command);
-      const newId = (): string => world.cluster.freshId();
+      const newId = (): string => world.fixture.freshId();
       const { batches } = nextDecisions(world.view, { leaderStats: world.leaderStats, newId });
       const afterwards = batches.flatMap(({ assignments }) =>
         assignments

@@ -5,7 +5,7 @@ import { limits } from "../../../../src/placement/limits.js";
 import { nextDecisions } from "../../../../src/placement/assignment/plan.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { indexAllocationSettings } from "../../../../src/state/settings/allocation-settings.js";
-import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-life.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 import {
@@ -13,8 +13,8 @@ import {
   goCluster,
   planOnce,
   runPlans,
-  spread,
-  startedOn,
+  countsPerNode,
+  createIndexOn,
 } from "../../../support/data-nodes/report-builders.js";
 
 describe("placing a new index", () => {
@@ -22,7 +22,7 @@ describe("placing a new index", () => {
     const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "logs", { numberOfShards: 10, numberOfReplicas: 1 });
     runPlans(cluster);
-    for (const [copies, primaries] of Object.values(spread(cluster, "logs"))) {
+    for (const [copies, primaries] of Object.values(countsPerNode(cluster, "logs"))) {
       expect(copies).toBe(5);
       expect([2, 3]).toContain(primaries);
     }
@@ -31,7 +31,7 @@ describe("placing a new index", () => {
   it("places all primaries of 1000 shards on 4 nodes in one pass, in bounded batches", () => {
     const cluster = goCluster(4);
     createIndex(cluster, "logs", { numberOfShards: 1000 });
-    const life = new AllocationLife(cluster);
+    const life = new AllocationDriver(cluster);
     let slices = 0;
     for (let more = true; more; slices += 1) {
       const plan = life.plan();
@@ -50,7 +50,7 @@ describe("placing a new index", () => {
 
   it("assigns new primaries before replicas, and one copy per shard in a plan", () => {
     const cluster = StateFixture.withNodes(3);
-    startedOn(cluster, "old", "n1");
+    createIndexOn(cluster, "old", "n1");
     cluster.ok({
       kind: "index.settings",
       name: "old",
@@ -69,14 +69,14 @@ describe("placing a new index", () => {
       const cluster = StateFixture.withNodes(3);
       for (const name of ["a", "b", "c"]) createIndex(cluster, name, { numberOfReplicas: 1 });
       runPlans(cluster);
-      return ["a", "b", "c"].map((name) => spread(cluster, name));
+      return ["a", "b", "c"].map((name) => countsPerNode(cluster, name));
     };
     expect(place()).toEqual(place());
     const cluster = StateFixture.withNodes(3);
     for (const name of ["a", "b", "c"]) createIndex(cluster, name, { numberOfReplicas: 1 });
     runPlans(cluster);
     const totals = ["n1", "n2", "n3"].map((id) =>
-      ["a", "b", "c"].reduce((sum, name) => sum + (spread(cluster, name)[id]?.[0] ?? 0), 0),
+      ["a", "b", "c"].reduce((sum, name) => sum + (countsPerNode(cluster, name)[id]?.[0] ?? 0), 0),
     );
     expect(totals).toEqual([2, 2, 2]);
   });
@@ -117,7 +117,7 @@ describe("allocation after a node has left", () => {
 
   it("reassigns a lost primary only when its node reports the copy, and never empty", () => {
     const cluster = StateFixture.withNodes(2);
-    startedOn(cluster, "logs", "n1");
+    createIndexOn(cluster, "logs", "n1");
     cluster.ok(nodeOffline("n1"));
     expect(planOnce(cluster, { nowMs: 999_999 }).batches).toEqual([]);
     cluster.ok(nodeRegister("n1"));
@@ -184,16 +184,16 @@ describe("balancing", () => {
     const changes = { "cluster.routing.allocation.node_concurrent_recoveries": "3" };
     life.apply({ kind: "cluster.settings", changes });
     life.apply(nodeRegister("n3"));
-    expect(life.actAll()).toEqual([]);
+    expect(life.planAndApplyAll()).toEqual([]);
     life.replan();
-    expect(life.actAll().map(({ assignment }) => assignment.action)).toEqual([
+    expect(life.planAndApplyAll().map(({ assignment }) => assignment.action)).toEqual([
       "relocate",
       "relocate",
     ]);
     life.converge();
     const moves = life.steps.filter(({ assignment }) => assignment.action === "relocate");
     expect(moves).toHaveLength(4);
-    for (const [copies, primaries] of Object.values(spread(life.cluster, "logs"))) {
+    for (const [copies, primaries] of Object.values(countsPerNode(life.cluster, "logs"))) {
       expect([copies, primaries]).toEqual([4, 2]);
     }
   });
@@ -205,9 +205,9 @@ describe("balancing", () => {
     let moves = 0;
     for (let i = 0; i < 6; i += 1) {
       life.apply(indexCreate(`i${String(i)}`, { tiering: { defaultTier: "", tierRules: {} } }));
-      const made = life.actAll();
+      const made = life.planAndApplyAll();
       moves += made.filter(({ assignment }) => assignment.action === "relocate").length;
-      for (const copy of life.underWay()) life.start(copy);
+      for (const copy of life.recoveringCopies()) life.start(copy);
     }
     expect(moves).toBeGreaterThanOrEqual(3);
   });
@@ -216,14 +216,14 @@ describe("balancing", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfShards: 4, numberOfReplicas: 1 });
     for (let shard = 0; shard < 4; shard += 1) place(cluster, shard, ["n1", "n2"]);
-    const life = new AllocationLife(cluster);
+    const life = new AllocationDriver(cluster);
     life.replan();
-    expect(life.act().map(({ assignment }) => assignment.action)).toEqual([
+    expect(life.planAndApply().map(({ assignment }) => assignment.action)).toEqual([
       "swapPrimary",
       "swapPrimary",
     ]);
     life.converge();
-    expect(spread(cluster, "logs")).toEqual({ n1: [4, 2], n2: [4, 2] });
+    expect(countsPerNode(cluster, "logs")).toEqual({ n1: [4, 2], n2: [4, 2] });
   });
 
   it("evens out primaries through a chain of swaps if two nodes share no shard", () => {
@@ -232,16 +232,16 @@ describe("balancing", () => {
     place(cluster, 0, ["n1", "n2"]);
     place(cluster, 1, ["n1", "n2"]);
     place(cluster, 2, ["n2", "n3"]);
-    const life = new AllocationLife(cluster);
+    const life = new AllocationDriver(cluster);
     life.converge();
-    for (const [, primaries] of Object.values(spread(cluster, "logs"))) expect(primaries).toBe(1);
+    for (const [, primaries] of Object.values(countsPerNode(cluster, "logs"))) expect(primaries).toBe(1);
     expect(life.steps[0]?.assignment.action).toBe("swapPrimary");
   });
 });
 
 /** Nodes with an index that is placed, started and balanced. */
-function grown(nodes: number, shards: number): AllocationLife {
-  const life = new AllocationLife(StateFixture.withNodes(nodes));
+function grown(nodes: number, shards: number): AllocationDriver {
+  const life = new AllocationDriver(StateFixture.withNodes(nodes));
   const tiering = { defaultTier: "", tierRules: {} };
   life.apply(indexCreate("logs", { numberOfShards: shards, numberOfReplicas: 1, tiering }));
   life.converge();

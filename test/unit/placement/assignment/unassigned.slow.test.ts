@@ -10,33 +10,33 @@ import { limits } from "../../../../src/placement/limits.js";
 import { nextDecisions, type Plan } from "../../../../src/placement/assignment/plan.js";
 import { apply, type Command } from "../../../../src/state/commands.js";
 import { type ClusterState, initialState } from "../../../../src/state/model/model.js";
-import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
-import { createIndex, spread } from "../../../support/data-nodes/report-builders.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-life.js";
+import { createIndex, countsPerNode } from "../../../support/data-nodes/report-builders.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const anyTier = { defaultTier: "", tierRules: {} };
 
 /** Finishes the recoveries in random order, and runs the allocator after each. */
-function growUp(life: AllocationLife, seed: number): void {
+function growUp(life: AllocationDriver, seed: number): void {
   const random = createRandom(seed);
-  life.actAll();
-  for (let copies = life.underWay(); copies.length > 0; copies = life.underWay()) {
+  life.planAndApplyAll();
+  for (let copies = life.recoveringCopies(); copies.length > 0; copies = life.recoveringCopies()) {
     const copy = copies[random.below(copies.length)];
     if (copy !== undefined) life.start(copy);
-    life.actAll();
+    life.planAndApplyAll();
   }
 }
 
 describe("first placement", () => {
   it("is even without any move, in whatever order the copies start", () => {
     for (let seed = 1; seed <= 20; seed += 1) {
-      const life = new AllocationLife(StateFixture.withNodes(4));
+      const life = new AllocationDriver(StateFixture.withNodes(4));
       life.apply(
         indexCreate("docs", { numberOfShards: 10, numberOfReplicas: 1, tiering: anyTier }),
       );
       growUp(life, seed);
-      for (const [copies, primaries] of Object.values(spread(life.cluster, "docs"))) {
+      for (const [copies, primaries] of Object.values(countsPerNode(life.cluster, "docs"))) {
         expect(copies).toBe(5);
         expect([2, 3]).toContain(primaries);
       }
@@ -46,16 +46,16 @@ describe("first placement", () => {
 
   it("stays even with several indices and with replicas that are added later", () => {
     for (let seed = 1; seed <= 10; seed += 1) {
-      const life = new AllocationLife(StateFixture.withNodes(5));
+      const life = new AllocationDriver(StateFixture.withNodes(5));
       for (const name of ["a", "b", "c"]) {
         life.apply(indexCreate(name, { numberOfShards: 5, numberOfReplicas: 1, tiering: anyTier }));
       }
       growUp(life, seed);
       life.apply({ kind: "index.settings", name: "b", patch: { numberOfReplicas: 3 } });
       growUp(life, seed);
-      for (const [copies] of Object.values(spread(life.cluster, "b"))) expect(copies).toBe(4);
+      for (const [copies] of Object.values(countsPerNode(life.cluster, "b"))) expect(copies).toBe(4);
       for (const name of ["a", "c"]) {
-        for (const [copies] of Object.values(spread(life.cluster, name))) expect(copies).toBe(2);
+        for (const [copies] of Object.values(countsPerNode(life.cluster, name))) expect(copies).toBe(2);
       }
     }
   });
@@ -69,16 +69,16 @@ describe("first placement", () => {
       cluster.assign("docs", 0, node, shard);
       cluster.start("docs", 0, shard);
     }
-    const life = new AllocationLife(cluster);
+    const life = new AllocationDriver(cluster);
     life.settle();
-    for (const [copies] of Object.values(spread(cluster, "docs"))) expect(copies).toBe(2);
+    for (const [copies] of Object.values(countsPerNode(cluster, "docs"))) expect(copies).toBe(2);
     expect(life.steps).toHaveLength(3);
   });
 
   it("chooses another node for a replica if its reserved node goes offline", () => {
-    const life = new AllocationLife(StateFixture.withNodes(3));
+    const life = new AllocationDriver(StateFixture.withNodes(3));
     life.apply(indexCreate("docs", { numberOfReplicas: 1, tiering: anyTier }));
-    life.act();
+    life.planAndApply();
     const primary = life.cluster.copy("docs", 0).nodeId;
     const meant = life.view.reserved.of("docs/0", 1) ?? "";
     expect(meant).not.toBe("");
@@ -92,11 +92,11 @@ describe("first placement", () => {
   });
 
   it("releases the reserved nodes of copies that are placed manually or deleted", () => {
-    const life = new AllocationLife(StateFixture.withNodes(3));
+    const life = new AllocationDriver(StateFixture.withNodes(3));
     for (const name of ["a", "b"]) {
       life.apply(indexCreate(name, { numberOfReplicas: 1, tiering: anyTier }));
     }
-    life.act();
+    life.planAndApply();
     life.apply({ kind: "index.delete", name: "a" });
     life.start({ name: "b", shard: 0, slot: 0 });
     const free = ["n1", "n2", "n3"].filter((id) => id !== life.cluster.copy("b", 0).nodeId);
@@ -106,7 +106,7 @@ describe("first placement", () => {
       allocationId: "byhand",
       source: "peer",
     } as const;
-    life.apply(life.cluster.decide("b", { action: "assign", ...place }));
+    life.apply(life.cluster.assignCommand("b", { action: "assign", ...place }));
     for (const id of ["n1", "n2", "n3"]) expect(life.view.reserved.copies(id)).toBe(0);
   });
 });
@@ -123,8 +123,8 @@ describe("the order of placement", () => {
     cluster.assign("one", 0, "n3");
     cluster.start("one", 0);
     createIndex(cluster, "new");
-    const life = new AllocationLife(cluster);
-    const order = life.act().map(({ assignment }) => assignment.indexName);
+    const life = new AllocationDriver(cluster);
+    const order = life.planAndApply().map(({ assignment }) => assignment.indexName);
     expect(order).toEqual(["new", "one", "two"]);
   });
 });

@@ -7,7 +7,7 @@ import { Planner } from "../../../../src/placement/balancer/planner.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
 import type { ShardCopy } from "../../../../src/state/model/model.js";
 import { PlannedCluster } from "../../../support/placement/planned-cluster.js";
-import { carryOut, planned, settle } from "../../../support/placement/random-clusters.js";
+import { carryOut, planToEnd, settle } from "../../../support/placement/random-clusters.js";
 
 const mebibyte = 1024 * 1024;
 
@@ -21,7 +21,7 @@ describe("copies that must leave their node", () => {
     for (const shard of [0, 1, 2, 3]) planner.feed([cluster.setSize("pair", shard, 500 + shard)]);
     settle(cluster, planner);
     planner.feed(cluster.setIntent("drain", "n001"));
-    const { moves } = planned(planner);
+    const { moves } = planToEnd(planner);
     const leaving = moves.filter(({ cause }) => cause === "must_leave");
     const held = cluster.copiesPerNode().get("n001");
     expect(leaving).toHaveLength(held ?? 0);
@@ -40,7 +40,7 @@ describe("copies that must leave their node", () => {
     const { cluster, planner } = settled(3, [["a", 6, 1]]);
     planner.feed(cluster.addNode("spare"));
     planner.feed(cluster.setIntent("replace", "n001", "spare"));
-    const { moves } = planned(planner);
+    const { moves } = planToEnd(planner);
     const copies = moves.filter(({ kind }) => kind === "relocate");
     expect(copies).toHaveLength(cluster.copiesPerNode().get("n001") ?? 0);
     expect(new Set(copies.map(({ fromNode, toNode }) => `${fromNode} ${toNode}`))).toEqual(
@@ -56,13 +56,13 @@ describe("copies that must leave their node", () => {
     }
     cluster.disks.set("n001", { totalBytes: 1_000, usedBytes: 910 });
     const fresh = plannerOf(cluster);
-    const leaving = planned(fresh).moves.filter(({ cause }) => cause === "must_leave");
+    const leaving = planToEnd(fresh).moves.filter(({ cause }) => cause === "must_leave");
     const bytes = leaving.map(({ shard }) => 10 + shard);
     expect(new Set(leaving.map(({ fromNode }) => fromNode))).toEqual(new Set(["n001"]));
     expect(910 - sum(bytes)).toBeLessThan(850);
     expect(910 - sum(bytes.slice(0, -1))).toBeGreaterThanOrEqual(850);
     expect(bytes).toEqual([...bytes].sort((a, b) => b - a));
-    expect(planned(planner).moves).toEqual([]);
+    expect(planToEnd(planner).moves).toEqual([]);
   });
 
   it.each([
@@ -76,7 +76,7 @@ describe("copies that must leave their node", () => {
     for (const shard of [0, 1, 2, 3]) cluster.setSize("a", shard, shard === 0 ? 780 : bytes);
     cluster.disks.set("n000", { totalBytes: 1_000, usedBytes: 200 });
     cluster.disks.set("n001", { totalBytes: 1_000, usedBytes: 910 });
-    const { moves, strandedCount } = planned(plannerOf(cluster));
+    const { moves, strandedCount } = planToEnd(plannerOf(cluster));
     expect(moves.filter(({ cause }) => cause === "must_leave")).toHaveLength(moved);
     expect(strandedCount).toBe(stranded);
   });
@@ -87,7 +87,7 @@ describe("copies that must leave their node", () => {
     cluster.addIndex("a", 6, { replicas: 1 });
     cluster.placeAll(createRandom(1), ["n000", "n001"]);
     cluster.settings = { "cluster.routing.allocation.awareness.attributes": "zone" };
-    const { moves } = planned(plannerOf(cluster));
+    const { moves } = planToEnd(plannerOf(cluster));
     const leaving = moves.filter(({ cause }) => cause === "must_leave");
     expect(leaving.map(({ shard }) => shard).sort()).toEqual([0, 1, 2, 3, 4, 5]);
     expect(leaving.every(({ slot }) => slot === 1)).toBe(true);
@@ -99,33 +99,33 @@ describe("an unassigned copy", () => {
   it("waits for its node during the index's delay, or while a restart is announced", () => {
     const { cluster, planner } = settled(4, [["a", 8, 1]]);
     cluster.nowMs = 5_000;
-    planner.feed(cluster.lose("n001"));
-    expect(placesOf(planned(planner, 64_999).moves)).toEqual([]);
-    const places = placesOf(planned(planner, 65_000).moves);
+    planner.feed(cluster.loseNode("n001"));
+    expect(placesOf(planToEnd(planner, 64_999).moves)).toEqual([]);
+    const places = placesOf(planToEnd(planner, 65_000).moves);
     expect(places).toHaveLength(4);
     expect(places.every(({ toNode }) => toNode !== "n001")).toBe(true);
     planner.feed(cluster.setIntent("restart", "n001"));
-    expect(placesOf(planned(planner, 1e9).moves)).toEqual([]);
+    expect(placesOf(planToEnd(planner, 1e9).moves)).toEqual([]);
     planner.feed(cluster.clearIntent("restart", "n001"));
-    expect(placesOf(planned(planner, 1e9).moves)).toHaveLength(4);
+    expect(placesOf(planToEnd(planner, 1e9).moves)).toHaveLength(4);
   });
 
   it("is placed on its old node once that node is back and has reported", () => {
     const { cluster, planner } = settled(4, [["a", 8, 1]]);
-    planner.feed(cluster.lose("n001"));
-    cluster.silent.add("n001");
+    planner.feed(cluster.loseNode("n001"));
+    cluster.unreportedNodes.add("n001");
     planner.feed(cluster.setStatus("n001", "healthy"));
-    expect(placesOf(planned(planner, 10).moves)).toEqual([]);
-    cluster.silent.delete("n001");
-    planner.feed(cluster.knownOf("n001"));
-    const places = placesOf(planned(planner, 10).moves);
+    expect(placesOf(planToEnd(planner, 10).moves)).toEqual([]);
+    cluster.unreportedNodes.delete("n001");
+    planner.feed(cluster.statsItems("n001"));
+    const places = placesOf(planToEnd(planner, 10).moves);
     expect(places.map(({ toNode }) => toNode)).toEqual(Array(4).fill("n001"));
   });
 
   it("is not placed if the only copy of its data is on a lost node", () => {
     const { cluster, planner } = settled(4, [["a", 8, 0]]);
-    planner.feed(cluster.lose("n001"));
-    expect(planned(planner, 1e9).moves).toEqual([]);
+    planner.feed(cluster.loseNode("n001"));
+    expect(planToEnd(planner, 1e9).moves).toEqual([]);
   });
 
   it("avoids the node where it last failed or was rejected, if there is another", () => {
@@ -135,7 +135,7 @@ describe("an unassigned copy", () => {
     const shard = cluster.shard("a", 0);
     const failed = { reason: "allocation_failed", nodeId: "n000", failedAttempts: 1 } as const;
     const copies = shard.copies.map((copy) => ({ ...copy, ...failed }));
-    cluster.put("a", { ...shard, copies });
+    cluster.putShard("a", { ...shard, copies });
     const refuse = (nodeId: string): void => {
       planner.feed([{ kind: "refusal", nodeId, indexName: "a", shard: 0, isRefused: true }]);
     };
@@ -176,10 +176,10 @@ describe("an unassigned copy", () => {
     cluster.addNodes(20);
     for (let i = 0; i < 12; i += 1) cluster.addIndex(`i${String(i)}`, 1_000, { replicas: 0 });
     const planner = plannerOf(cluster);
-    const first = planned(planner).moves;
+    const first = planToEnd(planner).moves;
     expect(first).toHaveLength(limits.placesListedCountMax);
     carryOut(cluster, planner, first);
-    const rest = planned(planner).moves;
+    const rest = planToEnd(planner).moves;
     expect(rest).toHaveLength(12_000 - limits.placesListedCountMax);
   });
 });
@@ -187,11 +187,11 @@ describe("an unassigned copy", () => {
 describe("primary roles", () => {
   it("are evened out by swaps alone after a node returns, and no copy moves", () => {
     const { cluster, planner } = settled(4, [["a", 8, 1]]);
-    planner.feed(cluster.lose("n001"));
+    planner.feed(cluster.loseNode("n001"));
     planner.feed(cluster.bringBack("n001"));
     const before = cluster.copiesPerNode();
     const all: DesiredMove[] = [];
-    for (let { moves } = planned(planner); moves.length > 0; moves = planned(planner).moves) {
+    for (let { moves } = planToEnd(planner); moves.length > 0; moves = planToEnd(planner).moves) {
       all.push(...moves);
       carryOut(cluster, planner, moves);
     }
@@ -212,7 +212,7 @@ describe("primary roles", () => {
     put(cluster, 3, ["n000", "n001"]);
     cluster.settings = { "cluster.routing.rebalance.enable": "primaries" };
     const planner = plannerOf(cluster);
-    for (let { moves } = planned(planner); moves.length > 0; moves = planned(planner).moves) {
+    for (let { moves } = planToEnd(planner); moves.length > 0; moves = planToEnd(planner).moves) {
       carryOut(
         cluster,
         planner,
@@ -228,7 +228,7 @@ describe("balancing", () => {
   it("gives copies to several new nodes in turn", () => {
     const { cluster, planner } = settled(3, [["a", 60, 0]]);
     for (const nodeId of ["x", "y", "z"]) planner.feed(cluster.addNode(nodeId));
-    const moves = planned(planner).moves.filter(({ kind }) => kind === "relocate");
+    const moves = planToEnd(planner).moves.filter(({ kind }) => kind === "relocate");
     expect(moves).toHaveLength(30);
     for (let turn = 0; turn < 10; turn += 1) {
       const targets = moves.slice(3 * turn, 3 * turn + 3).map(({ toNode }) => toNode);
@@ -276,7 +276,7 @@ describe("balancing", () => {
     const idle = { searchPerSec: 0, indexingPerSec: 0 };
     for (const nodeId of cluster.nodes.keys()) {
       cluster.cpuLoad.set(nodeId, { cpuPercent: nodeId === "n002" ? 97 : 30, ...idle });
-      planner.feed(cluster.knownOf(nodeId));
+      planner.feed(cluster.statsItems(nodeId));
     }
     const moves = settle(cluster, planner);
     expect(moves.length).toBeGreaterThan(0);
@@ -293,7 +293,7 @@ describe("balancing", () => {
     cluster.addIndex("c", 4, { tier: "cold", replicas: 0 });
     settle(cluster, plannerOf(cluster));
     expect([...cluster.copiesPerNode().values()]).toEqual([10, 10, 1, 1, 1, 1]);
-    expect(planned(plannerOf(cluster)).imbalanceBefore).toBe(0);
+    expect(planToEnd(plannerOf(cluster)).imbalanceBefore).toBe(0);
   });
 });
 
@@ -330,7 +330,7 @@ function placesOf(moves: readonly DesiredMove[]): DesiredMove[] {
 }
 
 function targetsOf(planner: Planner): string[] {
-  return placesOf(planned(planner).moves).map(({ toNode }) => toNode);
+  return placesOf(planToEnd(planner).moves).map(({ toNode }) => toNode);
 }
 
 function sum(numbers: readonly number[]): number {
@@ -373,7 +373,7 @@ function put(cluster: PlannedCluster, number: number, nodeIds: readonly string[]
     };
   });
   const inSync = copies.map(({ allocationId }) => allocationId);
-  cluster.put("a", { ...shard, copies, inSync, everStarted: true });
+  cluster.putShard("a", { ...shard, copies, inSync, everStarted: true });
 }
 
 function place(cluster: PlannedCluster, indexName: string, number: number, nodeId: string): void {
@@ -382,5 +382,5 @@ function place(cluster: PlannedCluster, indexName: string, number: number, nodeI
     return { slot, role, nodeId, allocationId: `${String(number)}-${nodeId}`, state: "STARTED" };
   });
   const inSync = copies.map(({ allocationId }) => allocationId);
-  cluster.put(indexName, { ...shard, copies, inSync, everStarted: true });
+  cluster.putShard(indexName, { ...shard, copies, inSync, everStarted: true });
 }

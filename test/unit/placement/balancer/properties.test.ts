@@ -25,7 +25,7 @@ import type { PlannedCluster } from "../../../support/placement/planned-cluster.
 import {
   carryOut,
   mixedCluster,
-  planned,
+  planToEnd,
   settle,
   uniformCluster,
 } from "../../../support/placement/random-clusters.js";
@@ -60,7 +60,7 @@ describe.each([
       (seed) => {
         const cluster = mixedCluster(createRandom(seed), engineKinds);
         const judge = new Judge(cluster);
-        for (const move of planned(plannerOf(cluster)).moves) {
+        for (const move of planToEnd(plannerOf(cluster)).moves) {
           const name = `${move.kind} ${move.cause}`;
           kinds.set(name, (kinds.get(name) ?? 0) + 1);
           judge.approves(move, seed);
@@ -79,7 +79,7 @@ describe.each([
   it("every possible step for an unassigned or misplaced copy is planned", () => {
     each((seed) => {
       const cluster = mixedCluster(createRandom(seed), engineKinds);
-      const { moves } = planned(plannerOf(cluster));
+      const { moves } = planToEnd(plannerOf(cluster));
       const judge = new Judge(cluster);
       const causes = new Set(moves.map(({ cause }) => cause));
       // Placed copies may use the capacity that others would have moved to.
@@ -94,7 +94,7 @@ describe.each([
       const cluster = mixedCluster(createRandom(seed), engineKinds);
       const planner = plannerOf(cluster);
       settle(cluster, planner);
-      const { moves } = planned(plannerOf(cluster));
+      const { moves } = planToEnd(plannerOf(cluster));
       expect(moves, `seed ${String(seed)}`).toEqual([]);
     });
   });
@@ -116,17 +116,17 @@ describe.each([
       const cluster = mixedCluster(createRandom(seed), engineKinds);
       const random = createRandom(seed + 1);
       const planner = plannerOf(cluster);
-      const { moves } = planned(planner);
+      const { moves } = planToEnd(planner);
       const some = moves.filter(() => random.below(2) === 0);
       carryOut(cluster, planner, some);
       const nodeIds = [...cluster.nodes.keys()];
       const nodeId = assertDefined(nodeIds[random.below(nodeIds.length)], "there are nodes");
       planner.feed(
-        random.below(2) === 0 ? cluster.lose(nodeId) : cluster.setIntent("drain", nodeId),
+        random.below(2) === 0 ? cluster.loseNode(nodeId) : cluster.setIntent("drain", nodeId),
       );
       planner.feed(cluster.addIndex("late", 3));
-      const { planNo: followed, ...followedPlan } = planned(planner);
-      const { planNo: fresh, ...freshPlan } = planned(plannerOf(cluster));
+      const { planNo: followed, ...followedPlan } = planToEnd(planner);
+      const { planNo: fresh, ...freshPlan } = planToEnd(plannerOf(cluster));
       expect([followed, fresh]).toEqual([2, 1]);
       expect(followedPlan, `seed ${String(seed)}`).toEqual(freshPlan);
     });
@@ -176,7 +176,7 @@ describe("in a uniform cluster", patient, () => {
       const copies = [...cluster.copiesPerNode().values()].reduce((a, b) => a + b, 0);
       planner.feed(cluster.addNode("new"));
       const done: DesiredMove[] = [];
-      for (let moves = planned(planner).moves; moves.length > 0; moves = planned(planner).moves) {
+      for (let moves = planToEnd(planner).moves; moves.length > 0; moves = planToEnd(planner).moves) {
         const some = moves.filter((_, i) => i === 0 || random.below(4) === 0);
         done.push(...some.filter(({ kind }) => kind === "relocate"));
         carryOut(cluster, planner, some);
@@ -194,18 +194,18 @@ describe("in a uniform cluster", patient, () => {
       const planner = plannerOf(cluster);
       settle(cluster, planner);
       cluster.nowMs = 1_000;
-      planner.feed(cluster.lose("n001"));
+      planner.feed(cluster.loseNode("n001"));
       for (const nowMs of [1_000, 30_000, 60_999]) {
-        const { moves } = planned(planner, nowMs);
+        const { moves } = planToEnd(planner, nowMs);
         expect(moves.filter(isOfCopies), `seed ${String(seed)}`).toEqual([]);
       }
       planner.feed(cluster.setStatus("n001", "healthy"));
-      const onReturn = planned(planner, 50_000).moves.filter(isOfCopies);
+      const onReturn = planToEnd(planner, 50_000).moves.filter(isOfCopies);
       expect(
         onReturn.filter(({ kind, toNode }) => kind === "relocate" || toNode !== "n001"),
       ).toEqual([]);
       planner.feed(cluster.bringBack("n001"));
-      const { moves } = planned(planner, 50_000);
+      const { moves } = planToEnd(planner, 50_000);
       expect(moves.filter(isOfCopies), `seed ${String(seed)}`).toEqual([]);
     });
   });
@@ -217,7 +217,7 @@ describe("in a uniform cluster", patient, () => {
       const planner = plannerOf(cluster);
       settle(cluster, planner);
       const lost = cluster.copiesPerNode().get("n001") ?? 0;
-      planner.feed(cluster.lose("n001"));
+      planner.feed(cluster.loseNode("n001"));
       cluster.nowMs = 60_000;
       const moves = settle(cluster, planner);
       still += moves.length === 0 ? 1 : 0;

@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import { type Advice, adviseInSteps } from "../../../../src/placement/explain/advice.js";
 import type { Change } from "../../../../src/placement/explain/changes.js";
 import { adviseShard } from "../../../support/placement/sync-queries.js";
-import { stuckIndex, stuckWorld } from "../../../support/placement/stuck-situations.js";
+import { stuckIndex, stuckCluster } from "../../../support/placement/stuck-situations.js";
 import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 
@@ -24,7 +24,7 @@ interface Stuck {
 }
 
 function unassigned(world: PlacementCluster): Stuck[] {
-  return world.cluster
+  return world.fixture
     .index(stuckIndex)
     .shards.flatMap((shard) =>
       shard.copies
@@ -34,7 +34,7 @@ function unassigned(world: PlacementCluster): Stuck[] {
 }
 
 function isWaiting(world: PlacementCluster, { shard, slot }: Stuck): boolean {
-  const { copies } = world.cluster.shard(stuckIndex, shard);
+  const { copies } = world.fixture.shard(stuckIndex, shard);
   return copies.find((copy) => copy.slot === slot)?.state === "UNASSIGNED";
 }
 
@@ -45,12 +45,12 @@ function outcomeOf(
   advice: Advice,
 ): "placed" | "waits" | "gone" {
   const ref = { indexName: stuckIndex, shard: stuck.shard };
-  for (const nodeId of [...world.silent]) world.silent.delete(nodeId);
+  for (const nodeId of [...world.unreportedNodes]) world.unreportedNodes.delete(nodeId);
   world.view.touchAllUnassigned();
-  if (advice.kind === "fix") for (const change of advice.changes) world.follow(change, ref);
+  if (advice.kind === "fix") for (const change of advice.changes) world.applyAdvice(change, ref);
   world.settle();
   if (isWaiting(world, stuck)) return "waits";
-  const { copies } = world.cluster.shard(stuckIndex, stuck.shard);
+  const { copies } = world.fixture.shard(stuckIndex, stuck.shard);
   return copies.some((copy) => copy.slot === stuck.slot) ? "placed" : "gone";
 }
 
@@ -58,25 +58,25 @@ function outcomeOf(
  * Everything possible without losing documents is done: no rule blocks, and no capacity is lacking.
  */
 function doEverything(world: PlacementCluster): void {
-  const { cluster } = world;
-  const { settings, intents } = cluster.state;
+  const { fixture } = world;
+  const { settings, intents } = fixture.state;
   const none = (of: Readonly<Record<string, string>>): Record<string, null> =>
     Object.fromEntries(Object.keys(of).map((key) => [key, null]));
   if (Object.keys(settings).length > 0) {
     world.ok({ kind: "cluster.settings", changes: none(settings) });
   }
-  const { custom } = cluster.index(stuckIndex).settings;
+  const { custom } = fixture.index(stuckIndex).settings;
   world.ok({ kind: "index.settings", name: stuckIndex, patch: { custom: none(custom) } });
   for (const { kind: intent, nodeId } of intents.values()) {
     world.ok({ kind: "node.intentClear", nodeId, intent, onlyExpired: false, epoch: 0 });
   }
   world.disks.clear();
   const ref = { indexName: stuckIndex, shard: 0 };
-  for (const { nodeId } of cluster.state.nodes.sortedValues()) {
-    world.follow({ kind: "raise_max_shards", nodeId, from: 0, to: 0 }, ref);
+  for (const { nodeId } of fixture.state.nodes.sortedValues()) {
+    world.applyAdvice({ kind: "raise_max_shards", nodeId, from: 0, to: 0 }, ref);
   }
-  const tier = cluster.index(stuckIndex).settings.tiering.defaultTier.split(",")[0] ?? "";
-  world.follow({ kind: "add_node", tier, labels: {}, version: "9.0.0", count: 4 }, ref);
+  const tier = fixture.index(stuckIndex).settings.tiering.defaultTier.split(",")[0] ?? "";
+  world.applyAdvice({ kind: "add_node", tier, labels: {}, version: "9.0.0", count: 4 }, ref);
   world.settle();
 }
 
@@ -92,13 +92,13 @@ describe("allocation advice in random situations", () => {
     };
     let situations = 0;
     for (let seed = 1; situations < situationsCount; seed += 1) {
-      const world = stuckWorld(seed);
+      const world = stuckCluster(seed);
       const found = unassigned(world);
       const stuck = found[seed % Math.max(1, found.length)];
       if (stuck === undefined) continue;
       situations += 1;
       const query = { indexName: stuckIndex, ...stuck };
-      const before = world.cluster.state;
+      const before = world.fixture.state;
       const advice = adviseShard(world.view, world.leaderStats, query);
       expect(world.view.state, `seed ${String(seed)}`).toBe(before);
       if (advice === undefined) throw new Error(`seed ${String(seed)}: no advice`);
@@ -140,7 +140,7 @@ describe("allocation advice", () => {
 
   it("is to wait if the replica's node was just lost and another node could take it later", () => {
     const world = worldOf(3, 1);
-    const { nodeId } = world.cluster.copy(stuckIndex, 1);
+    const { nodeId } = world.fixture.copy(stuckIndex, 1);
     world.ok(nodeOffline(nodeId));
     const advice = advise(world);
     expect(advice).toMatchObject({ kind: "will_be_assigned", why: { code: "delayed" } });
@@ -161,7 +161,7 @@ describe("allocation advice", () => {
 
   it("suggests accepting data loss only if no node can bring the copy back", () => {
     const world = worldOf(2, 0);
-    const { nodeId } = world.cluster.copy(stuckIndex, 0);
+    const { nodeId } = world.fixture.copy(stuckIndex, 0);
     world.ok(nodeOffline(nodeId));
     expect(advise(world)).toMatchObject({
       kind: "fix",
@@ -169,8 +169,8 @@ describe("allocation advice", () => {
     });
     world.ok({ kind: "node.unregister", nodeId });
     expect(advise(world)).toMatchObject({ kind: "cannot", missingNodes: [nodeId] });
-    const { allocationId } = world.cluster.copy(stuckIndex, 0);
-    const item = { ...world.cluster.ref(stuckIndex), allocationId, detail: "" };
+    const { allocationId } = world.fixture.copy(stuckIndex, 0);
+    const item = { ...world.fixture.ref(stuckIndex), allocationId, detail: "" };
     world.ok({ kind: "shard.failed", epoch: 1, items: [{ ...item, reason: "copy_missing" }] });
     expect(advise(world)).toMatchObject({
       kind: "fix",
@@ -183,7 +183,7 @@ describe("advice that is computed in steps", () => {
   it("terminates although the cluster changes between steps, in 60 random situations", () => {
     let changedCount = 0;
     for (let seed = 1; seed <= 60; seed += 1) {
-      const world = stuckWorld(seed);
+      const world = stuckCluster(seed);
       const steps = adviseInSteps(world.view, world.leaderStats, {
         indexName: stuckIndex,
         shard: 0,

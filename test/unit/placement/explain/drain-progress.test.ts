@@ -23,7 +23,7 @@ function intentOf(
   nodeId: string,
   more: Partial<NodeIntent> = {},
 ): NodeIntent {
-  const intent = world.cluster.state.intents.get(intentKey("drain", nodeId));
+  const intent = world.fixture.state.intents.get(intentKey("drain", nodeId));
   if (intent === undefined) throw new Error("no drain");
   return { ...intent, ...more };
 }
@@ -44,9 +44,9 @@ function drainedWorld(shards: number, nodes: number): PlacementCluster {
 }
 
 function relocate(world: PlacementCluster, shard: number, nodeId: string): void {
-  const allocationId = world.cluster.freshId();
+  const allocationId = world.fixture.freshId();
   const move = { action: "relocate", slot: 0, nodeId, allocationId } as const;
-  world.ok(world.cluster.decide("logs", move, shard));
+  world.ok(world.fixture.assignCommand("logs", move, shard));
 }
 
 describe("the progress of a drain", () => {
@@ -116,7 +116,7 @@ describe("the progress of a drain", () => {
 
   it("counts a copy as waiting, not stuck, if the target node has not reported yet", () => {
     const world = drainedWorld(1, 2);
-    world.silent.add("n2");
+    world.unreportedNodes.add("n2");
     expect(progress(world)).toMatchObject({ stuckCount: 0, waiting: { node_not_reported: 1 } });
   });
 

@@ -9,8 +9,8 @@ import { planRebalance } from "../../../../src/placement/explain/what-if.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
 import { createRandom } from "../../../../src/base/random.js";
 import { explainShard } from "../../../support/placement/sync-queries.js";
-import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
-import { stuckIndex, stuckWorld } from "../../../support/placement/stuck-situations.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-life.js";
+import { stuckIndex, stuckCluster } from "../../../support/placement/stuck-situations.js";
 import type { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -18,7 +18,7 @@ import {
   createIndex,
   goCluster,
   runPlans,
-  startedOn,
+  createIndexOn,
 } from "../../../support/data-nodes/report-builders.js";
 
 const newId = (): string => "fresh";
@@ -54,7 +54,7 @@ describe("explaining a shard", () => {
 
   it("ranks the nodes, the emptiest first", () => {
     const cluster = StateFixture.withNodes(3);
-    startedOn(cluster, "other", "n1");
+    createIndexOn(cluster, "other", "n1");
     createIndex(cluster, "logs");
     const nodes = explain(cluster)?.copies[0]?.nodes ?? [];
     expect(nodes.map(({ nodeId, weights }) => [nodeId, weights.copies, weights.rank])).toEqual([
@@ -66,7 +66,7 @@ describe("explaining a shard", () => {
 
   it("says whether an assigned copy may stay, and where it would move otherwise", () => {
     const cluster = StateFixture.withNodes(2);
-    startedOn(cluster, "logs", "n1");
+    createIndexOn(cluster, "logs", "n1");
     expect(explain(cluster)?.copies[0]).toMatchObject({
       remain: { verdict: "yes" },
       next: { kind: "stay" },
@@ -83,9 +83,9 @@ describe("explaining a shard", () => {
   it("predicts the allocator's next step in 150 random situations", () => {
     const seen = new Map<string, number>();
     for (let seed = 1; seed <= 150; seed += 1) {
-      const world = stuckWorld(seed);
+      const world = stuckCluster(seed);
       const explained = explainIndex(world);
-      const newId = (): string => world.cluster.freshId();
+      const newId = (): string => world.fixture.freshId();
       const { leaderStats, view } = world;
       view.touchAllUnassigned();
       const plan = nextDecisions(view, { leaderStats, newId });
@@ -110,7 +110,7 @@ describe("explaining a shard", () => {
 function explainIndex(
   world: PlacementCluster,
 ): { readonly ref: { readonly shard: number; readonly slot: number }; readonly step: NextStep }[] {
-  return world.cluster.index(stuckIndex).shards.flatMap(({ number: shard }) => {
+  return world.fixture.index(stuckIndex).shards.flatMap(({ number: shard }) => {
     const query = { indexName: stuckIndex, shard };
     const copies = explainShard(world.view, world.leaderStats, query)?.copies ?? [];
     return copies
@@ -152,7 +152,7 @@ describe("a manual allocation command", () => {
   it("moves a started copy only to allowed nodes, and never recreates a lost primary", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(nodeRegister("g1", { capabilities: [] }));
-    startedOn(cluster, "logs", "n1");
+    createIndexOn(cluster, "logs", "n1");
     const request = { indexName: "logs", shard: 0, primary: true };
     const move = planPlacement(
       leaderQueriesOf(cluster),
@@ -187,7 +187,7 @@ describe("the explanation of rebalancing moves", () => {
     let said = 0;
     for (let seed = 1; seed <= 10; seed += 1) {
       const random = createRandom(seed);
-      const life = new AllocationLife(new StateFixture());
+      const life = new AllocationDriver(new StateFixture());
       const nodes = 3 + random.below(3);
       for (let n = 1; n <= nodes; n += 1) life.apply(nodeRegister(`n${String(n)}`));
       for (const name of ["a", "b", "c"]) {
@@ -205,7 +205,7 @@ describe("the explanation of rebalancing moves", () => {
     expect(said).toBeGreaterThan(10);
   });
 
-  function movesSaid({ view, leaderStats, moves }: AllocationLife): string[] {
+  function movesSaid({ view, leaderStats, moves }: AllocationDriver): string[] {
     const shards = view.state.indices
       .sortedValues()
       .flatMap((index) =>

@@ -10,7 +10,7 @@ import { FakeControlPlane } from "../../../support/fake-control-plane.js";
 import { testDeps } from "../../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { FillingCluster, gib } from "../../../support/placement/filling-cluster.js";
-import { hourMs, LossWatch } from "../../../support/placement/loss-watch.js";
+import { hourMs, LossCheckFixture } from "../../../support/placement/loss-watch.js";
 import { intentSet, nodeOffline } from "../../../support/state/commands.js";
 
 const allocation = "cluster.routing.allocation";
@@ -41,8 +41,8 @@ function fillTo({ sizes }: FillingCluster, percent: number): void {
   for (const key of sizes.keys()) sizes.set(key, (percent * gib) / 12);
 }
 
-function reportOf({ life }: FillingCluster, checksCountMax?: number): LossReport {
-  return checkLosses(life.view, life.leaderStats, [], checksCountMax);
+function reportOf({ allocator }: FillingCluster, checksCountMax?: number): LossReport {
+  return checkLosses(allocator.view, allocator.leaderStats, [], checksCountMax);
 }
 
 function linesOf(cluster: FillingCluster, checksCountMax?: number): string[] {
@@ -55,8 +55,8 @@ function kindsOf(cluster: FillingCluster, checksCountMax?: number): string[] {
   return findings.map(({ kind }) => kind);
 }
 
-function watchOf({ life }: FillingCluster): LossWatch {
-  return new LossWatch({ view: () => life.view, leaderStats: () => life.leaderStats });
+function watchOf({ allocator }: FillingCluster): LossCheckFixture {
+  return new LossCheckFixture({ view: () => allocator.view, leaderStats: () => allocator.leaderStats });
 }
 
 describe("the simulation of node and zone losses", () => {
@@ -134,18 +134,18 @@ describe("the simulation of node and zone losses", () => {
 
   it("names the deleted indices that the loss would leave incomplete", () => {
     const cluster = clusterOf({ percent: 65 });
-    cluster.life.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    cluster.allocator.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     cluster.addIndex("single", 6, 0);
     cluster.addIndex("spread", 6, 1);
-    for (const name of ["single", "spread"]) cluster.life.apply({ kind: "index.delete", name });
+    for (const name of ["single", "spread"]) cluster.allocator.apply({ kind: "index.delete", name });
     const [finding] = lossFindings({ ...reportOf(cluster), checkedMs: 0 });
     expect(finding?.text).toBe("If zone a is lost, 12 shards cannot be placed");
     expect(finding?.consequences).toContain(
       "Deleted indices that could no longer be restored completely: single",
     );
-    cluster.life.apply({
+    cluster.allocator.apply({
       kind: "index.purge",
-      uuids: [...cluster.life.view.state.tombstones.keys()],
+      uuids: [...cluster.allocator.view.state.tombstones.keys()],
     });
     expect(reportOf(cluster).zone?.deletedIndexNames).toEqual([]);
   });
@@ -153,25 +153,25 @@ describe("the simulation of node and zone losses", () => {
   it.each([0, 1])("does not warn if only a deleted index (%i replicas) is lost", (replicas) => {
     const cluster = clusterOf({ zones: "a", settings: {}, replicas, percent: 1 });
     cluster.addZones("b", 2);
-    cluster.life.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
-    cluster.life.apply({ kind: "index.delete", name: "logs" });
+    cluster.allocator.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    cluster.allocator.apply({ kind: "index.delete", name: "logs" });
     expect(linesOf(cluster)).toEqual([]);
   });
 
   it("counts the free space of a restarting node, but not of an excluded node", () => {
     const cluster = clusterOf({ percent: 50 });
-    cluster.life.apply(intentSet("b0", { intent: "restart" }));
+    cluster.allocator.apply(intentSet("b0", { intent: "restart" }));
     expect(linesOf(cluster)).toEqual([]);
-    cluster.life.apply(intentSet("b0", { intent: "exclude" }));
+    cluster.allocator.apply(intentSet("b0", { intent: "exclude" }));
     expect(linesOf(cluster)[0]).toMatch(/^warning: If zone a is lost/);
   });
 
   it("reports no risk while a drain moves copies between nodes with enough space", () => {
     const cluster = clusterOf({ percent: 20 });
-    cluster.life.apply(intentSet("a0", { intent: "drain" }));
-    cluster.life.replan();
-    cluster.life.actAll();
-    expect(cluster.life.view.relocations).toBeGreaterThan(0);
+    cluster.allocator.apply(intentSet("a0", { intent: "drain" }));
+    cluster.allocator.replan();
+    cluster.allocator.planAndApplyAll();
+    expect(cluster.allocator.view.relocations).toBeGreaterThan(0);
     expect(linesOf(cluster)).toEqual([]);
   });
 
@@ -206,18 +206,18 @@ describe("the trend of disk usage", () => {
 describe("the leader's periodic loss checks", () => {
   it("start after five minutes, and repeat each hour", async () => {
     const watch = watchOf(clusterOf({ percent: 50 }));
-    await watch.after(4 * minuteMs);
+    await watch.findingsAfter(4 * minuteMs);
     expect(watch.checksCount).toBe(0);
-    for (let minute = 0; minute < 180; minute += 1) await watch.after(minuteMs);
+    for (let minute = 0; minute < 180; minute += 1) await watch.findingsAfter(minuteMs);
     expect(watch.checksCount).toBe(4);
   });
 
   it("clear a warning within five minutes after the disk usage has dropped", async () => {
     const cluster = clusterOf({ percent: 65 });
     const watch = watchOf(cluster);
-    expect(await watch.after(5 * minuteMs)).toHaveLength(1);
+    expect(await watch.findingsAfter(5 * minuteMs)).toHaveLength(1);
     fillTo(cluster, 50);
-    expect(await watch.after(5 * minuteMs)).toEqual([]);
+    expect(await watch.findingsAfter(5 * minuteMs)).toEqual([]);
   });
 
   it("use four days of growth to forecast when a zone loss becomes a risk", async () => {
@@ -225,7 +225,7 @@ describe("the leader's periodic loss checks", () => {
     const watch = watchOf(cluster);
     const textAt = async (hour: number): Promise<string | undefined> => {
       fillTo(cluster, 48 + hour / 24);
-      return (await watch.after(hourMs))[0]?.text;
+      return (await watch.findingsAfter(hourMs))[0]?.text;
     };
     for (let hour = 0; hour < 84; hour += 1) expect(await textAt(hour)).toBeUndefined();
     for (let hour = 84; hour < 96; hour += 1) await textAt(hour);
@@ -238,32 +238,32 @@ describe("the leader's periodic loss checks", () => {
   it("are postponed by at most half an hour while a node is lost", async () => {
     const cluster = clusterOf({ percent: 30 });
     const watch = watchOf(cluster);
-    cluster.life.apply(nodeOffline("a0"));
-    await watch.after(34 * minuteMs);
+    cluster.allocator.apply(nodeOffline("a0"));
+    await watch.findingsAfter(34 * minuteMs);
     expect(watch.checksCount).toBe(0);
-    await watch.after(minuteMs);
+    await watch.findingsAfter(minuteMs);
     expect(watch.checksCount).toBe(1);
   });
 
   it("keep the last result while a what-if plan runs, and drop it after an error", async () => {
     const watch = watchOf(clusterOf({ percent: 65 }));
-    await watch.after(5 * minuteMs);
+    await watch.findingsAfter(5 * minuteMs);
     watch.run = () => Promise.reject(new MasterError("overloaded", "a plan is running"));
-    expect(await watch.after(5 * minuteMs)).toHaveLength(1);
+    expect(await watch.findingsAfter(5 * minuteMs)).toHaveLength(1);
     watch.run = () => Promise.reject(new Error("out of memory"));
-    expect(await watch.after(minuteMs)).toEqual([]);
+    expect(await watch.findingsAfter(minuteMs)).toEqual([]);
     expect(watch.errors).toMatchObject([{ event: "loss-check-failed" }]);
   });
 
   it("are cancelled, and their findings cleared, when the master loses leadership", async () => {
     const watch = watchOf(clusterOf({ percent: 65 }));
-    await watch.after(5 * minuteMs);
+    await watch.findingsAfter(5 * minuteMs);
     const signals: { readonly aborted: boolean }[] = [];
     watch.run = (_, signal) => new Promise(() => signals.push(signal));
-    watch.after(hourMs).catch((error: unknown) => watch.errors.push(error));
-    expect(await watch.after(hourMs)).toHaveLength(1);
-    watch.plane.lead(false);
-    expect(await watch.after(0)).toEqual([]);
+    watch.findingsAfter(hourMs).catch((error: unknown) => watch.errors.push(error));
+    expect(await watch.findingsAfter(hourMs)).toHaveLength(1);
+    watch.plane.setLeading(false);
+    expect(await watch.findingsAfter(0)).toEqual([]);
     expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
   });
 });

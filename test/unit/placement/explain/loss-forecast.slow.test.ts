@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../../src/base/random.js";
 import { casesCount, runsSlowScenarios } from "../../../support/cases.js";
 import { FillingCluster, gib } from "../../../support/placement/filling-cluster.js";
-import { hourMs, LossWatch } from "../../../support/placement/loss-watch.js";
+import { hourMs, LossCheckFixture } from "../../../support/placement/loss-watch.js";
 
 const clustersCount = casesCount({ all: 6, long: 20 });
 const seeds = Array.from({ length: clustersCount }, (_, at) => at + 1);
@@ -71,14 +71,14 @@ class Run {
     return this.#losses.some((nodeIds) => this.cluster.unassignedAfterLoss(nodeIds) > 0);
   }
 
-  watch(): LossWatch {
-    const { life } = this.cluster;
-    return new LossWatch({ view: () => life.view, leaderStats: () => life.leaderStats });
+  watch(): LossCheckFixture {
+    const { allocator } = this.cluster;
+    return new LossCheckFixture({ view: () => allocator.view, leaderStats: () => allocator.leaderStats });
   }
 
-  async warnsAt(watch: LossWatch, level: number): Promise<boolean> {
+  async warnsAt(watch: LossCheckFixture, level: number): Promise<boolean> {
     this.setLevel(level);
-    const findings = await watch.after(hourMs);
+    const findings = await watch.findingsAfter(hourMs);
     expect(watch.errors).toEqual([]);
     return findings.some(({ severity }) => severity === "warning");
   }

@@ -86,7 +86,7 @@ describe("a copy that is moving", () => {
     const cluster = StateFixture.withNodes(3);
     put(cluster, "logs", ["n1", "n2"]);
     const move = { action: "relocate", slot: 1, nodeId: "n3", allocationId: "moved" } as const;
-    cluster.ok(cluster.decide("logs", move));
+    cluster.ok(cluster.assignCommand("logs", move));
     expect(ask(cluster, ["n1", "n3"]).together).toHaveLength(1);
     expect(ask(cluster, ["n1", "n2"]).together).toHaveLength(1);
     expect(ask(cluster, ["n2", "n3"]).together).toEqual(["n2", "n3"]);

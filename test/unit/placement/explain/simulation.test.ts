@@ -8,7 +8,7 @@ import { Loads } from "../../../../src/placement/view/loads.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { Simulation } from "../../../../src/placement/explain/simulation.js";
 import { adviseShard } from "../../../support/placement/sync-queries.js";
-import { stuckIndex, stuckWorld } from "../../../support/placement/stuck-situations.js";
+import { stuckIndex, stuckCluster } from "../../../support/placement/stuck-situations.js";
 import { nodeRegister } from "../../../support/state/commands.js";
 
 /** All data that a view has about its nodes. */
@@ -36,7 +36,7 @@ describe("a simulation on a fork of the cluster view", () => {
   it("matches a view rebuilt from its final state, and leaves the original unchanged", () => {
     let changed = 0;
     for (let seed = 1; seed <= 60; seed += 1) {
-      const { view, leaderStats } = stuckWorld(seed);
+      const { view, leaderStats } = stuckCluster(seed);
       const before = JSON.stringify(picture(view));
       const simulation = new Simulation(view, leaderStats);
       simulation.apply(nodeRegister("x1"));

@@ -51,13 +51,13 @@ function heldBy(world: PlacementCluster, nodeId: string): number {
 describe("a what-if plan", () => {
   it("has no steps if nothing is changed, and never modifies the real cluster", () => {
     const world = settledWorld();
-    const before = world.cluster.state;
+    const before = world.fixture.state;
     const plan = ask(world, {});
     expect(plan).toMatchObject({ steps: [], rounds: [], bytesTotal: 0, isComplete: true });
     expect(plan.unassigned).toEqual([]);
     expect(plan.nodes.map((node) => node.bytesPeak)).toEqual([300, 300, 300, 300]);
     ask(world, { drain: ["n1"], addNodes: [{ count: 1, tier: "hot", labels: {}, diskBytes: 9 }] });
-    expect(world.cluster.state).toBe(before);
+    expect(world.fixture.state).toBe(before);
     expect(world.view.state).toBe(before);
     expect(world.view.load("n1").held.size).toBe(3);
   });
@@ -195,7 +195,7 @@ describe("applying a plan", () => {
   it("changes the cluster as predicted", () => {
     const world = settledWorld();
     const plan = ask(world, { drain: ["n1"] });
-    const applied = applyPlan(world.view, plan, () => world.cluster.freshId());
+    const applied = applyPlan(world.view, plan, () => world.fixture.freshId());
     if (!applied.ok) throw new Error(applied.problem);
     for (const command of applied.commands) world.ok(command);
     for (const { reason, plan: id, assignments } of applied.batches) {
@@ -214,9 +214,9 @@ describe("applying a plan", () => {
     const world = settledWorld();
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: replicas } });
     const heldCount = heldBy(world, "n1");
-    world.ok(nodeOffline("n1", { epoch: world.cluster.epoch }));
-    world.follow({ kind: "return_node", nodeId: "n1" }, { indexName: "logs", shard: 0 });
-    const applied = applyPlan(world.view, ask(world, {}), () => world.cluster.freshId());
+    world.ok(nodeOffline("n1", { epoch: world.fixture.epoch }));
+    world.applyAdvice({ kind: "return_node", nodeId: "n1" }, { indexName: "logs", shard: 0 });
+    const applied = applyPlan(world.view, ask(world, {}), () => world.fixture.freshId());
     if (!applied.ok) throw new Error(applied.problem);
     const assignments = applied.batches.flatMap((batch) => batch.assignments);
     expect(new Set(assignments.map(({ action }) => action))).toEqual(new Set([expected]));
@@ -242,10 +242,10 @@ describe("applying a plan", () => {
     const world = settledWorld();
     const indexSettings = { logs: { "index.number_of_replicas": replicas } };
     const plan = ask(world, { indexSettings, ...more });
-    const applied = applyPlan(world.view, plan, () => world.cluster.freshId());
+    const applied = applyPlan(world.view, plan, () => world.fixture.freshId());
     if (!applied.ok) throw new Error(applied.problem);
     for (const command of applied.commands) world.ok(command);
-    expect(world.cluster.index("logs").settings.numberOfReplicas).toBe(Number(replicas));
+    expect(world.fixture.index("logs").settings.numberOfReplicas).toBe(Number(replicas));
     const assignments = applied.batches[0]?.assignments ?? [];
     expect(assignments).not.toEqual([]);
     world.ok({
@@ -265,10 +265,10 @@ describe("applying a plan", () => {
     if (touched === undefined) throw new Error("no step");
     world.ok(indexCreate("other"));
     expect(applyPlan(world.view, plan, () => "x").ok).toBe(true);
-    const { copies } = world.cluster.shard("logs", touched.shard);
+    const { copies } = world.fixture.shard("logs", touched.shard);
     const replica = copies.find((copy) => copy.role === "replica");
     const swap = { action: "swapPrimary", slot: replica?.slot ?? -1 } as const;
-    world.ok(world.cluster.decide("logs", swap, touched.shard));
+    world.ok(world.fixture.assignCommand("logs", swap, touched.shard));
     expect(applyPlan(world.view, plan, () => "x")).toMatchObject({
       ok: false,
       stale: [{ indexName: "logs", shard: touched.shard }],

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideAllowRebalance } from "../../../../src/placement/rules/copy.js";
-import { askCopy, configure, said } from "../../../support/placement/questions.js";
-import { createIndex, startedOn } from "../../../support/data-nodes/report-builders.js";
+import { copyQuestion, configure, decisionText } from "../../../support/placement/questions.js";
+import { createIndex, createIndexOn } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -20,7 +20,7 @@ const replicaStarting: Setup = (cluster) => {
   cluster.assign("other", 1, "n3");
 };
 const primaryMissing: Setup = (cluster) => {
-  startedOn(cluster, "other", "n2");
+  createIndexOn(cluster, "other", "n2");
   cluster.ok(nodeOffline("n2"));
 };
 const primaryStarting: Setup = (cluster) => {
@@ -28,17 +28,17 @@ const primaryStarting: Setup = (cluster) => {
   cluster.assign("other", 0, "n2");
 };
 const primaryMoving: Setup = (cluster) => {
-  startedOn(cluster, "other", "n2");
+  createIndexOn(cluster, "other", "n2");
   const move = { action: "relocate", slot: 0, nodeId: "n3", allocationId: "m1" } as const;
-  cluster.ok(cluster.decide("other", move));
+  cluster.ok(cluster.assignCommand("other", move));
 };
 
 function answer(setup: Setup, value: string): string {
   const cluster = StateFixture.withNodes(3);
-  startedOn(cluster, "logs", "n1");
+  createIndexOn(cluster, "logs", "n1");
   setup(cluster);
   configure(cluster, { [setting]: value });
-  return said(decideAllowRebalance(askCopy(cluster)));
+  return decisionText(decideAllowRebalance(copyQuestion(cluster)));
 }
 
 function no(what: string, value: string): string {
@@ -65,10 +65,10 @@ describe("allow_rebalance", () => {
 
   it("gives the same answer when it is evaluated twice in one plan", () => {
     const cluster = StateFixture.withNodes(2);
-    startedOn(cluster, "logs", "n1");
+    createIndexOn(cluster, "logs", "n1");
     configure(cluster, { [setting]: "indices_primaries_active" });
-    const question = askCopy(cluster);
-    expect(said(decideAllowRebalance(question))).toBe("yes");
-    expect(said(decideAllowRebalance({ ...question }))).toBe("yes");
+    const question = copyQuestion(cluster);
+    expect(decisionText(decideAllowRebalance(question))).toBe("yes");
+    expect(decisionText(decideAllowRebalance({ ...question }))).toBe("yes");
   });
 });

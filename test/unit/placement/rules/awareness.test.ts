@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { decideAwareness } from "../../../../src/placement/rules/spread.js";
 import {
-  askNode,
+  nodeQuestion,
   configure,
-  intend,
+  setIntent,
   register,
-  said,
+  decisionText,
 } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
@@ -35,11 +35,11 @@ function placed(cluster: StateFixture, replicas: number, ...nodeIds: readonly st
 }
 
 function comes(cluster: StateFixture, nodeId: string, slot: number): string {
-  return said(decideAwareness(askNode(cluster, nodeId, { slot })));
+  return decisionText(decideAwareness(nodeQuestion(cluster, nodeId, { slot })));
 }
 
 function stays(cluster: StateFixture, nodeId: string, slot: number): string {
-  return said(decideAwareness(askNode(cluster, nodeId, { slot })));
+  return decisionText(decideAwareness(nodeQuestion(cluster, nodeId, { slot })));
 }
 
 function tooMany(count: number, copies: number, zone: string, forced = ""): string {
@@ -102,7 +102,7 @@ describe("awareness", () => {
     const cluster = zones("a", "b");
     placed(cluster, 1, "a1");
     const move = { action: "relocate", slot: 0, nodeId: "b1", allocationId: "m1" } as const;
-    cluster.ok(cluster.decide("logs", move));
+    cluster.ok(cluster.assignCommand("logs", move));
     expect(comes(cluster, "a2", 1)).toBe("yes");
     expect(comes(cluster, "b2", 1)).toBe(tooMany(2, 2, "b"));
   });
@@ -115,13 +115,13 @@ describe("awareness", () => {
     expect(stays(cluster, "a1", 0)).toBe(tooMany(2, 2, "a"));
     expect(stays(cluster, "a2", 1)).toBe(tooMany(2, 2, "a"));
     expect(comes(cluster, "b1", 0)).toBe("yes");
-    const question = askNode(cluster, "a2", {
+    const question = nodeQuestion(cluster, "a2", {
       slot: 1,
       planned: (loads) => {
         loads.leave({ nodeId: "a1", indexName: "logs", key: "logs/0", primary: true });
       },
     });
-    expect(said(decideAwareness(question))).toBe("yes");
+    expect(decisionText(decideAwareness(question))).toBe("yes");
   });
 
   it("lets other zones take the copies of a lost zone, unless the zones are forced", () => {
@@ -155,9 +155,9 @@ describe("awareness", () => {
     expect(comes(cluster, "a2", 1)).toBe("yes");
     cluster.ok(register("c1", { labels: { zone: "c" } }));
     expect(comes(cluster, "a2", 1)).toBe(tooMany(2, 3, "a"));
-    intend(cluster, "c1", "restart");
+    setIntent(cluster, "c1", "restart");
     expect(comes(cluster, "a2", 1)).toBe(tooMany(2, 3, "a"));
-    intend(cluster, "c1", "drain");
+    setIntent(cluster, "c1", "drain");
     expect(comes(cluster, "a2", 1)).toBe("yes");
     const back = { nodeId: "c1", intent: "drain", onlyExpired: false, epoch: 0 } as const;
     cluster.ok({ kind: "node.intentClear", ...back });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideCapabilities } from "../../../../src/placement/rules/node-state.js";
-import { askNode, said } from "../../../support/placement/questions.js";
+import { nodeQuestion, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -30,7 +30,7 @@ describe("capabilities", () => {
     ["allows moving a primary if both nodes support peer recovery", "n1", "n2", 0, "yes"],
     ["does not block a replica whose primary is unassigned", undefined, "n1", 1, "yes"],
   ])("%s", (...[, primary, nodeId, slot, expected]) => {
-    const question = askNode(primaryOn(primary), nodeId, { slot });
-    expect(said(decideCapabilities(question))).toBe(expected);
+    const question = nodeQuestion(primaryOn(primary), nodeId, { slot });
+    expect(decisionText(decideCapabilities(question))).toBe(expected);
   });
 });

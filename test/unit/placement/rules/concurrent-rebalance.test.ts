@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideConcurrentRebalance } from "../../../../src/placement/rules/throttle.js";
-import { askCopy, configure, said } from "../../../support/placement/questions.js";
+import { copyQuestion, configure, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -17,9 +17,9 @@ function answer(moving: number, planned: number, value?: string): string {
     if (shard >= moving) continue;
     const allocationId = cluster.freshId();
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId } as const;
-    cluster.ok(cluster.decide("logs", move, shard));
+    cluster.ok(cluster.assignCommand("logs", move, shard));
   }
-  const question = askCopy(cluster, {
+  const question = copyQuestion(cluster, {
     shard: 3,
     planned: (loads) => {
       for (let i = 0; i < planned; i += 1) {
@@ -28,7 +28,7 @@ function answer(moving: number, planned: number, value?: string): string {
       }
     },
   });
-  return said(decideConcurrentRebalance(question));
+  return decisionText(decideConcurrentRebalance(question));
 }
 
 function later(count: number, value: string): string {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { OperatorRequestChecker } from "../../../../src/placement/assignment/operator-requests.js";
 import { decideCoordinationDelay } from "../../../../src/placement/rules/coordination.js";
-import { askCopy, askNode, said } from "../../../support/placement/questions.js";
+import { copyQuestion, nodeQuestion, decisionText } from "../../../support/placement/questions.js";
 import { indexCreate } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -38,15 +38,15 @@ describe("coordination_delay", () => {
       "not_preferred coordination_delay: Go coordination nodes may not reach n2 yet",
     ],
   ])("%s", (...[, name, slot, nodeId, expected]) => {
-    const question = askNode(cluster(), nodeId, { name, slot, leaderStats });
-    expect(said(decideCoordinationDelay(question))).toBe(expected);
+    const question = nodeQuestion(cluster(), nodeId, { name, slot, leaderStats });
+    expect(decisionText(decideCoordinationDelay(question))).toBe(expected);
   });
 
   it.each([
     ["avoids a new node if no node is given", "", "n3", ""],
     ["warns if the given node is new", "n2", "n2", wait],
   ])("swap-primary %s", (...[, nodeId, toNode, text]) => {
-    const question = askCopy(cluster(), { leaderStats });
+    const question = copyQuestion(cluster(), { leaderStats });
     const checker = new OperatorRequestChecker(question.view, question.leaderStats, () => "a");
     const result = checker.check({ kind: "swapPrimary", indexName: "logs", shard: 0, nodeId });
     expect(result).toMatchObject({ assignment: { action: "swapPrimary" }, toNode, text });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideDelayed } from "../../../../src/placement/rules/copy.js";
-import { askCopy, intend, said, type Asked } from "../../../support/placement/questions.js";
+import { copyQuestion, setIntent, decisionText, type QuestionOptions } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { failedItem, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -24,8 +24,8 @@ function waits(seconds: number): string {
   return `throttle delayed: ${text} (${setting}) @5000`;
 }
 
-function answer(cluster: StateFixture, asked: Asked): string {
-  return said(decideDelayed(askCopy(cluster, { slot: 1, ...asked })));
+function answer(cluster: StateFixture, asked: QuestionOptions): string {
+  return decisionText(decideDelayed(copyQuestion(cluster, { slot: 1, ...asked })));
 }
 
 describe("delayed", () => {
@@ -45,7 +45,7 @@ describe("delayed", () => {
 
   it("a replica waits for a node with a restart intent until the intent is cleared", () => {
     const cluster = lost();
-    intend(cluster, "n2", "restart");
+    setIntent(cluster, "n2", "restart");
     const announced = "throttle delayed: waiting for n2 to restart, as announced by ops";
     expect(answer(cluster, { leaderStats: { nowMs: 4_999 } })).toBe(announced);
     expect(answer(cluster, { leaderStats: { nowMs: 1e9 } })).toBe(announced);
@@ -56,7 +56,7 @@ describe("delayed", () => {
 
   it("a drain intent does not prolong the wait", () => {
     const cluster = lost();
-    intend(cluster, "n2", "drain");
+    setIntent(cluster, "n2", "drain");
     expect(answer(cluster, { leaderStats: { nowMs: 5_000 } })).toBe("yes");
   });
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideDisk, decideDiskRemain } from "../../../../src/placement/rules/capacity.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { askNode, configure, register, said } from "../../../support/placement/questions.js";
+import { nodeQuestion, configure, register, decisionText } from "../../../support/placement/questions.js";
 import { createIndex, goCluster } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -36,11 +36,11 @@ function primaries(): StateFixture {
 }
 
 function comes(cluster: StateFixture, leaderStats: Partial<LeaderStats>, slot = 1): string {
-  return said(decideDisk(askNode(cluster, "n2", { slot, leaderStats })));
+  return decisionText(decideDisk(nodeQuestion(cluster, "n2", { slot, leaderStats })));
 }
 
 function stays(cluster: StateFixture, leaderStats: Partial<LeaderStats>, nodeId = "n1"): string {
-  return said(decideDiskRemain(askNode(cluster, nodeId, { leaderStats })));
+  return decisionText(decideDiskRemain(nodeQuestion(cluster, nodeId, { leaderStats })));
 }
 
 function lowNo(percent: string, value = "85%"): string {
@@ -66,7 +66,7 @@ describe("disk_watermark: incoming copies", () => {
     expect(comes(cluster, leaderStats)).toBe("yes");
     cluster.assign("logs", 1, "n2", 1);
     expect(comes(cluster, leaderStats)).toBe("yes");
-    const question = askNode(cluster, "n2", {
+    const question = nodeQuestion(cluster, "n2", {
       slot: 1,
       leaderStats,
       planned: (loads) => {
@@ -74,7 +74,7 @@ describe("disk_watermark: incoming copies", () => {
         loads.place({ ...placement, primary: false, empty: false });
       },
     });
-    expect(said(decideDisk(question))).toBe(lowNo("89.0"));
+    expect(decisionText(decideDisk(question))).toBe(lowNo("89.0"));
   });
 
   it("allows a new, empty primary up to the high watermark", () => {
@@ -82,7 +82,7 @@ describe("disk_watermark: incoming copies", () => {
     createIndex(cluster, "new");
     const asked = (used: number): string => {
       const leaderStats = disks({ n2: used }, 50);
-      return said(decideDisk(askNode(cluster, "n2", { name: "new", leaderStats })));
+      return decisionText(decideDisk(nodeQuestion(cluster, "n2", { name: "new", leaderStats })));
     };
     expect(asked(86)).toBe("yes");
     expect(asked(89.9)).toBe("yes");
@@ -101,7 +101,7 @@ describe("disk_watermark: incoming copies", () => {
     expect(comes(cluster, { ...full, holds: () => false })).toBe(lowNo("91.0"));
     expect(comes(cluster, { ...disks({ n2: 90 }, 5), holds: () => true })).toMatch(/^no disk_high/);
     const elsewhere = { slot: 1, leaderStats: { ...full, holds: () => true } };
-    expect(decideDisk(askNode(cluster, "n3", elsewhere)).code).toBe("disk_low_watermark");
+    expect(decideDisk(nodeQuestion(cluster, "n3", elsewhere)).code).toBe("disk_low_watermark");
   });
 
   it("applies the low watermark to a primary that moves", () => {
@@ -126,10 +126,10 @@ describe("disk_watermark: incoming copies", () => {
     cluster.ok(register("n1"));
     createIndex(cluster, "logs");
     const asked = { leaderStats: disks({ n1: 99 }) };
-    expect(said(decideDisk(askNode(cluster, "n1", asked)))).toBe("yes");
-    expect(said(decideDiskRemain(askNode(cluster, "n1", asked)))).toBe("yes");
+    expect(decisionText(decideDisk(nodeQuestion(cluster, "n1", asked)))).toBe("yes");
+    expect(decisionText(decideDiskRemain(nodeQuestion(cluster, "n1", asked)))).toBe("yes");
     cluster.ok(register("n2"));
-    expect(decideDisk(askNode(cluster, "n1", asked)).code).toBe("disk_high_watermark");
+    expect(decideDisk(nodeQuestion(cluster, "n1", asked)).code).toBe("disk_high_watermark");
   });
 
   it("accepts watermarks as ratios or as free space", () => {
@@ -155,13 +155,13 @@ function highNo(percent: string): string {
 function moving(cluster: StateFixture, shard: number): void {
   const allocationId = cluster.freshId();
   const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId } as const;
-  cluster.ok(cluster.decide("logs", move, shard));
+  cluster.ok(cluster.assignCommand("logs", move, shard));
 }
 
 const question = { shard: 2 };
 
 function lastStays(cluster: StateFixture, leaderStats: Partial<LeaderStats>): string {
-  return said(decideDiskRemain(askNode(cluster, "n1", { ...question, leaderStats })));
+  return decisionText(decideDiskRemain(nodeQuestion(cluster, "n1", { ...question, leaderStats })));
 }
 
 describe("disk_watermark: existing copies", () => {
@@ -187,9 +187,9 @@ describe("disk_watermark: existing copies", () => {
   it("counts moves planned earlier as freed space", () => {
     const cluster = primaries();
     const planned = (keys: readonly string[]): string =>
-      said(
+      decisionText(
         decideDiskRemain(
-          askNode(cluster, "n1", {
+          nodeQuestion(cluster, "n1", {
             ...question,
             leaderStats: disks({ n1: 91 }, 4),
             planned: (loads) => {
@@ -243,7 +243,7 @@ describe("disk_watermark: existing copies", () => {
     createIndex(cluster, "logs");
     const text = (totalBytes: number): string =>
       decideDisk(
-        askNode(cluster, "g1", {
+        nodeQuestion(cluster, "g1", {
           leaderStats: { disk: () => ({ totalBytes, usedBytes: totalBytes }) },
         }),
       ).text;

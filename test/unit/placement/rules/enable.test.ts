@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideEnable } from "../../../../src/placement/rules/copy.js";
-import { askCopy, configure, said } from "../../../support/placement/questions.js";
+import { copyQuestion, configure, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -23,7 +23,7 @@ function answers(clusterValue: string | null, indexValue?: string): string[] {
   cluster.start("lost", 0);
   cluster.ok(nodeOffline("n2"));
   const asked = [{ name: "new" }, { name: "lost" }, { name: "logs" }, { name: "logs", slot: 1 }];
-  return asked.map((about) => said(decideEnable(askCopy(cluster, about))));
+  return asked.map((about) => decisionText(decideEnable(copyQuestion(cluster, about))));
 }
 
 function no(what: string, value: string, setting = ofCluster): string {

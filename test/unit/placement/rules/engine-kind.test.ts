@@ -5,7 +5,7 @@ import { OperatorRequestChecker } from "../../../../src/placement/assignment/ope
 import { decideEngineKind } from "../../../../src/placement/rules/node-selection.js";
 import { assertDefined } from "../../../../src/base/assert.js";
 import type { IndexSettings } from "../../../../src/state/model/model.js";
-import { askNode, register, said } from "../../../support/placement/questions.js";
+import { nodeQuestion, register, decisionText } from "../../../support/placement/questions.js";
 import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, intentSet, nodeOffline } from "../../../support/state/commands.js";
 
@@ -30,7 +30,7 @@ function nodesOfNewIndex(world: PlacementCluster, settings: Partial<IndexSetting
 /** An unassigned copy is listed as "-". */
 function settledNodes(world: PlacementCluster): string[] {
   world.settle();
-  const copies = world.cluster.index("logs").shards.flatMap((shard) => shard.copies);
+  const copies = world.fixture.index("logs").shards.flatMap((shard) => shard.copies);
   return [...new Set(copies.map((one) => (one.state === "UNASSIGNED" ? "-" : one.nodeId)))].sort();
 }
 
@@ -67,7 +67,7 @@ describe("a new index, if only some nodes have a search engine", () => {
   it("is rejected on a node without an engine, with an explanation", () => {
     const world = worldWith("n1", "e1");
     world.ok(indexCreate("logs"));
-    expect(said(decideEngineKind(askNode(world.cluster, "n1")))).toBe(
+    expect(decisionText(decideEngineKind(nodeQuestion(world.fixture, "n1")))).toBe(
       "no engine_kind: n1 has no engine, but the new index logs goes to nodes with engine " +
         "sqlite-1; to choose other nodes, give it an allocation filter",
     );

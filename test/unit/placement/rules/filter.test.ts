@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideFilter } from "../../../../src/placement/rules/node-selection.js";
-import { askNode, configure, register, said } from "../../../support/placement/questions.js";
+import { nodeQuestion, configure, register, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -17,7 +17,7 @@ function answer(clusterSettings: Settings, custom: Settings = {}): string {
   made.ok(register("node-a1", { host: "10.0.1.7", labels }));
   configure(made, clusterSettings);
   createIndex(made, "logs", { custom });
-  return said(decideFilter(askNode(made, "node-a1")));
+  return decisionText(decideFilter(nodeQuestion(made, "node-a1")));
 }
 
 function refused(what: string, key: string): string {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideIndexSpread } from "../../../../src/placement/rules/spread.js";
-import { askNode, intend, register, said } from "../../../support/placement/questions.js";
+import { nodeQuestion, setIntent, register, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -18,7 +18,7 @@ function spread(onN1: number, replicas = 0): StateFixture {
 }
 
 function answer(cluster: StateFixture): string {
-  return said(decideIndexSpread(askNode(cluster, "n1", { shard: 5 })));
+  return decisionText(decideIndexSpread(nodeQuestion(cluster, "n1", { shard: 5 })));
 }
 
 function over(here: number, share: number): string {
@@ -41,25 +41,25 @@ describe("index_spread", () => {
     cluster.ok(register("c1", { tier: "cold" }));
     expect(answer(cluster)).toBe(over(2, 2));
     cluster.ok(nodeOffline("n4"));
-    intend(cluster, "n3", "drain");
+    setIntent(cluster, "n3", "drain");
     expect(answer(cluster)).toBe("yes");
   });
 
   it("has no effect if no node is eligible for the index", () => {
     const cluster = spread(3);
-    for (const n of [1, 2, 3, 4]) intend(cluster, `n${String(n)}`, "drain");
+    for (const n of [1, 2, 3, 4]) setIntent(cluster, `n${String(n)}`, "drain");
     expect(answer(cluster)).toBe("yes");
   });
 
   it("counts copies that the same plan has already placed", () => {
     const cluster = spread(1);
-    const planned = askNode(cluster, "n1", {
+    const planned = nodeQuestion(cluster, "n1", {
       shard: 5,
       planned: (loads) => {
         const placement = { nodeId: "n1", indexName: "logs", key: "logs/4" };
         loads.place({ ...placement, primary: true, empty: true });
       },
     });
-    expect(said(decideIndexSpread(planned))).toBe(over(2, 2));
+    expect(decisionText(decideIndexSpread(planned))).toBe(over(2, 2));
   });
 });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { OperatorRequestChecker } from "../../../../src/placement/assignment/operator-requests.js";
 import { decideMaxShards } from "../../../../src/placement/rules/capacity.js";
-import { askCopy, askNode, register, said } from "../../../support/placement/questions.js";
-import { createIndex, startedOn } from "../../../support/data-nodes/report-builders.js";
+import { copyQuestion, nodeQuestion, register, decisionText } from "../../../support/placement/questions.js";
+import { createIndex, createIndexOn } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -10,9 +10,9 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 function answer(maxShards: number, held: number): string {
   const cluster = new StateFixture();
   cluster.ok(register("n1", { maxShards }));
-  for (let n = 0; n < held; n += 1) startedOn(cluster, `other-${String(n)}`, "n1");
+  for (let n = 0; n < held; n += 1) createIndexOn(cluster, `other-${String(n)}`, "n1");
   createIndex(cluster, "logs");
-  return said(decideMaxShards(askNode(cluster, "n1")));
+  return decisionText(decideMaxShards(nodeQuestion(cluster, "n1")));
 }
 
 function full(held: number, most: number): string {
@@ -34,11 +34,11 @@ describe("max_shards", () => {
   it.each(["stalePrimary", "emptyPrimary"] as const)("counts a pending %s command", (kind) => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(register("n3", { maxShards: 1 }));
-    startedOn(cluster, "lost", "n1");
-    startedOn(cluster, "logs", "n2");
+    createIndexOn(cluster, "lost", "n1");
+    createIndexOn(cluster, "logs", "n2");
     cluster.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 1 } });
     cluster.ok(nodeOffline("n1"));
-    const { view, leaderStats } = askCopy(cluster);
+    const { view, leaderStats } = copyQuestion(cluster);
     const target = { shard: 0, nodeId: "n3" };
     const forced = { ...target, kind, indexName: "lost", replacesActive: false };
     for (const acceptDataLoss of [false, true]) {

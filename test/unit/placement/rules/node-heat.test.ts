@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideNodeCpuLoad } from "../../../../src/placement/rules/capacity.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { askNode, register, said } from "../../../support/placement/questions.js";
+import { nodeQuestion, register, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -19,7 +19,7 @@ function heats(...percents: readonly (number | undefined)[]): Partial<LeaderStat
 
 function answer(leaderStats: Partial<LeaderStats>, cluster = StateFixture.withNodes(3)): string {
   createIndex(cluster, "logs", { tiering: { defaultTier: "hot", tierRules: {} } });
-  return said(decideNodeCpuLoad(askNode(cluster, "n1", { leaderStats })));
+  return decisionText(decideNodeCpuLoad(nodeQuestion(cluster, "n1", { leaderStats })));
 }
 
 function hot(percent: number, mean: number): string {
@@ -59,7 +59,7 @@ describe("node_heat", () => {
         return cpuLoad?.(nodeId);
       },
     };
-    const question = askNode(cluster, "n1", { leaderStats });
+    const question = nodeQuestion(cluster, "n1", { leaderStats });
     decideNodeCpuLoad(question);
     expect(asked).toEqual(["n1", "n1", "n2", "n3"]);
     decideNodeCpuLoad({ ...question });

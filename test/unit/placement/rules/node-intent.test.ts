@@ -4,7 +4,7 @@ import {
   decideNodeIntentRemain,
 } from "../../../../src/placement/rules/node-state.js";
 import type { NodeIntentKind } from "../../../../src/state/model/model.js";
-import { askNode, intend, said } from "../../../support/placement/questions.js";
+import { nodeQuestion, setIntent, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -43,77 +43,77 @@ describe("node_intent", () => {
   ] as const)("%s", (_, kind, comes, stays) => {
     const cluster = started();
     const isReplaced = kind === "replace";
-    intend(cluster, "n1", kind, isReplaced ? { replacementId: "n4" } : {});
+    setIntent(cluster, "n1", kind, isReplaced ? { replacementId: "n4" } : {});
     const other = { name: "other" };
-    expect(said(decideNodeIntent(askNode(cluster, "n1", other)))).toBe(comes);
-    expect(said(decideNodeIntent(askNode(cluster, "n3", other)))).toBe("yes");
-    expect(said(decideNodeIntentRemain(askNode(cluster, "n1")))).toBe(stays);
-    expect(said(decideNodeIntentRemain(askNode(cluster, "n2", { slot: 1 })))).toBe("yes");
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n1", other)))).toBe(comes);
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n3", other)))).toBe("yes");
+    expect(decisionText(decideNodeIntentRemain(nodeQuestion(cluster, "n1")))).toBe(stays);
+    expect(decisionText(decideNodeIntentRemain(nodeQuestion(cluster, "n2", { slot: 1 })))).toBe("yes");
   });
 
   it("accepts new and existing copies if no node has an intent", () => {
     const cluster = started();
-    expect(said(decideNodeIntent(askNode(cluster, "n3")))).toBe("yes");
-    expect(said(decideNodeIntentRemain(askNode(cluster, "n1")))).toBe("yes");
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n3")))).toBe("yes");
+    expect(decisionText(decideNodeIntentRemain(nodeQuestion(cluster, "n1")))).toBe("yes");
   });
 
   it("omits the operator's reason from the explanation if none was given", () => {
     const cluster = started();
-    intend(cluster, "n3", "drain", { reason: "" });
+    setIntent(cluster, "n3", "drain", { reason: "" });
     const text = "no node_drain: n3 is being drained (requested by ops)";
-    expect(said(decideNodeIntent(askNode(cluster, "n3")))).toBe(text);
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n3")))).toBe(text);
   });
 
   it("a restarting node gets back its own copies and no others", () => {
     const cluster = started();
-    intend(cluster, "n2", "restart");
+    setIntent(cluster, "n2", "restart");
     cluster.ok(nodeOffline("n2"));
-    expect(said(decideNodeIntent(askNode(cluster, "n2", { slot: 1 })))).toBe("yes");
-    expect(decideNodeIntent(askNode(cluster, "n2", { name: "other" })).code).toBe("node_restart");
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n2", { slot: 1 })))).toBe("yes");
+    expect(decideNodeIntent(nodeQuestion(cluster, "n2", { name: "other" })).code).toBe("node_restart");
   });
 
   it("a drained node does not get back its copies after it was offline", () => {
     const cluster = started();
-    intend(cluster, "n2", "drain");
+    setIntent(cluster, "n2", "drain");
     cluster.ok(nodeOffline("n2"));
-    expect(decideNodeIntent(askNode(cluster, "n2", { slot: 1 })).code).toBe("node_drain");
+    expect(decideNodeIntent(nodeQuestion(cluster, "n2", { slot: 1 })).code).toBe("node_drain");
   });
 
   it("the copies of a replaced node go only to the replacement node", () => {
     const cluster = started();
-    intend(cluster, "n1", "replace", { replacementId: "n4" });
-    expect(said(decideNodeIntent(askNode(cluster, "n4")))).toBe("yes");
+    setIntent(cluster, "n1", "replace", { replacementId: "n4" });
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4")))).toBe("yes");
     const elsewhere = `no node_replace: copies of n1 may only go to n4${by}`;
-    expect(said(decideNodeIntent(askNode(cluster, "n3")))).toBe(elsewhere);
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n3")))).toBe(elsewhere);
   });
 
   it("a replacement node takes no other copies until the old node is empty", () => {
     const cluster = started();
-    intend(cluster, "n1", "replace", { replacementId: "n4" });
+    setIntent(cluster, "n1", "replace", { replacementId: "n4" });
     const reserved = `no node_replace: n4 takes only copies of n1 until n1 is empty${by}`;
-    expect(said(decideNodeIntent(askNode(cluster, "n4", { name: "other" })))).toBe(reserved);
-    expect(said(decideNodeIntent(askNode(cluster, "n4", { slot: 1 })))).toBe(reserved);
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4", { name: "other" })))).toBe(reserved);
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4", { slot: 1 })))).toBe(reserved);
     const move = { action: "relocate", slot: 0, nodeId: "n4", allocationId: "m1" } as const;
-    cluster.ok(cluster.decide("logs", move));
-    expect(said(decideNodeIntent(askNode(cluster, "n4", { name: "other" })))).toBe(reserved);
+    cluster.ok(cluster.assignCommand("logs", move));
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4", { name: "other" })))).toBe(reserved);
     cluster.start("logs", 2);
-    expect(said(decideNodeIntent(askNode(cluster, "n4", { name: "other" })))).toBe("yes");
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4", { name: "other" })))).toBe("yes");
   });
 
   it("the copies of a replaced node may go to any node if the replaced node is lost", () => {
     const cluster = started();
-    intend(cluster, "n2", "replace", { replacementId: "n4" });
+    setIntent(cluster, "n2", "replace", { replacementId: "n4" });
     cluster.ok(nodeOffline("n2"));
-    expect(decideNodeIntent(askNode(cluster, "n4", { name: "other" })).code).toBe("node_replace");
-    expect(said(decideNodeIntent(askNode(cluster, "n4", { slot: 1 })))).toBe("yes");
-    expect(said(decideNodeIntent(askNode(cluster, "n3", { slot: 1 })))).toBe("yes");
+    expect(decideNodeIntent(nodeQuestion(cluster, "n4", { name: "other" })).code).toBe("node_replace");
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4", { slot: 1 })))).toBe("yes");
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n3", { slot: 1 })))).toBe("yes");
   });
 
   it("a node that replaces two nodes takes the copies of both", () => {
     const cluster = started();
-    intend(cluster, "n1", "replace", { replacementId: "n4" });
-    intend(cluster, "n2", "replace", { replacementId: "n4" });
-    expect(said(decideNodeIntent(askNode(cluster, "n4", { slot: 0 })))).toBe("yes");
-    expect(said(decideNodeIntent(askNode(cluster, "n4", { slot: 1 })))).toBe("yes");
+    setIntent(cluster, "n1", "replace", { replacementId: "n4" });
+    setIntent(cluster, "n2", "replace", { replacementId: "n4" });
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4", { slot: 0 })))).toBe("yes");
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4", { slot: 1 })))).toBe("yes");
   });
 });

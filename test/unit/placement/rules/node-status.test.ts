@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideNodeStatus } from "../../../../src/placement/rules/node-state.js";
 import type { NodeStatus, NodeType } from "../../../../src/state/model/model.js";
-import { askNode, said } from "../../../support/placement/questions.js";
+import { nodeQuestion, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -12,7 +12,7 @@ function answer(nodeType: NodeType, status: NodeStatus, isReady: boolean): strin
   if (status !== "healthy") cluster.ok(nodeOffline("n1", { status, reason: "no answer" }));
   createIndex(cluster, "logs");
   const leaderStats = { isReady: () => isReady };
-  return said(decideNodeStatus(askNode(cluster, "n1", { leaderStats })));
+  return decisionText(decideNodeStatus(nodeQuestion(cluster, "n1", { leaderStats })));
 }
 
 describe("node_status", () => {
@@ -61,9 +61,9 @@ describe("node_status", () => {
   it("omits the status reason from the explanation if it is empty", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
-    const question = askNode(cluster, "n1");
+    const question = nodeQuestion(cluster, "n1");
     const node = { ...question.node, status: "degraded" as const, statusReason: "" };
     const text = "no node_status: n1 is degraded";
-    expect(said(decideNodeStatus({ ...question, node }))).toBe(text);
+    expect(decisionText(decideNodeStatus({ ...question, node }))).toBe(text);
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideNodeVersion, isOlder } from "../../../../src/placement/rules/node-state.js";
-import { askNode, register, said } from "../../../support/placement/questions.js";
+import { nodeQuestion, register, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -70,12 +70,12 @@ describe("node_version", () => {
     ["allows a replica on a node with an unparsable version", "2.0.0", "nightly", 1, "yes"],
   ])("%s", (...[, source, target, slot, expected]) => {
     const cluster = versions(source, target);
-    expect(said(decideNodeVersion(askNode(cluster, "n2", { slot })))).toBe(expected);
+    expect(decisionText(decideNodeVersion(nodeQuestion(cluster, "n2", { slot })))).toBe(expected);
   });
 
   it("accepts an older node for any copy while the primary is unassigned", () => {
     const cluster = versions("2.0.0", "1.9.0", false);
-    expect(said(decideNodeVersion(askNode(cluster, "n2", { slot: 0 })))).toBe("yes");
-    expect(said(decideNodeVersion(askNode(cluster, "n2", { slot: 1 })))).toBe("yes");
+    expect(decisionText(decideNodeVersion(nodeQuestion(cluster, "n2", { slot: 0 })))).toBe("yes");
+    expect(decisionText(decideNodeVersion(nodeQuestion(cluster, "n2", { slot: 1 })))).toBe("yes");
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideRebalanceActive } from "../../../../src/placement/rules/copy.js";
-import { askCopy, said } from "../../../support/placement/questions.js";
+import { copyQuestion, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -8,7 +8,7 @@ describe("rebalance_active", () => {
   it("a shard is rebalanced only while all of its copies are active", () => {
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
-    const answer = (): string => said(decideRebalanceActive(askCopy(cluster)));
+    const answer = (): string => decisionText(decideRebalanceActive(copyQuestion(cluster)));
     const no = (what: string): string => `no shard_not_active: the ${what}`;
     expect(answer()).toBe(no("primary in slot 0 of logs[0] is unassigned"));
     cluster.assign("logs", 0, "n1");
@@ -20,7 +20,7 @@ describe("rebalance_active", () => {
     cluster.start("logs", 1);
     expect(answer()).toBe("yes");
     const move = { action: "relocate", slot: 1, nodeId: "n3", allocationId: "m1" } as const;
-    cluster.ok(cluster.decide("logs", move));
+    cluster.ok(cluster.assignCommand("logs", move));
     expect(answer()).toBe("yes");
   });
 });

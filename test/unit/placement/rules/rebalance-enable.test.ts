@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideRebalanceEnable } from "../../../../src/placement/rules/copy.js";
-import { askCopy, configure, said } from "../../../support/placement/questions.js";
+import { copyQuestion, configure, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -14,7 +14,7 @@ function answers(clusterValue: string, indexValue?: string): string[] {
   const custom: Record<string, string> = {};
   if (indexValue !== undefined) custom[ofIndex] = indexValue;
   createIndex(cluster, "logs", { numberOfReplicas: 1, custom });
-  return [0, 1].map((slot) => said(decideRebalanceEnable(askCopy(cluster, { slot }))));
+  return [0, 1].map((slot) => decisionText(decideRebalanceEnable(copyQuestion(cluster, { slot }))));
 }
 
 function no(role: string, value: string, setting = ofCluster): string {

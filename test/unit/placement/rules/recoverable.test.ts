@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideRecoverable } from "../../../../src/placement/rules/copy.js";
-import { askCopy, said } from "../../../support/placement/questions.js";
+import { copyQuestion, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -11,7 +11,7 @@ describe("recoverable", () => {
   it("a lost primary may be created empty only if it has never started", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
-    const answer = (): string => said(decideRecoverable(askCopy(cluster)));
+    const answer = (): string => decisionText(decideRecoverable(copyQuestion(cluster)));
     expect(answer()).toBe("yes");
     cluster.assign("logs", 0, "n1");
     cluster.ok(nodeOffline("n1"));
@@ -28,14 +28,14 @@ describe("recoverable", () => {
   it("a replica is not allocated until its primary is active", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
-    const answer = (): string => said(decideRecoverable(askCopy(cluster, { slot: 1 })));
+    const answer = (): string => decisionText(decideRecoverable(copyQuestion(cluster, { slot: 1 })));
     expect(answer()).toBe(inactive);
     cluster.assign("logs", 0, "n1");
     expect(answer()).toBe(inactive);
     cluster.start("logs", 0);
     expect(answer()).toBe("yes");
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "m1" } as const;
-    cluster.ok(cluster.decide("logs", move));
+    cluster.ok(cluster.assignCommand("logs", move));
     expect(answer()).toBe("yes");
     cluster.ok(nodeOffline("n1"));
     expect(answer()).toBe(inactive);

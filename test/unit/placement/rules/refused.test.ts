@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideRefused } from "../../../../src/placement/rules/node-state.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { askNode, said } from "../../../support/placement/questions.js";
+import { nodeQuestion, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -17,7 +17,7 @@ describe("refused", () => {
     createIndex(cluster, "logs", { numberOfShards: 2 });
     const isRefused: LeaderStats["isRefused"] = (id, ref) =>
       id === "n1" && ref.indexUuid === cluster.index("logs").uuid && ref.shard === 1;
-    const question = askNode(cluster, nodeId, { shard, leaderStats: { isRefused } });
-    expect(said(decideRefused(question))).toBe(expected);
+    const question = nodeQuestion(cluster, nodeId, { shard, leaderStats: { isRefused } });
+    expect(decisionText(decideRefused(question))).toBe(expected);
   });
 });

@@ -4,7 +4,7 @@ import { decideRetry, retryDelayMs } from "../../../../src/placement/rules/copy.
 import { counted } from "../../../../src/base/counted.js";
 import { limits } from "../../../../src/placement/limits.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { askCopy, said } from "../../../support/placement/questions.js";
+import { copyQuestion, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { failedItem, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -25,7 +25,7 @@ function failing(tries: number, custom: Record<string, string> = {}): StateFixtu
 
 /** The view was created at 0, so all failures and node changes are seen as of that time. */
 function answer(cluster: StateFixture, nowMs: number): string {
-  return said(decideRetry(askCopy(cluster, { leaderStats: { nowMs } })));
+  return decisionText(decideRetry(copyQuestion(cluster, { leaderStats: { nowMs } })));
 }
 
 function limited(tries: number, most: number): string {
@@ -71,10 +71,10 @@ describe("retry", () => {
     const before = cluster.state;
     const { state, changes } = cluster.apply(nodeRegister("n2"));
     const leaderStats = { ...noLeaderStats, nowMs: 1e9 };
-    const question = { ...askCopy(cluster), view, leaderStats };
+    const question = { ...copyQuestion(cluster), view, leaderStats };
     expect(decideRetry(question).code).toBe("retry_limit");
     view.apply({ before, after: state, changes }, 10);
-    expect(said(decideRetry(question))).toBe("yes");
+    expect(decisionText(decideRetry(question))).toBe("yes");
   });
 
   it("a manual retry resets the count of failures", () => {

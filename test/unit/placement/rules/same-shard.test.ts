@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideSameShard } from "../../../../src/placement/rules/spread.js";
-import { askNode, configure, register, said } from "../../../support/placement/questions.js";
+import { nodeQuestion, configure, register, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -32,13 +32,13 @@ describe("same_shard", () => {
   ])("%s", (_, nodeId, byHost, expected) => {
     const cluster = twoHosts();
     configure(cluster, { [hostSetting]: byHost });
-    expect(said(decideSameShard(askNode(cluster, nodeId, { slot: 1 })))).toBe(expected);
+    expect(decisionText(decideSameShard(nodeQuestion(cluster, nodeId, { slot: 1 })))).toBe(expected);
   });
 
   it("a copy does not block itself when it moves within its host", () => {
     const cluster = twoHosts();
     configure(cluster, { [hostSetting]: "true" });
-    expect(said(decideSameShard(askNode(cluster, "n2", { slot: 0 })))).toBe("yes");
+    expect(decisionText(decideSameShard(nodeQuestion(cluster, "n2", { slot: 0 })))).toBe("yes");
   });
 
   it("a relocating copy counts on its source host until the move ends", () => {
@@ -46,15 +46,15 @@ describe("same_shard", () => {
     configure(cluster, { [hostSetting]: "true" });
     const allocationId = cluster.freshId();
     const move = { action: "relocate", slot: 0, nodeId: "n4", allocationId } as const;
-    cluster.ok(cluster.decide("logs", move));
-    expect(said(decideSameShard(askNode(cluster, "n2", { slot: 1 })))).toBe(onHost);
+    cluster.ok(cluster.assignCommand("logs", move));
+    expect(decisionText(decideSameShard(nodeQuestion(cluster, "n2", { slot: 1 })))).toBe(onHost);
   });
 
   it("counts copies that the same plan has already placed", () => {
     const cluster = twoHosts();
     configure(cluster, { [hostSetting]: "true" });
     const placement = { nodeId: "n3", indexName: "logs", key: "logs/0", primary: false };
-    const question = askNode(cluster, "n4", {
+    const question = nodeQuestion(cluster, "n4", {
       slot: 1,
       planned: (loads) => {
         loads.place({ ...placement, empty: false });
@@ -65,6 +65,6 @@ describe("same_shard", () => {
   });
 });
 
-function nodeOf(cluster: StateFixture, nodeId: string): Pick<ReturnType<typeof askNode>, "node"> {
-  return { node: askNode(cluster, nodeId).node };
+function nodeOf(cluster: StateFixture, nodeId: string): Pick<ReturnType<typeof nodeQuestion>, "node"> {
+  return { node: nodeQuestion(cluster, nodeId).node };
 }

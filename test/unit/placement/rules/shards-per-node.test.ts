@@ -3,8 +3,8 @@ import {
   decideShardsPerNode,
   decideShardsPerNodeRemain,
 } from "../../../../src/placement/rules/capacity.js";
-import { askNode, configure, said } from "../../../support/placement/questions.js";
-import { createIndex, startedOn } from "../../../support/data-nodes/report-builders.js";
+import { nodeQuestion, configure, decisionText } from "../../../support/placement/questions.js";
+import { createIndex, createIndexOn } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const ofCluster = "cluster.routing.allocation.total_shards_per_node";
@@ -19,16 +19,16 @@ function cluster(indexMost = "-1", clusterMost = "-1"): StateFixture {
     made.assign("logs", 0, "n1", shard);
     made.start("logs", 0, shard);
   }
-  startedOn(made, "other", "n1");
+  createIndexOn(made, "other", "n1");
   return made;
 }
 
 function comes(made: StateFixture): string {
-  return said(decideShardsPerNode(askNode(made, "n1", { shard: 2 })));
+  return decisionText(decideShardsPerNode(nodeQuestion(made, "n1", { shard: 2 })));
 }
 
 function stays(made: StateFixture): string {
-  return said(decideShardsPerNodeRemain(askNode(made, "n1", { shard: 0 })));
+  return decisionText(decideShardsPerNodeRemain(nodeQuestion(made, "n1", { shard: 0 })));
 }
 
 function no(count: number, of: string, setting: string, most: string): string {
@@ -74,7 +74,7 @@ describe("total_shards_per_node", () => {
     const made = cluster("1", "2");
     expect(stays(made)).toMatch(/^no total_shards_per_node/);
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "m1" } as const;
-    made.ok(made.decide("logs", move, 1));
+    made.ok(made.assignCommand("logs", move, 1));
     expect(stays(made)).toBe("yes");
     expect(comes(made)).toBe(no(3, "", ofCluster, "2"));
     configure(made, { [ofCluster]: null });
@@ -83,13 +83,13 @@ describe("total_shards_per_node", () => {
 
   it("counts copies that the same plan has already placed", () => {
     const made = cluster("3");
-    const question = askNode(made, "n1", {
+    const question = nodeQuestion(made, "n1", {
       shard: 2,
       planned: (loads) => {
         const placement = { nodeId: "n1", indexName: "logs", key: "logs/9" };
         loads.place({ ...placement, primary: true, empty: true });
       },
     });
-    expect(said(decideShardsPerNode(question))).toBe(no(3, " of index logs", ofIndex, "3"));
+    expect(decisionText(decideShardsPerNode(question))).toBe(no(3, " of index logs", ofIndex, "3"));
   });
 });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { decideStaleFiles } from "../../../../src/placement/rules/node-state.js";
 import { limits } from "../../../../src/state/limits.js";
-import { askNode, said } from "../../../support/placement/questions.js";
-import { createIndex, goCluster, startedOn } from "../../../support/data-nodes/report-builders.js";
+import { nodeQuestion, decisionText } from "../../../support/placement/questions.js";
+import { createIndex, goCluster, createIndexOn } from "../../../support/data-nodes/report-builders.js";
 import { nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -14,9 +14,9 @@ describe("stale_files", () => {
     createIndex(cluster, "logs");
     createIndex(cluster, "other");
     const no = "no stale_files: g1 has dangling shards of an index named logs";
-    expect(said(decideStaleFiles(askNode(cluster, "g1")))).toBe(no);
-    expect(said(decideStaleFiles(askNode(cluster, "g2")))).toBe("yes");
-    expect(said(decideStaleFiles(askNode(cluster, "g1", { name: "other" })))).toBe("yes");
+    expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g1")))).toBe(no);
+    expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g2")))).toBe("yes");
+    expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g1", { name: "other" })))).toBe("yes");
   });
 
   it("rejects a Go node for every index if it has too many dangling shards to list", () => {
@@ -34,34 +34,34 @@ describe("stale_files", () => {
     cluster.ok(nodeRegister("n1"));
     createIndex(cluster, "zebra");
     listOf(limits.danglingShardsPerNodeMax - 1);
-    expect(said(decideStaleFiles(askNode(cluster, "g1", { name: "zebra" })))).toBe("yes");
+    expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g1", { name: "zebra" })))).toBe("yes");
     listOf(limits.danglingShardsPerNodeMax + 1);
     const no =
       "no stale_files: g1 has 1000 or more dangling shards, too many to list; " +
       "delete those that are not needed";
-    expect(said(decideStaleFiles(askNode(cluster, "g1", { name: "zebra" })))).toBe(no);
-    expect(said(decideStaleFiles(askNode(cluster, "n1", { name: "zebra" })))).toBe("yes");
+    expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g1", { name: "zebra" })))).toBe(no);
+    expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "n1", { name: "zebra" })))).toBe("yes");
   });
 
   it("rejects a Go node that has files of a deleted index with the same name", () => {
     const cluster = goCluster(2);
-    startedOn(cluster, "logs", "g2");
+    createIndexOn(cluster, "logs", "g2");
     cluster.ok({ kind: "index.delete", name: "logs" });
     createIndex(cluster, "logs");
     const no =
       "no stale_files: g2 has files of a deleted index named logs; " +
       "stop g2, delete these files, and start it again";
-    expect(said(decideStaleFiles(askNode(cluster, "g2")))).toBe(no);
-    expect(said(decideStaleFiles(askNode(cluster, "g1")))).toBe("yes");
+    expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g2")))).toBe(no);
+    expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g1")))).toBe("yes");
   });
 
   it("rejects a node with files of an earlier copy only if it cannot delete them", () => {
     const cluster = StateFixture.withNodes(2);
-    startedOn(cluster, "logs", "n1");
+    createIndexOn(cluster, "logs", "n1");
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "m1" } as const;
-    cluster.ok(cluster.decide("logs", move));
+    cluster.ok(cluster.assignCommand("logs", move));
     cluster.start("logs", 1);
-    const question = (): string => said(decideStaleFiles(askNode(cluster, "n1", { slot: 1 })));
+    const question = (): string => decisionText(decideStaleFiles(nodeQuestion(cluster, "n1", { slot: 1 })));
     expect(question()).toBe("yes");
     cluster.ok(nodeRegister("n1", { capabilities: [] }));
     const no = "no stale_files: n1 has files of an earlier copy of this shard";
@@ -78,6 +78,6 @@ describe("stale_files", () => {
       cluster.ok({ kind: "shard.failed", epoch: 1, items });
     }
     expect(cluster.shard("logs").superseded).toHaveLength(1);
-    expect(said(decideStaleFiles(askNode(cluster, "g1")))).toBe("yes");
+    expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g1")))).toBe("yes");
   });
 });

@@ -3,7 +3,7 @@ import {
   decideStorageTier,
   decideStorageTierRemain,
 } from "../../../../src/placement/rules/node-selection.js";
-import { askNode, register, said } from "../../../support/placement/questions.js";
+import { nodeQuestion, register, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -26,12 +26,12 @@ function tiers(preferred: string, down: readonly string[] = []): StateFixture {
 }
 
 function answers(cluster: StateFixture): string[] {
-  return ["h1", "w1", "c1"].map((nodeId) => said(decideStorageTier(askNode(cluster, nodeId))));
+  return ["h1", "w1", "c1"].map((nodeId) => decisionText(decideStorageTier(nodeQuestion(cluster, nodeId))));
 }
 
 function remains(cluster: StateFixture): boolean[] {
   return ["h1", "w1", "c1"].map(
-    (nodeId) => decideStorageTierRemain(askNode(cluster, nodeId)).verdict === "yes",
+    (nodeId) => decideStorageTierRemain(nodeQuestion(cluster, nodeId)).verdict === "yes",
   );
 }
 
@@ -93,9 +93,9 @@ describe("storage_tier", () => {
       custom: { [preference]: "cold,hot" },
     });
     const asked = { name: "other" };
-    expect(said(decideStorageTier(askNode(cluster, "c1", asked)))).toBe("yes");
-    const refused = decideStorageTier(askNode(cluster, "h1", asked));
+    expect(decisionText(decideStorageTier(nodeQuestion(cluster, "c1", asked)))).toBe("yes");
+    const refused = decideStorageTier(nodeQuestion(cluster, "h1", asked));
     expect(refused.setting).toBe(preference);
-    expect(said(refused)).toContain(`needs tier cold [${preference}=cold,hot]`);
+    expect(decisionText(refused)).toContain(`needs tier cold [${preference}=cold,hot]`);
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideThrottle, decideThrottleBalance } from "../../../../src/placement/rules/throttle.js";
 import type { Loads, Placement } from "../../../../src/placement/view/loads.js";
-import { askNode, configure, said } from "../../../support/placement/questions.js";
+import { nodeQuestion, configure, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -29,7 +29,7 @@ const spread = ["n1", "n2", "n3", "n4", "n5", "n6"];
 /** About the replica of shard 5. */
 function replica(cluster: StateFixture, nodeId: string, planned?: (loads: Loads) => void): string {
   const asked = { shard: 5, slot: 1, ...(planned === undefined ? {} : { planned }) };
-  return said(decideThrottle(askNode(cluster, nodeId, asked)));
+  return decisionText(decideThrottle(nodeQuestion(cluster, nodeId, asked)));
 }
 
 function later(what: string, setting: string, limit: number): string {
@@ -57,9 +57,9 @@ describe("throttle", () => {
   it("a relocation counts towards the recovery limits", () => {
     const cluster = primaries(spread, { [incoming]: "1" });
     const move = { action: "relocate", slot: 0, nodeId: "n8", allocationId: "m1" } as const;
-    cluster.ok(cluster.decide("logs", move, 0));
-    const asked = askNode(cluster, "n8", { shard: 1, slot: 0 });
-    expect(said(decideThrottle(asked))).toBe(later("n8 is already receiving 1 copy", incoming, 1));
+    cluster.ok(cluster.assignCommand("logs", move, 0));
+    const asked = nodeQuestion(cluster, "n8", { shard: 1, slot: 0 });
+    expect(decisionText(decideThrottle(asked))).toBe(later("n8 is already receiving 1 copy", incoming, 1));
   });
 
   it("a node sends at most two recoveries at once", () => {
@@ -108,7 +108,7 @@ describe("throttle", () => {
   it("new primaries are limited only by node_initial_primaries_recoveries", () => {
     const cluster = primaries(["n1", "n2"], { [initial]: "2", [inCluster]: "0" });
     const primary = (planned: (loads: Loads) => void): string =>
-      said(decideThrottle(askNode(cluster, "n8", { shard: 5, slot: 0, planned })));
+      decisionText(decideThrottle(nodeQuestion(cluster, "n8", { shard: 5, slot: 0, planned })));
     expect(primary(() => undefined)).toBe("yes");
     cluster.assign("logs", 0, "n8", 2);
     expect(primary(() => undefined)).toBe("yes");
@@ -123,7 +123,7 @@ describe("throttle", () => {
 function balance(from: readonly string[], settings: Record<string, string> = {}): string {
   const cluster = primaries([...from, "n1", "n1", "n1"].slice(0, 3), settings);
   for (const shard of from.keys()) cluster.assign("logs", 1, "n3", shard);
-  return said(decideThrottleBalance(askNode(cluster, "n3", { shard: 2 })));
+  return decisionText(decideThrottleBalance(nodeQuestion(cluster, "n3", { shard: 2 })));
 }
 
 function kept(nodeId: string, setting: string): string {

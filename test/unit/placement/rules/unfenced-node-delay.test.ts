@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { OperatorRequestChecker } from "../../../../src/placement/assignment/operator-requests.js";
 import { decideUnfencedNodeDelay } from "../../../../src/placement/rules/throttle.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { askCopy, askNode, said } from "../../../support/placement/questions.js";
+import { copyQuestion, nodeQuestion, decisionText } from "../../../support/placement/questions.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -21,7 +21,7 @@ describe("held_back: the wait for late requests of the previous leader", () => {
     };
     const order = "n1 may still carry out an order of the previous leader";
     const expected = nodeId === "n1" && nowMs < 50 ? `throttle held_back: ${order} @50` : "yes";
-    expect(said(decideUnfencedNodeDelay(askNode(cluster, nodeId, { leaderStats })))).toBe(expected);
+    expect(decisionText(decideUnfencedNodeDelay(nodeQuestion(cluster, nodeId, { leaderStats })))).toBe(expected);
   });
 
   it.each(["stalePrimary", "emptyPrimary"] as const)("delays a manual %s", (kind) => {
@@ -30,7 +30,7 @@ describe("held_back: the wait for late requests of the previous leader", () => {
     cluster.ok(nodeOffline("n1"));
     const resultAt = (nowMs: number): ReturnType<OperatorRequestChecker["check"]> => {
       const stats = { nowMs, unfencedUntilMs: (): number => 50 };
-      const { view, leaderStats } = askCopy(cluster, { leaderStats: stats });
+      const { view, leaderStats } = copyQuestion(cluster, { leaderStats: stats });
       const target = { indexName: "logs", shard: 0, nodeId: "n2" };
       const order = { ...target, kind, acceptDataLoss: true, replacesActive: false };
       return new OperatorRequestChecker(view, leaderStats, () => "new").check(order);
@@ -47,7 +47,7 @@ describe("held_back: the wait for late requests of the previous leader", () => {
     cluster.ok(nodeOffline("n1"));
     const asked: unknown[] = [];
     const unfencedUntilMs: LeaderStats["unfencedUntilMs"] = (place) => asked.push(place) - 1;
-    decideUnfencedNodeDelay(askNode(cluster, "n2", { leaderStats: { unfencedUntilMs } }));
+    decideUnfencedNodeDelay(nodeQuestion(cluster, "n2", { leaderStats: { unfencedUntilMs } }));
     expect(asked).toEqual([{ nodeId: "n2", indexName: "logs", allocationId }]);
   });
 });

@@ -9,7 +9,7 @@ import { WorkerPlanner } from "../../../../src/placement/threads/worker-planner.
 import { casesCount } from "../../../support/cases.js";
 import { InlinePlanner } from "../../../support/data-nodes/inline-planner.js";
 import { PlannedCluster } from "../../../support/placement/planned-cluster.js";
-import { mixedCluster, planned } from "../../../support/placement/random-clusters.js";
+import { mixedCluster, planToEnd } from "../../../support/placement/random-clusters.js";
 
 const opened: PlannerPort[] = [];
 
@@ -37,7 +37,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
       other.feed(cluster.feed());
       const direct = new Planner();
       direct.feed(cluster.feed());
-      expect(await finalOf(other)).toEqual(planned(direct));
+      expect(await finalOf(other)).toEqual(planToEnd(direct));
       other.close();
     }
     expect((await finalOf(port)).moves).toEqual([]);

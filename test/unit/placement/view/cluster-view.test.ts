@@ -105,7 +105,7 @@ function live(seed: number): { readonly view: ClusterView; readonly relocations:
       );
       if (shard === undefined || copy === undefined || free === undefined) continue;
       follow(
-        cluster.decide(
+        cluster.assignCommand(
           index.name,
           { action: "relocate", slot: copy.slot, nodeId: free, allocationId: cluster.freshId() },
           shard.number,
@@ -153,11 +153,11 @@ describe("the cluster view", () => {
     };
     const unknown = view.load("never seen");
     follow(indexCreate("logs"));
-    follow(cluster.decide("logs", { ...assign, nodeId: "n1", allocationId: "a1" }));
+    follow(cluster.assignCommand("logs", { ...assign, nodeId: "n1", allocationId: "a1" }));
     expect(view.load("n1").held.size).toBe(1);
     follow({ kind: "node.unregister", nodeId: "n1" });
     expect(view.load("n1").returning.size).toBe(1);
-    follow(cluster.decide("logs", { ...assign, nodeId: "n2", allocationId: "a2" }));
+    follow(cluster.assignCommand("logs", { ...assign, nodeId: "n2", allocationId: "a2" }));
     follow({ kind: "index.delete", name: "logs" });
     expect(view.load("n1").deleted.size).toBe(1);
     for (const tombstone of cluster.state.tombstones.keys()) {

@@ -5,7 +5,7 @@ import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { Loads } from "../../../../src/placement/view/loads.js";
 import { compareStrings } from "../../../../src/base/sorted.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
-import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-life.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -82,7 +82,7 @@ describe("the order of nodes at the start of a plan", () => {
       const random = createRandom(seed);
       const cluster = new StateFixture();
       cluster.isThorough = false;
-      const life = new AllocationLife(cluster);
+      const life = new AllocationDriver(cluster);
       for (let n = 1; n <= 6; n += 1) life.apply(nodeRegister(`n${String(n)}`));
       // Here the list outlives changes of its nodes: only the loads count, whichever caller reads
       // it.
@@ -96,13 +96,13 @@ describe("the order of nodes at the start of a plan", () => {
         }
         const ids = idsOf(loads.orderOf(listed));
         expect(ids).toEqual(sortedIds((nodeId) => loads.expected(nodeId), [...listed]));
-        life.act();
+        life.planAndApply();
       }
     }
   });
 });
 
-function happen(random: Random, life: AllocationLife): void {
+function happen(random: Random, life: AllocationDriver): void {
   const nodeId = `n${String(1 + random.below(6))}`;
   const name = `i${String(random.below(3))}`;
   switch (random.below(6)) {
@@ -122,6 +122,6 @@ function happen(random: Random, life: AllocationLife): void {
       life.apply({ kind: "index.delete", name });
       return;
     default:
-      for (const copy of life.underWay()) if (random.below(2) === 0) life.start(copy);
+      for (const copy of life.recoveringCopies()) if (random.below(2) === 0) life.start(copy);
   }
 }

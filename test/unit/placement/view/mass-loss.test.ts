@@ -10,8 +10,8 @@ import { scanMassLoss } from "../../../../src/state/nodes/mass-loss.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { LeaderFixture } from "../../../support/data-nodes/leader-fixture.js";
 import { InlinePlanner } from "../../../support/data-nodes/inline-planner.js";
-import { AllocationLife } from "../../../support/data-nodes/allocation-life.js";
-import { askCopy, register, said } from "../../../support/placement/questions.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-life.js";
+import { copyQuestion, register, decisionText } from "../../../support/placement/questions.js";
 import { intentSet, nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -27,7 +27,7 @@ interface Layout {
   readonly delayedTimeoutMs?: number;
 }
 
-function lifeOf({ nodes, zoneOf, shards, delayedTimeoutMs = minuteMs }: Layout): AllocationLife {
+function lifeOf({ nodes, zoneOf, shards, delayedTimeoutMs = minuteMs }: Layout): AllocationDriver {
   const cluster = new StateFixture();
   cluster.isThorough = false;
   for (let n = 0; n < nodes; n += 1) {
@@ -42,20 +42,20 @@ function lifeOf({ nodes, zoneOf, shards, delayedTimeoutMs = minuteMs }: Layout):
       cluster.start("logs", slot, shard);
     }
   }
-  return new AllocationLife(cluster);
+  return new AllocationDriver(cluster);
 }
 
-function pass(life: AllocationLife, byMs: number): void {
+function pass(life: AllocationDriver, byMs: number): void {
   life.nowMs += byMs;
   life.cluster.nowMs += byMs;
 }
 
-function lose(life: AllocationLife, ...nodes: readonly number[]): void {
+function lose(life: AllocationDriver, ...nodes: readonly number[]): void {
   for (const n of nodes) life.apply(nodeOffline(`n${String(n)}`));
 }
 
 /** Lets time pass and the allocator work. Returns the number of copies that are still missing. */
-function missingAfter(life: AllocationLife, byMs: number): number {
+function missingAfter(life: AllocationDriver, byMs: number): number {
   pass(life, byMs);
   life.settle();
   const copies = life.cluster.index("logs").shards.flatMap((shard) => shard.copies);
@@ -130,8 +130,8 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     lose(life, 2, 3);
     life.apply({ kind: "cluster.settings", changes: { [key]: "10m" } });
     expect(missingAfter(life, 2 * minuteMs)).toBe(2);
-    const question = { ...askCopy(life.cluster, { slot: 2 }), view: life.view };
-    expect(said(decideDelayed({ ...question, leaderStats: life.leaderStats }))).toBe(
+    const question = { ...copyQuestion(life.cluster, { slot: 2 }), view: life.view };
+    expect(decisionText(decideDelayed({ ...question, leaderStats: life.leaderStats }))).toBe(
       "throttle delayed: waiting 480 s for n2 to return, because many nodes were lost at once " +
         `[${key}=600000ms] (${key}) @601000`,
     );

@@ -38,7 +38,7 @@ afterEach(() => {
 });
 
 async function opened(): Promise<DaemonTls> {
-  const tls = await certificates.daemon("required", { clock, log });
+  const tls = await certificates.openDaemonTls("required", { clock, log });
   onTestFinished(() => {
     tls.close();
   });
@@ -50,7 +50,7 @@ function events(): string[] {
 }
 
 async function open(port: number): Promise<TLSSocket> {
-  const shown = certificates.shown("client");
+  const shown = certificates.clientCredentials("client");
   const socket = connect({ host: "127.0.0.1", port, ALPNProtocols: ["h2"], ...shown });
   socket.on("error", () => undefined);
   onTestFinished(() => {

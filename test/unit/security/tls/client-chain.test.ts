@@ -5,8 +5,8 @@ import { expect, it } from "vitest";
 import { callerOfChain } from "../../../../src/security/tls/client-chain.js";
 import { parseTlsFiles } from "../../../../src/security/tls/tls-files.js";
 import {
-  type CertificateTraits,
-  type MadeCertificate,
+  type CertificateOptions,
+  type IssuedCertificate,
   newCertificate,
 } from "../../../support/security/tls/certificate-maker.js";
 import { intermediateCa, rootCa } from "../../../support/security/tls/master-files.js";
@@ -16,7 +16,7 @@ const tlsFiles = parseTlsFiles(
   { ca: rootCa.cert, cert: "", key: "", revoked: "" },
 );
 
-function client(traits: Partial<CertificateTraits> = {}): MadeCertificate {
+function client(traits: Partial<CertificateOptions> = {}): IssuedCertificate {
   return newCertificate({
     name: "ann",
     issuer: rootCa,
@@ -25,7 +25,7 @@ function client(traits: Partial<CertificateTraits> = {}): MadeCertificate {
   });
 }
 
-function callerOf(chain: readonly MadeCertificate[]): unknown {
+function callerOf(chain: readonly IssuedCertificate[]): unknown {
   const texts = chain.map(({ cert }) => new X509Certificate(cert).raw.toString("base64"));
   return callerOfChain(texts.join(), { tlsFiles, cluster: "c" }, Date.now());
 }
@@ -39,7 +39,7 @@ it("accepts a client of the CA or of an intermediate CA", () => {
 const otherCa = newCertificate({ name: "root", isCa: true });
 const oldCa = newCertificate({ name: "old", isCa: true, issuer: rootCa, fromDays: -9, toDays: -1 });
 const node = client({ name: "n1", uri: "quidditch://c/node/n1" });
-const invalid: Readonly<Record<string, readonly MadeCertificate[]>> = {
+const invalid: Readonly<Record<string, readonly IssuedCertificate[]>> = {
   "an empty certificate chain": [],
   "a data node's certificate": [node],
   "a master's certificate": [client({ uri: "quidditch://c/master/m1" })],

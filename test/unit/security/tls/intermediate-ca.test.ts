@@ -15,7 +15,7 @@ import { openDialer } from "../../../../src/security/tls/dialer.js";
 import type { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
 import type { IncomingSecurity, OutgoingSecurity } from "../../../../src/net/protocol/security.js";
 import { FakeLog } from "../../../support/api/grpc-harness.js";
-import type { MadeCertificate } from "../../../support/security/tls/certificate-maker.js";
+import type { IssuedCertificate } from "../../../support/security/tls/certificate-maker.js";
 import {
   intermediateCa,
   masterCertificate,
@@ -27,7 +27,7 @@ const master = masterCertificate({ issuer: intermediateCa });
 const node = masterCertificate({ issuer: intermediateCa, uri: "quidditch://c/node/n1" });
 const person = masterCertificate({ issuer: intermediateCa, uri: "quidditch://c/client/ann" });
 
-function filesWith(ca: string, { cert, key }: MadeCertificate, chain = ""): MasterFiles {
+function filesWith(ca: string, { cert, key }: IssuedCertificate, chain = ""): MasterFiles {
   const files = new MasterFiles();
   onTestFinished(() => {
     files.remove();
@@ -90,7 +90,7 @@ it.each(placements)("all clients connect if the intermediate CA is %s", async (_
   }
 });
 
-const masters: readonly (readonly [string, MadeCertificate, chain: string, reason: RegExp])[] = [
+const masters: readonly (readonly [string, IssuedCertificate, chain: string, reason: RegExp])[] = [
   [
     "from the intermediate CA",
     master,

@@ -13,9 +13,9 @@ import type { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
 import { eventually, freePorts } from "../../../support/processes.js";
 import { FakeLog } from "../../../support/api/grpc-harness.js";
 import { Certificates, type Holder } from "../../../support/security/tls/certificates.js";
-import { knock, type Shown } from "../../../support/security/tls/try-connect.js";
-import { started as startListener } from "../../../support/security/tls/started.js";
-import type { ListenerKind, Running } from "../../../support/security/tls/started.js";
+import { tryConnect, type ClientCredentials } from "../../../support/security/tls/try-connect.js";
+import { startTlsListener as startListener } from "../../../support/security/tls/started.js";
+import type { ListenerKind, RunningListener } from "../../../support/security/tls/started.js";
 import * as members from "../../../support/net/peers/members.js";
 
 const certificates = new Certificates();
@@ -30,12 +30,12 @@ afterEach(async () => {
   await members.closeAll();
 });
 
-function started(kind: ListenerKind, tls: DaemonTls): Promise<Running> {
+function started(kind: ListenerKind, tls: DaemonTls): Promise<RunningListener> {
   return startListener(kind, tls, (end) => ends.push(end));
 }
 
 function daemon(mode: TlsMode, log = new FakeLog(), clock = systemClock): Promise<DaemonTls> {
-  return certificates.daemon(mode, { clock, log });
+  return certificates.openDaemonTls(mode, { clock, log });
 }
 
 const callers: readonly (Holder | "plain text" | "no certificate")[] = [
@@ -43,9 +43,9 @@ const callers: readonly (Holder | "plain text" | "no certificate")[] = [
   ...(["expired", "revoked", "stranger"] as const),
 ];
 
-function shownBy(caller: (typeof callers)[number]): Shown {
+function shownBy(caller: (typeof callers)[number]): ClientCredentials {
   if (caller === "plain text") return undefined;
-  return certificates.shown(caller === "no certificate" ? undefined : caller);
+  return certificates.clientCredentials(caller === "no certificate" ? undefined : caller);
 }
 
 describe.each(["members", "gRPC", "HTTP"] as const)("the %s port", (kind) => {
@@ -61,7 +61,7 @@ describe.each(["members", "gRPC", "HTTP"] as const)("the %s port", (kind) => {
   it.each(rows)("in TLS mode %s, serves only the callers %j", async (mode, served) => {
     const { port, protocol } = await started(kind, await daemon(mode));
     const outcomes = await Promise.all(
-      callers.map(async (caller) => [caller, await knock(port, protocol, shownBy(caller))]),
+      callers.map(async (caller) => [caller, await tryConnect(port, protocol, shownBy(caller))]),
     );
     expect(outcomes.flatMap(([caller, how]) => (how === "served" ? [caller] : []))).toEqual(served);
   });
@@ -85,7 +85,7 @@ describe("a secured listener", () => {
   it("answers the health command while its certificate is expired and its files are damaged", async () => {
     const { port } = await started(
       "HTTP",
-      await certificates.daemon("required", { clock: systemClock, log: new FakeLog() }, "expired"),
+      await certificates.openDaemonTls("required", { clock: systemClock, log: new FakeLog() }, "expired"),
     );
     const none = { caFile: "/none", certFile: "/none", keyFile: "/none", revokedFile: undefined };
     const http = { host: "127.0.0.1", port };
@@ -99,9 +99,9 @@ describe("a secured listener", () => {
     const log = new FakeLog();
     const { port, protocol } = await started("members", await daemon("required", log));
     for (const caller of ["node", "node", "stranger", "revoked"] as const) {
-      await knock(port, protocol, certificates.shown(caller));
+      await tryConnect(port, protocol, certificates.clientCredentials(caller));
     }
-    await knock(port, protocol, undefined);
+    await tryConnect(port, protocol, undefined);
     const told = log.lines.filter(({ fields }) => fields.event === "tls-refused");
     expect(told.map(({ fields }) => [fields["reason"], fields["subject"]])).toEqual([
       ["its certificate has the role node", "quidditch://c/node/node"],
@@ -125,9 +125,9 @@ describe("TLS between members", () => {
   ];
   it.each(rows)("the modes %s and %s result in %s", async (mode, other, how) => {
     const logs = [new FakeLog(), new FakeLog()] as const;
-    const one = await certificates.daemon(mode, { clock: systemClock, log: logs[0] });
-    const two = await certificates.daemon(other, { clock: systemClock, log: logs[1] }, "m2");
-    const formation = await members.formationOf(2);
+    const one = await certificates.openDaemonTls(mode, { clock: systemClock, log: logs[0] });
+    const two = await certificates.openDaemonTls(other, { clock: systemClock, log: logs[1] }, "m2");
+    const formation = await members.clusterPeersOf(2);
     const peers = await Promise.all(
       [one, two].map((tls, at) =>
         members.listen(at + 1, members.addressOf(formation, at), { security: tls.of("raft") }),
@@ -144,7 +144,7 @@ describe("TLS between members", () => {
       return;
     }
     // Both ways, with the connections for frequent messages.
-    for (const peer of peers) await members.connected(peer, true);
+    for (const peer of peers) await members.untilConnected(peer, true);
     const isPlain = logs[1].lines.some(({ fields }) => fields.event === "tls-plain-peer");
     expect(isPlain).toBe(how === "plain text");
     // Calls that a member without TLS passes on are known by this.
@@ -159,10 +159,10 @@ describe("TLS between members", () => {
     const logs = [new FakeLog(), new FakeLog()] as const;
     const clock = systemClock;
     const daemons = [
-      await certificates.daemon("required", { clock, log: logs[0] }),
-      await strangers.daemon("required", { clock, log: logs[1] }, "m2"),
+      await certificates.openDaemonTls("required", { clock, log: logs[0] }),
+      await strangers.openDaemonTls("required", { clock, log: logs[1] }, "m2"),
     ] as const;
-    const formation = await members.formationOf(2);
+    const formation = await members.clusterPeersOf(2);
     const peers = await Promise.all(
       daemons.map((tls, at) =>
         members.listen(at + 1, members.addressOf(formation, at), { security: tls.of("raft") }),
@@ -205,8 +205,8 @@ describe("TLS between members", () => {
     const log = new FakeLog();
     const tls = await daemon(mode, log);
     const deps = { clock: systemClock, log: new FakeLog() };
-    const otherTls = await strangers.daemon(other === "no TLS" ? "off" : "required", deps, "m2");
-    const formation = await members.formationOf(2);
+    const otherTls = await strangers.openDaemonTls(other === "no TLS" ? "off" : "required", deps, "m2");
+    const formation = await members.clusterPeersOf(2);
     const [own, former] = [members.addressOf(formation, 0), members.addressOf(formation, 1)];
     const { transport } = await members.listen(1, own, { security: tls.of("raft") });
     await members.listen(2, former, { security: otherTls.of("raft") });
@@ -221,9 +221,9 @@ describe("TLS between members", () => {
 
   it("a member does not fall back to plain text if the peer's certificate is revoked", async () => {
     const log = new FakeLog();
-    const one = await certificates.daemon("optional", { clock: systemClock, log });
+    const one = await certificates.openDaemonTls("optional", { clock: systemClock, log });
     // Its certificate was revoked since, which this member knows and the other one does not.
-    const two = await certificates.daemon("optional", { clock: systemClock, log }, "revoked");
+    const two = await certificates.openDaemonTls("optional", { clock: systemClock, log }, "revoked");
     const [first = 0, second = 0] = await freePorts(2);
     const asker = await members.listen(1, `127.0.0.1:${String(first)}`, {
       security: one.of("raft"),

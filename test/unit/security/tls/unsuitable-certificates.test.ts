@@ -9,8 +9,8 @@ import { FakeLog } from "../../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import {
   newCertificate,
-  type CertificateTraits,
-  type MadeCertificate,
+  type CertificateOptions,
+  type IssuedCertificate,
 } from "../../../support/security/tls/certificate-maker.js";
 import {
   intermediateCa as intermediate,
@@ -26,12 +26,12 @@ const good = issued({ toDays: goodDays });
 const ofIntermediate = issued({ issuer: intermediate });
 
 /** A certificate from `issuer`, which is also the CA file. */
-function issuedBy(traits: Partial<CertificateTraits>): Files {
+function issuedBy(traits: Partial<CertificateOptions>): Files {
   const issuer = newCertificate({ name: "ca", isCa: true, ...traits });
   return { ...filesOf(issued({ issuer })), ca: issuer.cert };
 }
 
-function filesOf({ cert, key }: MadeCertificate): Files {
+function filesOf({ cert, key }: IssuedCertificate): Files {
   return { cert, key };
 }
 
@@ -297,7 +297,7 @@ const suitable: readonly (readonly [string, Files])[] = [
   ["in UTF-16", { cert: Buffer.from(`\uFEFF${renewal.cert}`, "utf16le"), key: renewal.key }],
 ];
 
-function withChain(issuer: MadeCertificate, between = ""): Files {
+function withChain(issuer: IssuedCertificate, between = ""): Files {
   const { cert, key } = issued({ issuer });
   return { cert: cert + between + issuer.cert, key };
 }

@@ -34,10 +34,10 @@ import { VirtualClock } from "../../../../support/virtual-clock.js";
 import {
   addressOf,
   closeAll,
-  confirmed,
-  formationOf,
+  awaitConfirmation,
+  clusterPeersOf,
   listen,
-  pair,
+  connectedPair,
   type Peer,
 } from "../../../../support/net/peers/members.js";
 
@@ -116,7 +116,7 @@ async function greet(
 }
 
 async function memberTwo(): Promise<{ two: Peer; address: string }> {
-  const formation = await formationOf(2);
+  const formation = await clusterPeersOf(2);
   const address = addressOf(formation, 1);
   const two = await listen(2, address);
   two.transport.join(formation);
@@ -128,7 +128,7 @@ describe("members of different releases", () => {
     ["receiver", 1, {}, { direct: false }],
     ["sender", 1, { direct: false }, {}],
   ])("use only gRPC if the %s lacks direct TCP", async (_, commit, optionsOfOne, optionsOfTwo) => {
-    const { one, two } = await pair(optionsOfOne, optionsOfTwo);
+    const { one, two } = await connectedPair(optionsOfOne, optionsOfTwo);
     one.transport.send([heartbeat(commit)]);
     await eventually("it arrives", () => (two.received.length > 0 ? true : undefined));
     expect(two.received).toEqual([heartbeat(commit)]);
@@ -395,10 +395,10 @@ describe("a direct TCP connection", () => {
 
 describe("forwarded proposals", () => {
   it("are answered at once if rejected, and in one batch if accepted", async () => {
-    const { one, two } = await pair();
+    const { one, two } = await connectedPair();
     const refused = await one.transport.forward(2, { ...request, epoch: 8 }, 2000);
     expect(refused).toEqual({ accepted: false, code: "not_leader", message: "another epoch" });
     const accepted = [1, 2, 3].map(() => one.transport.forward(2, request, 2000));
-    expect(await confirmed(Promise.all(accepted), two)).toHaveLength(3);
+    expect(await awaitConfirmation(Promise.all(accepted), two)).toHaveLength(3);
   });
 });

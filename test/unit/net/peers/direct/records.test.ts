@@ -20,7 +20,7 @@ import {
   isDirectMessage,
   type DirectRecord,
 } from "../../../../../src/net/peers/direct/records.js";
-import { throughWire } from "../../../../support/cluster/through-wire.js";
+import { messagesThroughWire } from "../../../../support/cluster/through-wire.js";
 import { anyMessage } from "../../../../support/net/peers/messages.js";
 
 const ends = { from: 1, to: 2 };
@@ -131,7 +131,7 @@ describe("the codec of direct TCP connections", () => {
     fc.assert(
       fc.property(message, (one) => {
         const plain = receive([frameOf([one])]);
-        expect(comparable(plain)).toEqual(comparable(throughWire([one])));
+        expect(comparable(plain)).toEqual(comparable(messagesThroughWire([one])));
       }),
       { seed: 3, numRuns: 200 },
     );
