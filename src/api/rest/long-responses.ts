@@ -48,11 +48,12 @@ export class LongResponses {
     addVary(reply, "Accept-Encoding");
     const { method, headers } = reply.request;
     const coding = method === "HEAD" ? undefined : acceptedCoding(headers["accept-encoding"]);
+    // This comes before the header, because the body of its error is not compressed.
+    if (second.done !== true) await this.#acquireSlot(reply);
     if (coding !== undefined) reply.header("content-encoding", coding);
     if (second.done === true) {
       return reply.send(coding === undefined ? first : await compressed(first, coding));
     }
-    await this.#acquireSlot(reply);
     const stream = Readable.from(joined([first, second.value], chunks), { objectMode: false });
     const timer = this.#clock.after(longResponseMs, () => {
       stream.destroy(

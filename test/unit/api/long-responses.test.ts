@@ -76,7 +76,7 @@ it("a request gets status 429 if too many long responses are waiting", async () 
   const count = longResponsesMax + longResponsesWaitingCountMax;
   const asked = Array.from({ length: count }, () => fetch(url, { signal }).catch(() => undefined));
   await arrived(count);
-  const refused = await fetch(url, { headers: { "accept-encoding": "identity" } });
+  const refused = await fetch(url);
   expect(refused.status).toBe(429);
   expect(await refused.text()).toContain("too many large responses");
   aborter.abort();
