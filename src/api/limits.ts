@@ -192,6 +192,8 @@ export const connectionAgeMaxMs = 43_200_000;
 export const connectionAgeGraceMs = 300_000;
 /** Time for closing connections after the grace period of a shutdown. */
 export const shutdownSlackMs = 100;
+/** Maximum time for which a stopping master waits for calls that it forwarded to the leader. */
+export const stopForwardingMsMax = 250;
 /** Minimum interval between two log lines about the disconnected clients of one host. */
 export const disconnectLogMs: number = 60_000;
 /** Maximum number of hosts for which the time of that log line is remembered. */

@@ -32,6 +32,7 @@ import {
   retiredConnectionMs,
   sessionMemoryMegabytesMax,
   shutdownSlackMs,
+  stopForwardingMsMax,
   streamsPerConnectionMax,
 } from "../limits.js";
 import type { AllocationDeps } from "../operations/allocation-deps.js";
@@ -149,8 +150,8 @@ export function createGrpcServer(
         forwarder.close();
         deps.leaderCalls.close();
       };
-      // Ends forwarded calls early enough to send their responses.
-      const timer = deps.clock.after(graceMs / 2, endForwarding);
+      // Ends forwarded calls early enough to send their responses, also those over HTTP.
+      const timer = deps.clock.after(Math.min(graceMs / 2, stopForwardingMsMax), endForwarding);
       await shutDown(server, graceMs, deps);
       timer.cancel();
       endForwarding();
