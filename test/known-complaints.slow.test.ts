@@ -285,7 +285,9 @@ describe("the rebalancing planner", patient, () => {
     expect(harness.states("docs")).toBe("STARTED 40");
     await harness.createIndex("new", { numberOfShards: 10 });
     await harness.clock.advance(50);
-    expect(harness.shardRequests().filter((order) => order.includes("create new/"))).toHaveLength(10);
+    expect(harness.shardRequests().filter((order) => order.includes("create new/"))).toHaveLength(
+      10,
+    );
     harness.node("n1").kill();
     await harness.clock.advance(3_000);
     expect(harness.primariesPerNode("docs").reduce((a, b) => a + b)).toBe(20);
@@ -431,7 +433,10 @@ describe("a large cluster state", patient, () => {
         return clock.monotonicMs();
       },
     };
-    const api = { advertiseHost: "10.0.0.1", passOn: () => new Promise<object>(() => undefined) };
+    const api = {
+      advertiseHost: "10.0.0.1",
+      forwardToLeader: () => new Promise<object>(() => undefined),
+    };
     const call = createDirectService({ ...testDeps(plane, hasty), ...api });
     const caller = { peerAddress: "10.0.0.7:1234", signal: new AbortController().signal };
     const all = { include_routing: true, include_indices: true };

@@ -77,7 +77,9 @@ async function killOnce(
   const gap = longestGap(writer.acknowledgedNs, fromNs, now());
   cluster.master(leader).start();
   await eventually("the restarted member has caught up", async () => {
-    const statuses = await Promise.all(cluster.configs.map((place) => memberStatus(place.httpPort)));
+    const statuses = await Promise.all(
+      cluster.configs.map((place) => memberStatus(place.httpPort)),
+    );
     const newest = Math.max(...statuses.map((status) => status.appliedLogIndex));
     const own = statuses[leader]?.appliedLogIndex ?? 0;
     // Writes continue, so there is always some lag.

@@ -120,7 +120,10 @@ describe("client certificates over gRPC", () => {
 });
 
 it("over HTTP a caller has the permissions of its certificate", async () => {
-  const tls = await certificates.openDaemonTls("required", { clock: systemClock, log: new FakeLog() });
+  const tls = await certificates.openDaemonTls("required", {
+    clock: systemClock,
+    log: new FakeLog(),
+  });
   const { deps } = new GrpcHarness();
   const security = tls.of("http");
   const server = createHttpServer({ host: "127.0.0.1", port: 0, security }, deps);
@@ -131,7 +134,13 @@ it("over HTTP a caller has the permissions of its certificate", async () => {
   ends.push(() => server.stop(1_000));
   const ask = (path: string, holder?: Holder): Promise<string> =>
     new Promise((resolve, reject) => {
-      const target = { host: "127.0.0.1", port, path, agent: false, ...certificates.clientCredentials(holder) };
+      const target = {
+        host: "127.0.0.1",
+        port,
+        path,
+        agent: false,
+        ...certificates.clientCredentials(holder),
+      };
       const request = get(target, (response) => {
         response.resume();
         const { statusCode = 0, headers } = response;

@@ -9,7 +9,7 @@ import type { LeaderView, WatchSink } from "../../src/cluster/control-plane.js";
 import type { StateDelta } from "../../src/state/changes.js";
 import type { Command } from "../../src/state/commands.js";
 import type { ClusterState } from "../../src/state/model/model.js";
-import type { PlaneWithTimeouts } from "../support/cluster/budgeted.js";
+import type { PlaneWithTimeouts } from "../support/cluster/with-timeouts.js";
 import { indexCreate } from "../support/state/commands.js";
 
 /** One cluster under test. */

@@ -3,7 +3,11 @@ import { afterAll, beforeAll, describe, it } from "vitest";
 import { assertDefined } from "../../src/base/assert.js";
 import { KubernetesCluster } from "../support/kubernetes/kubernetes-cluster.js";
 import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
-import { ModelEnvironment, RealEnvironment, type KubernetesEnvironment } from "../support/kubernetes/worlds.js";
+import {
+  ModelEnvironment,
+  RealEnvironment,
+  type KubernetesEnvironment,
+} from "../support/kubernetes/environments.js";
 import { controlPlaneContract, type ControlPlaneFixture } from "./control-plane.suite.js";
 
 async function fixtureOf(

@@ -10,7 +10,7 @@ import type {
   MembersView,
   MemberView,
 } from "../../src/cluster/member.js";
-import type { AdminWithTimeouts } from "../support/cluster/budgeted.js";
+import type { AdminWithTimeouts } from "../support/cluster/with-timeouts.js";
 import { codeOf } from "./control-plane.suite.js";
 
 /** One cluster under test. */

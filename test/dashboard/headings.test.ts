@@ -11,7 +11,7 @@ import { createHttpServer } from "../../src/api/http/server.js";
 import { featureVersionMax } from "../../src/state/versions.js";
 import { indexCreate } from "../support/state/commands.js";
 import { runStatus } from "../support/cli/run-status.js";
-import { AllocationSetup } from "../support/api/allocation-scene.js";
+import { AllocationSetup } from "../support/api/allocation-setup.js";
 import { FakeMemberAdmin } from "../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";
 import { healthySelfCheck } from "../support/api/healthy-self-check.js";

@@ -293,7 +293,10 @@ describe("error handling of quidditch-admin", () => {
     onTestFinished(() => {
       certificates.remove();
     });
-    const tls = await certificates.openDaemonTls("required", { clock: systemClock, log: new FakeLog() });
+    const tls = await certificates.openDaemonTls("required", {
+      clock: systemClock,
+      log: new FakeLog(),
+    });
     const caller = { name: "prometheus", via: "token", roles: ["metrics"] } as const;
     const admission = new Admission({
       plainRoles: [],

@@ -13,7 +13,7 @@ import { type DataNode, type Operation, startDataNode } from "../../src/node-lib
 import { createSqliteEngine } from "../../src/sqlite-node/sqlite/engine.js";
 import { silentLogger } from "../support/cluster/silent-logger.js";
 import { client, closeMasters, waitForLeader, prepareMasters } from "../support/masters.js";
-import { createExampleProject } from "../support/node-library/manual.js";
+import { createExampleProject } from "../support/node-library/example-programs.js";
 import type { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
 

@@ -1,7 +1,13 @@
 /** Three real masters keep every acknowledged write when they are killed with SIGKILL. */
 import { afterEach, describe, expect, it } from "vitest";
 
-import { client, closeMasters, waitUntilConverged, waitForLeader, prepareMasters } from "../support/masters.js";
+import {
+  client,
+  closeMasters,
+  waitUntilConverged,
+  waitForLeader,
+  prepareMasters,
+} from "../support/masters.js";
 import { eventually } from "../support/processes.js";
 
 afterEach(closeMasters);

@@ -10,7 +10,13 @@ import { status } from "@grpc/grpc-js";
 
 import { runAdmin } from "../support/admin-program.js";
 import { runsSlowScenarios } from "../support/cases.js";
-import { client, closeMasters, waitUntilConverged, waitForLeader, prepareMasters } from "../support/masters.js";
+import {
+  client,
+  closeMasters,
+  waitUntilConverged,
+  waitForLeader,
+  prepareMasters,
+} from "../support/masters.js";
 import { eventually, masterProgram, type ManagedProcess } from "../support/processes.js";
 
 afterEach(closeMasters);

@@ -11,7 +11,12 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 import { dashboardCalls, replayDashboardCall } from "../support/dashboard-calls.js";
 import { MasterClient } from "../support/master-client.js";
-import { skipWithoutClients, clientPrograms, sharedCalls, type Call } from "../support/opensearch-clients.js";
+import {
+  skipWithoutClients,
+  clientPrograms,
+  sharedCalls,
+  type Call,
+} from "../support/opensearch-clients.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts } from "../support/processes.js";
 

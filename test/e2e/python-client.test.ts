@@ -11,7 +11,12 @@ import { afterEach, describe, expect, it } from "vitest";
 import { MasterClient } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually } from "../support/processes.js";
-import { makePythonStubs, skipWithoutPythonGrpc, python, pythonPrograms } from "../support/python-grpc.js";
+import {
+  makePythonStubs,
+  skipWithoutPythonGrpc,
+  python,
+  pythonPrograms,
+} from "../support/python-grpc.js";
 
 const run = promisify(execFile);
 

@@ -12,7 +12,12 @@ import { wire } from "../../src/net/protocol/load.js";
 import { MasterClient, unary } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts, ManagedProcess } from "../support/processes.js";
-import { makePythonStubs, skipWithoutPythonGrpc, python, pythonPrograms } from "../support/python-grpc.js";
+import {
+  makePythonStubs,
+  skipWithoutPythonGrpc,
+  python,
+  pythonPrograms,
+} from "../support/python-grpc.js";
 
 /** One node's process, and the two services at its port. */
 class PythonNode {

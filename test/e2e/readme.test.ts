@@ -84,7 +84,10 @@ class TerminalSession {
 
 const controlC = "\x03";
 const outputOfStart = assertDefined(outputPatternsOf("README.md")[0], "the README shows an output");
-const outputOfTest = assertDefined(outputPatternsOf("README.md")[1], "the README shows two outputs");
+const outputOfTest = assertDefined(
+  outputPatternsOf("README.md")[1],
+  "the README shows two outputs",
+);
 
 async function needNamespaces(context: TestContext): Promise<void> {
   await run("unshare", [...apart, "sh", "-c", prepare]).catch(() =>

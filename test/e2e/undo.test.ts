@@ -4,7 +4,13 @@ import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { runAdmin } from "../support/admin-program.js";
 import { runsSlowScenarios } from "../support/cases.js";
 import { DocumentClient } from "../support/document-client.js";
-import { client, closeMasters, waitUntilConverged, waitForLeader, prepareMasters } from "../support/masters.js";
+import {
+  client,
+  closeMasters,
+  waitUntilConverged,
+  waitForLeader,
+  prepareMasters,
+} from "../support/masters.js";
 import type { ProcessCluster } from "../support/process-cluster.js";
 import { eventually, freePorts } from "../support/processes.js";
 

@@ -6,7 +6,7 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { MasterError } from "../../src/base/errors.js";
 import { KubernetesCluster } from "../support/kubernetes/kubernetes-cluster.js";
-import { ModelEnvironment } from "../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../support/kubernetes/environments.js";
 import { Writers } from "../support/kubernetes/writers.js";
 import { indexCreate } from "../support/state/commands.js";
 import { codeOf } from "../contract/control-plane.suite.js";
@@ -250,7 +250,10 @@ describe("a master in Kubernetes mode", () => {
     expect(state.indices.has("one")).toBe(true);
     const { version } = await masters.settle(masters.plane(0).propose(indexCreate("two"), caller));
     const before = masters.environment.clock.monotonicMs();
-    await masters.environment.until("it has it", () => masters.plane(2).local().state.version >= version);
+    await masters.environment.until(
+      "it has it",
+      () => masters.plane(2).local().state.version >= version,
+    );
     expect(masters.environment.clock.monotonicMs() - before).toBeLessThan(10_000);
   });
 

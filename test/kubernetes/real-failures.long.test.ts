@@ -10,7 +10,7 @@ import { systemClock } from "../../src/host/system-clock.js";
 import { KubeClient } from "../../src/kubernetes/client/client.js";
 import { KubernetesCluster } from "../support/kubernetes/kubernetes-cluster.js";
 import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
-import { RealEnvironment } from "../support/kubernetes/worlds.js";
+import { RealEnvironment } from "../support/kubernetes/environments.js";
 import { Writers } from "../support/kubernetes/writers.js";
 import { indexCreate } from "../support/state/commands.js";
 import { codeOf } from "../contract/control-plane.suite.js";

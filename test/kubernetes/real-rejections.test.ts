@@ -4,7 +4,7 @@ import type { ProcessLoop } from "../support/cluster/process-loop.js";
 import { KubernetesCluster } from "../support/kubernetes/kubernetes-cluster.js";
 import { apiServerSkipReason, RealServer } from "../support/kubernetes/real-server.js";
 import { RejectingProxy, type RecordedRequest } from "../support/kubernetes/rejecting-proxy.js";
-import { RealEnvironment, type ApiConnection } from "../support/kubernetes/worlds.js";
+import { RealEnvironment, type ApiConnection } from "../support/kubernetes/environments.js";
 import { indexCreate } from "../support/state/commands.js";
 
 /** Gives each master its own proxy. */

@@ -160,7 +160,9 @@ describe("the Helm chart", () => {
 
   it.each(["k8s", "raft"])("gives masters in mode %s the certificate of a Secret", (mode) => {
     const secured = ["tls.existingSecret=masters", "tls.mode=optional"];
-    const { pod, container } = masterWorkloadOf(render("q", `controlPlane.mode=${mode}`, ...secured));
+    const { pod, container } = masterWorkloadOf(
+      render("q", `controlPlane.mode=${mode}`, ...secured),
+    );
     const secret = { secretName: "masters", defaultMode: 0o440 };
     expect(pod.volumes?.at(-1)).toEqual({ name: "tls", secret });
     const mountPath = "/etc/quidditch/tls";
@@ -200,7 +202,9 @@ describe("the Helm chart", () => {
     const given = ["enabled=true", "replicas=5", "resources.memory=1Gi", "resources.cpu=2"];
     const mode = name === "raft" ? "raft" : "k8s";
     const values = given.map((value) => `controlPlane.${name}.${value}`);
-    const { workload, container } = masterWorkloadOf(render("q", `controlPlane.mode=${mode}`, ...values));
+    const { workload, container } = masterWorkloadOf(
+      render("q", `controlPlane.mode=${mode}`, ...values),
+    );
     expect(workload.spec?.replicas).toBe(5);
     expect(container).toHaveProperty("resources", {
       requests: { cpu: 2, memory: "1Gi" },

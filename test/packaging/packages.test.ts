@@ -9,7 +9,10 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runBlock } from "../support/page-commands.js";
-import { overlayUnavailableReason, overlayCommand } from "../support/tooling/packaging/own-root.js";
+import {
+  overlayUnavailableReason,
+  overlayCommand,
+} from "../support/tooling/packaging/overlay-root.js";
 import { skipOptional } from "../support/optional-skips.js";
 
 const run = promisify(execFile);

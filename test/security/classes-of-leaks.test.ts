@@ -13,7 +13,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { hashOfSecret, newSecret } from "../../src/security/access/tokens.js";
 import { systemClock } from "../../src/host/system-clock.js";
 import { createHttpServer } from "../../src/api/http/server.js";
-import { runAdminCommand } from "../support/cli/run-admin.js";
+import { runAdminCommand } from "../support/cli/run-admin-command.js";
 import { RecordedTerminal } from "../support/cli/recorded-terminal.js";
 import { FakeMemberAdmin } from "../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";

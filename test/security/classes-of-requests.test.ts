@@ -12,7 +12,7 @@ import { Admission } from "../../src/api/admission.js";
 import { AllocationOutcomeClient } from "../support/api/allocation-outcome-client.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";
 import { httpPermissions } from "../support/api/http-permissions.js";
-import { HttpHarness } from "../support/api/http-writes.js";
+import { HttpHarness } from "../support/api/http-harness.js";
 
 /** The equivalent gRPC calls for each route that changes something. */
 const callsOfRoutes: readonly (readonly [RegExp, string])[] = [
@@ -130,7 +130,9 @@ describe("authorization of composite HTTP requests", () => {
 
   async function isTaken(role: AccessRole, request: string, body?: unknown): Promise<boolean> {
     const before = http.controlPlane.state;
-    const { status: code } = await http.sendJson(request, body, { authorization: `Bearer qm_${role}` });
+    const { status: code } = await http.sendJson(request, body, {
+      authorization: `Bearer qm_${role}`,
+    });
     if (code === 403) expect(http.controlPlane.state).toBe(before);
     return code !== 403;
   }

@@ -15,7 +15,7 @@ import { Slicer } from "../../src/api/slicer.js";
 import type { IndexRecord } from "../../src/state/model/model.js";
 import { FakeControlPlane } from "../support/fake-control-plane.js";
 import { GrpcHarness } from "../support/api/grpc-harness.js";
-import { HttpHarness } from "../support/api/http-writes.js";
+import { HttpHarness } from "../support/api/http-harness.js";
 import { VirtualClock } from "../support/virtual-clock.js";
 import { indexCreate } from "../support/state/commands.js";
 

@@ -14,7 +14,7 @@ import { FakeLog } from "../support/api/grpc-harness.js";
 import { VirtualClock } from "../support/virtual-clock.js";
 import { Certificates, type Holder } from "../support/security/tls/certificates.js";
 import { tryConnect } from "../support/security/tls/try-connect.js";
-import { startTlsListener, type RunningListener } from "../support/security/tls/started.js";
+import { startTlsListener, type RunningListener } from "../support/security/tls/start-listener.js";
 import * as members from "../support/net/peers/members.js";
 
 const certificates = new Certificates();
@@ -31,7 +31,10 @@ afterEach(async () => {
 
 const kinds = ["members", "gRPC", "HTTP"] as const;
 
-async function listener(kind: (typeof kinds)[number], clock = systemClock): Promise<RunningListener> {
+async function listener(
+  kind: (typeof kinds)[number],
+  clock = systemClock,
+): Promise<RunningListener> {
   const tls = await certificates.openDaemonTls("required", { clock, log: new FakeLog() });
   return startTlsListener(kind, tls, (end) => ends.push(end));
 }
@@ -79,7 +82,9 @@ describe.each(kinds)("TLS on the %s port", (kind) => {
       socket.write(Buffer.from(beginnings[n % beginnings.length] ?? "", "latin1"));
       if (n % 100 === 99) await once(socket, "connect").catch(() => undefined);
     }
-    expect(await tryConnect(running.port, running.protocol, certificates.clientCredentials("m2"))).toBe("served");
+    expect(
+      await tryConnect(running.port, running.protocol, certificates.clientCredentials("m2")),
+    ).toBe("served");
     const isOpen = (socket: Socket): boolean => !socket.destroyed;
     await eventually(
       "the oldest have made room",
@@ -91,7 +96,9 @@ describe.each(kinds)("TLS on the %s port", (kind) => {
 
   it("a client certificate from another CA is rejected", async () => {
     const { port, protocol } = await listener(kind);
-    expect(await tryConnect(port, protocol, certificates.clientCredentials("stranger"))).toBe("refused");
+    expect(await tryConnect(port, protocol, certificates.clientCredentials("stranger"))).toBe(
+      "refused",
+    );
     expect(await tryConnect(port, protocol, certificates.clientCredentials("m2"))).toBe("served");
   });
 
@@ -130,8 +137,12 @@ describe("the Raft port", () => {
         if (!refused.closed) await once(refused, "close");
         expect(answers).toEqual([]);
       }
-      expect(await tryConnect(port.port, "http2", certificates.clientCredentials(holder))).toBe("refused");
-      expect(await tryConnect(port.port, "http2", certificates.clientCredentials("m2"))).toBe("served");
+      expect(await tryConnect(port.port, "http2", certificates.clientCredentials(holder))).toBe(
+        "refused",
+      );
+      expect(await tryConnect(port.port, "http2", certificates.clientCredentials("m2"))).toBe(
+        "served",
+      );
     },
   );
 });

@@ -51,7 +51,12 @@ const readers: readonly (readonly [string, unknown, (body: unknown) => unknown])
 
 describe("REST request parsers", () => {
   it.each(readers)("accept or cleanly reject a fuzzed body for %s", async (_name, sample, read) => {
-    await fuzzDecoder({ inputs: corruptedJson(fc.constant(sample)), read, isExpectedError: isRefusal, runsCount: 200 });
+    await fuzzDecoder({
+      inputs: corruptedJson(fc.constant(sample)),
+      read,
+      isExpectedError: isRefusal,
+      runsCount: 200,
+    });
   });
 
   const text = Buffer.from(JSON.stringify(index));

@@ -30,7 +30,7 @@ import { FakeLog } from "../support/api/grpc-harness.js";
 import { httpPermissions } from "../support/api/http-permissions.js";
 import { StateFixture } from "../support/state/state-fixture.js";
 import { Certificates, type Holder } from "../support/security/tls/certificates.js";
-import { startTlsListener, type RunningListener } from "../support/security/tls/started.js";
+import { startTlsListener, type RunningListener } from "../support/security/tls/start-listener.js";
 import * as members from "../support/net/peers/members.js";
 
 /** Permissions as documented in docs/security.md. The product has its own table. */
@@ -103,7 +103,11 @@ const ofHolder = (holder: Holder): Caller => ({
 });
 const callers: readonly Caller[] = [
   { name: "plain text", shown: undefined, permissions: undefined },
-  { name: "no certificate", shown: certificates.clientCredentials(undefined), permissions: undefined },
+  {
+    name: "no certificate",
+    shown: certificates.clientCredentials(undefined),
+    permissions: undefined,
+  },
   ...(["expired", "revoked", "stranger"] as const).map(ofHolder),
   ...accessRoles.map((role) => ({ name: role, shown: filesOf(role), permissions: may[role] })),
   ...(["client", "master"] as const).map((role) => ({

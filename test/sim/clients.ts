@@ -4,7 +4,7 @@
  */
 import { MasterError } from "../../src/base/errors.js";
 import type { ControlPlane } from "../../src/cluster/control-plane.js";
-import { planeWithTimeouts, type PlaneWithTimeouts } from "../support/cluster/budgeted.js";
+import { planeWithTimeouts, type PlaneWithTimeouts } from "../support/cluster/with-timeouts.js";
 import { readRetryMs } from "../../src/cluster/limits.js";
 import type { Command } from "../../src/state/commands.js";
 import { withMappingSource } from "../../src/state/mappings/mapping-source.js";

@@ -202,7 +202,10 @@ export const dashboardCalls: Readonly<Record<string, readonly DashboardCall[]>> 
 };
 
 /** Sends a request as the dashboards do. Returns a line for each problem. */
-export async function replayDashboardCall(url: string, call: DashboardCall): Promise<readonly string[]> {
+export async function replayDashboardCall(
+  url: string,
+  call: DashboardCall,
+): Promise<readonly string[]> {
   const { request, body, fields = {}, status = 200 } = call;
   const [method = "", path = ""] = request.split(" ");
   const headers = { accept: "application/json", "content-type": "application/json" };

@@ -48,7 +48,9 @@ export function waitUntilConverged(
   members: readonly number[],
 ): Promise<MemberStatus[]> {
   return eventually("all members have applied the same", async () => {
-    const statuses = await Promise.all(members.map((i) => memberStatus(cluster.config(i).httpPort)));
+    const statuses = await Promise.all(
+      members.map((i) => memberStatus(cluster.config(i).httpPort)),
+    );
     const first = statuses[0];
     const areEqual = statuses.every(
       (status) => status.version === first?.version && status.stateHash === first.stateHash,

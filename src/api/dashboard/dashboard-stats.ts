@@ -13,12 +13,7 @@ import type { NodeIntentStatus__Output } from "../../generated/quidditch/master/
 import type { CallContext } from "../call-context.js";
 import { listNodes, type NodeStatsById } from "../rest/stats.js";
 import type { HttpDeps } from "../rest/route.js";
-import {
-  statsTtlMs,
-  leaderBudgetMs,
-  movesListedMax,
-  leaderLoadPercentMax,
-} from "./limits.js";
+import { statsTtlMs, leaderBudgetMs, movesListedMax, leaderLoadPercentMax } from "./limits.js";
 
 /** Identity for calls to the leader. The routes have already authorized the viewer. */
 const dashboard: Caller = { name: "dashboard", via: "plain", roles: ["reader"] };

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { drainWatchIntervalMs, plansKeptCountMax, planKeptMs } from "../../../src/api/limits.js";
 import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-client.js";
-import { AllocationSetup } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
 let harness: GrpcHarness;

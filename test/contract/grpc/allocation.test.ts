@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { indexCreate, nodeRegister } from "../../support/state/commands.js";
 import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-client.js";
-import { AllocationSetup } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
 let harness: GrpcHarness;
@@ -213,7 +213,9 @@ describe("recovering copies", () => {
     scene.startMove("logs", "n2", "n3");
     scene.startMove("shop", "n1", "n2");
     harness.deps.leaderQueries.recoveredByCopy.set("n3 logs/0", 250);
-    harness.deps.leaderQueries.statsOverrides = { shardBytes: (key) => (key === "logs/0" ? 1_000 : 0) };
+    harness.deps.leaderQueries.statsOverrides = {
+      shardBytes: (key) => (key === "logs/0" ? 1_000 : 0),
+    };
     const { recoveries, recoveries_count: count } = await client.ok("ListRecoveries", {});
     expect(count).toBe(2);
     const common = { shard_id: 0, source_node: "n1" };

@@ -7,7 +7,7 @@ import { limits } from "../../../src/state/limits.js";
 import type { DanglingShard } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-client.js";
-import { AllocationSetup } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { nodeRegister } from "../../support/state/commands.js";
 
@@ -201,7 +201,9 @@ describe("DiscardIndex", () => {
     scene.createStartedIndex("books", ["n1"]);
     const indexUuid = harness.controlPlane.state.indices.get("books")?.uuid ?? "";
     const held = { "books/0": copy({ indexUuid, docsCount: 4 }) };
-    harness.deps.leaderQueries.copiesByNode.set("n1", { "books/0": [copy({ indexUuid, docsCount: 3 })] });
+    harness.deps.leaderQueries.copiesByNode.set("n1", {
+      "books/0": [copy({ indexUuid, docsCount: 3 })],
+    });
     show("n2", held);
     const asked = { index_name: "books", shard_id: 0 };
     const { unserved } = await client.ok("ExplainShard", asked);

@@ -21,7 +21,7 @@ import { type Backend, backendField } from "../../../src/state/model/model.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
-import { runAdminCommand } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin-command.js";
 import { eventually } from "../../support/processes.js";
 import { indexCreate } from "../../support/state/commands.js";
 

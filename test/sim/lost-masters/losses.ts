@@ -2,7 +2,7 @@
  * Losses of masters for good: their machines stay off, or their disks are erased. No loss goes
  * beyond what a cluster survives.
  */
-import { planeWithTimeouts } from "../../support/cluster/budgeted.js";
+import { planeWithTimeouts } from "../../support/cluster/with-timeouts.js";
 import type { SimMaster } from "../master.js";
 import type { RaftChecker } from "../raft-checker.js";
 import type { Reference } from "../reference.js";

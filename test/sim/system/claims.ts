@@ -11,7 +11,10 @@ import { pick } from "../seeded.js";
 import { type Action, type Scene, shardsOf, type Step } from "./scene.js";
 
 /** Acknowledged documents of existing and restorable indices, and of the `others`. */
-export function protectedDocuments(scene: Scene, others: readonly string[] = []): AcknowledgedWrite[] {
+export function protectedDocuments(
+  scene: Scene,
+  others: readonly string[] = [],
+): AcknowledgedWrite[] {
   const { cluster, state } = scene;
   const uuids = new Set([
     ...[...state.indices.values()].map(({ uuid }) => uuid),

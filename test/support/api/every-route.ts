@@ -3,7 +3,7 @@
  * control plane with indices, recovering copies and templates. Tests compare the responses with
  * schemas.
  */
-import { HttpHarness } from "./http-writes.js";
+import { HttpHarness } from "./http-harness.js";
 import { assignCopy, startPrimary } from "./start-primary.js";
 
 export interface RouteResponse {

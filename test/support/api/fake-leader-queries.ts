@@ -23,7 +23,8 @@ export class FakeLeaderQueries implements LeaderQueries {
   /** Recovered bytes by node and shard, such as `n1 logs/0`. */
   readonly recoveredByCopy: Map<string, number> = new Map<string, number>();
   /** Reports of the responding nodes, by node ID and then shard key. */
-  readonly copiesByNode: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> = new Map();
+  readonly copiesByNode: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> =
+    new Map();
   /** Number of reads of the view. */
   viewReadsCount = 0;
   /** Number of upcoming reads of the view that return undefined, as just after an election. */

@@ -1,7 +1,7 @@
 /** Runs `quidditch-admin status` in this process, against a gRPC port on loopback. */
 import { FatalError, exitCode } from "../../../src/base/errors.js";
 import { VirtualClock } from "../virtual-clock.js";
-import { runAdminCommand } from "./run-admin.js";
+import { runAdminCommand } from "./run-admin-command.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
 
 /** Returns the standard output and the exit code. */
@@ -13,7 +13,10 @@ export async function runStatus(
   const terminal = new RecordedTerminal();
   let exit: number = exitCode.clean;
   try {
-    await runAdminCommand(line.trim().split(" "), { clock: VirtualClock.skippingWaits(), terminal });
+    await runAdminCommand(line.trim().split(" "), {
+      clock: VirtualClock.skippingWaits(),
+      terminal,
+    });
   } catch (thrown) {
     if (!(thrown instanceof FatalError)) throw thrown;
     exit = thrown.exit;

@@ -95,7 +95,10 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
   }
 
   /** Delivers a request and its response as one frame each. */
-  call<T>(from: Peer, { address, timeoutMs, noResponseError, serve }: PeerCall<Peer, T>): Promise<T> {
+  call<T>(
+    from: Peer,
+    { address, timeoutMs, noResponseError, serve }: PeerCall<Peer, T>,
+  ): Promise<T> {
     return new Promise((resolve, reject) => {
       const timer = from.loop.clock.after(timeoutMs, () => {
         reject(noResponseError());

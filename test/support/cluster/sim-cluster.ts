@@ -26,12 +26,12 @@ import {
   planeWithTimeouts,
   type AdminWithTimeouts,
   type PlaneWithTimeouts,
-} from "./budgeted.js";
+} from "./with-timeouts.js";
 import { assertValidLogCall } from "../log-lines.js";
 import { VirtualClock } from "../virtual-clock.js";
 import { FakeTransport } from "./fake-transport.js";
 import { ProcessLoop } from "./process-loop.js";
-import { MemoryNetwork } from "./network.js";
+import { MemoryNetwork } from "./memory-network.js";
 
 export interface SimClusterOptions {
   readonly size: number;

@@ -159,7 +159,8 @@ export class FakeDataNode {
       await this.wait(limits.deadlineMs);
       return timeout();
     }
-    if (this.responseDelayMs > 0) await this.wait(Math.min(this.responseDelayMs, limits.deadlineMs));
+    if (this.responseDelayMs > 0)
+      await this.wait(Math.min(this.responseDelayMs, limits.deadlineMs));
     if (this.responseDelayMs > limits.deadlineMs) return timeout();
     if (this.condition === "dead") return failure("unreachable", grpcStatus.unavailable, "refused");
     if (this.condition === "silent") return timeout();

@@ -9,7 +9,7 @@ import type {
 } from "../../../src/data-nodes/requests/data-node-calls.js";
 import type { DataNodeExchanges } from "../../../src/data-nodes/requests/data-node-wire.js";
 import { clientOver, failureOf } from "../../../src/data-nodes/requests/data-node-wire.js";
-import { nodeResponseOf } from "./wire-answer.js";
+import { nodeResponseOf } from "./node-response.js";
 import { statusOf, textOf } from "../../../src/node-library/call-error.js";
 import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import type { NodeNetwork } from "../devnode/node-network.js";

@@ -445,7 +445,10 @@ export class DevNodeCluster {
   }
 }
 
-function bodyOn(node: SimulatedNode, { indexUuid, shard, id }: AcknowledgedWrite): string | undefined {
+function bodyOn(
+  node: SimulatedNode,
+  { indexUuid, shard, id }: AcknowledgedWrite,
+): string | undefined {
   const documents = node.documents(indexUuid, shard);
   return documents.find((document) => document.id === id)?.body.toString();
 }

@@ -7,7 +7,7 @@ import { createServer, type Server } from "node:http";
 
 import { MasterClient } from "../master-client.js";
 import { freePorts, eventually } from "../processes.js";
-import { GoDataNodeClient } from "./data-node-client.js";
+import { GoDataNodeClient } from "./go-data-node-client.js";
 import { goProgram } from "./old-cluster.js";
 
 export interface Coordination {

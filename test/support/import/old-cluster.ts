@@ -18,7 +18,7 @@ import type { ClusterStateResponse__Output } from "../../../src/generated/quiddi
 import { wire } from "../../../src/net/protocol/load.js";
 import { MasterClient } from "../master-client.js";
 import { devnodeProgram, eventually, freePorts, ManagedProcess } from "../processes.js";
-import { GoDataNodeClient } from "./data-node-client.js";
+import { GoDataNodeClient } from "./go-data-node-client.js";
 
 /** State of a real Go master. A run against it rewrites this file if RECORD_GO_MASTER is set. */
 const recording = new URL("go-master.json", import.meta.url);

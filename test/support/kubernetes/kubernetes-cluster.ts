@@ -15,10 +15,10 @@ import {
 import type { Proposed } from "../../../src/cluster/control-plane.js";
 import type { Command } from "../../../src/state/commands.js";
 import { drawText } from "../../sim/seeded.js";
-import { planeWithTimeouts, type PlaneWithTimeouts } from "../cluster/budgeted.js";
+import { planeWithTimeouts, type PlaneWithTimeouts } from "../cluster/with-timeouts.js";
 import { ProcessLoop } from "../cluster/process-loop.js";
 import { assertValidLogCall } from "../log-lines.js";
-import { settle, type KubernetesEnvironment, type ApiConnection } from "./worlds.js";
+import { settle, type KubernetesEnvironment, type ApiConnection } from "./environments.js";
 
 export interface KubernetesClusterOptions {
   readonly size: number;
@@ -157,7 +157,10 @@ export class KubernetesCluster<W extends KubernetesEnvironment = KubernetesEnvir
   async propose(place: number, command: Command): Promise<Proposed | undefined> {
     const deadlineMs = this.environment.clock.monotonicMs() + budgetMs;
     const proposeOn = (target: number): Promise<Proposed | undefined> => {
-      const options = { budgetMs: deadlineMs - this.environment.clock.monotonicMs(), origin: "test" };
+      const options = {
+        budgetMs: deadlineMs - this.environment.clock.monotonicMs(),
+        origin: "test",
+      };
       return this.#callUnlessKilled(target, (plane) => plane.propose(command, options));
     };
     try {

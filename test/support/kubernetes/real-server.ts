@@ -183,7 +183,11 @@ export class RealServer {
     return (await response.json()) as EtcdResponse;
   }
 
-  async #runScript(verb: string, part?: ServerProcess, flags: readonly string[] = []): Promise<void> {
+  async #runScript(
+    verb: string,
+    part?: ServerProcess,
+    flags: readonly string[] = [],
+  ): Promise<void> {
     const flagsVariable = part === "etcd" ? "ETCD_FLAGS" : "API_FLAGS";
     await run(script, [verb, this.#folder, ...(part === undefined ? [] : [part])], {
       env: {

@@ -4,10 +4,10 @@
  */
 import { type ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
 import type { DiskStats } from "../../../src/placement/view/leader-stats.js";
-import { AllocationDriver } from "../data-nodes/allocation-life.js";
+import { AllocationDriver } from "../data-nodes/allocation-driver.js";
 import { indexCreate, nodeOffline } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";
-import { type RegistrationOptions, register } from "./questions.js";
+import { type RegistrationOptions, register } from "./rule-inputs.js";
 
 export const gib: number = 2 ** 30;
 const dayMs = 86_400_000;

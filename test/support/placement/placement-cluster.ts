@@ -36,7 +36,8 @@ export class PlacementCluster {
     return {
       ...noLeaderStats,
       nowMs: this.nowMs,
-      isReady: (nodeId) => this.fixture.state.nodes.has(nodeId) && !this.unreportedNodes.has(nodeId),
+      isReady: (nodeId) =>
+        this.fixture.state.nodes.has(nodeId) && !this.unreportedNodes.has(nodeId),
       holds: (nodeId, { indexName, shard, allocationId }) =>
         this.fixture
           .shard(indexName, shard)

@@ -14,7 +14,7 @@ import type {
   RaftConfig,
 } from "../../../src/raft/types.js";
 import { RaftCoreCluster } from "./raft-core-cluster.js";
-import type { SimMember } from "./member.js";
+import type { SimMember } from "./sim-member.js";
 
 /** Event counts of a run, to check that a suite covers all events. */
 export type ChaosCounts = Record<string, number>;
@@ -327,7 +327,8 @@ export class Chaos {
 
   #deliverRandom(): void {
     const { inFlight } = this.cluster;
-    if (inFlight.length > 0) this.cluster.deliver(this.cluster.take(this.#random.below(inFlight.length)));
+    if (inFlight.length > 0)
+      this.cluster.deliver(this.cluster.take(this.#random.below(inFlight.length)));
   }
 
   #drawAction(): Action {

@@ -7,7 +7,7 @@ import { assert, assertDefined } from "../../../src/base/assert.js";
 import { checkState, checkStep } from "../../../src/raft/invariants.js";
 import { voteResult } from "../../../src/raft/quorum.js";
 import type { Entry, MemberId, Membership, RaftView } from "../../../src/raft/types.js";
-import type { MemberObserver, SimMember } from "./member.js";
+import type { MemberObserver, SimMember } from "./sim-member.js";
 
 interface WrittenEntry {
   readonly data: string;

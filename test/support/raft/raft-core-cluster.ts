@@ -16,7 +16,7 @@ import type {
   ReadState,
 } from "../../../src/raft/types.js";
 import { ClusterChecker } from "./checker.js";
-import { type MemberPort, SimMember } from "./member.js";
+import { type MemberPort, SimMember } from "./sim-member.js";
 
 /** A requested read, with the minimum position that it must see. */
 interface PendingRead {

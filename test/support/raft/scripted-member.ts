@@ -220,7 +220,11 @@ export class ScriptedMember {
   }
 
   /** Delivers a peer's rejection of the append after `logIndex`. `hint` is [log index, term]. */
-  rejectAppend(from: MemberId, logIndex: number, hint: readonly [number, number]): readonly Message[] {
+  rejectAppend(
+    from: MemberId,
+    logIndex: number,
+    hint: readonly [number, number],
+  ): readonly Message[] {
     const [hintLogIndex, hintTerm] = hint;
     return this.receive(from, "appendResponse", { logIndex, reject: true, hintLogIndex, hintTerm });
   }

@@ -8,7 +8,7 @@ import { assert, assertDefined } from "../../../src/base/assert.js";
 import { isJoint } from "../../../src/raft/membership.js";
 import type { Entry, MemberId, Membership, Message, RaftConfig } from "../../../src/raft/types.js";
 import { RaftCoreCluster } from "./raft-core-cluster.js";
-import type { SimMember } from "./member.js";
+import type { SimMember } from "./sim-member.js";
 import { parseChange } from "./scripted-member.js";
 
 /** Runs one command with the words after its name. */

@@ -33,7 +33,10 @@ import { textHash } from "./text-hash.js";
 
 type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never;
 /** An assignment without the fields that can be read from the state. */
-export type PartialAssignment = DistributiveOmit<Assignment, keyof ShardRef | "expectedShardVersion">;
+export type PartialAssignment = DistributiveOmit<
+  Assignment,
+  keyof ShardRef | "expectedShardVersion"
+>;
 
 export class StateFixture {
   state: ClusterState = initialState();
@@ -138,7 +141,9 @@ export class StateFixture {
   assign(name: string, slot: number, nodeId: string, shard = 0): string {
     const allocationId = this.freshId();
     const source = this.copy(name, slot, shard).role === "primary" ? "empty" : "peer";
-    this.ok(this.assignCommand(name, { action: "assign", slot, nodeId, allocationId, source }, shard));
+    this.ok(
+      this.assignCommand(name, { action: "assign", slot, nodeId, allocationId, source }, shard),
+    );
     return allocationId;
   }
 
@@ -151,7 +156,11 @@ export class StateFixture {
   }
 
   /** Builds a `shard.assign` command for the current version of a shard. Does not apply it. */
-  assignCommand(name: string, decision: PartialAssignment, shard = 0): Command & { kind: "shard.assign" } {
+  assignCommand(
+    name: string,
+    decision: PartialAssignment,
+    shard = 0,
+  ): Command & { kind: "shard.assign" } {
     const assignment: Assignment = {
       ...this.ref(name, shard),
       expectedShardVersion: this.shard(name, shard).version,

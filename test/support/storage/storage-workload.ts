@@ -165,7 +165,8 @@ export class StorageWorkload {
 
   async #commitTo(commit: number, options: { readonly sync: boolean }): Promise<void> {
     const term = termAt(commit);
-    if (this.durability.last.commit < commit) this.#append({ hardState: { term, vote: 3, commit } });
+    if (this.durability.last.commit < commit)
+      this.#append({ hardState: { term, vote: 3, commit } });
     await this.member.apply(options);
   }
 

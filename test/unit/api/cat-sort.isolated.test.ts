@@ -10,7 +10,7 @@ import {
 } from "../../../src/api/opensearch/responses/cat-table.js";
 import type { PlainText, ReadRequest } from "../../../src/api/rest/route.js";
 import { Slicer } from "../../../src/api/slicer.js";
-import { HttpHarness } from "../../support/api/http-writes.js";
+import { HttpHarness } from "../../support/api/http-harness.js";
 import { indexCreate } from "../../support/state/commands.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 

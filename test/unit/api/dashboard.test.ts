@@ -17,7 +17,7 @@ import type {
 import { withFindings } from "../../../src/api/operations/with-findings.js";
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
-import { AllocationSetup } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { noOtherMasters, testDeps } from "../../support/api/grpc-harness.js";
@@ -184,7 +184,8 @@ describe("the dashboard overview", () => {
 describe("the dashboard's lists", () => {
   it("show unhealthy indices and nodes first, with paging and search", async () => {
     scene.registerNodes("n1", "n2");
-    for (let i = 0; i < 30; i += 1) scene.createStartedIndex(`a${String(i).padStart(2, "0")}`, ["n1"]);
+    for (let i = 0; i < 30; i += 1)
+      scene.createStartedIndex(`a${String(i).padStart(2, "0")}`, ["n1"]);
     scene.createStartedIndex("z", ["n2", "n1"]);
     scene.loseNode("n2");
     const first = await get<Page<IndexRow>>("indices");

@@ -30,7 +30,10 @@ beforeEach(() => {
   });
   leaderPlane = new FakeControlPlane(clock);
   const ofLeader = { ...testDeps(leaderPlane, clock), advertiseHost: "10.0.0.2" };
-  const leader = createDirectService({ ...ofLeader, forwardToLeader: () => new Promise(() => undefined) });
+  const leader = createDirectService({
+    ...ofLeader,
+    forwardToLeader: () => new Promise(() => undefined),
+  });
   caller = { peerAddress: "10.0.0.7:1234", signal: new AbortController().signal };
 });
 

@@ -8,7 +8,7 @@ import type { ClusterFacts, MasterFacts } from "../../../src/api/findings/facts.
 import { groupMissingCopies, indicesListedMax } from "../../../src/api/findings/missing-copies.js";
 import { StartTimes } from "../../../src/api/findings/monitor.js";
 import { indexCreate } from "../../support/state/commands.js";
-import { AllocationSetup } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 

@@ -1,14 +1,15 @@
 /** A health request waits for the moves that the leader has not started yet. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 
-import { HttpHarness } from "../../support/api/http-writes.js";
+import { HttpHarness } from "../../support/api/http-harness.js";
 
 let http: HttpHarness;
 
 beforeEach(async () => {
   http = new HttpHarness();
   await http.start();
-  for (const name of ["logs", "books"]) await http.sendJson(`PUT /${name}?wait_for_active_shards=0`);
+  for (const name of ["logs", "books"])
+    await http.sendJson(`PUT /${name}?wait_for_active_shards=0`);
 });
 
 afterEach(() => http.stop());

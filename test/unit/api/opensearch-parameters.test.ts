@@ -1,7 +1,7 @@
 /** Every route takes the parameters that OpenSearch's clients send with it. */
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
-import { HttpHarness } from "../../support/api/http-writes.js";
+import { HttpHarness } from "../../support/api/http-harness.js";
 import { startPrimary } from "../../support/api/start-primary.js";
 import { indexCreate } from "../../support/state/commands.js";
 

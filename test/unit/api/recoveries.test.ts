@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 
 import { recoveriesOf, type Recovery } from "../../../src/api/opensearch/responses/recoveries.js";
 import { nodeOffline } from "../../support/state/commands.js";
-import { situations } from "../../support/state/shard-life.js";
+import { situations } from "../../support/state/shard-transitions.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
 function textOf({ isPrimary, isDone, type, source, target }: Recovery): string {
@@ -71,7 +71,8 @@ it.each([
   "recovery sources do not change when the primary role moves to the copies %j in turn",
   (slots, texts) => {
     const swap = (cluster: StateFixture): void => {
-      for (const slot of slots) cluster.ok(cluster.assignCommand("logs", { action: "swapPrimary", slot }));
+      for (const slot of slots)
+        cluster.ok(cluster.assignCommand("logs", { action: "swapPrimary", slot }));
     };
     expect(recoveriesIn("started", swap)).toEqual(texts);
   },

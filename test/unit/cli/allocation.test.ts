@@ -6,10 +6,10 @@ import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js"
 import { drainWatchIntervalMs } from "../../../src/api/limits.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { runAdminCommand } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin-command.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { freePorts } from "../../support/processes.js";
-import { AllocationSetup } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { indexCreate } from "../../support/state/commands.js";
 
@@ -30,7 +30,10 @@ async function run(line: string, endpoints?: readonly string[]): Promise<string>
   const asked = endpoints ?? [`127.0.0.1:${String(harness.port)}`];
   const flags = asked.flatMap((one) => ["--endpoint", one]);
   terminal.stdout.length = 0;
-  await runAdminCommand([...line.split(" "), ...flags], { clock: VirtualClock.skippingWaits(), terminal });
+  await runAdminCommand([...line.split(" "), ...flags], {
+    clock: VirtualClock.skippingWaits(),
+    terminal,
+  });
   return terminal.stdout.join("\n");
 }
 

@@ -10,7 +10,7 @@ import { commands } from "../../../src/cli/command-line/commands.js";
 import { runCommandLine } from "../../../src/cli/run.js";
 import type { UpgradeAdmin, UpgradeView } from "../../../src/cluster/member.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
-import { AllocationSetup } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 

@@ -41,7 +41,10 @@ beforeAll(async () => {
     certificates.remove();
   });
   await master("plain gRPC", {});
-  const tls = await certificates.openDaemonTls("required", { clock: systemClock, log: new FakeLog() });
+  const tls = await certificates.openDaemonTls("required", {
+    clock: systemClock,
+    log: new FakeLog(),
+  });
   closers.push(() => {
     tls.close();
   });

@@ -30,7 +30,10 @@ let close: () => void;
 
 beforeAll(async () => {
   certificates = new Certificates();
-  const tls = await certificates.openDaemonTls("required", { clock: systemClock, log: new FakeLog() });
+  const tls = await certificates.openDaemonTls("required", {
+    clock: systemClock,
+    log: new FakeLog(),
+  });
   harness = new GrpcHarness({ security: tls.of("grpc") });
   await harness.start();
   close = () => {

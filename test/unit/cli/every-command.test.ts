@@ -23,7 +23,7 @@ import { runCommand, runCommandLine } from "../../../src/cli/run.js";
 import { adminVariables } from "../../../src/config/environment.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
-import { AllocationSetup } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";

@@ -8,7 +8,7 @@ import { featureVersionMax } from "../../../src/state/versions.js";
 import type { ClusterStateResponse } from "../../../src/generated/quidditch/master/ClusterStateResponse.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { runAdminCommand } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin-command.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { freePorts } from "../../support/processes.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";

@@ -6,7 +6,7 @@ import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
-import { runAdminCommand } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin-command.js";
 
 const silent = new MasterError("invalid_argument", "no member responds at m3:9300: start it first");
 const member = new MasterError("invalid_argument", "m3 at m3:9300 is already a member");
@@ -33,7 +33,10 @@ async function run(
   onTestFinished(() => harness.stop());
   const terminal = new RecordedTerminal();
   const args = [...line.split(" "), "--endpoint", `127.0.0.1:${String(harness.port)}`];
-  const failure = await runAdminCommand(args, { clock: VirtualClock.skippingWaits(), terminal }).then(
+  const failure = await runAdminCommand(args, {
+    clock: VirtualClock.skippingWaits(),
+    terminal,
+  }).then(
     () => undefined,
     (thrown: unknown) => {
       if (!(thrown instanceof FatalError)) throw thrown;

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vit
 
 import { FatalError, MasterError, exitCode } from "../../../src/base/errors.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { runAdminCommand } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin-command.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { freePorts } from "../../support/processes.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";

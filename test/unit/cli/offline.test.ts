@@ -21,7 +21,12 @@ import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import { memoryKeyValue } from "../../support/storage/memory-key-value.js";
 import { scratchDirectory } from "../../support/storage/scratch.js";
-import { appendAll, entriesOf, identity, openSmallLog } from "../../support/storage/wal-fixtures.js";
+import {
+  appendAll,
+  entriesOf,
+  identity,
+  openSmallLog,
+} from "../../support/storage/wal-fixtures.js";
 
 let disk: MemoryDisk;
 let terminal: RecordedTerminal;

@@ -133,7 +133,11 @@ describe("an interrupted rollout", () => {
     await scene.until(() => first.exit !== undefined);
     expect(first).toMatchObject({ exit: 1, commands: ["n1"] });
     expect(first.error).toContain("cancelled");
-    expect((await scene.run(command, scene.restartAfter(1_000))).commands).toEqual(["n1", "n2", "n3"]);
+    expect((await scene.run(command, scene.restartAfter(1_000))).commands).toEqual([
+      "n1",
+      "n2",
+      "n3",
+    ]);
   });
 
   it("does not count a node as restarted if the same process registers again", async () => {

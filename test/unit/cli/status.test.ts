@@ -5,7 +5,7 @@ import { exitCode } from "../../../src/base/errors.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { runStatus } from "../../support/cli/run-status.js";
 import { freePorts } from "../../support/processes.js";
-import { AllocationSetup } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { healthySelfCheck } from "../../support/api/healthy-self-check.js";

@@ -11,7 +11,7 @@ import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js"
 import { openCredentials } from "../../../src/cli/connection/connect.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { runAdminCommand } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin-command.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 

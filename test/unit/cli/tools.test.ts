@@ -13,11 +13,11 @@ import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
 import { askYesNo } from "../../../src/cli/output/terminal.js";
 import { systemClock } from "../../../src/host/system-clock.js";
-import { runAdminCommand } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin-command.js";
 import { programVersion } from "../../../src/config/environment.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { freePorts } from "../../support/processes.js";
-import { AllocationSetup } from "../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 import { Certificates } from "../../support/security/tls/certificates.js";
@@ -144,7 +144,10 @@ describe("debug bundle", () => {
       scene.commit(indexCreate(name), nodeRegister(name, { bindAddr: `${name}.invalid` }));
     }
     const file = join(scratchDirectory(), "out.json.gz");
-    await runAdminCommand(["debug", "bundle", file, ...endpoint()], { clock: systemClock, terminal });
+    await runAdminCommand(["debug", "bundle", file, ...endpoint()], {
+      clock: systemClock,
+      terminal,
+    });
     const bundle = JSON.parse(gunzipSync(readFileSync(file)).toString()) as object;
     expect(bundle).toHaveProperty("indices.indices.length", 1_001);
     expect(bundle).toHaveProperty(["data nodes", "nodes", "length"], 1_001);

@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { FatalError, MasterError } from "../../../src/base/errors.js";
 import type { UpgradeAdmin, UpgradeView } from "../../../src/cluster/member.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
-import { runAdminCommand } from "../../support/cli/run-admin.js";
+import { runAdminCommand } from "../../support/cli/run-admin-command.js";
 import { RecordedTerminal } from "../../support/cli/recorded-terminal.js";
 import { freePorts } from "../../support/processes.js";
 import { FakeMemberAdmin } from "../../support/api/fake-member-admin.js";

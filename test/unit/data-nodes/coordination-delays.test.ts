@@ -56,7 +56,9 @@ describe("the 35 s delay until Go coordination nodes see a new node", () => {
     await harness.clock.advance(15_000);
     expect(harness.perNode("logs")).toEqual([8, 8, 8]);
     expect(harness.primariesPerNode("logs")).toEqual([4, 4, 4]);
-    const calls = harness.plane.appliedCommands.filter(({ kind }) => kind === "node.coordinationCall");
+    const calls = harness.plane.appliedCommands.filter(
+      ({ kind }) => kind === "node.coordinationCall",
+    );
     expect(calls).toHaveLength(1);
   });
 

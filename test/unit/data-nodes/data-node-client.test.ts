@@ -300,7 +300,10 @@ describe("a data node with TLS", () => {
       });
     });
     const address = `127.0.0.1:${String(port)}`;
-    const tls = await certificates.openDaemonTls("required", { clock: systemClock, log: new FakeLog() });
+    const tls = await certificates.openDaemonTls("required", {
+      clock: systemClock,
+      log: new FakeLog(),
+    });
     const askAs = async (name: string | undefined): Promise<unknown> => {
       const client = createDataNodeClient(address, tls.toNode(name));
       const answer = await client.getNodeStats({ includeShards: false }, limits);

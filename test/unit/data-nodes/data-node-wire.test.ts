@@ -1,7 +1,7 @@
 /** Answers read from their bytes equal the output of the generated decoder. */
 import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../src/base/random.js";
-import { nodeResponseOf } from "../../support/data-nodes/wire-answer.js";
+import { nodeResponseOf } from "../../support/data-nodes/node-response.js";
 import { NodeResponseReader } from "../../../src/data-nodes/requests/data-node-wire.js";
 import type { DataNodeStats } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import type { ShardStats } from "../../../src/generated/quidditch/data/ShardStats.js";

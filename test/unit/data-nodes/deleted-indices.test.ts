@@ -277,7 +277,9 @@ describe("deleted indices", () => {
     harness.plane.restoreAsFollower({ ...state, tombstones });
     harness.plane.setLeading(true);
     await harness.clock.advance(1_500);
-    const purged = harness.plane.appliedCommands.flatMap((one) => ("uuids" in one ? one.uuids : []));
+    const purged = harness.plane.appliedCommands.flatMap((one) =>
+      "uuids" in one ? one.uuids : [],
+    );
     expect([purged[0], purged.length]).toEqual([first.indexUuid, surplus]);
   });
 });

@@ -3,7 +3,11 @@ import { describe, expect, it } from "vitest";
 
 import type { ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
 import { shardDispositionOf } from "../../../src/data-nodes/requests/keep-or-delete.js";
-import { createIndex, nodeContextOf, shardReport } from "../../support/data-nodes/report-builders.js";
+import {
+  createIndex,
+  nodeContextOf,
+  shardReport,
+} from "../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

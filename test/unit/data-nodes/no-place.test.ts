@@ -51,7 +51,9 @@ describe("a new index", () => {
     await harness.createIndex("logs", { numberOfShards: 2 });
     expect(health(harness)).toBe("RED 2");
     await harness.clock.advance(10_000);
-    expect(harness.plane.appliedCommands.filter(({ kind }) => kind === "shard.noPlace")).toEqual([]);
+    expect(harness.plane.appliedCommands.filter(({ kind }) => kind === "shard.noPlace")).toEqual(
+      [],
+    );
   });
 
   it("turns from yellow to red at the cluster upgrade if there is no data node", async () => {
@@ -105,7 +107,9 @@ describe("a new index", () => {
     for (const node of nodes) node.condition = "up";
     await harness.clock.advance(20_000);
     expect(health(harness)).toBe("GREEN 0");
-    expect(harness.plane.appliedCommands.filter(({ kind }) => kind === "shard.noPlace")).toEqual([]);
+    expect(harness.plane.appliedCommands.filter(({ kind }) => kind === "shard.noPlace")).toEqual(
+      [],
+    );
   });
 
   it("stays yellow while a data node has not yet reported its copies", async () => {

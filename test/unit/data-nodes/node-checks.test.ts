@@ -25,7 +25,8 @@ function isBlocked(harness: LeaderFixture, name: string): boolean {
 
 /** Number of proposals of an index setting. */
 function settingsProposed(harness: LeaderFixture): number {
-  return harness.plane.appliedCommands.filter((command) => command.kind === "index.settings").length;
+  return harness.plane.appliedCommands.filter((command) => command.kind === "index.settings")
+    .length;
 }
 
 /** An index with its only copy on this node. */

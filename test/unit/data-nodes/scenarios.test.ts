@@ -12,7 +12,9 @@ describe("the leader, with 4 nodes and an index of 10 shards and 1 replica", () 
   it("assigns all primaries in one log entry, and requests their creation at once", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", tenByTwo);
-    const assigned = harness.plane.appliedCommands.filter((command) => command.kind === "shard.assign");
+    const assigned = harness.plane.appliedCommands.filter(
+      (command) => command.kind === "shard.assign",
+    );
     expect(assigned[0]?.assignments).toHaveLength(10);
     expect(
       harness.shardRequests().filter((order) => order.includes("create logs")).length,
@@ -298,7 +300,9 @@ describe("leadership", () => {
     harness.plane.confirmsLeadership = false;
     await harness.propose({ kind: "index.delete", name: "logs" });
     await harness.clock.advance(20_000);
-    expect(harness.node("n1").shardRequests.filter((order) => order.startsWith("delete"))).toEqual([]);
+    expect(harness.node("n1").shardRequests.filter((order) => order.startsWith("delete"))).toEqual(
+      [],
+    );
     harness.plane.confirmsLeadership = true;
     await harness.clock.advance(20_000);
     expect(harness.node("n1").shards).toEqual([]);

@@ -123,7 +123,8 @@ class RandomHistory {
     (node) => this.#lose(node),
     (node) => this.#bringBack(node),
     (node, name) => {
-      if (!node.capable && node.condition === "up") node.addUnrequestedShard(name, this.#random.below(3));
+      if (!node.capable && node.condition === "up")
+        node.addUnrequestedShard(name, this.#random.below(3));
     },
     (node) => this.#ask(node),
     (node) => this.#ask(node),
@@ -265,7 +266,9 @@ it.each([
   fixture.ok({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
   for (const nodeId of ["n1", "n2"]) fixture.ok(nodeRegister(nodeId));
   fixture.startedIndex("a", 0);
-  fixture.ok(fixture.assignCommand("a", { action: "relocate", slot: 0, nodeId: "n2", allocationId: "x" }));
+  fixture.ok(
+    fixture.assignCommand("a", { action: "relocate", slot: 0, nodeId: "n2", allocationId: "x" }),
+  );
   fixture.start("a", 1);
   const leader = new ManualLeader({
     clock: VirtualClock.repeatable(1_000_000),

@@ -83,7 +83,10 @@ describe("reconciliation of initializing copies", () => {
     const acknowledged = shardReport("logs", 0, { allocationId });
     const known = reconcileShard(nodeContextOf(cluster, "g1", [acknowledged]), "logs/0");
     expect(known.started).toMatchObject({ allocationId, primaryTerm: 0 });
-    const unknown = reconcileShard(nodeContextOf(cluster, "g1", [shardReport("logs", 0)]), "logs/0");
+    const unknown = reconcileShard(
+      nodeContextOf(cluster, "g1", [shardReport("logs", 0)]),
+      "logs/0",
+    );
     expect(unknown.started).toBeUndefined();
   });
 

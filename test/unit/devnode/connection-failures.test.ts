@@ -19,7 +19,7 @@ import { openNodeSecurity } from "../../../src/node-library/network/node-tls.js"
 import { systemClock } from "../../../src/host/system-clock.js";
 import { FakeLog } from "../../support/api/grpc-harness.js";
 import { Certificates } from "../../support/security/tls/certificates.js";
-import { startTlsListener, type ListenerKind } from "../../support/security/tls/started.js";
+import { startTlsListener, type ListenerKind } from "../../support/security/tls/start-listener.js";
 
 const certificates = new Certificates();
 const ends: (() => unknown)[] = [];

@@ -4,7 +4,12 @@ import { beforeEach, expect, it } from "vitest";
 
 import { createRandom } from "../../../src/base/random.js";
 import { earlyWriteMs } from "../../../src/devnode/limits.js";
-import { emptyPrimaryRequest, indexUuid, shardOrder, updateRequest } from "../../support/devnode/local-dev-nodes.js";
+import {
+  emptyPrimaryRequest,
+  indexUuid,
+  shardOrder,
+  updateRequest,
+} from "../../support/devnode/local-dev-nodes.js";
 import { MemoryFiles } from "../../support/devnode/memory-files.js";
 import { createSimulatedNode, type SimulatedNode } from "../../support/devnode/simulated-node.js";
 import { VirtualClock } from "../../support/virtual-clock.js";

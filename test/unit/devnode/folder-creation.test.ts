@@ -39,7 +39,9 @@ async function withNewCopies(): Promise<Fixture> {
   await node.start();
   const shards = Array.from({ length: copiesCount }, (_, shard) => shard);
   await Promise.all(
-    shards.map((shard) => node.handle("CreateShard", { ...emptyPrimaryRequest("a1"), shard_id: shard })),
+    shards.map((shard) =>
+      node.handle("CreateShard", { ...emptyPrimaryRequest("a1"), shard_id: shard }),
+    ),
   );
   const foldersCount = (): number => {
     const paths = new Set(files.paths());

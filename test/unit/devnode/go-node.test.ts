@@ -5,7 +5,11 @@ import { status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { DevNodeHandle } from "../../../src/devnode/node.js";
-import { LocalDevNodes, updateRequest, type DevNodeClient } from "../../support/devnode/local-dev-nodes.js";
+import {
+  LocalDevNodes,
+  updateRequest,
+  type DevNodeClient,
+} from "../../support/devnode/local-dev-nodes.js";
 
 let harness: LocalDevNodes;
 let node: DevNodeHandle;

@@ -3,7 +3,11 @@ import { describe, expect, it, onTestFinished } from "vitest";
 
 import { TimeMeter } from "../../../src/node-library/meters.js";
 import { primaryOf } from "../../../src/state/model/model.js";
-import { emptyPrimaryRequest, LocalDevNodes, updateRequest } from "../../support/devnode/local-dev-nodes.js";
+import {
+  emptyPrimaryRequest,
+  LocalDevNodes,
+  updateRequest,
+} from "../../support/devnode/local-dev-nodes.js";
 import { MemoryFiles } from "../../support/devnode/memory-files.js";
 import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 

@@ -140,7 +140,9 @@ describe("fencing", () => {
       client.remove({ index_name: "books", shard_id: 0, order: shardOrder("a1", changes) });
     await expect(remove({ epoch: 4 })).rejects.toMatchObject(refused);
     await expect(remove({ epoch: 9, cluster_uuid: "two" })).rejects.toMatchObject(refused);
-    await expect(client.update(updateRequest("a1", 1, [], { epoch: 4 }))).rejects.toMatchObject(refused);
+    await expect(client.update(updateRequest("a1", 1, [], { epoch: 4 }))).rejects.toMatchObject(
+      refused,
+    );
     expect(await client.stats()).toMatchObject({
       cluster_uuid: "cluster-one",
       epoch: 5,

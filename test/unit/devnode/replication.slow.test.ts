@@ -200,7 +200,9 @@ describe("a write", () => {
     await replica.update(updateRequest("b1", 4, [], { primary_term: 2 }));
     await expect(primary.put("d1", "lost")).rejects.toMatchObject({ code: status.UNAVAILABLE });
     await replica.put("d1", "second");
-    await replica.update(updateRequest("b1", 5, [peerCopy("a2", first, false)], { primary_term: 2 }));
+    await replica.update(
+      updateRequest("b1", 5, [peerCopy("a2", first, false)], { primary_term: 2 }),
+    );
     await primary.create(replicaRequest("a2", second, { primary_term: 2 }));
     await harness.master.until(() => harness.master.started.length > 1);
     expect(await primary.get("d1")).toBe("second");

@@ -7,7 +7,7 @@ import { encodePlacement, PlacementDecoder } from "../../../src/placement/thread
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 import { findingsMonitorOf } from "../../support/devnode/simulated-findings.js";
-import { hourMs, LossCheckFixture } from "../../support/placement/loss-watch.js";
+import { hourMs, LossCheckFixture } from "../../support/placement/loss-check-fixture.js";
 
 const gib = 2 ** 30;
 
@@ -68,7 +68,9 @@ describe("the zone loss warning, with reference nodes", () => {
       await fillTo(cluster, percentOn(hour / 24));
       await watch.findingsAfter(hourMs);
     }
-    expect((await watch.findingsAfter(0))[0]?.text).toMatch(/^If zone a is lost on .* \(in 4 days, /);
+    expect((await watch.findingsAfter(0))[0]?.text).toMatch(
+      /^If zone a is lost on .* \(in 4 days, /,
+    );
     await fillTo(cluster, percentOn(4 + 3));
     expect(await unassignedAfterLoss(cluster)).toBe(0);
     const later = await zonedCluster();

@@ -74,7 +74,9 @@ describe("CreateShard that opens a stale copy as primary", () => {
     expect(await client.shard()).toMatchObject({ allocation_id: "a2", docs_count: 1, failure: "" });
     // The files count as those of a started copy, so an empty copy never replaces them
     // automatically.
-    await expect(client.create(emptyPrimaryRequest("a3", { primary_term: 3 }))).rejects.toMatchObject({
+    await expect(
+      client.create(emptyPrimaryRequest("a3", { primary_term: 3 })),
+    ).rejects.toMatchObject({
       code: status.ALREADY_EXISTS,
     });
   });
@@ -114,14 +116,18 @@ describe("CreateShard that opens a stale copy as primary", () => {
     await node.kill();
     rmSync(join(folder(), "documents.log"));
     await restart();
-    await expect(client.create(stalePrimaryRequest("a2", { primary_term: 2 }))).rejects.toMatchObject({
+    await expect(
+      client.create(stalePrimaryRequest("a2", { primary_term: 2 })),
+    ).rejects.toMatchObject({
       code: status.DATA_LOSS,
     });
   });
 
   it("is rejected if its primary term is lower than that of the existing copy", async () => {
     await client.update(updateRequest("a1", 2, [], { primary_term: 4 }));
-    await expect(client.create(stalePrimaryRequest("a2", { primary_term: 3 }))).rejects.toMatchObject({
+    await expect(
+      client.create(stalePrimaryRequest("a2", { primary_term: 3 })),
+    ).rejects.toMatchObject({
       code: status.FAILED_PRECONDITION,
     });
     expect(await client.shard()).toMatchObject({ allocation_id: "a1" });
@@ -145,13 +151,18 @@ describe("CreateShard that opens a stale copy as primary", () => {
 });
 
 describe("CreateShard for an empty copy with accept_data_loss", () => {
-  const accepted = (allocationId: string, term: number): ReturnType<typeof emptyPrimaryRequest> => ({
+  const accepted = (
+    allocationId: string,
+    term: number,
+  ): ReturnType<typeof emptyPrimaryRequest> => ({
     ...emptyPrimaryRequest(allocationId, { primary_term: term }),
     accept_data_loss: true,
   });
 
   it("replaces a started copy, unlike a request without the flag", async () => {
-    await expect(client.create(emptyPrimaryRequest("a2", { primary_term: 2 }))).rejects.toMatchObject({
+    await expect(
+      client.create(emptyPrimaryRequest("a2", { primary_term: 2 })),
+    ).rejects.toMatchObject({
       code: status.ALREADY_EXISTS,
     });
     await client.create(accepted("a2", 2));
@@ -175,7 +186,9 @@ describe("CreateShard for an empty copy with accept_data_loss", () => {
     await node.kill();
     rmSync(join(folder(), "shard.json"));
     await restart();
-    await expect(client.create(emptyPrimaryRequest("a2", { primary_term: 2 }))).rejects.toMatchObject({
+    await expect(
+      client.create(emptyPrimaryRequest("a2", { primary_term: 2 })),
+    ).rejects.toMatchObject({
       code: status.ALREADY_EXISTS,
     });
     await client.create(accepted("a2", 2));
@@ -231,7 +244,9 @@ describe("a copy that is recovered again", () => {
     await other.update(updateRequest("b1", 1, []));
     for (const body of ["two", "three", "four"]) await other.put("d1", body);
     // The first node's copy becomes primary, although the other one had written more.
-    await client.update(updateRequest("a1", 2, [peerCopy("b2", second, false)], { primary_term: 2 }));
+    await client.update(
+      updateRequest("a1", 2, [peerCopy("b2", second, false)], { primary_term: 2 }),
+    );
     await other.create(replicaRequest("b2", node, { primary_term: 2 }));
     await harness.master.until(() => harness.master.started.length > 0);
     expect(await other.get("d1")).toBe("one");

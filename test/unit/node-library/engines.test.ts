@@ -7,7 +7,10 @@ import { afterAll, expect, it } from "vitest";
 import type { Engine } from "../../../src/node-library/engine.js";
 import { diskFiles } from "../../../src/node-library/files.js";
 import { engineSuite } from "../../contract/engine.suite.js";
-import { createExampleProject, examplePrograms } from "../../support/node-library/manual.js";
+import {
+  createExampleProject,
+  examplePrograms,
+} from "../../support/node-library/example-programs.js";
 import { createMemoryEngine } from "../../support/node-library/memory-engine.js";
 
 const project = createExampleProject();

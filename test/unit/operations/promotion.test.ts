@@ -15,7 +15,9 @@ function primaryNode(cluster: DevNodeCluster): string {
 }
 
 function lossesOf({ plane }: DevNodeCluster): unknown[] {
-  return plane.appliedCommands.filter((one) => one.kind === "node.verdict" && one.status === "offline");
+  return plane.appliedCommands.filter(
+    (one) => one.kind === "node.verdict" && one.status === "offline",
+  );
 }
 
 async function startWithIndex(nodesCount: number, ageMs = 0): Promise<DevNodeCluster> {

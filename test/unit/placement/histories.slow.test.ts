@@ -10,7 +10,10 @@ import { Loads } from "../../../src/placement/view/loads.js";
 import type { DesiredMove } from "../../../src/placement/balancer/planner-port.js";
 import type { NodeRegister } from "../../../src/state/commands/nodes.js";
 import type { ClusterState, ShardCopy } from "../../../src/state/model/model.js";
-import { AllocationDriver, type AllocationStep } from "../../support/data-nodes/allocation-life.js";
+import {
+  AllocationDriver,
+  type AllocationStep,
+} from "../../support/data-nodes/allocation-driver.js";
 import { indexCreate, intentSet, nodeOffline, nodeRegister } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 import { casesCount } from "../../support/cases.js";

@@ -31,7 +31,7 @@ import {
   setIntent,
   register,
   decisionText,
-} from "../../support/placement/questions.js";
+} from "../../support/placement/rule-inputs.js";
 import { createIndex } from "../../support/data-nodes/report-builders.js";
 
 /** The primary of `logs` on n1, its replica unassigned; n2 and n3 are empty. */
@@ -103,7 +103,10 @@ describe("the placement rules", () => {
         decideNode(nodeQuestion(cluster, "n2", { slot: 1 })),
       ],
       [allAnswers(nodeQuestion(cluster, "n1")), decideRemain(nodeQuestion(cluster, "n1"))],
-      [copyAnswers(copyQuestion(cluster, { slot: 1 })), decideCopy(copyQuestion(cluster, { slot: 1 }))],
+      [
+        copyAnswers(copyQuestion(cluster, { slot: 1 })),
+        decideCopy(copyQuestion(cluster, { slot: 1 })),
+      ],
     ] as const) {
       expect(answers.filter((answer) => answer.decision.verdict !== "yes")).toEqual([]);
       expect(decisionText(decision)).toBe("yes");

@@ -233,7 +233,10 @@ describe("a campaign (5.2)", () => {
     { terms: [1, 1, 4], last: [3, 4] },
   ])("requests votes with last log index $last.0 and term $last.1 (5.4.1)", ({ terms, last }) => {
     const solo = new ScriptedMember({ terms });
-    const named = ofKind(solo.campaign(), "vote").map((vote) => [vote.lastLogIndex, vote.lastLogTerm]);
+    const named = ofKind(solo.campaign(), "vote").map((vote) => [
+      vote.lastLogIndex,
+      vote.lastLogTerm,
+    ]);
     expect(named).toEqual([last, last]);
   });
 
@@ -287,7 +290,9 @@ describe("a vote (5.2, 5.4.1)", () => {
     const solo = new ScriptedMember({ term: 1 });
     solo.heartbeat(2);
     const request = { lastLogIndex: 0, lastLogTerm: 0, transfer: false };
-    expect(ofKind(solo.receive(3, "vote", request), "voteResponse")).toMatchObject([{ reject: true }]);
+    expect(ofKind(solo.receive(3, "vote", request), "voteResponse")).toMatchObject([
+      { reject: true },
+    ]);
   });
 
   describe.each(voting)("the up-to-date check of a %s request", (kind) => {
@@ -468,7 +473,11 @@ describe("a member in contact with a leader (4.2.3)", () => {
   const request = { term: 6, lastLogIndex: 9, lastLogTerm: 5, transfer: false };
 
   it.each(voting)("ignores a %s request until the minimum election timeout has passed", (kind) => {
-    const solo = new ScriptedMember({ term: 3, extraTimeoutTicks: 9, config: { checkQuorum: true } });
+    const solo = new ScriptedMember({
+      term: 3,
+      extraTimeoutTicks: 9,
+      config: { checkQuorum: true },
+    });
     solo.heartbeat(2);
     solo.tick(9);
     expect(solo.receive(3, kind, request)).toEqual([]);

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { addressFindings } from "../../../src/api/findings/address-findings.js";
 import type { NodeRegister } from "../../../src/state/commands/nodes.js";
 import { delaysEndMs, primariesAllowedAtMs } from "../../../src/state/nodes/coordination-nodes.js";
-import { configure } from "../../support/placement/questions.js";
+import { configure } from "../../support/placement/rule-inputs.js";
 import { nodeOffline, nodeRegister } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 

@@ -63,7 +63,8 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
     ["the new primary fails", (cluster: StateFixture): Command => failure(cluster, "forced")],
     [
       "the allocation is cancelled",
-      (cluster: StateFixture): Command => cluster.assignCommand("logs", { action: "cancel", slot: 1 }),
+      (cluster: StateFixture): Command =>
+        cluster.assignCommand("logs", { action: "cancel", slot: 1 }),
     ],
   ])("falls back to the lost in-sync copy if %s", (_, command) => {
     const cluster = lost();
@@ -90,7 +91,9 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
       failedAttempts: 1,
       detail: `${what} primary on node n3 given up: no space`,
     });
-    cluster.ok(cluster.assignCommand("logs", force(action, { nodeId: "n4", allocationId: "again" })));
+    cluster.ok(
+      cluster.assignCommand("logs", force(action, { nodeId: "n4", allocationId: "again" })),
+    );
     expect(cluster.shard("logs").primaryTerm).toBe(4);
   });
 
@@ -185,7 +188,9 @@ describe("a stale primary that replaces active copies", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.upgrade();
     cluster.startedIndex("logs", 1);
-    cluster.ok(cluster.assignCommand("logs", force("stalePrimary", { slot: 0, replacesActive: true })));
+    cluster.ok(
+      cluster.assignCommand("logs", force("stalePrimary", { slot: 0, replacesActive: true })),
+    );
     return cluster;
   }
 
@@ -234,7 +239,12 @@ describe("stalePrimary", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 0);
     cluster.ok(
-      cluster.assignCommand("logs", { action: "relocate", slot: 0, nodeId: "n2", allocationId: "moved" }),
+      cluster.assignCommand("logs", {
+        action: "relocate",
+        slot: 0,
+        nodeId: "n2",
+        allocationId: "moved",
+      }),
     );
     cluster.start("logs", 1);
     expect(cluster.shard("logs").superseded).toHaveLength(1);

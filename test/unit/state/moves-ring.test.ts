@@ -186,7 +186,9 @@ describe("the ring buffer of move records", () => {
     expect(resumed.state.lastMoveSeq).toBe(size);
     const before = resumed.state.moves.get(moveKey(1));
     expect(before?.seq).toBe(1);
-    const { changes } = resumed.apply(resumed.assignCommand("logs", { action: "swapPrimary", slot: 0 }));
+    const { changes } = resumed.apply(
+      resumed.assignCommand("logs", { action: "swapPrimary", slot: 0 }),
+    );
     const move = changes.find((change) => change.kind === "move");
     expect(move).toEqual({ kind: "move", slot: "1", before, after: newest(resumed) });
     expect(resumed.state.moves.size).toBe(size);

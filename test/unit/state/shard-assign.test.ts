@@ -11,7 +11,11 @@ import {
 } from "../../support/state/commands.js";
 import { StateFixture, type PartialAssignment } from "../../support/state/state-fixture.js";
 
-const toNode = (slot: number, nodeId: string, source: "empty" | "peer" = "peer"): PartialAssignment => ({
+const toNode = (
+  slot: number,
+  nodeId: string,
+  source: "empty" | "peer" = "peer",
+): PartialAssignment => ({
   action: "assign",
   slot,
   nodeId,
@@ -103,8 +107,10 @@ describe("shard.assign with the action assign", () => {
     cluster.ok(nodeRegister("ingest", { nodeType: "ingest" }));
     cluster.ok(nodeRegister("gone"));
     cluster.ok(nodeOffline("gone"));
-    const rejects = (decision: PartialAssignment, code: Parameters<typeof cluster.rejects>[1]): string =>
-      cluster.rejects(cluster.assignCommand("logs", decision), code).message;
+    const rejects = (
+      decision: PartialAssignment,
+      code: Parameters<typeof cluster.rejects>[1],
+    ): string => cluster.rejects(cluster.assignCommand("logs", decision), code).message;
     expect(rejects(toNode(0, "n1", "peer"), "wrong_state")).toContain("must be created empty");
     expect(rejects(toNode(1, "n1", "peer"), "wrong_state")).toContain("no active primary");
     expect(rejects(toNode(0, "n9", "empty"), "node_not_found")).toContain("n9");
@@ -206,7 +212,10 @@ describe("shard.assign with the action resume", () => {
   it("refuses a copy that is not in-sync, not unassigned, or whose node has gone", () => {
     const cluster = started();
     cluster.rejects(cluster.assignCommand("logs", { action: "resume", slot: 0 }), "wrong_state");
-    cluster.rejects(cluster.assignCommand("logs", { action: "resume", slot: 8 }), "shard_not_found");
+    cluster.rejects(
+      cluster.assignCommand("logs", { action: "resume", slot: 8 }),
+      "shard_not_found",
+    );
     cluster.ok({ kind: "node.unregister", nodeId: "n2" });
     const stale = cluster.assignCommand("logs", { action: "resume", slot: 1 });
     expect(cluster.rejects(stale, "wrong_state").message).toContain("not in-sync");
@@ -274,7 +283,8 @@ describe("shard.assign with the action swapPrimary", () => {
 
   it("is rejected unless the target is a started replica and the primary is not relocating", () => {
     const cluster = started(2, 4);
-    const swap = (slot: number): Command => cluster.assignCommand("logs", { action: "swapPrimary", slot });
+    const swap = (slot: number): Command =>
+      cluster.assignCommand("logs", { action: "swapPrimary", slot });
     cluster.rejects(swap(0), "wrong_state");
     cluster.rejects(swap(9), "shard_not_found");
     cluster.ok(nodeOffline("n3"));

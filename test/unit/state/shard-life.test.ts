@@ -5,7 +5,7 @@
  * unassigned, I initializing, T target of a move, * started, R relocating) and node; then nodes.
  */
 import { describe, expect, it } from "vitest";
-import { describeTransitions, situations } from "../../support/state/shard-life.js";
+import { describeTransitions, situations } from "../../support/state/shard-transitions.js";
 
 const life: Readonly<Record<string, string>> = {
   created: `

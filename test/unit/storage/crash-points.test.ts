@@ -41,7 +41,13 @@ async function pointsOfLife(): Promise<Point[]> {
   const points: Point[] = [];
   disk.onMutation = (call, path) => {
     const { durableData } = workload.durability;
-    points.push({ mutation: points.length + 1, call, path, disk: disk.restart(), promised: durableData });
+    points.push({
+      mutation: points.length + 1,
+      call,
+      path,
+      disk: disk.restart(),
+      promised: durableData,
+    });
   };
   await workload.run();
   expect(disk.openFileCount).toBe(0);

@@ -290,7 +290,9 @@ describe("opening a log that has not recorded the latest snapshot", () => {
     const disk = diskUpTo(6);
     const witness = { source: "the state store", logIndex: 50 };
     expect(() => openSmallLog(disk, [witness], { logIndex: 50, term: 2 })).toThrow(/according to/);
-    expect(() => openSmallLog(new MemoryDisk(), [], { logIndex: 50, term: 2 })).toThrow(/is missing/);
+    expect(() => openSmallLog(new MemoryDisk(), [], { logIndex: 50, term: 2 })).toThrow(
+      /is missing/,
+    );
   });
 });
 

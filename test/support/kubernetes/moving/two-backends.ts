@@ -14,16 +14,16 @@ import type { KubeApi, KubeMethod } from "../../../../src/kubernetes/client/type
 import type { Command } from "../../../../src/state/commands.js";
 import type { Backend } from "../../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
-import type { PlaneWithTimeouts } from "../../cluster/budgeted.js";
+import type { PlaneWithTimeouts } from "../../cluster/with-timeouts.js";
 import type { ProcessLoop } from "../../cluster/process-loop.js";
 import { SimCluster } from "../../cluster/sim-cluster.js";
 import { silentLogger } from "../../cluster/silent-logger.js";
 import { KubernetesCluster } from "../kubernetes-cluster.js";
 import { ModelClient } from "../model-client.js";
 import { ModelServer } from "../model-server.js";
-import type { KubernetesEnvironment } from "../worlds.js";
-import type { TakeoverCrash } from "./arrival-crash.js";
-import { RetryingWriter } from "./writer.js";
+import type { KubernetesEnvironment } from "../environments.js";
+import type { TakeoverCrash } from "./takeover-crash.js";
+import { RetryingWriter } from "./retrying-writer.js";
 
 const ringSize = 512;
 

@@ -83,7 +83,10 @@ export class RawClient {
   }
 
   /** Connects, and sends the connection preface. */
-  static withPreface(port: number, settings: readonly (readonly [number, number])[] = []): RawClient {
+  static withPreface(
+    port: number,
+    settings: readonly (readonly [number, number])[] = [],
+  ): RawClient {
     const client = new RawClient(port);
     client.send(preface, settingsFrame(settings));
     return client;

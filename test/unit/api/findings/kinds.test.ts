@@ -5,7 +5,7 @@ import { clusterFindings } from "../../../../src/api/findings/cluster-findings.j
 import { findDanglingShards } from "../../../../src/api/findings/dangling-findings.js";
 import type { ClusterFacts, MasterFacts } from "../../../../src/api/findings/facts.js";
 import { groupMissingCopies } from "../../../../src/api/findings/missing-copies.js";
-import { AllocationSetup } from "../../../support/api/allocation-scene.js";
+import { AllocationSetup } from "../../../support/api/allocation-setup.js";
 import { FakeControlPlane } from "../../../support/fake-control-plane.js";
 import { indexCreate } from "../../../support/state/commands.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";

@@ -7,7 +7,7 @@ import { wire } from "../../../../src/net/protocol/load.js";
 import { doOverlap } from "../../../../src/api/opensearch/requests/pattern-overlap.js";
 import { toMappingTree } from "../../../../src/state/mappings/mapping.js";
 import type { IndexRecord } from "../../../../src/state/model/model.js";
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 
 let http: HttpHarness;
 

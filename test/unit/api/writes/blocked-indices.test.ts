@@ -1,7 +1,7 @@
 /** Requests to an index with a block are rejected, except those that remove the block. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 let http: HttpHarness;
@@ -39,6 +39,7 @@ it.each([
     expect(http.controlPlane.state).toBe(state);
     expect((await http.sendJson(allowed)).status).toBe(200);
     const removal = { [`index.blocks.${block}`]: null };
-    if (rejected.length > 0) expect((await http.sendJson("PUT /a/_settings", removal)).status).toBe(200);
+    if (rejected.length > 0)
+      expect((await http.sendJson("PUT /a/_settings", removal)).status).toBe(200);
   },
 );

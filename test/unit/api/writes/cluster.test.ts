@@ -1,7 +1,7 @@
 /** Settings of the cluster and orders about copies, over HTTP. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 import {
   settingLayers,
   settingsInEffect,
@@ -26,7 +26,9 @@ describe("PUT /_cluster/settings", () => {
     const first = await http.sendJson("PUT /_cluster/settings", { persistent: nested });
     expect(first.json).toEqual({ acknowledged: true, persistent: nested, transient: {} });
     const flat = { [enable]: "none", "search.max_buckets": 7 };
-    const second = await http.sendJson("PUT /_cluster/settings?flat_settings=true", { transient: flat });
+    const second = await http.sendJson("PUT /_cluster/settings?flat_settings=true", {
+      transient: flat,
+    });
     const shown = { [enable]: "none", "search.max_buckets": "7" };
     expect(second.json).toEqual({ acknowledged: true, persistent: {}, transient: shown });
     const { persistent, transient } = settingLayers(http.controlPlane.state.settings);
@@ -81,7 +83,10 @@ describe("POST /_cluster/reroute", () => {
       ],
     });
     expect(copyState()).toBe("UNASSIGNED");
-    const real = await http.sendJson("POST /_cluster/reroute", onto("n1", { accept_data_loss: true }));
+    const real = await http.sendJson(
+      "POST /_cluster/reroute",
+      onto("n1", { accept_data_loss: true }),
+    );
     expect(real.status).toBe(200);
     expect(copyState()).toBe("INITIALIZING");
     const cancel = { cancel: { index: "logs", shard: 0, node: "n1" } };

@@ -1,7 +1,7 @@
 /** Dangling shards that become an index again or go, as OpenSearch's clients ask for it. */
 import { expect, it, onTestFinished } from "vitest";
 
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 
 async function start(featureVersion?: number): Promise<HttpHarness> {
   const server = new HttpHarness();
@@ -29,7 +29,9 @@ it.each(["lost-uuid", "lost"])(
   "DELETE /_dangling/%s discards the dangling shards",
   async (name) => {
     const server = await start();
-    const { status, json } = await server.sendJson(`DELETE /_dangling/${name}?accept_data_loss=true`);
+    const { status, json } = await server.sendJson(
+      `DELETE /_dangling/${name}?accept_data_loss=true`,
+    );
     expect([status, json]).toEqual([202, { acknowledged: true }]);
     const { tombstones, indices } = server.controlPlane.state;
     expect(tombstones.get("lost-uuid")).toMatchObject({ indexName: "lost", holders: { n1: [0] } });

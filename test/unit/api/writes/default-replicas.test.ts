@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { creationOf } from "../../../../src/kubernetes/objects/index-spec.js";
 import type { IndexObject } from "../../../../src/kubernetes/objects/index-object.js";
 import { newIndexSettings } from "../../../../src/state/settings/requested-settings.js";
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 import { nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

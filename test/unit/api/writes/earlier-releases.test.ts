@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { canonicalJson } from "../../../../src/base/canonical-json.js";
 import { limits } from "../../../../src/state/limits.js";
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 import { indexCreate } from "../../../support/state/commands.js";
 import { featureVersions } from "../../../../src/state/versions.js";
 

@@ -14,7 +14,7 @@ import {
 } from "../../../../src/api/http/access.js";
 import type { TokenVerdict } from "../../../../src/security/access/tokens.js";
 import { httpPermissions, isChange } from "../../../support/api/http-permissions.js";
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 
 describe("isFromThisHost", () => {
   it.each([

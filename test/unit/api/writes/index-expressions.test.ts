@@ -1,7 +1,7 @@
 /** Paths and bodies name indices by aliases, patterns and date math. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 let http: HttpHarness;
@@ -138,7 +138,9 @@ describe("date math in index names", () => {
   it("is rejected in template patterns, like other patterns that can never match", async () => {
     for (const pattern of ["<logs-{now/d}>", "a b", "_a*", "a,b", "a#b"]) {
       for (const kind of ["_index_template", "_template"]) {
-        const { status, json } = await http.sendJson(`PUT /${kind}/t`, { index_patterns: [pattern] });
+        const { status, json } = await http.sendJson(`PUT /${kind}/t`, {
+          index_patterns: [pattern],
+        });
         expect(status, pattern).toBe(400);
         expect(JSON.stringify(json), pattern).toContain("matches no index");
       }

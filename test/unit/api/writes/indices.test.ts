@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { toMappingTree } from "../../../../src/state/mappings/mapping.js";
 import type { IndexRecord } from "../../../../src/state/model/model.js";
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 
 let http: HttpHarness;
 
@@ -225,7 +225,10 @@ describe("changes to existing indices", () => {
       refreshInterval: "5s",
       custom: { "index.blocks.write": "true" },
     });
-    await http.sendJson("PUT /_settings", { "index.blocks.*": null, "index.refresh_interval": null });
+    await http.sendJson("PUT /_settings", {
+      "index.blocks.*": null,
+      "index.refresh_interval": null,
+    });
     expect(index("a1").settings).toMatchObject({ refreshInterval: "", custom: {} });
     await http.sendJson("PUT /a1/_settings?preserve_existing=true", {
       number_of_replicas: 0,

@@ -7,7 +7,7 @@ import {
   templateListCountMax,
 } from "../../../../src/api/limits.js";
 import { limits } from "../../../../src/state/limits.js";
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 
 let http: HttpHarness;
 

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import { httpBodyBytesMax } from "../../../../src/api/limits.js";
 import { itemsOf } from "../../../../src/state/encoding/items.js";
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 
 const now = "wait_for_active_shards=0";
 /** Numbers that a JavaScript number rounds or shortens. */

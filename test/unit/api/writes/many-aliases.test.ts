@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { indexNamesOfAlias } from "../../../../src/state/health.js";
 import { limits } from "../../../../src/state/limits.js";
 import { featureVersions } from "../../../../src/state/versions.js";
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 let http: HttpHarness;

@@ -8,7 +8,7 @@ import type { Command } from "../../../../src/state/commands.js";
 import { itemsOf, stateFromItems } from "../../../../src/state/encoding/items.js";
 import { growthBytes } from "../../../../src/state/encoding/state-growth.js";
 import { copyBytes, stateBytes } from "../../../../src/state/encoding/state-size.js";
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 import {
   aliasAdd,
   aliasRemove,
@@ -76,7 +76,9 @@ it("at the memory limit, rejects growth but accepts deletions and replica change
     expect(JSON.stringify((await http.sendJson(request, body)).json)).toContain(
       "master [m2] has memory",
     );
-  expect((await http.sendJson("PUT /logs-1/_settings", { number_of_replicas: 1 })).status).toBe(200);
+  expect((await http.sendJson("PUT /logs-1/_settings", { number_of_replicas: 1 })).status).toBe(
+    200,
+  );
   expect((await http.sendJson("DELETE /logs-1,logs-2")).status).toBe(200);
   expect((await create("books")).status).toBe(200);
 });
@@ -228,7 +230,9 @@ it.each([
 });
 
 it("stateBytes counts two bytes per character for a mapping that is not Latin-1", async () => {
-  await http.sendJson("PUT /a?wait_for_active_shards=0", { mappings: { _meta: { a: `${pad}名` } } });
+  await http.sendJson("PUT /a?wait_for_active_shards=0", {
+    mappings: { _meta: { a: `${pad}名` } },
+  });
   expect(stateBytes(http.controlPlane.state)).toBeGreaterThan(2 * pad.length);
 });
 

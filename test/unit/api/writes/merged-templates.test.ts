@@ -1,7 +1,7 @@
 /** Checks that concern a request together with the stored templates. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 
 let http: HttpHarness;
 
@@ -70,7 +70,10 @@ it.each([
       order: 2,
       mappings: keyword,
     });
-    const { json } = await http.sendJson(`PUT /${name}`, name === "a-own" ? { mappings: keyword } : {});
+    const { json } = await http.sendJson(
+      `PUT /${name}`,
+      name === "a-own" ? { mappings: keyword } : {},
+    );
     expect(JSON.stringify(json)).toContain(
       `${source} changes the type that field [o.f] has in legacy template [low]; use the same type`,
     );

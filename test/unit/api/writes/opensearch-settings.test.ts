@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { knownSettingsOf } from "../../../../src/state/opensearch/known-settings.js";
 import { checkSetting } from "../../../../src/state/settings/requested-settings.js";
 import { isOfFamily } from "../../../../src/state/settings/setting-names.js";
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 
 let http: HttpHarness;
 
@@ -19,7 +19,10 @@ afterEach(() => http.stop());
 
 const scopes = ["cluster", "index"] as const;
 
-function change(scope: (typeof scopes)[number], settings: object): ReturnType<HttpHarness["sendJson"]> {
+function change(
+  scope: (typeof scopes)[number],
+  settings: object,
+): ReturnType<HttpHarness["sendJson"]> {
   return scope === "cluster"
     ? http.sendJson("PUT /_cluster/settings", { persistent: settings })
     : http.sendJson("PUT /logs/_settings", settings);

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 
 import { routes } from "../../../../src/api/http/routes.js";
 import { warningHeaders } from "../../../../src/api/rest/warning-headers.js";
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 let http: HttpHarness;
@@ -20,7 +20,9 @@ afterEach(async () => {
 
 it("a change of many indices returns the first warnings and a count of the rest", async () => {
   for (let at = 0; at < 120; at += 1) http.controlPlane.accept(indexCreate(`logs-${String(at)}`));
-  const { status, headers } = await http.sendJson("PUT /logs-*/_settings", { number_of_replicas: 5 });
+  const { status, headers } = await http.sendJson("PUT /logs-*/_settings", {
+    number_of_replicas: 5,
+  });
   expect(status).toBe(200);
   expect(headers.get("warning")).toMatch(/can never be allocated.*and \d+ more warnings"$/);
 });

@@ -3,7 +3,7 @@ import { afterEach, expect, it } from "vitest";
 
 import { protectionFindings } from "../../../../src/api/findings/protection-findings.js";
 import { featureVersionMax, featureVersions } from "../../../../src/state/versions.js";
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 
 let http: HttpHarness;
 
@@ -85,7 +85,9 @@ it.each([
   ["cluster.max_shards_per_node", "1"],
 ])("%s, if set before the upgrade, has no effect until it is set again", async (key, value) => {
   await start(featureVersions.protections - 1);
-  const { headers } = await http.sendJson("PUT /_cluster/settings", { persistent: { [key]: value } });
+  const { headers } = await http.sendJson("PUT /_cluster/settings", {
+    persistent: { [key]: value },
+  });
   expect(headers.get("warning")).toContain("upgrade finish");
   http.controlPlane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
   expect(await create("books", { number_of_shards: 3 })).toBe("200");

@@ -1,8 +1,8 @@
 /** Requests that ask for more copies than the data nodes can ever have get a warning. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 
-import { AllocationSetup } from "../../../support/api/allocation-scene.js";
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { AllocationSetup } from "../../../support/api/allocation-setup.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 
 let http: HttpHarness;
 

@@ -10,7 +10,7 @@ import {
 } from "../../../../src/state/mappings/mapping-source.js";
 import { mappingPoolOf, stateBytes } from "../../../../src/state/encoding/state-size.js";
 import { featureVersions } from "../../../../src/state/versions.js";
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 import { indexCreate, keywordFields } from "../../../support/state/commands.js";
 
 let http: HttpHarness;

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { featureVersionMax, featureVersions } from "../../../../src/state/versions.js";
 import { exclusionKey, requestKey } from "../../../../src/state/settings/voting-exclusions.js";
 import { FakeMemberAdmin } from "../../../support/api/fake-member-admin.js";
-import { HttpHarness } from "../../../support/api/http-writes.js";
+import { HttpHarness } from "../../../support/api/http-harness.js";
 
 const path = "/_cluster/voting_config_exclusions";
 let http: HttpHarness;

@@ -26,11 +26,15 @@ import { createDisk } from "../../../../src/storage/disk.js";
 import { openLevel } from "../../../../src/storage/level-key-value.js";
 import { acquireProcessLock } from "../../../../src/storage/process-lock.js";
 import { RecordedTerminal } from "../../../support/cli/recorded-terminal.js";
-import { untilAllVote, votersAt, createIndexAt } from "../../../support/cluster/at-a-member.js";
+import {
+  untilAllVote,
+  votersAt,
+  createIndexAt,
+} from "../../../support/cluster/member-operations.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { greetAsOlderRelease } from "../../../support/cluster/older-release.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/environments.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { indexCreate } from "../../../support/state/commands.js";
 

@@ -6,7 +6,7 @@ import { afterEach, expect, it } from "vitest";
 import { exitCode, FatalError } from "../../../../src/base/errors.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { writeSuspicion } from "../../../../src/storage/set-aside.js";
-import { createIndexAt } from "../../../support/cluster/at-a-member.js";
+import { createIndexAt } from "../../../support/cluster/member-operations.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
 let cluster: SimCluster | undefined;

@@ -5,7 +5,7 @@ import { FatalError } from "../../../../src/base/errors.js";
 import type { OpenDeps } from "../../../../src/cluster/raft-backend/member-options.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-aside.js";
-import { initWithoutSpares } from "../../../support/cluster/at-a-member.js";
+import { initWithoutSpares } from "../../../support/cluster/member-operations.js";
 import { damageTail } from "../../../support/cluster/damage.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 

@@ -6,7 +6,11 @@ import { assertDefined } from "../../../../src/base/assert.js";
 import type { PeerAddress } from "../../../../src/net/peers/types.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-aside.js";
-import { indexNamesAt, untilAllVote, createIndexAt } from "../../../support/cluster/at-a-member.js";
+import {
+  indexNamesAt,
+  untilAllVote,
+  createIndexAt,
+} from "../../../support/cluster/member-operations.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { greetAsOlderRelease } from "../../../support/cluster/older-release.js";
 import { indexCreate } from "../../../support/state/commands.js";
@@ -230,7 +234,10 @@ describe("a removed master of release 0.5", { timeout: 60_000 }, () => {
       suffrage: "learner",
     } as const;
     await members.settle(members.admin(0).administer(addition, { budgetMs: 8000 }));
-    await members.until("the removal is applied", () => members.probeResponse(3)?.removed.length === 1);
+    await members.until(
+      "the removal is applied",
+      () => members.probeResponse(3)?.removed.length === 1,
+    );
     expect(greetAsOlderRelease(members, 3, old)).toBe("removed");
     expect(members.status(3).selfCheck.oldMasters).toEqual([]);
   });

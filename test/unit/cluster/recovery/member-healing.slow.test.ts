@@ -16,7 +16,7 @@ import {
   simulateUncleanReboot,
   flipBit,
 } from "../../../support/cluster/damage.js";
-import { votersAt, createIndexAt } from "../../../support/cluster/at-a-member.js";
+import { votersAt, createIndexAt } from "../../../support/cluster/member-operations.js";
 import { SimCluster, type SimClusterOptions } from "../../../support/cluster/sim-cluster.js";
 import { indexCreate } from "../../../support/state/commands.js";
 

@@ -8,7 +8,11 @@ import type { DurablePosition } from "../../../../src/net/peers/types.js";
 import type { Message } from "../../../../src/raft/types.js";
 import { prepareDataDirectory } from "../../../../src/storage/data-directory.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
-import { indexNamesAt, untilAllVote, createIndexAt } from "../../../support/cluster/at-a-member.js";
+import {
+  indexNamesAt,
+  untilAllVote,
+  createIndexAt,
+} from "../../../support/cluster/member-operations.js";
 import { copyDirectory } from "../../../support/cluster/damage.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";

@@ -18,7 +18,7 @@ import { SnapshotStore } from "../../../../src/storage/snapshot/snapshot-store.j
 import { openInlineWal } from "../../../../src/storage/wal/wal.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { FakeTransport } from "../../../support/cluster/fake-transport.js";
-import { MemoryNetwork } from "../../../support/cluster/network.js";
+import { MemoryNetwork } from "../../../support/cluster/memory-network.js";
 import { ProcessLoop } from "../../../support/cluster/process-loop.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";

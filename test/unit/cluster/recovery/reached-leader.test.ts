@@ -3,7 +3,7 @@ import { afterEach, expect, it } from "vitest";
 
 import { createDisk } from "../../../../src/storage/disk.js";
 import { planRevival, readOfflineMemberData } from "../../../../src/storage/set-aside.js";
-import { createIndexAt } from "../../../support/cluster/at-a-member.js";
+import { createIndexAt } from "../../../support/cluster/member-operations.js";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
 let members: SimCluster;

@@ -41,8 +41,17 @@ import { encodeAppend } from "../../../../src/storage/wal/record.js";
 import { openLog } from "../../../../src/storage/wal/recovery.js";
 import type { PeerProbeResponse } from "../../../../src/net/peers/types.js";
 import { RecordedTerminal } from "../../../support/cli/recorded-terminal.js";
-import { damageTail, simulateUncleanReboot, flipBit, logEnd } from "../../../support/cluster/damage.js";
-import { initWithoutSpares, votersAt, createIndexAt } from "../../../support/cluster/at-a-member.js";
+import {
+  damageTail,
+  simulateUncleanReboot,
+  flipBit,
+  logEnd,
+} from "../../../support/cluster/damage.js";
+import {
+  initWithoutSpares,
+  votersAt,
+  createIndexAt,
+} from "../../../support/cluster/member-operations.js";
 import { SimCluster, type SimClusterOptions } from "../../../support/cluster/sim-cluster.js";
 import { silentLogger } from "../../../support/cluster/silent-logger.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";

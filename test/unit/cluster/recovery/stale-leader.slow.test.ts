@@ -10,7 +10,7 @@ import { createRandom } from "../../../../src/base/random.js";
 import { createDisk } from "../../../../src/storage/disk.js";
 import type { DataPaths } from "../../../../src/storage/data-directory.js";
 import { writeSuspicion } from "../../../../src/storage/set-aside.js";
-import { createIndexAt } from "../../../support/cluster/at-a-member.js";
+import { createIndexAt } from "../../../support/cluster/member-operations.js";
 import {
   copyDirectory,
   damageLastBatch,

@@ -5,7 +5,7 @@ import { assertDefined } from "../../../../src/base/assert.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
 import { waitingProposalsMax, waitingReadsMax } from "../../../../src/cluster/limits.js";
 import type { CallOptions } from "../../../../src/cluster/control-plane.js";
-import type { WithTimeout } from "../../../support/cluster/budgeted.js";
+import type { WithTimeout } from "../../../support/cluster/with-timeouts.js";
 import type { Message } from "../../../../src/raft/types.js";
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import { SimCluster, type SimClusterOptions } from "../../../support/cluster/sim-cluster.js";

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { batchBytesMax } from "../../../../src/kubernetes/limits.js";
 import type { Command } from "../../../../src/state/commands.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/environments.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 let masters: KubernetesCluster<ModelEnvironment> | undefined;

@@ -3,9 +3,12 @@ import { afterEach, describe, expect, it } from "vitest";
 import type { MemberOperation } from "../../../../src/cluster/member.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import { codeOf } from "../../../contract/control-plane.suite.js";
-import { adminWithTimeouts, type AdminWithTimeouts } from "../../../support/cluster/budgeted.js";
+import {
+  adminWithTimeouts,
+  type AdminWithTimeouts,
+} from "../../../support/cluster/with-timeouts.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/environments.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 type Cluster = KubernetesCluster<ModelEnvironment>;

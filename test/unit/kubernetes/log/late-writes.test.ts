@@ -5,7 +5,7 @@ import { assertDefined } from "../../../../src/base/assert.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/environments.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 let masters: KubernetesCluster<ModelEnvironment>;

@@ -4,8 +4,8 @@ import { afterEach, describe, expect, it } from "vitest";
 import { assertDefined } from "../../../../src/base/assert.js";
 import { featureVersionMax, featureVersions } from "../../../../src/state/versions.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { deleteObjects, outcomeOf } from "../../../support/kubernetes/moving/move-scenes.js";
-import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
+import { deleteObjects, outcomeOf } from "../../../support/kubernetes/moving/move-steps.js";
+import { ModelEnvironment } from "../../../support/kubernetes/environments.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
@@ -382,7 +382,10 @@ describe("placeholder objects for future log entries", () => {
   it("are created again after a deletion, so that later writes succeed", async () => {
     const [leader] = await start();
     await masters.environment.pass(100);
-    masters.environment.server.respond("DELETE", `${logs}/${nameOf(masters.status(leader).position + 2)}`);
+    masters.environment.server.respond(
+      "DELETE",
+      `${logs}/${nameOf(masters.status(leader).position + 2)}`,
+    );
     await masters.environment.pass(100);
     expect([await write(leader, "a"), await write(leader, "b")]).toEqual([true, true]);
   });

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/environments.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 type Cluster = KubernetesCluster<ModelEnvironment>;
@@ -77,7 +77,10 @@ describe("a damaged log", () => {
     const view = await masters.settle(masters.plane(0).read("linearizable", caller));
     expect(view.state.indices.size).toBe(23);
     expect(masters.events.map(({ event }) => event)).not.toContain("log-lost");
-    await masters.environment.until("it has joined", () => masters.member(0).status() !== undefined);
+    await masters.environment.until(
+      "it has joined",
+      () => masters.member(0).status() !== undefined,
+    );
     await masters.untilAgreed();
   });
 
@@ -173,7 +176,10 @@ describe("a damaged log", () => {
     masters.kill(0);
     remove(masters, "quidditchlogs");
     await masters.restart(0);
-    await masters.environment.until("it says so", () => masters.member(0).waitsBecause !== undefined);
+    await masters.environment.until(
+      "it says so",
+      () => masters.member(0).waitsBecause !== undefined,
+    );
     expect(masters.member(0).waitsBecause).toMatch(/the log ends at position 0/);
     await rewrite(masters, 1);
     await masters.environment.until("it follows", () =>
@@ -188,7 +194,10 @@ describe("a damaged log", () => {
     for (const at of masters.places) masters.kill(at);
     remove(masters, "quidditchlogs");
     await masters.restart(0);
-    await masters.environment.until("it says so", () => masters.member(0).waitsBecause !== undefined);
+    await masters.environment.until(
+      "it says so",
+      () => masters.member(0).waitsBecause !== undefined,
+    );
     // The Lease is not kept by a master that could not lead.
     await masters.environment.pass(10_000);
     masters.kill(0);

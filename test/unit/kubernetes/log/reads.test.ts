@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/environments.js";
 
 let cluster: KubernetesCluster<ModelEnvironment> | undefined;
 
@@ -33,7 +33,10 @@ describe("a linearizable read", () => {
   it("times out with an error that names the cause if the log is damaged", async () => {
     const masters = await start();
     masters.environment.server.removeDefinition("quidditchlogs");
-    await masters.environment.until("it says so", () => masters.member(0).waitsBecause !== undefined);
+    await masters.environment.until(
+      "it says so",
+      () => masters.member(0).waitsBecause !== undefined,
+    );
     const beforeMs = masters.environment.clock.monotonicMs();
     const read = masters.settle(masters.plane(0).read("linearizable", { budgetMs: 700 }));
     await expect(read).rejects.toThrow(/was deleted/);

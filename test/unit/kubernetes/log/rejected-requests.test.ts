@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it } from "vitest";
 import type { KubeResponse } from "../../../../src/kubernetes/client/types.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/environments.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 let masters: KubernetesCluster<ModelEnvironment> | undefined;

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { averageTextLengthMax } from "../../../../src/kubernetes/limits.js";
 import { type LogRing, RingCleaner } from "../../../../src/kubernetes/log/log-ring.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
-import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/environments.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { indexCreate } from "../../../support/state/commands.js";
 import { createRandom } from "../../../../src/base/random.js";

@@ -7,7 +7,7 @@ import { masterRenewMs, masterSilentMs } from "../../../../src/kubernetes/limits
 import { codeOf } from "../../../contract/control-plane.suite.js";
 import { KubernetesCluster } from "../../../support/kubernetes/kubernetes-cluster.js";
 import type { Backup } from "../../../support/kubernetes/model-server.js";
-import { ModelEnvironment } from "../../../support/kubernetes/worlds.js";
+import { ModelEnvironment } from "../../../support/kubernetes/environments.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 const lagging = 2;

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import type { MoveView } from "../../../../src/cluster/member.js";
 import { takeoverNoticeMs } from "../../../../src/kubernetes/limits.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
-import { acknowledges, noDeadline } from "../../../support/kubernetes/moving/move-scenes.js";
+import { acknowledges, noDeadline } from "../../../support/kubernetes/moving/move-steps.js";
 import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 
 const arriving = 4;

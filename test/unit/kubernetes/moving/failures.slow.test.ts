@@ -7,13 +7,13 @@ import { emptyMachineState, hashText } from "../../../../src/cluster/machine/mac
 import { Machine, type MachineState } from "../../../../src/cluster/machine/machine.js";
 import type { MoveView } from "../../../../src/cluster/member.js";
 import type { OpenDeps } from "../../../../src/cluster/raft-backend/member-options.js";
-import type { PlaneWithTimeouts } from "../../../support/cluster/budgeted.js";
+import type { PlaneWithTimeouts } from "../../../support/cluster/with-timeouts.js";
 import {
   TakeoverCrash,
   type TakeoverStep,
-} from "../../../support/kubernetes/moving/arrival-crash.js";
+} from "../../../support/kubernetes/moving/takeover-crash.js";
 import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
-import type { RetryingWriter } from "../../../support/kubernetes/moving/writer.js";
+import type { RetryingWriter } from "../../../support/kubernetes/moving/retrying-writer.js";
 import { indexCreate } from "../../../support/state/commands.js";
 
 /** Location of the first Raft master that takes over the cluster. */

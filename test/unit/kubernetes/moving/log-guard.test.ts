@@ -14,7 +14,7 @@ import {
   leaderMoveCommands,
   noDeadline,
   outcomeOf,
-} from "../../../support/kubernetes/moving/move-scenes.js";
+} from "../../../support/kubernetes/moving/move-steps.js";
 import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
 

@@ -8,7 +8,7 @@ import { leasePath } from "../../../../src/kubernetes/client/paths.js";
 import { raftSideOf } from "../../../../src/kubernetes/moving/raft-side.js";
 import { hashState } from "../../../../src/state/encoding/hash.js";
 import type { ClusterState } from "../../../../src/state/model/model.js";
-import type { PlaneWithTimeouts } from "../../../support/cluster/budgeted.js";
+import type { PlaneWithTimeouts } from "../../../support/cluster/with-timeouts.js";
 import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";
 

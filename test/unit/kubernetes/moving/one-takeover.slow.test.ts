@@ -10,7 +10,7 @@ import {
   deleteObjects,
   noDeadline,
   outcomeOf,
-} from "../../../support/kubernetes/moving/move-scenes.js";
+} from "../../../support/kubernetes/moving/move-steps.js";
 import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate } from "../../../support/state/commands.js";
 

@@ -14,7 +14,7 @@ import {
   outcomeOf,
   transferLeadership,
   writableBackends,
-} from "../../../support/kubernetes/moving/move-scenes.js";
+} from "../../../support/kubernetes/moving/move-steps.js";
 import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate, tokenSet } from "../../../support/state/commands.js";
 
@@ -88,7 +88,9 @@ describe("cancelling a move after Raft has stopped accepting writes", () => {
     const deadlineMs = homes.clock.monotonicMs() + 1000;
     const view = await homes.raft.settle((await leaderMoveCommands(homes)).cancel({ deadlineMs }));
     expect(view.isDone).toBe(false);
-    await expect((await leaderMoveCommands(homes)).move("kubernetes")).rejects.toThrow("being cancelled");
+    await expect((await leaderMoveCommands(homes)).move("kubernetes")).rejects.toThrow(
+      "being cancelled",
+    );
     await transferLeadership(homes);
     homes.interfere = undefined;
     await homes.raft.leader();
@@ -311,7 +313,9 @@ describe("a cluster with feature version 10", () => {
 
   it("rejects a new move, and names the command that enables it", async () => {
     homes = await TwoBackends.start(10);
-    await expect(homes.moveToKubernetes()).rejects.toThrow(/needs feature version 11.*upgrade finish/);
+    await expect(homes.moveToKubernetes()).rejects.toThrow(
+      /needs feature version 11.*upgrade finish/,
+    );
   });
 
   it("finishes a move that release 0.5 began", async () => {

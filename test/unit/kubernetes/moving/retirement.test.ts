@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { retiredTo } from "../../../../src/api/retirement.js";
 import { assertDefined } from "../../../../src/base/assert.js";
 import type { Backend } from "../../../../src/state/model/model.js";
-import { closeWithoutLeader, noDeadline } from "../../../support/kubernetes/moving/move-scenes.js";
+import { closeWithoutLeader, noDeadline } from "../../../support/kubernetes/moving/move-steps.js";
 import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 
 let homes: TwoBackends;

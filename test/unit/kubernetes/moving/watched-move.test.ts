@@ -8,7 +8,7 @@ import {
   closeWithoutLeader,
   leaderMoveCommands,
   noDeadline,
-} from "../../../support/kubernetes/moving/move-scenes.js";
+} from "../../../support/kubernetes/moving/move-steps.js";
 import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 import { indexCreate } from "../../../support/state/commands.js";
 

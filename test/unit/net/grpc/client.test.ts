@@ -187,7 +187,9 @@ describe("large messages", () => {
     server.connection.send(headers(1, okHeaders));
     for (let at = 0; at < bytes.length; at += responseWindowBytes / 2) {
       for (let piece = at; piece < at + responseWindowBytes / 2; piece += pieceBytes) {
-        server.connection.send(frame(frameType.data, 0, 1, bytes.subarray(piece, piece + pieceBytes)));
+        server.connection.send(
+          frame(frameType.data, 0, 1, bytes.subarray(piece, piece + pieceBytes)),
+        );
       }
       await settled();
     }

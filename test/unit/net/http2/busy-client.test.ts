@@ -19,7 +19,12 @@ import {
 } from "../../../../src/net/http2/frames.js";
 import * as limits from "../../../../src/net/http2/limits.js";
 import { EchoServer } from "../../../support/net/http2/echo-server.js";
-import { frame, preface, request, type ReceivedFrame } from "../../../support/net/http2/raw-client.js";
+import {
+  frame,
+  preface,
+  request,
+  type ReceivedFrame,
+} from "../../../support/net/http2/raw-client.js";
 
 const MiB = 1024 * 1024;
 const streamsCountMax = 1000;

@@ -180,7 +180,8 @@ describe.each([
 ])("Raft members (%s)", (_, isPlain) => {
   const listen = (memberId: number, address: string, bootCount = 1): Promise<Peer> =>
     members.listen(memberId, address, { bootCount, direct: isPlain });
-  const pair = (): ReturnType<typeof members.connectedPair> => members.connectedPair({ direct: isPlain });
+  const pair = (): ReturnType<typeof members.connectedPair> =>
+    members.connectedPair({ direct: isPlain });
   const connected = (peer: Peer): Promise<true> => members.untilConnected(peer, isPlain);
 
   it("connect to a new or returned member as soon as it sends a message", async () => {
@@ -287,7 +288,13 @@ describe.each([
     one.transport.join(formation);
     const answer = await one.transport.forward(
       2,
-      { from: 1, epoch: 7, command: snapshotChunk, tag: { member: 1, boot: 1, sequence: 1 }, origin: "" },
+      {
+        from: 1,
+        epoch: 7,
+        command: snapshotChunk,
+        tag: { member: 1, boot: 1, sequence: 1 },
+        origin: "",
+      },
       2000,
     );
     expect(answer).toMatchObject({ accepted: false, code: "not_leader" });

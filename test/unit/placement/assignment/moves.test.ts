@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { limits } from "../../../../src/placement/limits.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
-import { AllocationDriver } from "../../../support/data-nodes/allocation-life.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import {
   indexCreate,
@@ -250,7 +250,11 @@ describe("primary roles", () => {
   });
 
   it("never go to a copy that is not in-sync or to a node that is being emptied", () => {
-    made.setDesiredMoves([swap(0, { toNode: "n3" }), swap(1, { slot: 0 }), swap(2, { fromNode: "n4" })]);
+    made.setDesiredMoves([
+      swap(0, { toNode: "n3" }),
+      swap(1, { slot: 0 }),
+      swap(2, { fromNode: "n4" }),
+    ]);
     expect(made.planAndApplyAll()).toEqual([]);
     drain(made, "n2");
     made.setDesiredMoves([swap(0)]);
@@ -277,7 +281,9 @@ describe("planned nodes for unassigned copies", () => {
     const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "docs");
     const fresh = new AllocationDriver(cluster);
-    fresh.setDesiredMoves([move(0, { slot: 0, fromNode: "", toNode: "n4", kind: "place", cause: "place" })]);
+    fresh.setDesiredMoves([
+      move(0, { slot: 0, fromNode: "", toNode: "n4", kind: "place", cause: "place" }),
+    ]);
     fresh.apply(nodeOffline("n3"));
     fresh.settle();
     expect(fresh.cluster.copy("docs", 0).nodeId).toBe("n1");

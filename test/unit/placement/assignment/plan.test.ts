@@ -5,7 +5,7 @@ import { limits } from "../../../../src/placement/limits.js";
 import { nextDecisions } from "../../../../src/placement/assignment/plan.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { indexAllocationSettings } from "../../../../src/state/settings/allocation-settings.js";
-import { AllocationDriver } from "../../../support/data-nodes/allocation-life.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 import {
@@ -234,7 +234,8 @@ describe("balancing", () => {
     place(cluster, 2, ["n2", "n3"]);
     const life = new AllocationDriver(cluster);
     life.converge();
-    for (const [, primaries] of Object.values(countsPerNode(cluster, "logs"))) expect(primaries).toBe(1);
+    for (const [, primaries] of Object.values(countsPerNode(cluster, "logs")))
+      expect(primaries).toBe(1);
     expect(life.steps[0]?.assignment.action).toBe("swapPrimary");
   });
 });

@@ -10,7 +10,7 @@ import { limits } from "../../../../src/placement/limits.js";
 import { nextDecisions, type Plan } from "../../../../src/placement/assignment/plan.js";
 import { apply, type Command } from "../../../../src/state/commands.js";
 import { type ClusterState, initialState } from "../../../../src/state/model/model.js";
-import { AllocationDriver } from "../../../support/data-nodes/allocation-life.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
 import { createIndex, countsPerNode } from "../../../support/data-nodes/report-builders.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -53,9 +53,11 @@ describe("first placement", () => {
       growUp(life, seed);
       life.apply({ kind: "index.settings", name: "b", patch: { numberOfReplicas: 3 } });
       growUp(life, seed);
-      for (const [copies] of Object.values(countsPerNode(life.cluster, "b"))) expect(copies).toBe(4);
+      for (const [copies] of Object.values(countsPerNode(life.cluster, "b")))
+        expect(copies).toBe(4);
       for (const name of ["a", "c"]) {
-        for (const [copies] of Object.values(countsPerNode(life.cluster, name))) expect(copies).toBe(2);
+        for (const [copies] of Object.values(countsPerNode(life.cluster, name)))
+          expect(copies).toBe(2);
       }
     }
   });

@@ -176,7 +176,11 @@ describe("in a uniform cluster", patient, () => {
       const copies = [...cluster.copiesPerNode().values()].reduce((a, b) => a + b, 0);
       planner.feed(cluster.addNode("new"));
       const done: DesiredMove[] = [];
-      for (let moves = planToEnd(planner).moves; moves.length > 0; moves = planToEnd(planner).moves) {
+      for (
+        let moves = planToEnd(planner).moves;
+        moves.length > 0;
+        moves = planToEnd(planner).moves
+      ) {
         const some = moves.filter((_, i) => i === 0 || random.below(4) === 0);
         done.push(...some.filter(({ kind }) => kind === "relocate"));
         carryOut(cluster, planner, some);

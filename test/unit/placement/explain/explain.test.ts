@@ -9,7 +9,7 @@ import { planRebalance } from "../../../../src/placement/explain/what-if.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
 import { createRandom } from "../../../../src/base/random.js";
 import { explainShard } from "../../../support/placement/sync-queries.js";
-import { AllocationDriver } from "../../../support/data-nodes/allocation-life.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
 import { stuckIndex, stuckCluster } from "../../../support/placement/stuck-situations.js";
 import type { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, nodeRegister } from "../../../support/state/commands.js";

@@ -10,7 +10,7 @@ import { FakeControlPlane } from "../../../support/fake-control-plane.js";
 import { testDeps } from "../../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 import { FillingCluster, gib } from "../../../support/placement/filling-cluster.js";
-import { hourMs, LossCheckFixture } from "../../../support/placement/loss-watch.js";
+import { hourMs, LossCheckFixture } from "../../../support/placement/loss-check-fixture.js";
 import { intentSet, nodeOffline } from "../../../support/state/commands.js";
 
 const allocation = "cluster.routing.allocation";
@@ -56,7 +56,10 @@ function kindsOf(cluster: FillingCluster, checksCountMax?: number): string[] {
 }
 
 function watchOf({ allocator }: FillingCluster): LossCheckFixture {
-  return new LossCheckFixture({ view: () => allocator.view, leaderStats: () => allocator.leaderStats });
+  return new LossCheckFixture({
+    view: () => allocator.view,
+    leaderStats: () => allocator.leaderStats,
+  });
 }
 
 describe("the simulation of node and zone losses", () => {
@@ -137,7 +140,8 @@ describe("the simulation of node and zone losses", () => {
     cluster.allocator.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     cluster.addIndex("single", 6, 0);
     cluster.addIndex("spread", 6, 1);
-    for (const name of ["single", "spread"]) cluster.allocator.apply({ kind: "index.delete", name });
+    for (const name of ["single", "spread"])
+      cluster.allocator.apply({ kind: "index.delete", name });
     const [finding] = lossFindings({ ...reportOf(cluster), checkedMs: 0 });
     expect(finding?.text).toBe("If zone a is lost, 12 shards cannot be placed");
     expect(finding?.consequences).toContain(

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { createRandom, type Random } from "../../../../src/base/random.js";
 import { casesCount, runsSlowScenarios } from "../../../support/cases.js";
 import { FillingCluster, gib } from "../../../support/placement/filling-cluster.js";
-import { hourMs, LossCheckFixture } from "../../../support/placement/loss-watch.js";
+import { hourMs, LossCheckFixture } from "../../../support/placement/loss-check-fixture.js";
 
 const clustersCount = casesCount({ all: 6, long: 20 });
 const seeds = Array.from({ length: clustersCount }, (_, at) => at + 1);
@@ -73,7 +73,10 @@ class Run {
 
   watch(): LossCheckFixture {
     const { allocator } = this.cluster;
-    return new LossCheckFixture({ view: () => allocator.view, leaderStats: () => allocator.leaderStats });
+    return new LossCheckFixture({
+      view: () => allocator.view,
+      leaderStats: () => allocator.leaderStats,
+    });
   }
 
   async warnsAt(watch: LossCheckFixture, level: number): Promise<boolean> {

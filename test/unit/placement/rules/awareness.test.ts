@@ -6,7 +6,7 @@ import {
   setIntent,
   register,
   decisionText,
-} from "../../../support/placement/questions.js";
+} from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";

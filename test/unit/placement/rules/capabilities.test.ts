@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideCapabilities } from "../../../../src/placement/rules/node-state.js";
-import { nodeQuestion, decisionText } from "../../../support/placement/questions.js";
+import { nodeQuestion, decisionText } from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";

@@ -1,7 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { OperatorRequestChecker } from "../../../../src/placement/assignment/operator-requests.js";
 import { decideCoordinationDelay } from "../../../../src/placement/rules/coordination.js";
-import { copyQuestion, nodeQuestion, decisionText } from "../../../support/placement/questions.js";
+import {
+  copyQuestion,
+  nodeQuestion,
+  decisionText,
+} from "../../../support/placement/rule-inputs.js";
 import { indexCreate } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

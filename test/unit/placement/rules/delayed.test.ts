@@ -1,6 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { decideDelayed } from "../../../../src/placement/rules/copy.js";
-import { copyQuestion, setIntent, decisionText, type QuestionOptions } from "../../../support/placement/questions.js";
+import {
+  copyQuestion,
+  setIntent,
+  decisionText,
+  type QuestionOptions,
+} from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { failedItem, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";

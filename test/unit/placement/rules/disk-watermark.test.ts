@@ -1,7 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { decideDisk, decideDiskRemain } from "../../../../src/placement/rules/capacity.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { nodeQuestion, configure, register, decisionText } from "../../../support/placement/questions.js";
+import {
+  nodeQuestion,
+  configure,
+  register,
+  decisionText,
+} from "../../../support/placement/rule-inputs.js";
 import { createIndex, goCluster } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideEnable } from "../../../../src/placement/rules/copy.js";
-import { copyQuestion, configure, decisionText } from "../../../support/placement/questions.js";
+import { copyQuestion, configure, decisionText } from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";

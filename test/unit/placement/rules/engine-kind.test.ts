@@ -5,7 +5,7 @@ import { OperatorRequestChecker } from "../../../../src/placement/assignment/ope
 import { decideEngineKind } from "../../../../src/placement/rules/node-selection.js";
 import { assertDefined } from "../../../../src/base/assert.js";
 import type { IndexSettings } from "../../../../src/state/model/model.js";
-import { nodeQuestion, register, decisionText } from "../../../support/placement/questions.js";
+import { nodeQuestion, register, decisionText } from "../../../support/placement/rule-inputs.js";
 import { PlacementCluster } from "../../../support/placement/placement-cluster.js";
 import { indexCreate, intentSet, nodeOffline } from "../../../support/state/commands.js";
 

@@ -1,6 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { decideFilter } from "../../../../src/placement/rules/node-selection.js";
-import { nodeQuestion, configure, register, decisionText } from "../../../support/placement/questions.js";
+import {
+  nodeQuestion,
+  configure,
+  register,
+  decisionText,
+} from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

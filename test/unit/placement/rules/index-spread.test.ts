@@ -1,6 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { decideIndexSpread } from "../../../../src/placement/rules/spread.js";
-import { nodeQuestion, setIntent, register, decisionText } from "../../../support/placement/questions.js";
+import {
+  nodeQuestion,
+  setIntent,
+  register,
+  decisionText,
+} from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";

@@ -1,7 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { OperatorRequestChecker } from "../../../../src/placement/assignment/operator-requests.js";
 import { decideMaxShards } from "../../../../src/placement/rules/capacity.js";
-import { copyQuestion, nodeQuestion, register, decisionText } from "../../../support/placement/questions.js";
+import {
+  copyQuestion,
+  nodeQuestion,
+  register,
+  decisionText,
+} from "../../../support/placement/rule-inputs.js";
 import { createIndex, createIndexOn } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";

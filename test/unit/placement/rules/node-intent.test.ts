@@ -4,7 +4,7 @@ import {
   decideNodeIntentRemain,
 } from "../../../../src/placement/rules/node-state.js";
 import type { NodeIntentKind } from "../../../../src/state/model/model.js";
-import { nodeQuestion, setIntent, decisionText } from "../../../support/placement/questions.js";
+import { nodeQuestion, setIntent, decisionText } from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -48,7 +48,9 @@ describe("node_intent", () => {
     expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n1", other)))).toBe(comes);
     expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n3", other)))).toBe("yes");
     expect(decisionText(decideNodeIntentRemain(nodeQuestion(cluster, "n1")))).toBe(stays);
-    expect(decisionText(decideNodeIntentRemain(nodeQuestion(cluster, "n2", { slot: 1 })))).toBe("yes");
+    expect(decisionText(decideNodeIntentRemain(nodeQuestion(cluster, "n2", { slot: 1 })))).toBe(
+      "yes",
+    );
   });
 
   it("accepts new and existing copies if no node has an intent", () => {
@@ -69,7 +71,9 @@ describe("node_intent", () => {
     setIntent(cluster, "n2", "restart");
     cluster.ok(nodeOffline("n2"));
     expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n2", { slot: 1 })))).toBe("yes");
-    expect(decideNodeIntent(nodeQuestion(cluster, "n2", { name: "other" })).code).toBe("node_restart");
+    expect(decideNodeIntent(nodeQuestion(cluster, "n2", { name: "other" })).code).toBe(
+      "node_restart",
+    );
   });
 
   it("a drained node does not get back its copies after it was offline", () => {
@@ -91,20 +95,28 @@ describe("node_intent", () => {
     const cluster = started();
     setIntent(cluster, "n1", "replace", { replacementId: "n4" });
     const reserved = `no node_replace: n4 takes only copies of n1 until n1 is empty${by}`;
-    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4", { name: "other" })))).toBe(reserved);
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4", { name: "other" })))).toBe(
+      reserved,
+    );
     expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4", { slot: 1 })))).toBe(reserved);
     const move = { action: "relocate", slot: 0, nodeId: "n4", allocationId: "m1" } as const;
     cluster.ok(cluster.assignCommand("logs", move));
-    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4", { name: "other" })))).toBe(reserved);
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4", { name: "other" })))).toBe(
+      reserved,
+    );
     cluster.start("logs", 2);
-    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4", { name: "other" })))).toBe("yes");
+    expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4", { name: "other" })))).toBe(
+      "yes",
+    );
   });
 
   it("the copies of a replaced node may go to any node if the replaced node is lost", () => {
     const cluster = started();
     setIntent(cluster, "n2", "replace", { replacementId: "n4" });
     cluster.ok(nodeOffline("n2"));
-    expect(decideNodeIntent(nodeQuestion(cluster, "n4", { name: "other" })).code).toBe("node_replace");
+    expect(decideNodeIntent(nodeQuestion(cluster, "n4", { name: "other" })).code).toBe(
+      "node_replace",
+    );
     expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n4", { slot: 1 })))).toBe("yes");
     expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n3", { slot: 1 })))).toBe("yes");
   });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideNodeStatus } from "../../../../src/placement/rules/node-state.js";
 import type { NodeStatus, NodeType } from "../../../../src/state/model/model.js";
-import { nodeQuestion, decisionText } from "../../../support/placement/questions.js";
+import { nodeQuestion, decisionText } from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideNodeVersion, isOlder } from "../../../../src/placement/rules/node-state.js";
-import { nodeQuestion, register, decisionText } from "../../../support/placement/questions.js";
+import { nodeQuestion, register, decisionText } from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decideRecoverable } from "../../../../src/placement/rules/copy.js";
-import { copyQuestion, decisionText } from "../../../support/placement/questions.js";
+import { copyQuestion, decisionText } from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -28,7 +28,8 @@ describe("recoverable", () => {
   it("a replica is not allocated until its primary is active", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
-    const answer = (): string => decisionText(decideRecoverable(copyQuestion(cluster, { slot: 1 })));
+    const answer = (): string =>
+      decisionText(decideRecoverable(copyQuestion(cluster, { slot: 1 })));
     expect(answer()).toBe(inactive);
     cluster.assign("logs", 0, "n1");
     expect(answer()).toBe(inactive);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideRefused } from "../../../../src/placement/rules/node-state.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { nodeQuestion, decisionText } from "../../../support/placement/questions.js";
+import { nodeQuestion, decisionText } from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

@@ -4,7 +4,7 @@ import { decideRetry, retryDelayMs } from "../../../../src/placement/rules/copy.
 import { counted } from "../../../../src/base/counted.js";
 import { limits } from "../../../../src/placement/limits.js";
 import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { copyQuestion, decisionText } from "../../../support/placement/questions.js";
+import { copyQuestion, decisionText } from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { failedItem, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";

@@ -1,6 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { decideSameShard } from "../../../../src/placement/rules/spread.js";
-import { nodeQuestion, configure, register, decisionText } from "../../../support/placement/questions.js";
+import {
+  nodeQuestion,
+  configure,
+  register,
+  decisionText,
+} from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -32,7 +37,9 @@ describe("same_shard", () => {
   ])("%s", (_, nodeId, byHost, expected) => {
     const cluster = twoHosts();
     configure(cluster, { [hostSetting]: byHost });
-    expect(decisionText(decideSameShard(nodeQuestion(cluster, nodeId, { slot: 1 })))).toBe(expected);
+    expect(decisionText(decideSameShard(nodeQuestion(cluster, nodeId, { slot: 1 })))).toBe(
+      expected,
+    );
   });
 
   it("a copy does not block itself when it moves within its host", () => {
@@ -65,6 +72,9 @@ describe("same_shard", () => {
   });
 });
 
-function nodeOf(cluster: StateFixture, nodeId: string): Pick<ReturnType<typeof nodeQuestion>, "node"> {
+function nodeOf(
+  cluster: StateFixture,
+  nodeId: string,
+): Pick<ReturnType<typeof nodeQuestion>, "node"> {
   return { node: nodeQuestion(cluster, nodeId).node };
 }

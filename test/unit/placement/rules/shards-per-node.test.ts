@@ -3,7 +3,7 @@ import {
   decideShardsPerNode,
   decideShardsPerNodeRemain,
 } from "../../../../src/placement/rules/capacity.js";
-import { nodeQuestion, configure, decisionText } from "../../../support/placement/questions.js";
+import { nodeQuestion, configure, decisionText } from "../../../support/placement/rule-inputs.js";
 import { createIndex, createIndexOn } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

@@ -1,8 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { decideStaleFiles } from "../../../../src/placement/rules/node-state.js";
 import { limits } from "../../../../src/state/limits.js";
-import { nodeQuestion, decisionText } from "../../../support/placement/questions.js";
-import { createIndex, goCluster, createIndexOn } from "../../../support/data-nodes/report-builders.js";
+import { nodeQuestion, decisionText } from "../../../support/placement/rule-inputs.js";
+import {
+  createIndex,
+  goCluster,
+  createIndexOn,
+} from "../../../support/data-nodes/report-builders.js";
 import { nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -16,7 +20,9 @@ describe("stale_files", () => {
     const no = "no stale_files: g1 has dangling shards of an index named logs";
     expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g1")))).toBe(no);
     expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g2")))).toBe("yes");
-    expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g1", { name: "other" })))).toBe("yes");
+    expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g1", { name: "other" })))).toBe(
+      "yes",
+    );
   });
 
   it("rejects a Go node for every index if it has too many dangling shards to list", () => {
@@ -34,13 +40,17 @@ describe("stale_files", () => {
     cluster.ok(nodeRegister("n1"));
     createIndex(cluster, "zebra");
     listOf(limits.danglingShardsPerNodeMax - 1);
-    expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g1", { name: "zebra" })))).toBe("yes");
+    expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g1", { name: "zebra" })))).toBe(
+      "yes",
+    );
     listOf(limits.danglingShardsPerNodeMax + 1);
     const no =
       "no stale_files: g1 has 1000 or more dangling shards, too many to list; " +
       "delete those that are not needed";
     expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g1", { name: "zebra" })))).toBe(no);
-    expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "n1", { name: "zebra" })))).toBe("yes");
+    expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "n1", { name: "zebra" })))).toBe(
+      "yes",
+    );
   });
 
   it("rejects a Go node that has files of a deleted index with the same name", () => {
@@ -61,7 +71,8 @@ describe("stale_files", () => {
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "m1" } as const;
     cluster.ok(cluster.assignCommand("logs", move));
     cluster.start("logs", 1);
-    const question = (): string => decisionText(decideStaleFiles(nodeQuestion(cluster, "n1", { slot: 1 })));
+    const question = (): string =>
+      decisionText(decideStaleFiles(nodeQuestion(cluster, "n1", { slot: 1 })));
     expect(question()).toBe("yes");
     cluster.ok(nodeRegister("n1", { capabilities: [] }));
     const no = "no stale_files: n1 has files of an earlier copy of this shard";

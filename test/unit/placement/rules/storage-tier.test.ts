@@ -3,7 +3,7 @@ import {
   decideStorageTier,
   decideStorageTierRemain,
 } from "../../../../src/placement/rules/node-selection.js";
-import { nodeQuestion, register, decisionText } from "../../../support/placement/questions.js";
+import { nodeQuestion, register, decisionText } from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -26,7 +26,9 @@ function tiers(preferred: string, down: readonly string[] = []): StateFixture {
 }
 
 function answers(cluster: StateFixture): string[] {
-  return ["h1", "w1", "c1"].map((nodeId) => decisionText(decideStorageTier(nodeQuestion(cluster, nodeId))));
+  return ["h1", "w1", "c1"].map((nodeId) =>
+    decisionText(decideStorageTier(nodeQuestion(cluster, nodeId))),
+  );
 }
 
 function remains(cluster: StateFixture): boolean[] {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { decideThrottle, decideThrottleBalance } from "../../../../src/placement/rules/throttle.js";
 import type { Loads, Placement } from "../../../../src/placement/view/loads.js";
-import { nodeQuestion, configure, decisionText } from "../../../support/placement/questions.js";
+import { nodeQuestion, configure, decisionText } from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
@@ -59,7 +59,9 @@ describe("throttle", () => {
     const move = { action: "relocate", slot: 0, nodeId: "n8", allocationId: "m1" } as const;
     cluster.ok(cluster.assignCommand("logs", move, 0));
     const asked = nodeQuestion(cluster, "n8", { shard: 1, slot: 0 });
-    expect(decisionText(decideThrottle(asked))).toBe(later("n8 is already receiving 1 copy", incoming, 1));
+    expect(decisionText(decideThrottle(asked))).toBe(
+      later("n8 is already receiving 1 copy", incoming, 1),
+    );
   });
 
   it("a node sends at most two recoveries at once", () => {

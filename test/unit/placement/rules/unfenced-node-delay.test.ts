@@ -2,7 +2,11 @@ import { describe, expect, it } from "vitest";
 import { OperatorRequestChecker } from "../../../../src/placement/assignment/operator-requests.js";
 import { decideUnfencedNodeDelay } from "../../../../src/placement/rules/throttle.js";
 import type { LeaderStats } from "../../../../src/placement/view/leader-stats.js";
-import { copyQuestion, nodeQuestion, decisionText } from "../../../support/placement/questions.js";
+import {
+  copyQuestion,
+  nodeQuestion,
+  decisionText,
+} from "../../../support/placement/rule-inputs.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
@@ -21,7 +25,9 @@ describe("held_back: the wait for late requests of the previous leader", () => {
     };
     const order = "n1 may still carry out an order of the previous leader";
     const expected = nodeId === "n1" && nowMs < 50 ? `throttle held_back: ${order} @50` : "yes";
-    expect(decisionText(decideUnfencedNodeDelay(nodeQuestion(cluster, nodeId, { leaderStats })))).toBe(expected);
+    expect(
+      decisionText(decideUnfencedNodeDelay(nodeQuestion(cluster, nodeId, { leaderStats }))),
+    ).toBe(expected);
   });
 
   it.each(["stalePrimary", "emptyPrimary"] as const)("delays a manual %s", (kind) => {

@@ -5,7 +5,7 @@ import { noLeaderStats } from "../../../../src/placement/view/leader-stats.js";
 import { Loads } from "../../../../src/placement/view/loads.js";
 import { compareStrings } from "../../../../src/base/sorted.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
-import { AllocationDriver } from "../../../support/data-nodes/allocation-life.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

@@ -10,8 +10,8 @@ import { scanMassLoss } from "../../../../src/state/nodes/mass-loss.js";
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { LeaderFixture } from "../../../support/data-nodes/leader-fixture.js";
 import { InlinePlanner } from "../../../support/data-nodes/inline-planner.js";
-import { AllocationDriver } from "../../../support/data-nodes/allocation-life.js";
-import { copyQuestion, register, decisionText } from "../../../support/placement/questions.js";
+import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
+import { copyQuestion, register, decisionText } from "../../../support/placement/rule-inputs.js";
 import { intentSet, nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 

@@ -14,8 +14,11 @@ import { eventually, freePorts } from "../../../support/processes.js";
 import { FakeLog } from "../../../support/api/grpc-harness.js";
 import { Certificates, type Holder } from "../../../support/security/tls/certificates.js";
 import { tryConnect, type ClientCredentials } from "../../../support/security/tls/try-connect.js";
-import { startTlsListener as startListener } from "../../../support/security/tls/started.js";
-import type { ListenerKind, RunningListener } from "../../../support/security/tls/started.js";
+import { startTlsListener as startListener } from "../../../support/security/tls/start-listener.js";
+import type {
+  ListenerKind,
+  RunningListener,
+} from "../../../support/security/tls/start-listener.js";
 import * as members from "../../../support/net/peers/members.js";
 
 const certificates = new Certificates();
@@ -85,7 +88,11 @@ describe("a secured listener", () => {
   it("answers the health command while its certificate is expired and its files are damaged", async () => {
     const { port } = await started(
       "HTTP",
-      await certificates.openDaemonTls("required", { clock: systemClock, log: new FakeLog() }, "expired"),
+      await certificates.openDaemonTls(
+        "required",
+        { clock: systemClock, log: new FakeLog() },
+        "expired",
+      ),
     );
     const none = { caFile: "/none", certFile: "/none", keyFile: "/none", revokedFile: undefined };
     const http = { host: "127.0.0.1", port };
@@ -205,7 +212,11 @@ describe("TLS between members", () => {
     const log = new FakeLog();
     const tls = await daemon(mode, log);
     const deps = { clock: systemClock, log: new FakeLog() };
-    const otherTls = await strangers.openDaemonTls(other === "no TLS" ? "off" : "required", deps, "m2");
+    const otherTls = await strangers.openDaemonTls(
+      other === "no TLS" ? "off" : "required",
+      deps,
+      "m2",
+    );
     const formation = await members.clusterPeersOf(2);
     const [own, former] = [members.addressOf(formation, 0), members.addressOf(formation, 1)];
     const { transport } = await members.listen(1, own, { security: tls.of("raft") });
@@ -223,7 +234,11 @@ describe("TLS between members", () => {
     const log = new FakeLog();
     const one = await certificates.openDaemonTls("optional", { clock: systemClock, log });
     // Its certificate was revoked since, which this member knows and the other one does not.
-    const two = await certificates.openDaemonTls("optional", { clock: systemClock, log }, "revoked");
+    const two = await certificates.openDaemonTls(
+      "optional",
+      { clock: systemClock, log },
+      "revoked",
+    );
     const [first = 0, second = 0] = await freePorts(2);
     const asker = await members.listen(1, `127.0.0.1:${String(first)}`, {
       security: one.of("raft"),

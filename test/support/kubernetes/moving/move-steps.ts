@@ -2,7 +2,7 @@
 import { assertDefined } from "../../../../src/base/assert.js";
 import { MasterError } from "../../../../src/base/errors.js";
 import type { Backend } from "../../../../src/state/model/model.js";
-import type { PlaneWithTimeouts } from "../../cluster/budgeted.js";
+import type { PlaneWithTimeouts } from "../../cluster/with-timeouts.js";
 import { indexCreate } from "../../state/commands.js";
 import type { ModelServer } from "../model-server.js";
 import type { MoveCommands, TwoBackends } from "./two-backends.js";

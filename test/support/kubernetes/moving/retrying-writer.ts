@@ -5,7 +5,7 @@
 import type { Clock } from "../../../../src/base/clock.js";
 import { MasterError } from "../../../../src/base/errors.js";
 import { pause } from "../../../../src/host/pause.js";
-import type { PlaneWithTimeouts } from "../../cluster/budgeted.js";
+import type { PlaneWithTimeouts } from "../../cluster/with-timeouts.js";
 import { indexCreate } from "../../state/commands.js";
 
 /** Delay between writes, and between retries. */

@@ -46,7 +46,9 @@ export class HttpHarness {
   reportDanglingIndex(indexName: string, nodeId: string): void {
     const indexUuid = `${indexName}-uuid`;
     const copy = { indexUuid, allocationId: "a", primaryTerm: 3, docsCount: 1 };
-    this.deps.leaderQueries.copiesByNode.set(nodeId, { [`${indexName}/0`]: [{ ...copy, failure: "" }] });
+    this.deps.leaderQueries.copiesByNode.set(nodeId, {
+      [`${indexName}/0`]: [{ ...copy, failure: "" }],
+    });
     const dangling = [{ indexName, indexUuid, shard: 0 }];
     const { epoch } = this.controlPlane.leader();
     this.controlPlane.accept({ kind: "node.dangling", epoch, nodeId, dangling });
@@ -57,7 +59,11 @@ export class HttpHarness {
   }
 
   /** Sends a request such as `PUT /logs`, with the body as JSON. */
-  async sendJson(request: string, body?: unknown, headers?: Record<string, string>): Promise<JsonResponse> {
+  async sendJson(
+    request: string,
+    body?: unknown,
+    headers?: Record<string, string>,
+  ): Promise<JsonResponse> {
     const json = body === undefined ? undefined : JSON.stringify(body);
     const { text, ...response } = await this.send(request, json, headers);
     return { ...response, json: text === "" ? undefined : JSON.parse(text) };

@@ -16,7 +16,7 @@ import type {
   Ready,
   SnapshotMeta,
 } from "../../../src/raft/types.js";
-import { SimDisk } from "./disk.js";
+import { SimDisk } from "./sim-disk.js";
 
 /** The methods of `ClusterChecker` that a member calls after its steps. */
 export interface MemberObserver {

@@ -10,7 +10,7 @@ import type { KubeApi } from "../../../src/kubernetes/client/types.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import type { ProcessLoop } from "../cluster/process-loop.js";
 import { VirtualClock } from "../virtual-clock.js";
-import { PausableProxy } from "./link.js";
+import { PausableProxy } from "./pausable-proxy.js";
 import { ModelClient } from "./model-client.js";
 import { ModelServer } from "./model-server.js";
 import type { RealServer } from "./real-server.js";

@@ -42,7 +42,11 @@ export function copyQuestion(cluster: StateFixture, options: QuestionOptions = {
 }
 
 /** Like {@link copyQuestion}, but for one node. */
-export function nodeQuestion(cluster: StateFixture, nodeId: string, options: QuestionOptions = {}): NodeQuestion {
+export function nodeQuestion(
+  cluster: StateFixture,
+  nodeId: string,
+  options: QuestionOptions = {},
+): NodeQuestion {
   const node = cluster.state.nodes.get(nodeId);
   if (node === undefined) throw new Error(`no node ${nodeId}`);
   return { ...copyQuestion(cluster, options), node };

@@ -14,7 +14,10 @@ interface RunOptions {
 }
 
 /** Runs as the user `eve`. @throws FatalError if the command fails */
-export async function runAdminCommand(args: readonly string[], options: RunOptions): Promise<ExitCode> {
+export async function runAdminCommand(
+  args: readonly string[],
+  options: RunOptions,
+): Promise<ExitCode> {
   const { clock, terminal, variables } = options;
   const invocation = parseAdminArguments(args, variables);
   if (invocation.kind !== "command") throw new Error(`${args.join(" ")}: this is not a command`);

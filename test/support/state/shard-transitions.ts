@@ -81,7 +81,9 @@ const events: Readonly<Record<string, (cluster: StateFixture) => Command>> = {
   ...perSlot("move", (cluster, slot) =>
     cluster.assignCommand(name, { action: "relocate", slot, ...newCopy }),
   ),
-  ...perSlot("swap", (cluster, slot) => cluster.assignCommand(name, { action: "swapPrimary", slot })),
+  ...perSlot("swap", (cluster, slot) =>
+    cluster.assignCommand(name, { action: "swapPrimary", slot }),
+  ),
   ...perSlot("fail", (cluster, slot) => failedReport(cluster, slot, "allocation_failed")),
   ...perSlot("miss", (cluster, slot) => failedReport(cluster, slot, "copy_missing")),
   ...perSlot("write fails on", (cluster, slot) => failedReport(cluster, slot, "primary_failed")),
@@ -167,7 +169,12 @@ function forcePrimary(
 ): Command {
   const primary = cluster.shard(name).copies.find((copy) => copy.role === "primary");
   const to = { nodeId: "n3", allocationId: "forced" };
-  return cluster.assignCommand(name, { action, slot: primary?.slot ?? 0, ...to, acceptDataLoss: true });
+  return cluster.assignCommand(name, {
+    action,
+    slot: primary?.slot ?? 0,
+    ...to,
+    acceptDataLoss: true,
+  });
 }
 
 function allocationIdIn(cluster: StateFixture, slot: number): string {

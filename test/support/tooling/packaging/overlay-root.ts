@@ -28,7 +28,10 @@ export function overlayCommand(work: string, shared: string): readonly [string, 
 }
 
 /** Returns the reason why no overlay is possible here, or undefined. */
-export async function overlayUnavailableReason(work: string, shared: string): Promise<string | undefined> {
+export async function overlayUnavailableReason(
+  work: string,
+  shared: string,
+): Promise<string | undefined> {
   const [program, ...words] = [...overlayCommand(work, shared), "true"];
   return await run(program, words).then(
     () => undefined,
