@@ -4,8 +4,7 @@
  */
 import { format } from "prettier";
 
-import { wrapped } from "../../src/base/text.js";
-import { capitalized } from "../../src/cli/command-line/help.js";
+import { capitalized, wrapped } from "../../src/base/text.js";
 import { defaultText, labelOf, type AnySetting, type Topic } from "../../src/config/setting.js";
 import { keysWithoutEffect } from "../../src/config/load.js";
 import { topics } from "../../src/config/settings.js";

@@ -183,10 +183,10 @@ export class FakeTransport implements Transport {
   }
 
   async *fetchSnapshot(from: MemberId, snapshot: SnapshotId): AsyncIterable<Uint8Array> {
-    const lost = (): MasterError => new MasterError("internal", "the connection broke");
+    const noResponseError = (): MasterError => new MasterError("internal", "the connection broke");
     const address = this.#addressOf(from);
-    if (address === undefined) throw lost();
-    const call = { address, timeoutMs: chunkTimeoutMs, lost };
+    if (address === undefined) throw noResponseError();
+    const call = { address, timeoutMs: chunkTimeoutMs, noResponseError };
     const chunks = await this.#network.call(this, {
       ...call,
       kind: "openSnapshot",
