@@ -5,9 +5,10 @@
  * member accepts them and finds the leader itself.
  */
 import type { Backend } from "../state/model/model.js";
+import type { MemberOperation, MembersDescription, MemberView } from "../base/members.js";
 import type { CallOptions, ControlPlane } from "./control-plane.js";
 
-export type Suffrage = "voter" | "learner";
+export type { MemberOperation, MemberView };
 
 /** Lowest ID of a placeholder ({@link isPlaceholderId}). Real members have lower, random IDs. */
 export const placeholderIdMin: number = 2 ** 48;
@@ -34,45 +35,6 @@ export function followsRestart(reason: string): boolean {
   return ["revival", "restore", "superseded"].includes(reason);
 }
 
-export interface MemberView {
-  readonly memberId: number;
-  readonly nodeId: string;
-  /** host:port of its Raft port. */
-  readonly peerAddress: string;
-  /** host:port of its gRPC API. Empty until the first message of the member. */
-  readonly grpcAddress: string;
-  readonly suffrage: Suffrage;
-  readonly isLeader: boolean;
-  /** True for a learner that becomes a voter automatically once it has caught up. */
-  readonly promotes: boolean;
-  /** Member that this learner replaces when it is promoted, or 0. */
-  readonly replaces: number;
-  /**
-   * True for a standby learner that can replace a lost voter. If `promotes` is also true, the spare
-   * is a former voter, and gets its vote back after it has caught up.
-   */
-  readonly spare?: boolean;
-  readonly zone?: string | undefined;
-  /**
-   * The term and the log positions come from the member's last periodic report. They are 0 if there
-   * is no report yet.
-   */
-  readonly term: number;
-  readonly lastLogIndex: number;
-  readonly commitLogIndex: number;
-  readonly appliedLogIndex: number;
-  /** Entries of the leader that the member has not confirmed. */
-  readonly lagEntriesCount: number;
-  /** Milliseconds since its last message, or undefined if this leader has received none. */
-  readonly lastContactMs: number | undefined;
-  /**
-   * True if the disk of its data directory is nearly full. Undefined until the member reports it.
-   */
-  readonly diskLow?: boolean | undefined;
-  /** True if its disk is so full that the member accepts no log entries. */
-  readonly diskCritical?: boolean | undefined;
-}
-
 /** A master with an empty disk that waits to replace its previous identity. */
 export interface WaitingMaster {
   readonly nodeId: string;
@@ -83,22 +45,7 @@ export interface WaitingMaster {
 }
 
 /** The members as the leader sees them, or as one member does (see `seenBy`). */
-export interface MembersView {
-  readonly clusterUuid: string;
-  readonly epoch: number;
-  /** Sorted by member ID. */
-  readonly members: readonly MemberView[];
-  /** True during a joint configuration, while several voters change at once. */
-  readonly isJoint: boolean;
-  /** IDs of removed members, ascending. They are never used again. */
-  readonly removed: readonly number[];
-  /** Sentences for operators about the last and the next automatic membership change. */
-  readonly automaticChanges?: readonly string[];
-  /**
-   * True if a voter is lost, and is not replaced because the members run different releases. Known
-   * to the leader only.
-   */
-  readonly waitsForUpgrade?: boolean;
+export interface MembersView extends MembersDescription {
   /** Known to the leader only. */
   readonly waitingMasters?: readonly WaitingMaster[];
   /** Node ID of the member whose view this is. Absent in the view of the leader. */
@@ -106,20 +53,6 @@ export interface MembersView {
   /** Backend that stores the cluster state. Absent for Raft. */
   readonly backend?: Backend;
 }
-
-export type MemberOperation =
-  | {
-      readonly kind: "add";
-      readonly peerAddress: string;
-      readonly suffrage: Suffrage;
-      readonly spare?: boolean;
-    }
-  | { readonly kind: "promote"; readonly memberId: number }
-  | { readonly kind: "remove"; readonly memberId: number }
-  | { readonly kind: "replace"; readonly memberId: number; readonly peerAddress: string }
-  | { readonly kind: "update"; readonly memberId: number; readonly peerAddress: string }
-  /** Makes `memberId` the leader. With 0, the current leader selects another voter. */
-  | { readonly kind: "transfer"; readonly memberId: number };
 
 export interface AdministerOptions extends CallOptions {
   /** Requester to record in the log, usually the address of the caller. */

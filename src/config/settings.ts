@@ -5,13 +5,6 @@
 import type { AccessRole } from "../base/access-role.js";
 import { hostPortText } from "../base/host-port.js";
 import * as limits from "./limits.js";
-import {
-  auditFileBytesMax,
-  auditFileBytesMin,
-  auditFilesCountMax,
-  auditFilesCountMin,
-  httpCorsOriginsMax,
-} from "./limits.js";
 import type { ControlPlaneMode, HostPort, LogLevel, RaftSettings } from "./model.js";
 import { common, own } from "./tls-settings.js";
 import {
@@ -43,21 +36,25 @@ import {
 } from "./values.js";
 import type { AnySetting, DefaultedSetting, Setting, Topic } from "./setting.js";
 
-interface SettingsTable {
+/** The settings that both masters and data nodes have. */
+export interface ServerSettings {
   readonly nodeId: Setting<string>;
-  readonly clusterName: DefaultedSetting<string>;
-  readonly clusterUuid: Setting<string | undefined>;
   readonly bindAddr: DefaultedSetting<string>;
   readonly advertiseAddr: Setting<string>;
-  readonly raftPort: DefaultedSetting<number>;
   readonly grpcPort: DefaultedSetting<number>;
-  readonly grpcServer: DefaultedSetting<string>;
   readonly httpPort: DefaultedSetting<number>;
   readonly dataDir: DefaultedSetting<string>;
-  readonly diskLowBytes: Setting<number>;
-  readonly join: DefaultedSetting<JoinMode>;
   readonly zone: Setting<string>;
   readonly logLevel: DefaultedSetting<LogLevel>;
+}
+
+interface SettingsTable extends ServerSettings {
+  readonly clusterName: DefaultedSetting<string>;
+  readonly clusterUuid: Setting<string | undefined>;
+  readonly raftPort: DefaultedSetting<number>;
+  readonly grpcServer: DefaultedSetting<string>;
+  readonly diskLowBytes: Setting<number>;
+  readonly join: DefaultedSetting<JoinMode>;
   readonly logFormat: DefaultedSetting<"json">;
   readonly controlPlaneMode: DefaultedSetting<ControlPlaneMode>;
   readonly plainTextRoles: Setting<readonly AccessRole[]>;
@@ -281,7 +278,7 @@ export const httpSettings: {
     env: ["QUIDDITCH_HTTP_CORS_ORIGINS"],
     flag: "http-cors-origins",
     flagValue: "LIST",
-    parse: listOf(origin, "a list of origins", httpCorsOriginsMax),
+    parse: listOf(origin, "a list of origins", limits.httpCorsOriginsMax),
     show: (origins) => `[${origins.map((one) => JSON.stringify(one)).join(", ")}]`,
     fallback: [],
     help: "origins of web pages that can use the HTTP API",
@@ -423,7 +420,7 @@ export const auditSettings: {
   fileBytes: {
     keys: ["audit.file_bytes"],
     env: ["QUIDDITCH_AUDIT_FILE_BYTES"],
-    parse: sizeBytes(auditFileBytesMin, auditFileBytesMax),
+    parse: sizeBytes(limits.auditFileBytesMin, limits.auditFileBytesMax),
     show: sizeText,
     fallback: 64 * 1024 ** 2,
     help: "size at which the file is renamed and a new one is started",
@@ -431,7 +428,7 @@ export const auditSettings: {
   filesCount: {
     keys: ["audit.files_count"],
     env: ["QUIDDITCH_AUDIT_FILES_COUNT"],
-    parse: wholeNumber(auditFilesCountMin, auditFilesCountMax),
+    parse: wholeNumber(limits.auditFilesCountMin, limits.auditFilesCountMax),
     fallback: 10,
     help: "number of files to keep, including the current one",
   },

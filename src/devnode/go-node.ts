@@ -19,7 +19,7 @@ import type { DataNodeStats } from "../generated/quidditch/data/DataNodeStats.js
 import type { ShardInfo } from "../generated/quidditch/data/ShardInfo.js";
 import type { ShardStats } from "../generated/quidditch/data/ShardStats.js";
 import { Mutex } from "../node-library/async.js";
-import { CallError } from "../node-library/call-error.js";
+import { CallError, invalid } from "../node-library/call-error.js";
 import type { NodeFiles } from "../node-library/files.js";
 import type { DataCalls } from "../node-library/network/calls.js";
 import type { DevNodeBehaviour, DocumentCalls } from "./document-calls.js";
@@ -225,10 +225,6 @@ function checkFolderName(indexName: string): void {
   if (!isFolder || Buffer.byteLength(indexName) > 255) {
     throw invalid(`index name '${indexName}' is not the name of a folder`);
   }
-}
-
-function invalid(text: string): CallError {
-  return new CallError(status.INVALID_ARGUMENT, text);
 }
 
 function cannotCreate(why: string): CallError {

@@ -12,6 +12,10 @@ export class CallError extends Error {
   }
 }
 
+export function invalid(text: string): CallError {
+  return new CallError(status.INVALID_ARGUMENT, text);
+}
+
 const statuses: ReadonlySet<unknown> = new Set(Object.values(status));
 
 function isStatus(value: unknown): value is status {

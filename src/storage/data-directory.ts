@@ -12,6 +12,7 @@ import { isDeepStrictEqual } from "node:util";
 import { assert, assertDefined } from "../base/assert.js";
 import { FatalError, exitCode, replaceMemberAdvice } from "../base/errors.js";
 import { sortedStrings } from "../base/sorted.js";
+import type { PeerAddress } from "../base/members.js";
 import { type Disk, systemCode, writeFailure } from "./disk.js";
 import { type Incarnation, isIncarnation } from "./incarnation.js";
 import {
@@ -60,16 +61,10 @@ export interface PreviousIdentity {
   readonly addresses: readonly string[];
 }
 
-export interface FoundingMember {
-  readonly memberId: number;
-  readonly nodeId: string;
-  readonly address: string;
-}
-
 export interface StoredBootstrapRecord {
   readonly clusterUuid: string;
   /** Members at the start of the cluster. Later changes are in the log. */
-  readonly members: readonly FoundingMember[];
+  readonly members: readonly PeerAddress[];
   /**
    * Last known addresses of the members, to find them without the log (default: those in
    * `members`).
@@ -443,7 +438,7 @@ function isFounderList(value: unknown): boolean {
   return Array.isArray(value) && value.length > 0 && value.every(isFoundingMember);
 }
 
-function isFoundingMember(value: unknown): value is FoundingMember {
+function isFoundingMember(value: unknown): value is PeerAddress {
   if (!isRecord(value) || !isMemberId(value["memberId"])) return false;
   return typeof value["nodeId"] === "string" && typeof value["address"] === "string";
 }

@@ -10,13 +10,12 @@
 import { basename, join } from "node:path";
 
 import { assert, assertDefined } from "../base/assert.js";
-import type { HardState } from "../raft/types.js";
 import type { Disk } from "./disk.js";
 import { assertAligned } from "./invariants.js";
 import { decideRecovery, type RecoveryDecision } from "./wal/recovery-table.js";
 import { type LogProblem, type LogScan, scanLog } from "./wal/scan.js";
 import { decodeHeader, parseSegmentName, SegmentReader, walFormatVersion } from "./wal/segment.js";
-import type { LogMarker, LogWitness, SegmentHeader, WalIdentity } from "./wal/types.js";
+import type { LogMarker, LogWitness, SegmentHeader, WalIdentity, WalState } from "./wal/types.js";
 import { sectorBytes } from "./limits.js";
 import {
   announcedBatch,
@@ -48,21 +47,16 @@ export interface Finding {
   readonly lastLogIndex?: number | undefined;
 }
 
-export interface WalVerdict {
+/** The readable entries are those after `floorLogIndex`, up to `lastLogIndex`. */
+export interface WalVerdict extends WalState {
   readonly decision: RecoveryDecision;
   /** Name of the matching row in wal/recovery-table.ts. */
   readonly row: string;
   readonly findings: readonly Finding[];
   readonly segmentCount: number;
   readonly readBytes: number;
-  /** The readable entries are those after `floorLogIndex`, up to `lastLogIndex`. */
-  readonly floorLogIndex: number;
-  readonly lastLogIndex: number;
   /** Term at `lastLogIndex`, or 0 if unknown. */
   readonly lastTerm: number;
-  readonly hardState: HardState;
-  /** The last installed snapshot, or position 0. */
-  readonly marker: LogMarker;
 }
 
 export interface WalInspection extends WalVerdict {

@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { assert, assertDefined } from "../base/assert.js";
 import { counted } from "../base/counted.js";
 import { exitCode, FatalError, replaceMemberAdvice } from "../base/errors.js";
+import type { Introduction } from "../base/members.js";
 import { type Disk, systemCode } from "./disk.js";
 import {
   type DataPaths,
@@ -26,7 +27,7 @@ import {
   readIdentity,
   writeIdentity,
 } from "./data-directory.js";
-import { isNewerMaster, type NewerMaster } from "./incarnation.js";
+import { isNewerMaster } from "./incarnation.js";
 import { setAsideCountMax } from "./limits.js";
 import {
   damaged,
@@ -224,7 +225,7 @@ export interface Suspicion {
   readonly reason: SuspicionReason;
   readonly detail: string;
   /** Set for the reason `superseded`. */
-  readonly newer?: NewerMaster;
+  readonly newer?: Introduction;
 }
 
 const suspectKind: SmallFileKind = {

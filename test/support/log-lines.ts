@@ -4,7 +4,7 @@
  * called `level` would hide the level of the line.
  */
 
-import type { LogFields } from "../../src/base/log.js";
+import type { LogFields, Logger } from "../../src/base/log.js";
 
 const levels = ["debug", "info", "warn", "error", "fatal"];
 
@@ -20,6 +20,17 @@ export function assertValidLogCall(fields: LogFields, text: string): void {
   if (hidden.length > 0) throw new Error(`${fields.event} has keys of the line: ${hidden.join()}`);
   if (!eventName.test(fields.event)) throw new Error(`${fields.event} is no kebab-case name`);
   if (text === "") throw new Error(`${fields.event} has no text`);
+}
+
+/** Returns a logger that validates all calls, and passes those above `debug` to `onLine`. */
+export function recordingLogger(onLine: (fields: LogFields) => void): Logger {
+  const record = (fields: LogFields, text: string): void => {
+    assertValidLogCall(fields, text);
+    onLine(fields);
+  };
+  const debug = assertValidLogCall;
+  const logger: Logger = { error: record, warn: record, info: record, debug, child: () => logger };
+  return logger;
 }
 
 /** Returns the defect of a line, or undefined if it is valid. */

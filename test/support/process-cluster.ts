@@ -7,7 +7,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { devnodeProgram, freePorts, ManagedProcess, masterProgram } from "./processes.js";
 
-/** Ports and directory of one master. */
 export interface MasterProcessConfig {
   readonly nodeId: string;
   readonly raftPort: number;

@@ -169,3 +169,13 @@ export class VirtualClock implements Clock {
     };
   }
 }
+
+/** Returns a condition that is true once `promise` is settled. */
+export function settledProbe(promise: Promise<unknown>): () => boolean {
+  let isSettled = false;
+  const onSettled = (): void => {
+    isSettled = true;
+  };
+  promise.then(onSettled, onSettled);
+  return () => isSettled;
+}

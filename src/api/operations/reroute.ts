@@ -16,7 +16,8 @@ import { dryRun } from "../../state/commands.js";
 import { limits } from "../../state/limits.js";
 import type { ItemResult } from "../../state/outcome.js";
 import type { ShardAssign } from "../../state/commands/shard-assign.js";
-import type { ClusterState, IndexRecord, ShardRecord, ShardRef } from "../../state/model/model.js";
+import type { ClusterState, ShardRecord, ShardRef } from "../../state/model/model.js";
+import { shardRefOf } from "../../state/indices/shard-copies.js";
 import type { RerouteAnswer__Output as RerouteAnswer } from "../../generated/quidditch/master/RerouteAnswer.js";
 import type { RerouteCommand__Output } from "../../generated/quidditch/master/RerouteCommand.js";
 import type { HandlerRequest, ResponseOf } from "../../net/protocol/methods.js";
@@ -92,7 +93,7 @@ export async function retryFailed(
       ? await allFailed(state, deps)
       : request.shards.flatMap(({ index_name: indexName, shard_id: shard }) => {
           const found = requireShard(state.indices, { indexName, shard });
-          return hasFailed(found.shard) ? [refOf(found.index, found.shard)] : [];
+          return hasFailed(found.shard) ? [shardRefOf(found.index, found.shard)] : [];
         });
   let version = state.version;
   for (let from = 0; from < failed.length; from += retryShardsPerCommandMax) {
@@ -277,7 +278,7 @@ async function allFailed(
   for (const name of sortedStrings(state.indices.keys())) {
     const index = state.indices.get(name);
     for (const shard of index?.shards ?? []) {
-      if (index !== undefined && hasFailed(shard)) found.push(refOf(index, shard));
+      if (index !== undefined && hasFailed(shard)) found.push(shardRefOf(index, shard));
     }
     if (slicer.due()) await slicer.pause();
   }
@@ -286,8 +287,4 @@ async function allFailed(
 
 function hasFailed(shard: ShardRecord): boolean {
   return shard.copies.some((copy) => copy.state === "UNASSIGNED" && copy.failedAttempts > 0);
-}
-
-function refOf(index: IndexRecord, shard: ShardRecord): ShardRef {
-  return { indexName: index.name, indexUuid: index.uuid, shard: shard.number };
 }

@@ -390,11 +390,9 @@ function progressText(progress: DrainProgress__Output): string {
  * solution.
  */
 function stuckLines(progress: DrainProgress__Output): string[] {
-  const groups = new Map<string, StuckCopy__Output[]>();
-  for (const one of progress.stuck) {
-    const key = JSON.stringify([one.decision?.text, one.advice?.changes, one.advice?.kind]);
-    groups.set(key, [...(groups.get(key) ?? []), one]);
-  }
+  const groups = Map.groupBy(progress.stuck, (one) =>
+    JSON.stringify([one.decision?.text, one.advice?.changes, one.advice?.kind]),
+  );
   const lastCopyLines = new Set(progress.last_copies.map(lastCopyText));
   const lines = [...lastCopyLines, ...[...groups.values()].flatMap(stuckGroupLines)];
   const more = progress.stuck_count - progress.stuck.length;

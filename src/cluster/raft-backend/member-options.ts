@@ -1,8 +1,5 @@
 /** Options and dependencies of `RaftMember` (raft-member.ts), and the status that it reports. */
 import type { SelfCheckStats } from "../member.js";
-import type { Clock } from "../../base/clock.js";
-import type { Logger } from "../../base/log.js";
-import type { Random } from "../../base/random.js";
 import type { Disk } from "../../storage/disk.js";
 import type { OpenKeyValue } from "../../storage/key-value.js";
 import type { ProcessLock } from "../../storage/process-lock.js";
@@ -12,6 +9,7 @@ import type { GrpcTransportDeps, GrpcTransportOptions } from "../../net/peers/tr
 import type { PeerAddress, PeerHandlers, Transport } from "../../net/peers/types.js";
 import type { ClusterState } from "../../state/model/model.js";
 import type { MachineState } from "../machine/machine.js";
+import type { MemberDeps } from "../machine/member-deps.js";
 
 /**
  * A snapshot is due once the log has grown by `entriesCount` entries or by `logBytes` since the
@@ -65,22 +63,13 @@ export interface MemberOptions {
   readonly sliceLength?: number | undefined;
 }
 
-export interface OpenDeps {
+export interface OpenDeps extends MemberDeps {
   readonly disk: Disk;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  /** Runs the callback in the next iteration of the event loop. */
-  readonly soon: (callback: () => void) => void;
   /** Returns a random positive safe integer. */
   readonly newId: () => number;
-  /** Returns 22 characters of base64url. */
-  readonly newUuid: () => string;
   readonly newClusterUuid: () => string;
   /** Asked before this member founds a cluster. It waits while there is a reason. */
   readonly whyNotFound?: () => Promise<string | undefined>;
-  /** Ends the process with the exit code of the error. */
-  readonly onFatal: (error: unknown) => void;
   /**
    * Called if the data turns out to be damaged, to stop routing requests to this member;
    * {@link onFatal} follows.

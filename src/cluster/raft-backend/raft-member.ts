@@ -87,12 +87,12 @@ export class RaftMember implements ClusterMember {
   readonly admin: RaftMemberAdmin;
   readonly upgrade: RaftUpgradeAdmin;
   readonly backups: BackupAdmin;
+  readonly #left = Promise.withResolvers<undefined>();
   /**
    * Resolves if the member leaves its empty cluster of one to join other masters
    * (recovery/single-member-cluster.ts).
    */
-  readonly leftOwnCluster: Promise<void>;
-  #onLeftOwnCluster: () => void = () => undefined;
+  readonly leftOwnCluster: Promise<void> = this.#left.promise;
   readonly #options: MemberOptions;
   readonly #deps: OpenDeps;
   readonly #hub: WatchHub;
@@ -140,9 +140,6 @@ export class RaftMember implements ClusterMember {
     deps: OpenDeps,
     held: Readonly<{ opened: OpenedDirectory; lock: ProcessLock; nonce: number }>,
   ) {
-    this.leftOwnCluster = new Promise((resolve) => {
-      this.#onLeftOwnCluster = resolve;
-    });
     this.#options = withFounders(options, held.opened.identity);
     this.#deps = deps;
     this.#openedDir = held.opened;
@@ -372,7 +369,7 @@ export class RaftMember implements ClusterMember {
     leaveOwnCluster(this.#options, this.#identity, this.#deps);
     this.#bootstrapRecord = undefined;
     await this.#reopen();
-    this.#onLeftOwnCluster();
+    this.#left.resolve(undefined);
     return undefined;
   }
 

@@ -78,11 +78,14 @@ export type ShardRequestOutcome =
   /** The call was cancelled. The result is unknown. */
   | { readonly kind: "dropped" };
 
-interface ShardRequestCall {
-  readonly client: DataNodeClient;
+export interface ShardRequestArguments {
   readonly shardRequest: ShardRequest;
   readonly authority: ShardRequestAuthority;
   readonly limits: CallLimits;
+}
+
+interface ShardRequestCall extends ShardRequestArguments {
+  readonly client: DataNodeClient;
   /**
    * True if the node has the capability `peer_recovery`: it copies a shard from the primary after
    * it has responded, and reports when the copy is complete.

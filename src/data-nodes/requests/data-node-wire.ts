@@ -36,7 +36,13 @@ import {
   type ReportedWorkload,
   emptyReport,
 } from "./data-node.js";
-import type { CallFailure, CallLimits, CallResult, DataNodeClient } from "./data-node-calls.js";
+import type {
+  CallFailure,
+  CallLimits,
+  CallResult,
+  DataNodeClient,
+  ShardRequestArguments,
+} from "./data-node-calls.js";
 import { limits as bounds } from "../limits.js";
 import { ProtoBytes } from "../../net/protocol/proto-bytes.js";
 
@@ -123,15 +129,9 @@ const unacknowledged: CallResult<void> = {
   },
 };
 
-interface ShardRequestCall {
-  readonly shardRequest: ShardRequest;
-  readonly authority: ShardRequestAuthority;
-  readonly limits: CallLimits;
-}
-
 function sendShardRequest(
   link: DataNodeLink,
-  call: ShardRequestCall,
+  call: ShardRequestArguments,
 ): Promise<CallResult<{ readonly acknowledged: boolean }>> {
   const { shardRequest, authority, limits } = call;
   const shard = { index_name: shardRequest.indexName, shard_id: shardRequest.shard };

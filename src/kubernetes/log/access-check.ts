@@ -100,11 +100,9 @@ function notInstalled(resource: string): FatalError {
 }
 
 function notAllowed(missing: readonly Right[], namespace: string): FatalError {
-  const verbs = new Map<string, string[]>();
-  for (const { resource, verb } of missing) {
-    verbs.set(resource, [...(verbs.get(resource) ?? []), verb]);
-  }
-  const rights = [...verbs].map(([resource, those]) => `${those.join(", ")} ${resource}`);
+  const rights = [...Map.groupBy(missing, ({ resource }) => resource)].map(
+    ([resource, group]) => `${group.map(({ verb }) => verb).join(", ")} ${resource}`,
+  );
   const text =
     `this account lacks permissions in namespace ${namespace} (${rights.join("; ")}): grant them with ` +
     `\`kubectl apply -n ${namespace} -f config/kubernetes/rendered/kubernetes.yaml\``;

@@ -4,10 +4,7 @@
  * (log-ring.ts). A Kubernetes Lease selects the leader, whose first entry starts an epoch, the
  * equivalent of a Raft term (leader-election.ts).
  */
-import type { Clock } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
-import type { Logger } from "../../base/log.js";
-import type { Random } from "../../base/random.js";
 import type { KubeApi } from "../client/types.js";
 import type { Command } from "../../state/commands.js";
 import { Budget } from "../../cluster/machine/budget.js";
@@ -18,6 +15,7 @@ import {
   movedError,
 } from "../../cluster/machine/machine.js";
 import { emptyMachineState, hashText, pauseBy } from "../../cluster/machine/machine-codec.js";
+import type { MemberDeps } from "../../cluster/machine/member-deps.js";
 import { WatchHub } from "../../cluster/machine/watch-hub.js";
 import type {
   CallOptions,
@@ -55,18 +53,10 @@ export interface ControlPlaneOptions extends RingOptions {
   readonly times: LeaseTimes;
 }
 
-export interface ControlPlaneDeps {
+export interface ControlPlaneDeps extends MemberDeps {
   readonly kube: KubeApi;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly soon: (callback: () => void) => void;
-  /** Returns 22 characters of base64url. */
-  readonly newUuid: () => string;
   /** Called when this member has found the log damaged, or has caught up after a snapshot. */
   readonly onStandingChanged?: () => void;
-  /** Ends the process with the exit code of the error. */
-  readonly onFatal: (error: unknown) => void;
 }
 
 export class KubernetesControlPlane implements ControlPlane {
@@ -98,10 +88,7 @@ export class KubernetesControlPlane implements ControlPlane {
   readonly #reads = new Set<Budget>();
   #isStopped = false;
   #hasStarted = false;
-  #onStarted: () => void = () => undefined;
-  readonly #started: Promise<void> = new Promise((resolve) => {
-    this.#onStarted = resolve;
-  });
+  readonly #started = Promise.withResolvers<undefined>();
   /** True if the batch that is being applied contains an entry that another member wrote. */
   #hasForeignEntry = false;
 
@@ -244,7 +231,7 @@ export class KubernetesControlPlane implements ControlPlane {
     await this.follower.sync();
     if (this.#isStopped) return;
     this.#hasStarted = true;
-    this.#onStarted();
+    this.#started.resolve(undefined);
     this.writer.open();
     this.#election.announce();
     this.lease.start();
@@ -346,7 +333,7 @@ export class KubernetesControlPlane implements ControlPlane {
     const isRead = await budget.wait<true>((resolve) => {
       // Waits until `start` has finished, because until then a damaged log can look like an empty
       // one.
-      const reading = this.#started.then(() => this.follower.sync());
+      const reading = this.#started.promise.then(() => this.follower.sync());
       reading.then(() => {
         // If the log is damaged, the wait is not resolved, so it ends when the budget expires.
         if (this.follower.damage === undefined) resolve(true);

@@ -49,19 +49,15 @@ import type {
   RefusalCode,
   SnapshotId,
   StateReport,
+  PeerFacts,
 } from "./types.js";
 
 /** Data about this member, which it sends in each hello. */
-export interface SelfFacts {
+export interface SelfFacts extends PeerFacts {
   readonly clusterUuid: string;
   readonly memberId: number;
-  readonly nodeId: string;
-  readonly grpcAddress: string;
-  readonly peerAddress: string;
   readonly boot: PeerBoot;
   readonly featureVersion: number;
-  readonly release: string | undefined;
-  readonly zone: string | undefined;
   readonly opensDirect: boolean;
   readonly describeData: () => DataFacts;
 }

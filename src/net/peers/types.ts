@@ -3,13 +3,18 @@
  * repeat Raft messages. It may lose any of them; Raft tolerates that.
  */
 import type { MemberId, Message, SnapshotMeta } from "../../raft/types.js";
+import type {
+  Incarnation,
+  Introduction,
+  Lineage,
+  MemberOperation,
+  MembersDescription,
+  MemberView,
+  PeerAddress,
+  Suffrage,
+} from "../../base/members.js";
 
-export interface PeerAddress {
-  readonly memberId: MemberId;
-  readonly nodeId: string;
-  /** As `host:port`. */
-  readonly address: string;
-}
+export type { Incarnation, Introduction, Lineage, MembersDescription, PeerAddress };
 
 /** The cluster as its founders, the first members, have created it. */
 export interface BootstrapRecord {
@@ -27,28 +32,6 @@ export interface BootstrapRecord {
    * empty log. It is not sent to peers.
    */
   readonly joinTerm?: number | undefined;
-}
-
-/** A run of a cluster that a revival or a restore has begun. */
-export interface Incarnation {
-  readonly id: number;
-  /** A newer incarnation has a higher one. */
-  readonly firstTerm: number;
-  /** Addresses at which masters of earlier incarnations may return. */
-  readonly formerAddresses: readonly string[];
-}
-
-/** The incarnation to which the data of a master belongs. */
-export interface Lineage {
-  /** This field and `firstTerm` are 0 if the master has no record of an incarnation. */
-  readonly incarnationId: number;
-  readonly firstTerm: number;
-  /** Term of a recent entry in the log, or 0 if that is not known. */
-  readonly logTerm: number;
-}
-
-export interface Introduction extends PeerAddress, Lineage {
-  readonly clusterUuid: string;
 }
 
 /** The Raft state on the disk of a member. */
@@ -78,8 +61,6 @@ export interface PeerSet {
 export interface ClusterPeers extends PeerSet {
   readonly clusterUuid: string;
 }
-
-type Suffrage = "voter" | "learner";
 
 export interface CurrentMember extends PeerAddress {
   readonly suffrage: Suffrage;
@@ -224,19 +205,7 @@ export type MemberRequest =
   | (MemberChangeRequest & { readonly origin?: string });
 
 type MemberChangeRequest =
-  | {
-      readonly kind: "add";
-      readonly peerAddress: string;
-      readonly suffrage: Suffrage;
-      /** True for a learner that automatically replaces a lost voter. */
-      readonly spare?: boolean;
-    }
-  | { readonly kind: "promote"; readonly memberId: MemberId }
-  | { readonly kind: "remove"; readonly memberId: MemberId }
-  | { readonly kind: "replace"; readonly memberId: MemberId; readonly peerAddress: string }
-  | { readonly kind: "update"; readonly memberId: MemberId; readonly peerAddress: string }
-  /** Transfers the leadership to `memberId`, or to any up-to-date voter if that is 0. */
-  | { readonly kind: "transfer"; readonly memberId: MemberId }
+  | MemberOperation
   /**
    * Replaces `memberId` with `newMemberId`, the identity that the same master has taken because its
    * data directory is not trusted.
@@ -256,49 +225,7 @@ export interface AdministerCall {
   readonly budgetMs: number;
 }
 
-export interface MemberDescription {
-  readonly memberId: MemberId;
-  readonly nodeId: string;
-  readonly peerAddress: string;
-  readonly grpcAddress: string;
-  readonly suffrage: Suffrage;
-  readonly isLeader: boolean;
-  /** True for a learner that becomes a voter automatically once it has caught up. */
-  readonly promotes: boolean;
-  /** Member that this learner replaces when it is promoted, or 0. */
-  readonly replaces: MemberId;
-  readonly spare?: boolean;
-  readonly zone?: string | undefined;
-  readonly term: number;
-  readonly lastLogIndex: number;
-  readonly commitLogIndex: number;
-  readonly appliedLogIndex: number;
-  readonly lagEntriesCount: number;
-  /**
-   * Time since the leader last received a message from this member. Undefined if there was none.
-   */
-  readonly lastContactMs: number | undefined;
-  /** Undefined if the member has not sent a report. */
-  readonly diskLow?: boolean | undefined;
-  readonly diskCritical?: boolean | undefined;
-}
-
-export interface MembersDescription {
-  readonly clusterUuid: string;
-  readonly epoch: number;
-  readonly members: readonly MemberDescription[];
-  readonly isJoint: boolean;
-  readonly removed: readonly MemberId[];
-  /**
-   * Descriptions of the last and the next change of members that the leader makes automatically.
-   */
-  readonly automaticChanges?: readonly string[];
-  /**
-   * True if a voter is lost, and is not replaced because the members run different releases. Known
-   * to the leader only.
-   */
-  readonly waitsForUpgrade?: boolean;
-}
+export type MemberDescription = MemberView;
 
 /** A rejection has an error code of MasterError. */
 export type AdministerResult =

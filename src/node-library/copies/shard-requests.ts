@@ -12,7 +12,7 @@ import type { CreateShardRequest__Output } from "../../generated/quidditch/data/
 import type { DeleteShardRequest__Output } from "../../generated/quidditch/data/DeleteShardRequest.js";
 import type { ShardOrder__Output } from "../../generated/quidditch/data/ShardOrder.js";
 import type { UpdateShardRequest__Output } from "../../generated/quidditch/data/UpdateShardRequest.js";
-import { CallError } from "../call-error.js";
+import { CallError, invalid } from "../call-error.js";
 import { deletedIdsCountMax } from "../limits.js";
 import type { CopyRegistry, FoundDocuments } from "./copy-registry.js";
 import type { Fence, FenceRecord } from "./fence.js";
@@ -416,8 +416,4 @@ function recordOf(
     createdAtMs,
     source,
   };
-}
-
-function invalid(text: string): CallError {
-  return new CallError(status.INVALID_ARGUMENT, text);
 }

@@ -7,7 +7,13 @@ import { compareStrings } from "../../base/sorted.js";
 import { isRunning } from "../../state/model/absence.js";
 import { isActive, primaryOf, type CopyRole, type NodeIntent } from "../../state/model/model.js";
 import { type Advice, adviseInSteps } from "./advice.js";
-import type { CopyQuestion, DeciderCode, Decision, NodeQuestion } from "../rules/decision.js";
+import type {
+  CopyQuestion,
+  DeciderCode,
+  Decision,
+  NodeQuestion,
+  CopyRef,
+} from "../rules/decision.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import { isEmptying } from "../rules/node-selection.js";
 import { type LastCopy, lostWithout } from "./last-copies.js";
@@ -24,10 +30,7 @@ export interface DrainRate {
   readonly bytesPerSecond: number;
 }
 
-export interface LeavingCopy {
-  readonly indexName: string;
-  readonly shard: number;
-  readonly slot: number;
+export interface LeavingCopy extends CopyRef {
   readonly role: CopyRole;
   /** 0 if unknown. */
   readonly bytes: number;

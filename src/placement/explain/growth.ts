@@ -8,6 +8,8 @@ import { isRelocationTarget, primaryOf, type ShardRecord } from "../../state/mod
 import { diskRoom } from "../rules/capacity.js";
 import { type ClusterView, shardKey } from "../view/cluster-view.js";
 import type { DiskStats, LeaderStats } from "../view/leader-stats.js";
+import { addTo } from "../view/loads.js";
+import { addToList } from "../view/intent-index.js";
 
 /** With fewer days of samples, a single bulk import of data would look like steady growth. */
 const historyDaysMin = 4;
@@ -39,7 +41,7 @@ export function measureUsage(view: ClusterView, sizes: Sizes): Usage {
   for (const { name, shards } of view.state.indices.values()) {
     for (const shard of shards) {
       const count = shard.copies.filter((copy) => !isRelocationTarget(copy)).length;
-      add(copies, tierOf(view, shard), count * sizes.shardBytes(shardKey(name, shard.number)));
+      addTo(copies, tierOf(view, shard), count * sizes.shardBytes(shardKey(name, shard.number)));
     }
   }
   const usage = new Map<string, TierUsage>();
@@ -194,10 +196,8 @@ function disksByTier(view: ClusterView, sizes: Sizes): Map<string, NodeDisk[]> {
   for (const { nodeId, status, attributes } of view.dataNodes) {
     const disk = sizes.disk(nodeId);
     if (status === "offline" || disk === undefined || disk.totalBytes <= 0) continue;
-    const disks = tiers.get(attributes.storageTier) ?? [];
-    tiers.set(attributes.storageTier, disks);
     const copiesBytes = sum([...view.load(nodeId).held], (key) => sizes.shardBytes(key));
-    disks.push({ ...disk, nodeId, copiesBytes });
+    addToList(tiers, attributes.storageTier, { ...disk, nodeId, copiesBytes });
   }
   return tiers;
 }
@@ -212,8 +212,4 @@ function lowerMedian(values: readonly number[]): number {
 
 function sum<T>(items: readonly T[], valueOf: (item: T) => number): number {
   return items.reduce((total, item) => total + valueOf(item), 0);
-}
-
-function add(sums: Map<string, number>, key: string, value: number): void {
-  sums.set(key, (sums.get(key) ?? 0) + value);
 }

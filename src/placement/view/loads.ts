@@ -311,7 +311,7 @@ export class Loads {
 
 const none: ReadonlySet<string> = new Set();
 
-function addTo(counts: Map<string, number>, name: string, by: number): void {
+export function addTo(counts: Map<string, number>, name: string, by: number): void {
   counts.set(name, (counts.get(name) ?? 0) + by);
 }
 

@@ -3,6 +3,7 @@
  * After that moment, the result never changes, also if the masters are down.
  */
 import type { AssembledNode } from "../../node-library/assembly.js";
+import type { ShardName } from "../../node-library/routing/shard-calls.js";
 
 type Node = Pick<AssembledNode, "view"> & {
   readonly handle: Pick<AssembledNode["handle"], "nodeId">;
@@ -10,11 +11,7 @@ type Node = Pick<AssembledNode, "view"> & {
   readonly copies: { all(): readonly { readonly record: CopyName }[] };
 };
 
-interface CopyName {
-  readonly indexName: string;
-  readonly indexUuid: string;
-  readonly shard: number;
-}
+type CopyName = Omit<ShardName, "waitMs">;
 
 export class ReturnedCopies {
   readonly #node: Node;

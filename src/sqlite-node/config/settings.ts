@@ -1,30 +1,22 @@
 /** The settings of a node: their keys, variables, flags, defaults and help texts. */
 import { hostPortText } from "../../base/host-port.js";
-import type { HostPort, LogLevel } from "../../config/model.js";
+import type { HostPort } from "../../config/model.js";
 import type { DefaultedSetting, Setting } from "../../config/setting.js";
-import { httpSettings } from "../../config/settings.js";
+import { httpSettings, type ServerSettings } from "../../config/settings.js";
 import * as values from "../../config/values.js";
 import type { PlainTextRole } from "../../node-library/network/node-tls.js";
 import { defaultTuning } from "../../node-library/replication/limits.js";
 
 type Label = readonly [key: string, value: string];
 
-interface SettingsTable {
-  readonly nodeId: Setting<string>;
+interface SettingsTable extends ServerSettings {
   readonly masters: Setting<readonly HostPort[]>;
-  readonly dataDir: DefaultedSetting<string>;
-  readonly bindAddr: DefaultedSetting<string>;
-  readonly advertiseAddr: Setting<string>;
-  readonly grpcPort: DefaultedSetting<number>;
   readonly httpBindAddr: Setting<string>;
-  readonly httpPort: DefaultedSetting<number>;
   readonly corsOrigins: DefaultedSetting<readonly string[]>;
-  readonly zone: Setting<string>;
   readonly tier: Setting<string>;
   readonly labels: Setting<readonly Label[]>;
   readonly maxShards: DefaultedSetting<number>;
   readonly recoveryBytesPerSec: DefaultedSetting<number>;
-  readonly logLevel: DefaultedSetting<LogLevel>;
   readonly caFile: Setting<string>;
   readonly certFile: Setting<string>;
   readonly keyFile: Setting<string>;

@@ -99,7 +99,7 @@ async function multiGet(request: RouteRequest, deps: RouteDeps): Promise<RouteRe
   const all = wantedOf(request);
   const texts = new Map<Wanted, string>();
   let length = 0;
-  for (const [name, group] of groupsOf(all)) {
+  for (const [name, group] of Map.groupBy(all, (wanted) => wanted.name)) {
     const index = await deps.names.forRead(name).catch(itemError);
     const failures = new Map<number, Failure>();
     // The parts limit the memory that large documents need before the size is checked.
@@ -126,16 +126,6 @@ function commonFilterOf(query: Query): SourceFilter {
 
 function itemSyntaxError(reason: string): RestError {
   return new RestError(400, "parse_exception", reason);
-}
-
-function groupsOf(all: readonly Wanted[]): Map<string, Wanted[]> {
-  const groups = new Map<string, Wanted[]>();
-  for (const wanted of all) {
-    const group = groups.get(wanted.name) ?? [];
-    groups.set(wanted.name, group);
-    group.push(wanted);
-  }
-  return groups;
 }
 
 /** @param failures By shard. Without them, each part would wait for an unavailable shard again. */

@@ -100,7 +100,7 @@ function parametersIn(text: string): ReadonlyMap<string, Parameter> {
   );
 }
 
-function words(text: string): string[] {
+export function words(text: string): string[] {
   return text.split(/\s+/);
 }
 

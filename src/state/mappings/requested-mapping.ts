@@ -126,7 +126,7 @@ interface Group {
   readonly properties?: unknown;
 }
 
-const metadataFields = new Set([
+export const metadataFields: ReadonlySet<string> = new Set([
   "_data_stream_timestamp",
   "_doc_count",
   "_field_names",

@@ -25,6 +25,7 @@ import {
 } from "../indices/allocation-forecast.js";
 import { limits } from "../limits.js";
 import type { ClusterState, IndexRecord, IndexSettings } from "../model/model.js";
+import { words } from "../mappings/field-types.js";
 import { knownSetting } from "../opensearch/known-settings.js";
 import { isProtectiveKey } from "./protections.js";
 import { replicaRangeOf, replicasFor, startsExpanding } from "../indices/replica-expansion.js";
@@ -508,8 +509,4 @@ function isIndexName(name: string): boolean {
     knownSetting("index", `index.${short}`) !== undefined ||
     pluginSettings.some((one) => (one.endsWith(".") ? short.startsWith(one) : short === one))
   );
-}
-
-function words(text: string): string[] {
-  return text.split(/\s+/);
 }

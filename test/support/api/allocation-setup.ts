@@ -13,11 +13,8 @@ import type {
   ShardRef,
 } from "../../../src/state/model/model.js";
 import { indexCreate, nodeRegister } from "../state/commands.js";
+import type { PartialAssignment } from "../state/state-fixture.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
-
-type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never;
-/** An assignment without the fields that can be read from the state. */
-type ShortAssignment = DistributiveOmit<Assignment, keyof ShardRef | "expectedShardVersion">;
 
 /** All indices have one shard. */
 export class AllocationSetup {
@@ -121,7 +118,7 @@ export class AllocationSetup {
     return this.shard(name).copies.map(({ role, state, nodeId }) => `${role} ${state} ${nodeId}`);
   }
 
-  #commitAssignment(name: string, decision: ShortAssignment): void {
+  #commitAssignment(name: string, decision: PartialAssignment): void {
     const expectedShardVersion = this.shard(name).version;
     const assignment: Assignment = { ...this.#refOf(name), expectedShardVersion, ...decision };
     this.commit({

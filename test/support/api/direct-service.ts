@@ -26,6 +26,7 @@ import { fromStatus } from "../../../src/api/grpc/call.js";
 import { DrainWatches } from "../../../src/api/grpc/drain-watches.js";
 import { serviceImplementation } from "../../../src/api/grpc/services.js";
 import { methodDefinitions } from "../../../src/net/protocol/methods.js";
+import type { NetworkCall } from "../devnode/node-network.js";
 
 export interface DirectServiceDeps extends Omit<ServerDeps, "whatIf" | "self"> {
   /** Host name that this member advertises. */
@@ -37,12 +38,7 @@ export interface DirectServiceDeps extends Omit<ServerDeps, "whatIf" | "self"> {
 }
 
 /** A call that is forwarded to another member. */
-export interface CallToLeader {
-  readonly method: string;
-  readonly request: object;
-  readonly deadlineMs: number;
-  readonly signal: CancelSignal;
-}
+export type CallToLeader = Omit<NetworkCall, "to">;
 
 export interface DirectCaller {
   /** `host:port` as this member sees it. */

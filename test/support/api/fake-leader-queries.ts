@@ -25,7 +25,6 @@ export class FakeLeaderQueries implements LeaderQueries {
   /** Reports of the responding nodes, by node ID and then shard key. */
   readonly copiesByNode: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> =
     new Map();
-  /** Number of reads of the view. */
   viewReadsCount = 0;
   /** Number of upcoming reads of the view that return undefined, as just after an election. */
   missingViewsCount = 0;

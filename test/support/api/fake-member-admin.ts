@@ -82,7 +82,6 @@ export class FakeMemberAdmin implements MemberAdmin {
     return Promise.resolve({ memberId: this.#apply(operation), after: this.view });
   }
 
-  /** Changes the view of one member. */
   edit(memberId: number, change: Partial<MemberView>): void {
     this.#memberOrThrow(memberId);
     const members = this.view.members.map((member) =>

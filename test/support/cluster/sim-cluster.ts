@@ -8,7 +8,7 @@ import { cpSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { assertDefined } from "../../../src/base/assert.js";
-import type { Logger, LogFields } from "../../../src/base/log.js";
+import type { LogFields } from "../../../src/base/log.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import type {
   MemberOptions,
@@ -27,8 +27,8 @@ import {
   type AdminWithTimeouts,
   type PlaneWithTimeouts,
 } from "./with-timeouts.js";
-import { assertValidLogCall } from "../log-lines.js";
-import { VirtualClock } from "../virtual-clock.js";
+import { recordingLogger } from "../log-lines.js";
+import { VirtualClock, settledProbe } from "../virtual-clock.js";
 import { FakeTransport } from "./fake-transport.js";
 import { ProcessLoop } from "./process-loop.js";
 import { MemoryNetwork } from "./memory-network.js";
@@ -213,12 +213,7 @@ export class SimCluster {
 
   /** Lets time pass until `promise` is settled. */
   async settle<T>(promise: Promise<T>): Promise<T> {
-    let settled = false;
-    const mark = (): void => {
-      settled = true;
-    };
-    promise.then(mark, mark);
-    await this.until("the call is settled", () => settled);
+    await this.until("the call is settled", settledProbe(promise));
     return promise;
   }
 
@@ -281,7 +276,7 @@ export class SimCluster {
         disk,
         clock: loop.clock,
         random: this.#random,
-        logger: this.#logger(at),
+        logger: recordingLogger((fields) => this.events.push({ ...fields, at })),
         soon: loop.soon,
         newId: () => this.#random.uint32() + 1,
         newUuid: () => this.#randomText(22),
@@ -392,21 +387,6 @@ export class SimCluster {
       diskLowBytes: 512 * 1024,
       snapshot: this.#options.snapshot ?? rareSnapshots,
     };
-  }
-
-  #logger(at: number): Logger {
-    const record = (fields: LogFields, text: string): void => {
-      assertValidLogCall(fields, text);
-      this.events.push({ ...fields, at });
-    };
-    const logger: Logger = {
-      error: record,
-      warn: record,
-      info: record,
-      debug: assertValidLogCall,
-      child: () => logger,
-    };
-    return logger;
   }
 
   #randomText(length: number): string {

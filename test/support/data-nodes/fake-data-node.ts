@@ -33,7 +33,6 @@ export class FakeDataNode {
   /** True for a node with all capabilities, false for the Go data node. */
   readonly capable: boolean;
   condition: NodeCondition = "up";
-  /** Delay of each response. */
   responseDelayMs = 0;
   /** Node ID in responses. A test can change it to imitate another node at this address. */
   reportedNodeId: string;
@@ -96,7 +95,6 @@ export class FakeDataNode {
     this.#store(basicReportOf({ indexName, shard }));
   }
 
-  /** Kills the process. */
   kill(): void {
     this.condition = "dead";
     this.#loadedShards.clear();
@@ -118,7 +116,6 @@ export class FakeDataNode {
     this.epoch = 0;
   }
 
-  /** Completes the recovery of a copy. */
   completeRecovery(key: string): void {
     const shard = this.#loadedShards.get(key);
     if (shard !== undefined) this.#store({ ...shard, phase: "started" });

@@ -34,7 +34,6 @@ export class LeaderFixture {
   readonly #nodes = new Map<string, FakeDataNode>();
   /** Empty replicas that were cancelled because they were late. */
   lateReplicasCount = 0;
-  /** Duration of a recovery. */
   recoveryMs = 50;
   /** If true, the leader postpones its probes, as during a major garbage collection. */
   isCollectingGarbage = false;

@@ -197,7 +197,6 @@ export class DevNodeCluster {
     if (item?.ok === false) throw new Error(item.message);
   }
 
-  /** Sets custom settings of an index. */
   async setCustomSettings(name: string, custom: Readonly<Record<string, string>>): Promise<void> {
     await this.propose({ kind: "index.settings", name, patch: { custom } });
   }

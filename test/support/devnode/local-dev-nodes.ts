@@ -213,7 +213,6 @@ export function shardOrder(allocationId: string, overrides: Partial<ShardOrder> 
   };
 }
 
-/** Builds the request for an empty primary. */
 export function emptyPrimaryRequest(
   allocationId: string,
   overrides: Partial<ShardOrder> = {},

@@ -9,6 +9,7 @@ import { featureVersionMax } from "../../../src/state/versions.js";
 import { runSimulatedAdmin } from "../cli/simulated-admin.js";
 import { inBackground, serviceOf } from "../cli/simulated-rollout.js";
 import { indexCreate } from "../state/commands.js";
+import { settledProbe } from "../virtual-clock.js";
 import { reportAsOpening } from "./opening-copies.js";
 import { DevNodeCluster } from "./dev-node-cluster.js";
 import { findingsMonitorOf } from "./simulated-findings.js";
@@ -120,12 +121,7 @@ export class OperatedCluster {
 
   /** Lets time pass until `work` has ended. */
   async finish<T>(work: Promise<T>, atMostMs = 60_000): Promise<T> {
-    let hasEnded = false;
-    const end = (): void => {
-      hasEnded = true;
-    };
-    work.then(end, end);
-    const isInTime = await this.cluster.clock.advanceUntil(() => hasEnded, atMostMs);
+    const isInTime = await this.cluster.clock.advanceUntil(settledProbe(work), atMostMs);
     if (!isInTime) throw new Error(`the work did not end within ${atMostMs} ms`);
     return work;
   }

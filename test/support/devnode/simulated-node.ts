@@ -35,6 +35,7 @@ import {
   registration,
   unregister,
 } from "../../../src/node-library/network/membership.js";
+import type { ShardRef } from "../../../src/state/model/model.js";
 import { silentLogger } from "../cluster/silent-logger.js";
 import { receivedRequest, receivedResponse } from "../wire-messages.js";
 import { ProcessLifetime } from "./process-lifetime.js";
@@ -98,10 +99,7 @@ interface OpenStream {
 }
 
 /** A copy that a running node holds. */
-export interface HeldShard {
-  readonly indexName: string;
-  readonly indexUuid: string;
-  readonly shard: number;
+export interface HeldShard extends ShardRef {
   readonly allocationId: string;
   readonly role: ShardRecord["role"];
   readonly state: ShardRecord["state"];

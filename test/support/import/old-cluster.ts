@@ -25,7 +25,6 @@ const recording = new URL("go-master.json", import.meta.url);
 const nodeIds = ["data-1", "data-2", "data-3"] as const;
 const timeoutMs = 60_000;
 
-/** Number of documents by index. */
 export const documentCounts: Readonly<Record<string, number>> = { books: 30, films: 20 };
 
 export interface OldCluster {

@@ -24,7 +24,6 @@ export class StatusError extends Error {
 export interface ObjectEvent {
   readonly type: "ADDED" | "MODIFIED" | "DELETED";
   readonly version: number;
-  /** Path of the collection. */
   readonly path: string;
   readonly object: StoredObject;
 }

@@ -9,7 +9,7 @@ import { KubeClient } from "../../../src/kubernetes/client/client.js";
 import type { KubeApi } from "../../../src/kubernetes/client/types.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import type { ProcessLoop } from "../cluster/process-loop.js";
-import { VirtualClock } from "../virtual-clock.js";
+import { VirtualClock, settledProbe } from "../virtual-clock.js";
 import { PausableProxy } from "./pausable-proxy.js";
 import { ModelClient } from "./model-client.js";
 import { ModelServer } from "./model-server.js";
@@ -35,12 +35,7 @@ export interface KubernetesEnvironment {
 
 /** Lets time pass until `call` is settled. */
 export async function settle<T>(environment: KubernetesEnvironment, call: Promise<T>): Promise<T> {
-  let isSettled = false;
-  const onSettled = (): void => {
-    isSettled = true;
-  };
-  call.then(onSettled, onSettled);
-  await environment.until("the call is settled", () => isSettled);
+  await environment.until("the call is settled", settledProbe(call));
   return call;
 }
 

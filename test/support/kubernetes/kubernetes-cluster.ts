@@ -6,7 +6,7 @@
 import { randomBytes } from "node:crypto";
 import { assertDefined } from "../../../src/base/assert.js";
 import { MasterError } from "../../../src/base/errors.js";
-import type { LogFields, Logger } from "../../../src/base/log.js";
+import type { LogFields } from "../../../src/base/log.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
 import {
   KubernetesMember,
@@ -17,7 +17,7 @@ import type { Command } from "../../../src/state/commands.js";
 import { drawText } from "../../sim/seeded.js";
 import { planeWithTimeouts, type PlaneWithTimeouts } from "../cluster/with-timeouts.js";
 import { ProcessLoop } from "../cluster/process-loop.js";
-import { assertValidLogCall } from "../log-lines.js";
+import { recordingLogger } from "../log-lines.js";
 import { settle, type KubernetesEnvironment, type ApiConnection } from "./environments.js";
 
 export interface KubernetesClusterOptions {
@@ -206,7 +206,7 @@ export class KubernetesCluster<W extends KubernetesEnvironment = KubernetesEnvir
         kube: connection.api,
         clock: loop.clock,
         random: this.#random,
-        logger: this.#logger(place),
+        logger: recordingLogger((fields) => this.events.push({ ...fields, at: place })),
         soon: (callback) => {
           loop.clock.after(0, callback);
         },
@@ -253,21 +253,6 @@ export class KubernetesCluster<W extends KubernetesEnvironment = KubernetesEnvir
 
   #process(place: number): MasterProcess {
     return assertDefined(this.#running[place], "the member runs");
-  }
-
-  #logger(place: number): Logger {
-    const record = (fields: LogFields, text: string): void => {
-      assertValidLogCall(fields, text);
-      this.events.push({ ...fields, at: place });
-    };
-    const logger: Logger = {
-      error: record,
-      warn: record,
-      info: record,
-      debug: assertValidLogCall,
-      child: () => logger,
-    };
-    return logger;
   }
 }
 

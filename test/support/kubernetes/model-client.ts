@@ -33,7 +33,6 @@ export interface ConnectionFaults {
   repeatRate: number;
 }
 
-/** A fault of one request. */
 export interface RequestFault {
   readonly lateMs?: number;
   readonly losesAnswer?: boolean;
@@ -275,7 +274,6 @@ export class ModelClient implements KubeApi {
   }
 }
 
-/** Reduces a response to its metadata. */
 function metadataOnly({ body, ...response }: KubeResponse): KubeResponse {
   if (response.status !== 200) return { ...response, body };
   const { metadata = {}, items } = body;

@@ -35,7 +35,6 @@ interface Target {
   readonly query: URLSearchParams;
 }
 
-/** An object in a request. */
 type RequestBody = Record<string, unknown> & { readonly metadata?: KubeMetadata };
 
 type StoredMetadata = StoredObject["metadata"];

@@ -32,13 +32,9 @@ import {
   type ShardRecord,
   type UnassignedCopy,
 } from "../../../src/state/model/model.js";
+import type { RegistrationOptions } from "./rule-inputs.js";
 
-export interface NodeTraits {
-  readonly tier?: string;
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly maxShards?: number;
-  readonly version?: string;
-  readonly host?: string;
+export interface NodeTraits extends RegistrationOptions {
   readonly status?: NodeRecord["status"];
   readonly capabilities?: NodeRecord["capabilities"];
   readonly engineKind?: string | undefined;

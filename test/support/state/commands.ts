@@ -153,7 +153,6 @@ export function aliasAdd(
   return { action: "add", indexName, alias, filter: "", options };
 }
 
-/** Removes an alias from an index. */
 export function aliasRemove(
   indexName: string,
   alias: string,

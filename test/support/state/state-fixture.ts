@@ -61,7 +61,6 @@ export class StateFixture {
     return cluster;
   }
 
-  /** A cluster that continues from a state. */
   static from(state: ClusterState, previous?: StateFixture): StateFixture {
     const cluster = new StateFixture();
     // A cluster that follows another one does not issue the same UUIDs again.

@@ -13,6 +13,7 @@ import {
   mappingTreeSteps,
   propertiesOf,
 } from "../../../state/mappings/mapping.js";
+import { metadataFields } from "../../../state/mappings/requested-mapping.js";
 import type { Mappings } from "../../../state/model/model.js";
 
 /** Matches the JSON text of every mapping from which `tidyMapping` would remove something. */
@@ -71,20 +72,6 @@ export interface FieldView {
   readonly mapping: JsonObject;
 }
 
-const metadataFields: readonly string[] = [
-  "_data_stream_timestamp",
-  "_doc_count",
-  "_field_names",
-  "_id",
-  "_ignored",
-  "_index",
-  "_nested_path",
-  "_routing",
-  "_seq_no",
-  "_source",
-  "_version",
-];
-
 /**
  * Returns the fields whose full names pass `isSelected`. A group is never returned, only the fields
  * inside it.
@@ -95,7 +82,7 @@ export function* selectedFields(
   includeDefaults: boolean,
 ): Steps<Readonly<Record<string, FieldView>>> {
   const tree = yield* shownMapping(mappings);
-  const selected = metadataFields.filter(isSelected).map((name): [string, FieldView] => {
+  const selected = [...metadataFields].filter(isSelected).map((name): [string, FieldView] => {
     const parameters = tree[name];
     return [
       name,

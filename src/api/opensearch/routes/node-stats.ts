@@ -184,13 +184,7 @@ async function indicesOfNodes(
     return (nodeId) => {
       const position = positions.get(nodeId);
       const { names = [], shards = [] } = position === undefined ? {} : copies.shardsOf(position);
-      const byIndex = new Map<string, ShardRecord[]>();
-      for (const [at, shard] of shards.entries()) {
-        const name = names[at] ?? "";
-        const ofIndex = byIndex.get(name) ?? [];
-        byIndex.set(name, ofIndex);
-        ofIndex.push(shard);
-      }
+      const byIndex = Map.groupBy(shards, (_, at) => names[at] ?? "");
       const toBody = level === "shards" ? shardBodies : indexBody;
       const members = [...byIndex].map(([name, ofIndex]): Member => {
         return [name, toBody(ofIndex, { nodeId, known: known.get(name), statistics })];

@@ -80,11 +80,8 @@ export type BootstrapStep =
   | { readonly kind: "adopt"; readonly bootstrapRecord: BootstrapRecord }
   | { readonly kind: "refuse"; readonly exit: ExitCode; readonly text: string };
 
-export interface FormingMember {
+export interface FormingMember extends PeerAddress {
   readonly nonce: number;
-  readonly memberId: number;
-  readonly nodeId: string;
-  readonly address: string;
   readonly peers: readonly string[];
   /** True if it waits until an existing cluster adds it. */
   readonly joining: boolean;

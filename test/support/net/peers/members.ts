@@ -3,13 +3,13 @@
  * handlers record events and return fixed responses. Each clock advances only when a test moves it.
  */
 import { assertDefined } from "../../../../src/base/assert.js";
-import type { LogFields, Logger } from "../../../../src/base/log.js";
+import type { Logger } from "../../../../src/base/log.js";
 import type { Message } from "../../../../src/raft/types.js";
 import { GrpcTransport } from "../../../../src/net/peers/transport.js";
 import { confirmationDelayMs } from "../../../../src/net/peers/limits.js";
 import type { ClusterPeers, PeerHandlers } from "../../../../src/net/peers/types.js";
 import type { ConnectionSecurity } from "../../../../src/net/protocol/security.js";
-import { assertValidLogCall } from "../../log-lines.js";
+import { recordingLogger } from "../../log-lines.js";
 import { eventually, freePorts } from "../../processes.js";
 import { VirtualClock } from "../../virtual-clock.js";
 
@@ -80,7 +80,8 @@ export async function listen(
     featureVersion,
   };
   const handlers = { ...handlersOf(memberId, events), ...overrides.handlers };
-  const log = recordingLogger(events.logged);
+  const recorder = recordingLogger((fields) => events.logged.push(fields.event));
+  const log: Logger = { ...recorder, debug: recorder.info.bind(recorder), child: () => log };
   const transport = new GrpcTransport(options, { handlers, clock, log, security });
   await transport.listen();
   openTransports.push(transport);
@@ -133,21 +134,6 @@ function handlersOf(
     onAdminister: ({ request }) =>
       Promise.resolve({ accepted: false, code: "not_leader", message: request.kind }),
   };
-}
-
-function recordingLogger(logged: string[]): Logger {
-  const record = (fields: LogFields, text: string): void => {
-    assertValidLogCall(fields, text);
-    logged.push(fields.event);
-  };
-  const log: Logger = {
-    debug: record,
-    info: record,
-    warn: record,
-    error: record,
-    child: () => log,
-  };
-  return log;
 }
 
 /** A cluster whose members 1 to `count` have free ports. */

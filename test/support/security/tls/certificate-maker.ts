@@ -96,12 +96,12 @@ function extensions(
   ];
 }
 
-function extension(id: string, value: Buffer): Buffer {
+export function extension(id: string, value: Buffer): Buffer {
   return sequence(hex(id), der(0x04, value));
 }
 
 /** A name with only a common name (CN). */
-function distinguishedName(name: string): Buffer {
+export function distinguishedName(name: string): Buffer {
   return sequence(der(0x31, sequence(hex("0603550403"), der(0x0c, Buffer.from(name)))));
 }
 
@@ -118,12 +118,12 @@ function keyId(key: KeyObject): Buffer {
   return createHash("sha1").update(publicKeyInfo(key)).digest();
 }
 
-function sequence(...contents: readonly Uint8Array[]): Buffer {
+export function sequence(...contents: readonly Uint8Array[]): Buffer {
   return der(0x30, ...contents);
 }
 
 /** Encodes an ASN.1 value as tag, length and content. 0x82 announces two bytes of length. */
-function der(tag: number, ...contents: readonly Uint8Array[]): Buffer {
+export function der(tag: number, ...contents: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(contents);
   const { length } = content;
   const size = length < 128 ? [length] : [0x82, length >> 8, length & 0xff];
@@ -134,7 +134,7 @@ function hex(digits: string): Buffer {
   return Buffer.from(digits, "hex");
 }
 
-function pem(bytes: Buffer): string {
+export function pem(bytes: Buffer): string {
   const lines = bytes.toString("base64").match(/.{1,64}/g) ?? [];
   return ["-----BEGIN CERTIFICATE-----", ...lines, "-----END CERTIFICATE-----", ""].join("\n");
 }

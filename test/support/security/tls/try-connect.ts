@@ -3,7 +3,6 @@ import { get } from "node:http";
 import { connect } from "node:http2";
 import { get as getHttps } from "node:https";
 
-/** Protocol of the port. */
 export type Protocol = "http" | "http2";
 
 /** Credentials of the client. Undefined for plain text. */
