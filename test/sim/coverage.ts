@@ -9,6 +9,7 @@ export const seenAs: Readonly<Record<FaultKind, string>> = {
   kill: "fault: kill",
   power: "fault: power",
   powerInCall: "power lost in a disk call",
+  killInForward: "unconfirmed proposal committed by the next leader",
   killAll: "fault: killAll",
   powerAll: "fault: powerAll",
   pause: "fault: pause",

@@ -44,4 +44,5 @@ export const memberKinds = [
 /** Kinds that plans of both modes add to their own faults. */
 export type OperationKind = (typeof memberKinds)[number] | "nodeIntent" | "lateReplicas";
 
-export type FaultKind = (typeof faultKinds)[number] | (typeof lossKinds)[number] | OperationKind;
+export type FaultKind =
+  (typeof faultKinds)[number] | (typeof lossKinds)[number] | OperationKind | "killInForward";

@@ -11,6 +11,7 @@ import type { SimNetwork } from "./network.js";
 import type { Losses } from "./lost-masters/losses.js";
 import type { FaultKind } from "./fault-kinds.js";
 import type { Fault } from "./plan.js";
+import { type Reference, requestNoOf } from "./reference.js";
 import type { Coverage } from "./violation.js";
 import type { World } from "./world.js";
 
@@ -21,6 +22,8 @@ export interface FaultTargets {
   readonly nodes: DataNodes;
   readonly members: MemberChanges;
   readonly intents: NodeIntents;
+  /** Only `killInForward` needs it. */
+  readonly reference?: Reference;
   /** Absent if no master is lost for good. */
   readonly losses?: Losses | undefined;
   readonly coverage: Coverage;
@@ -37,6 +40,8 @@ const callPlaces: readonly CallPlace[] = ["logSync", "logSync", "logSync", "snap
 const fullDiskBytes = 0;
 /** A disk without faults. */
 const roomyDiskBytes: number = 2 ** 40;
+/** Maximum time between a forwarded proposal and the kill: enough to send it, rarely to commit. */
+const killDelayMsMax = 4;
 
 export class Faults {
   readonly #targets: FaultTargets;
@@ -98,6 +103,41 @@ function crashAll(targets: FaultTargets, fault: Fault, style: EndStyle): Undo {
   };
 }
 
+/**
+ * Kills the leader just after it has received the next forwarded write of a client. The call fails
+ * as after a connection reset. The fault counts only if the next leader commits that same entry,
+ * because only then would a repeated proposal be applied twice.
+ */
+function killInForward(targets: FaultTargets, fault: Fault): Undo | undefined {
+  const { network, world, masters, reference } = targets;
+  if (reference === undefined) return undefined;
+  let undo: Undo | undefined;
+  const disarm = (): void => {
+    network.breaksForward = () => false;
+  };
+  network.breaksForward = ({ origin, epoch }, { place }) => {
+    const requestNo = requestNoOf(origin);
+    if (requestNo === undefined) return false;
+    disarm();
+    const timer = world.after(fault.amount * killDelayMsMax, () => {
+      const { lastLogIndex } = reference;
+      masters[place]?.crash("kill");
+      undo = () => {
+        const logIndex = reference.committed(requestNo)?.logIndex ?? 0;
+        count(targets, fault, logIndex > lastLogIndex && reference.termAt(logIndex) === epoch);
+        masters[place]?.start();
+      };
+    });
+    undo = () => {
+      timer.cancel();
+    };
+    return true;
+  };
+  return () => {
+    (undo ?? disarm)();
+  };
+}
+
 /** Kills or pauses a data node, or cuts its power. */
 function strike(targets: FaultTargets, fault: Fault, how: "process" | "power" | "silence"): Undo {
   const { nodes } = targets;
@@ -145,6 +185,7 @@ const effects: Readonly<Record<FaultKind, Effect>> = {
     masterOf(targets, fault)?.cutPowerAtCall(callsCount, place);
     return undefined;
   },
+  killInForward,
   killAll: (targets, fault) => crashAll(targets, fault, "kill"),
   powerAll: (targets, fault) => crashAll(targets, fault, powerStyle(fault)),
   pause: (targets, fault) => {

@@ -12,7 +12,7 @@ import { moveParts } from "./move/parts.js";
 import { modeOf } from "./site/simulation.js";
 import { systemMode } from "./system/simulation.js";
 import { documentsMode } from "./replication/simulation.js";
-import { drawPlan } from "./plan.js";
+import { drawPlan, drawRaftPlan } from "./plan.js";
 import { simulate, simulateLosses } from "./simulation.js";
 
 export const modes: Readonly<Record<ModeName, SimMode>> = {
@@ -23,7 +23,7 @@ export const modes: Readonly<Record<ModeName, SimMode>> = {
     largeSeedsCount: 400,
     draw: (seed) => {
       const config = drawConfig(seed);
-      return { config, plan: drawPlan(seed, config) };
+      return { config, plan: drawRaftPlan(seed, config) };
     },
   },
   "lost-masters": {

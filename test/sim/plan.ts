@@ -68,6 +68,7 @@ const memberChangeEveryMs = 4000;
 const intentEveryMs = 5000;
 const intentLastsMs = 6000;
 const lateReplicasEveryMs = 4000;
+const killInForwardEveryMs = 8000;
 
 export function drawPlan<Kind extends string>(
   seed: number,
@@ -77,6 +78,17 @@ export function drawPlan<Kind extends string>(
   const requests = drawRequests(seed, config, faults.length);
   const operations = drawOperations(seed, config, faults.length + requests.length);
   return { faults: [...faults, ...operations], requests };
+}
+
+/** The plan of the mode `raft`. A quarter of its runs also kill leaders in forwarded calls. */
+export function drawRaftPlan(seed: number, config: SwarmConfig): Plan {
+  const plan = drawPlan(seed, config);
+  const random = streamOf(seed, "forward kills");
+  if (random.below(4) !== 0) return plan;
+  const first = numbersOf(plan).length + 1;
+  const kills = drawSteadily(random, config, killInForwardEveryMs, ["killInForward"] as const);
+  const faults = kills.map((kill, at) => ({ no: first + at, ...kill }));
+  return { ...plan, faults: [...plan.faults, ...faults] };
 }
 
 /** Returns the plan without the faults and requests that have these numbers. */
@@ -135,13 +147,13 @@ function drawOperations(
   return drawn.map((one, at) => ({ no: before + at + 1, ...one }));
 }
 
-function drawSteadily(
+function drawSteadily<Kind extends FaultKind>(
   random: Random,
   config: PlanConfig<unknown>,
   everyMs: number,
-  kinds: readonly OperationKind[],
-): Omit<Fault<OperationKind>, "no">[] {
-  const drawn: Omit<Fault<OperationKind>, "no">[] = [];
+  kinds: readonly Kind[],
+): Omit<Fault<Kind>, "no">[] {
+  const drawn: Omit<Fault<Kind>, "no">[] = [];
   if (kinds.length === 0) return drawn;
   for (let atMs = 3000; ;) {
     atMs += exponential(random, everyMs);

@@ -60,6 +60,11 @@ export function originOf(requestNo: number): string {
   return originPrefix + String(requestNo);
 }
 
+/** The inverse of {@link originOf}. Undefined if no client has sent the proposal. */
+export function requestNoOf(origin: string): number | undefined {
+  return origin.startsWith(originPrefix) ? Number(origin.slice(originPrefix.length)) : undefined;
+}
+
 export class Reference {
   /** Receives changes of shards in the order of the log. */
   onShard: ((change: ShardChange) => void) | undefined;
@@ -195,9 +200,9 @@ export class Reference {
     const command = decodeCommand(payloadText(envelope));
     if (command === undefined) return;
     if (result.ok) this.#checkFence(command, entry.logIndex);
-    if (!envelope.origin.startsWith(originPrefix)) return;
+    const requestNo = requestNoOf(envelope.origin);
+    if (requestNo === undefined) return;
     this.#catalogue.applied(command, result, this.state);
-    const requestNo = Number(envelope.origin.slice(originPrefix.length));
     const known = this.#committed.get(requestNo);
     this.#findings.expect(known === undefined, "once only", () => {
       const where = `${String(known?.logIndex)} and ${String(entry.logIndex)}`;

@@ -11,7 +11,7 @@ import { type Script, Stage } from "./lost-masters/stage.js";
 import { VoteChecker } from "./lost-masters/vote-checker.js";
 import { SimMaster } from "./master.js";
 import type { Outcome } from "./mode.js";
-import { drawPlan, without, type Plan } from "./plan.js";
+import { drawRaftPlan, without, type Plan } from "./plan.js";
 import { MemberChanges } from "./member-changes.js";
 import { addressesAt, memberOptionsAt } from "./member-options.js";
 import { RaftChecker } from "./raft-checker.js";
@@ -26,7 +26,7 @@ const steadyMs = 9000;
 /** Runs a seed, without the faults and requests that have one of the `dropped` numbers. */
 export async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Outcome> {
   const config = drawConfig(seed);
-  return simulateWith(seed, config, without(drawPlan(seed, config), dropped));
+  return simulateWith(seed, config, without(drawRaftPlan(seed, config), dropped));
 }
 
 /** Like {@link simulate}, with lost masters that are replaced. */
@@ -84,6 +84,7 @@ class Simulation extends StormRun<SwarmConfig, SimMaster, FaultKind> {
       nodes,
       members: this.#members,
       intents: this.intents,
+      reference,
       leader,
     });
     network.onSent = (from, messages) => {

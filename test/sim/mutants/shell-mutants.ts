@@ -110,6 +110,7 @@ export const shellMutants: readonly Mutant[] = [
     file: "cluster/raft-backend/replica/proposals.ts",
     find: "        if (this.#route?.leader()?.epoch !== call.epoch) continue;\n",
     replace: "",
+    foundBy: "once only",
     seedsMax: 500,
   },
   {
@@ -202,8 +203,9 @@ export const shellMutants: readonly Mutant[] = [
     replace:
       "    if (source !== null) this.#deps.recoveries.recover(copy, source);\n" +
       '    else if (copy.record.role === "primary") {\n' +
-      "      copy.authority = newAuthority(copy.record.primaryTerm, []);\n" +
+      "      copy.authority = newAuthority(copy.record.primaryTerm, [], []);\n" +
       "    }\n",
+    foundBy: "documents",
     seedsMax: 100,
   },
   {

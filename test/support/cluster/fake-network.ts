@@ -45,6 +45,8 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
   onGone: (place: number, member: MemberId) => void = () => undefined;
   /** Called when the transfer of a snapshot begins. */
   onSnapshotOpened: () => void = () => undefined;
+  /** Called when a forwarded proposal arrives. If true, the call fails instead of responding. */
+  breaksForward: (request: ForwardRequest, receiver: Peer) => boolean = () => false;
   /** If false, all members count as connected, so none searches for the new address of a peer. */
   tracksConnections = true;
 

@@ -147,7 +147,11 @@ export class FakeTransport implements Transport {
       address,
       timeoutMs,
       noResponseError: lost,
-      serve: (other) => respondToForward(this.#clusterUuid, request, other.#receiver),
+      serve: (other) => {
+        const response = respondToForward(this.#clusterUuid, request, other.#receiver);
+        if (!this.#network.breaksForward(request, other)) return response;
+        return response.then(() => Promise.reject(lost()));
+      },
     });
   }
 
