@@ -86,7 +86,7 @@ describe("source files", () => {
     // The API server is an exception, because CI fails already when it cannot install it.
     {
       what: "a skip without a reason",
-      pattern: /\.(skipIf\((?!noApiServer )|runIf\((?!runsSlowScenarios\)))/,
+      pattern: /\.(skipIf\((?!apiServerSkipReason )|runIf\((?!runsSlowScenarios\)))/,
     },
     { what: "a silenced compiler", pattern: /@ts-(ignore|nocheck|expect-error)/ },
   ];

@@ -12,7 +12,7 @@ import { databaseName } from "../../src/sqlite-node/sqlite/schema.js";
 import { runAdmin } from "../support/admin-program.js";
 import { isLongRun } from "../support/cases.js";
 import { NodeCluster, send, type StartedNode, untilReady } from "../support/node/node-cluster.js";
-import { bulk, holderOf, idsFrom, untilGreen } from "../support/node/cluster-helpers.js";
+import { bulk, holderOf, idsFrom, untilGreen } from "../support/node/cluster-requests.js";
 import { copiesIn, storedContents } from "../support/node/stored-contents.js";
 import { skipOptional } from "../support/optional-skips.js";
 import { eventually } from "../support/processes.js";

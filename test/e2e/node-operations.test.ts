@@ -10,7 +10,7 @@ import { runAdmin } from "../support/admin-program.js";
 import { casesCount } from "../support/cases.js";
 import { JsonClient } from "../support/node/json-client.js";
 import { type JsonResponse, NodeCluster, send, untilReady } from "../support/node/node-cluster.js";
-import { bulk, copiesOf, idsFrom, untilGreen } from "../support/node/cluster-helpers.js";
+import { bulk, copiesOf, idsFrom, untilGreen } from "../support/node/cluster-requests.js";
 import { eventually } from "../support/processes.js";
 
 interface Found {

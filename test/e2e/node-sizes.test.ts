@@ -9,8 +9,8 @@ import { Lifetime } from "../bench/lifetime.js";
 import { casesCount, isLongRun } from "../support/cases.js";
 import { NodeCluster, nodeProgram, send, untilReady } from "../support/node/node-cluster.js";
 import type { StartedNode } from "../support/node/node-cluster.js";
-import { bulk, holderOf, idsFrom, ioBytesOf } from "../support/node/cluster-helpers.js";
-import { metricOf, untilGreen } from "../support/node/cluster-helpers.js";
+import { bulk, holderOf, idsFrom, ioBytesOf } from "../support/node/cluster-requests.js";
+import { metricOf, untilGreen } from "../support/node/cluster-requests.js";
 import { skipOptional } from "../support/optional-skips.js";
 import { eventually } from "../support/processes.js";
 

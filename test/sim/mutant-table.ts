@@ -1,6 +1,7 @@
 /**
  * Runs each mutant until the simulator finds it. Prints the number of seeds and the failed check.
  */
+import { assert } from "../../src/base/assert.js";
 import type { SimArguments } from "./arguments.js";
 import type { SeedReport } from "./batch.js";
 import { allMutants } from "./mutants/all-mutants.js";
@@ -41,6 +42,9 @@ export async function runMutants(options: SimArguments): Promise<number> {
   return missed.length === 0 && rows.length > 0 ? 0 : 1;
 }
 
+/** The compiler does not check mutants. These errors show that one no longer fits the source. */
+const outdatedCode = /ReferenceError|is not a function/;
+
 /** A seed does not count if it also fails without the bug, or by another check than the named one. */
 async function find(mutant: Mutant, { from, mode }: SimArguments): Promise<Row> {
   let next = from;
@@ -58,6 +62,7 @@ async function find(mutant: Mutant, { from, mode }: SimArguments): Promise<Row> 
     if (last?.violation === undefined) break;
     const { checker, text } = last.violation;
     next = last.seed + 1;
+    assert(!outdatedCode.test(text), `the mutant ${mutant.name} is outdated: ${text}`);
     if (!`${checker}: ${text}`.startsWith(mutant.foundBy ?? "")) continue;
     const seedsCount = last.seed - from + 1;
     const sound = await runSeeds(["--from", String(last.seed), "--seeds", "1", ...alone]);

@@ -26,12 +26,12 @@ export class ScriptedShard {
 
   private constructor(cluster: DevNodeCluster, nodesCount: number, tuning: Tuning) {
     this.cluster = cluster;
-    const onAnswer = (_: LibraryNode, method: string, __: object, response: object): void => {
+    const onResponse = (_: LibraryNode, method: string, __: object, response: object): void => {
       if (method !== "Fetch") return;
       this.fetched.entriesCount += (response as Response<"Fetch">).entries.length;
       this.fetched.documentsCount += (response as Response<"Fetch">).documents.length;
     };
-    const options = { tuning, diskMsMax: 1, onAnswer };
+    const options = { tuning, diskMsMax: 1, onResponse };
     this.nodes = Array.from({ length: nodesCount }, () => new LibraryNode(cluster, options));
     const { clock, plane } = cluster;
     const deps = {

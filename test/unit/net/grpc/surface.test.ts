@@ -126,7 +126,8 @@ describe("the server", () => {
     const fail = (): never => {
       throw new Error("canary");
     };
-    Object.assign(service.handlers, { one: fail, alike: fail, many: fail, both: fail });
+    const failing = { unary: fail, sharedUnary: fail, serverStream: fail, bidiStream: fail };
+    Object.assign(service.handlers, failing);
     const streams = [service.serverStream(Buffer.alloc(0)), service.bidiStream()];
     for (const stream of streams) stream.on("error", () => undefined);
     const ends = await Promise.all([

@@ -1,4 +1,4 @@
-/** Helpers for end-to-end tests on a {@link NodeCluster}: find copies, write, and read metrics. */
+/** Requests of end-to-end tests to a {@link NodeCluster}: find copies, write, and read metrics. */
 import { readFileSync } from "node:fs";
 
 import { eventually } from "../processes.js";
