@@ -91,7 +91,7 @@ export class TwoBackends implements KubernetesEnvironment {
   connect(loop: ProcessLoop): Promise<ModelClient> {
     const run = loop.run.bind(loop);
     const { server, clock } = this;
-    const deps = { server, random: this.#random, clock: loop.clock, wire: clock, run };
+    const deps = { server, random: this.#random, clock: loop.clock, networkClock: clock, run };
     return Promise.resolve(new ModelClient(deps));
   }
 
