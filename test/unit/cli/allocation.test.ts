@@ -157,7 +157,7 @@ describe("the node commands", () => {
     });
   });
 
-  it("drain, exclude, restart and replace record their owner and can be cancelled", async () => {
+  it("drain, exclude, restart and replace record who set them and can be cancelled", async () => {
     scene.registerNodes("n1", "n2");
     expect(await run("node drain n1")).toBe("draining n1: all copies move to other nodes");
     expect(await run("node exclude n1 --owner bob")).toContain("receives no new copies");
@@ -217,7 +217,7 @@ describe("the node commands", () => {
     expect(await run("node list")).not.toMatch(/^n1 /m);
   });
 
-  it("node intents shows the progress of a drain, and advice for stuck copies", async () => {
+  it("'node intents' shows the progress of a drain, and advice for stuck copies", async () => {
     expect(await run("node intents")).toBe("no intents");
     scene.registerNodes("n1");
     scene.createStartedIndex("logs", ["n1"]);
@@ -341,7 +341,7 @@ describe("the shard commands", () => {
     );
   });
 
-  it("explain, moves and retry cover all shards of an index if no shard is given", async () => {
+  it("'explain', 'moves' and 'retry' cover the whole index if no shard is given", async () => {
     scene.registerNodes("n1", "n2");
     scene.commit(indexCreate("wide", { numberOfShards: 3, numberOfReplicas: 0 }));
     expect((await run("shard explain wide")).match(/^shard \[wide\]\[\d\]/gm)).toEqual([
@@ -370,7 +370,7 @@ describe("the shard commands", () => {
     expect(await run("shard retry wide")).toBe("retrying the failed copies of 2 shards");
   });
 
-  it("shard moves shows the history of moves", async () => {
+  it("'shard moves' shows the history of moves", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     await run("shard move logs 0 n1 n2 --reason because --owner bob");
@@ -394,7 +394,7 @@ describe("the shard commands", () => {
     expect(await run(`shard moves --since ${version}`)).toBe(none);
   });
 
-  it("shard recoveries lists the running recoveries and their progress", async () => {
+  it("'shard recoveries' lists the running recoveries and their progress", async () => {
     expect(await run("shard recoveries")).toBe("no recoveries");
     scene.registerNodes("n1", "n2", "n3");
     scene.createStartedIndex("logs", ["n1", "n2"]);
@@ -458,7 +458,7 @@ describe("the shard commands", () => {
 });
 
 describe("the plan command", () => {
-  it("shows the moves, and plan apply starts them only once", async () => {
+  it("shows the moves, and plan apply starts them but rejects a second apply", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     const text = await run("plan --drain n1");
@@ -534,7 +534,7 @@ describe("index create", () => {
     expect(twice.message).toContain("index.number_of_shards is given twice");
   });
 
-  it("warns if there is no data node, and about replicas that no node can hold", async () => {
+  it("warns if there is no data node, or if no node can hold the replicas", async () => {
     await run("index create early --replicas 0");
     expect(terminal.stderr.join("\n")).toMatch(/^warning: .*data node/);
     terminal.stderr.length = 0;
@@ -616,7 +616,7 @@ describe("the index commands", () => {
     expect((await failure("index settings logs")).message).toContain("index not found: logs");
   });
 
-  it("the index settings command that shard explain suggests is accepted", async () => {
+  it("accept the 'index settings' command that 'shard explain' suggests", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     await run("index settings logs index.routing.allocation.total_shards_per_node=1");
@@ -636,7 +636,7 @@ describe("the index commands", () => {
   });
 });
 
-describe("a command during master failures", () => {
+describe("a CLI command during master failures", () => {
   it("skips an unreachable endpoint, and fails only if no endpoint is reachable", async () => {
     const [port] = await freePorts(1);
     scene.registerNodes("n1");

@@ -65,13 +65,13 @@ describe("parsing of member commands", () => {
   });
 });
 
-it("the commands help and version are aliases of --help and --version", () => {
+it("the commands 'help' and 'version' are aliases of --help and --version", () => {
   expect(parse("help")).toEqual(parse("--help"));
   expect(parse("help member add")).toEqual(parse("member add --help"));
   expect(parse("version")).toEqual(parse("--version"));
 });
 
-describe("TLS", () => {
+describe("TLS arguments", () => {
   it("file paths come from flags, or else from environment variables", () => {
     const variables = { ca: "a", cert: "b", key: "c" };
     const tls = (line: string): unknown => {
@@ -117,7 +117,7 @@ describe("parsing of wal and snapshot commands", () => {
     expect(parse(`${line} --json`)).toMatchObject({ isOnline: false, options, json: true });
   });
 
-  it("accepts a name that looks like a flag after two dashes", () => {
+  it("treats an argument after -- as a name, even if it looks like a flag", () => {
     const options = { subject: "wal", verb: "verify", path: "-x" };
     expect(parse("wal verify -- -x")).toMatchObject({ options });
   });
@@ -308,7 +308,7 @@ describe("help", () => {
   });
 });
 
-it("only the help of node rollout lists exit status 3", () => {
+it("'node rollout' is the only command whose help lists exit status 3", () => {
   const withStatus = commands.filter((one) => /^exit status: .*\n {2}3 /m.test(helpText(one)));
   expect(withStatus.map(({ name }) => name)).toEqual(["rollout"]);
 });

@@ -58,7 +58,7 @@ async function create({ port }: GrpcHarness): Promise<RecordedTerminal> {
 }
 
 describe("backup create", () => {
-  it("reports the version of the backup to the cluster", async () => {
+  it("records the backup's state version in the cluster", async () => {
     const master = await startMaster();
     const { controlPlane } = master;
     controlPlane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -70,9 +70,9 @@ describe("backup create", () => {
   });
 
   it.each<readonly [string, RegExp, MasterError | undefined]>([
-    ["before upgrade finish", /needs feature version 7, .*upgrade finish/, undefined],
-    ["without a leader", /no leader now$/, new MasterError("no_leader", "there is no leader now")],
-  ])("warns that the cluster did not record the backup %s", async (_case, reason, failure) => {
+    ["before 'upgrade finish'", /needs feature version 7, .*upgrade finish/, undefined],
+    ["with no leader", /no leader now$/, new MasterError("no_leader", "there is no leader now")],
+  ])("warns that the backup is not recorded if it is made %s", async (_case, reason, failure) => {
     const master = await startMaster();
     if (failure !== undefined) master.controlPlane.failures.push(failure);
     const { stdout, stderr } = await create(master);
@@ -127,7 +127,7 @@ it("a backup is read from the next master if the first is too old to create back
   expect(await read(await startOlder(), newer)).toBe("the state");
 });
 
-it("a backup exits with status 1 and the reason if no master can create backups", async () => {
+it("a backup fails with exit status 1 if all masters are too old to create backups", async () => {
   const older = await startOlder();
   const message = `refused: ${older} runs an older release without backups. Use a master with the new release`;
   await expect(read(await startOlder(), older)).rejects.toMatchObject({ exit: 1, message });

@@ -105,7 +105,7 @@ describe("irreversible commands", () => {
     expect(questions).toEqual([]);
   });
 
-  it("the table of this test file covers the commands that have a --yes flag", () => {
+  it("every command with a --yes flag, except cluster revive, is tested in this file", () => {
     const tested = finalCommands.map(([line]) => line.split(" ").slice(0, 2).join(" "));
     const asking = commands.filter(({ flags }) => flags.includes("yes"));
     // revival.slow.test.ts has the data directories that this command needs.
@@ -150,7 +150,7 @@ describe("the prompt before forcing a primary", () => {
       scene.commit({ kind: "node.unregister", nodeId: "n1", incarnation });
     },
   };
-  it.each(Object.entries(ways))("names a node with a full copy that %s", async (_, leave) => {
+  it.each(Object.entries(ways))("warns that a node that %s has a full copy", async (_, leave) => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     leave();

@@ -104,7 +104,7 @@ describe.each(["member list", "index create logs", "api get /_cluster/health"])(
           ["TLS HTTP", true, /use the gRPC port of the master \(9301/],
         ] as const)),
   ];
-  it.each(cases)("explains a wrong %s endpoint (--cert given: %s)", async (port, withTls, says) => {
+  it.each(cases)("says why it cannot use a %s port (--cert: %s)", async (port, withTls, says) => {
     const lines = await said(call, port, withTls);
     expect(lines).toEqual([expect.stringMatching(says)]);
     expect(lines.join()).not.toMatch(raw);

@@ -90,7 +90,7 @@ const rejected: readonly (readonly [string, Partial<CertificateOptions>, reason:
 ];
 
 it.each(rejected)(
-  "warns about a client certificate %s before connecting",
+  "before it connects, the CLI warns about a client certificate %s",
   async (_, traits, reason) => {
     const files = new MasterFiles();
     onTestFinished(() => {

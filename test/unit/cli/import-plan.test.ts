@@ -54,7 +54,7 @@ describe("importing an index from the old Go master", () => {
     expect(await plan(indexOf("logs", places), nodes)).toEqual({ action: "take", nodeIds: places });
   });
 
-  it("uses the copy in which a search finds documents if the index has replicas", async () => {
+  it("with replicas, chooses the copy in which a search finds documents", async () => {
     const nodes = nodesOf({ a: { "logs/0": 0 }, b: { "logs/0": 0 } });
     const index = indexOf("logs", ["a"], 1);
     const found = { a: 0, b: 7 };
@@ -77,7 +77,7 @@ describe("importing an index from the old Go master", () => {
     ["its name is invalid", indexOf("Logs", ["a"]), { a }, /rename the directory Logs/],
     ["it has no shards", indexOf("logs", []), { a }, /has no shards/],
     ["a shard never had a node", indexOf("logs", [""]), { a }, /was never assigned to a node/],
-    ["a node left the Go master", indexOf("logs", ["b"]), { a }, /--node b=HOST:PORT/],
+    ["the Go master no longer lists its node", indexOf("logs", ["b"]), { a }, /--node b=HOST:PORT/],
     [
       "a node lacks the shard",
       indexOf("logs", ["a", "a"]),

@@ -87,7 +87,7 @@ async function stateOf(
   };
 }
 
-it("import rescans if the Go master's indices change meanwhile, and repeats no step", async () => {
+it("import picks up index changes on the Go master, and imports nothing twice", async () => {
   const [before, after] = [await stateOf(7, "logs", "gone"), await stateOf(9, "logs", "late")];
   const { harness, run } = await start([before, { ...after, nodes: before.nodes ?? [] }]);
   const first = await run();
@@ -146,7 +146,7 @@ it("the JSON report of an import keeps the shard names of a node unchanged", () 
   });
 });
 
-it("import lists only the copies of a rejected index as left over", async () => {
+it("import reports dangling copies as left_over only if it rejected their index", async () => {
   const { harness, run, terminals } = await start([await stateOf(7, "Old", "logs")]);
   await run("--index", "logs");
   const { controlPlane } = harness;

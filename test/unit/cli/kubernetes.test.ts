@@ -53,7 +53,7 @@ describe("member commands in Kubernetes mode", () => {
     ["member remove m9", "kubectl scale deployment quidditch-master"],
     ["member replace m2 m4:9300", "start the new master and stop the old one"],
     ["member update m2 m4:9300", "correct advertise_addr in the configuration"],
-  ])("'%s' is rejected in one line that names the alternative", async (line, instead) => {
+  ])("'%s' is rejected with a one-line error that gives an alternative", async (line, instead) => {
     const text = await refusalOf(line);
     expect(text).toContain("is not available in Kubernetes mode");
     expect(text).toContain(instead);

@@ -66,7 +66,7 @@ it.each([
   ["member add m3", member, 1],
   ["member replace m2 m3", member, 1],
 ])(
-  "'%s' prints the leader's error if the leader keeps rejecting it",
+  "'%s' fails with the leader's error if the leader rejects every attempt",
   async (line, error, expectedCount) => {
     const { failure, callsCount } = await run(line, times(100, error));
     expect(failure).toBe(`1 refused: ${error.message}`);

@@ -143,7 +143,7 @@ describe("member list", () => {
     ]);
   });
 
-  it("shows the purpose of a learner and the change in progress", async () => {
+  it("shows why each learner was added, and that a joint change is in progress", async () => {
     await admin.administer({ kind: "replace", memberId: 103, peerAddress: "m4:9300" }, noLimit);
     await admin.administer({ kind: "add", peerAddress: "m5:1", suffrage: "voter" }, noLimit);
     await admin.administer({ kind: "add", peerAddress: "m6:1", suffrage: "learner" }, noLimit);
@@ -260,7 +260,7 @@ describe("endpoint selection", () => {
   });
 });
 
-describe("a membership change", () => {
+describe("a membership command", () => {
   it.each([
     ["member promote m3 --no-wait", { kind: "promote", memberId: 103 }],
     ["member remove 103", { kind: "remove", memberId: 103 }],
@@ -315,7 +315,7 @@ describe("a membership change", () => {
       exitCode.temporary,
       "may have been made. Before you repeat it, run: quidditch-admin member list",
     ],
-  ] as const)("on the error %s, exits with %i without a retry", async (code, exit, text) => {
+  ] as const)("is not retried after %s, and exits with status %i", async (code, exit, text) => {
     admin.onList = () => admin.failures.push(new MasterError(code, "the figures"));
     const failed = await failure("member remove m3");
     expect(failed.exit).toBe(exit);
@@ -375,7 +375,7 @@ describe("a membership change", () => {
   });
 });
 
-describe("a change with an unknown outcome", () => {
+describe("a membership change during which the leader is lost", () => {
   /** Performs or skips the operation, and then reports an unknown outcome. */
   function lose(how: { readonly isDone: boolean }): void {
     const administer = admin.administer.bind(admin);
@@ -423,7 +423,7 @@ describe("a change with an unknown outcome", () => {
     expect(terminal.stdout).toEqual([]);
   });
 
-  it("is confirmed by another member if it removed the contacted member", async () => {
+  it("is checked via another member if the change removed the contacted member", async () => {
     harness = await startHarness(admin);
     const other = await startHarness(admin);
     admin.edit(102, { grpcAddress: endpointOf(other) });
@@ -500,7 +500,7 @@ describe("waiting for a new member to become a voter", () => {
     ]);
   });
 
-  it("prints a changing lag at intervals, not at every poll", async () => {
+  it("prints the new member's lag at intervals, not at every poll", async () => {
     let lag = 100_000;
     admin.onList = () => {
       if (admin.listedCount === 1) return;
@@ -579,7 +579,7 @@ describe("waiting for a new member to become a voter", () => {
     expect(terminal.stdout).toContain("m4 (id 201) is now a voter");
   });
 
-  it("ends at its timeout and says what continues automatically", async () => {
+  it("fails at --timeout, and says how far the new member is behind", async () => {
     const { exit, message } = await failure("member add m4 --timeout 20s");
     expect(exit).toBe(exitCode.temporary);
     expect(message).toMatch(/^m4 \(id 201\) is not a voter after \d+(\.\d)? s/);
@@ -617,7 +617,7 @@ describe("waiting for a new member to become a voter", () => {
     expect(terminal.stderr.at(-1)).toBe("m4 (id 201) is now a voter; removed m3 permanently");
   });
 
-  it("updates the Ctrl-C message before, during and after the change", async () => {
+  it("keeps the message for Ctrl-C up to date on whether the change was made", async () => {
     const notes: string[] = [];
     admin.onList = () => {
       notes.push(terminal.interruptNote);

@@ -146,7 +146,7 @@ describe("wal verify", () => {
     expect(terminal.stdout.join("\n")).toMatch(/verdict +intact$/m);
   });
 
-  it("names the file, offset, expected and actual value, and the lost entries", async () => {
+  it("reports damage with file, offset, expected and actual value, and lost entries", async () => {
     writeLog();
     const name = join("/data/wal", segments()[1] ?? "");
     damage(name, 3 * 512 + 40);
@@ -193,7 +193,7 @@ describe("wal verify", () => {
     }
   });
 
-  it("distinguishes damage from a torn tail, which opening truncates", async () => {
+  it("does not treat a torn tail as damage, because the master truncates it", async () => {
     writeLog();
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 99, entries: entriesOf(61, 1, { term: 2, bytes: 900 }) }]);
@@ -210,7 +210,7 @@ describe("wal verify", () => {
     expect(terminal.stdout.join("\n")).toContain("The master removes it");
   });
 
-  it("warns that a daemon is running, and how that affects reports of damage", async () => {
+  it("warns if a master is running, and advises stopping it if damage is found", async () => {
     writeLog();
     daemon = 4711;
     expect(await run("wal", "verify", "/data")).toBe(exitCode.clean);
@@ -236,7 +236,7 @@ describe("wal verify on a data directory", () => {
     ["its own", { memberId, clusterUuid }, /verdict +intact$/m],
     ["another member's", { memberId: 5, clusterUuid }, /expected a log of member 5/],
     ["another cluster's", { memberId, clusterUuid: "c" }, /expected a log of cluster c/],
-  ])("passes only a log that matches the identity file (log is %s)", async (whose, owner, text) => {
+  ])("fails only for a foreign log (the directory's log is %s)", async (whose, owner, text) => {
     const code = whose === "its own" ? exitCode.clean : exitCode.dataRefused;
     belongTo(owner.memberId, owner.clusterUuid);
     writeLog();
@@ -252,7 +252,7 @@ describe("wal verify on a data directory", () => {
   it.each([
     [60, exitCode.clean],
     [61, exitCode.dataRefused],
-  ])("with 60 log entries and applied index %i, exits with status %i", async (logIndex, code) => {
+  ])("with last index 60 and applied index %i, exits with status %i", async (logIndex, code) => {
     belongTo(memberId, clusterUuid);
     writeLog();
     const place = { disk, directory: "/data/state", bootId: "" };
@@ -370,7 +370,7 @@ describe("snapshots", () => {
     expect(await run("snapshot", "verify", "/data/copy")).toBe(exitCode.clean);
   });
 
-  it("are not verified if the path is a directory or does not exist", async () => {
+  it("cannot be verified if the path is a directory or does not exist", async () => {
     for (const folder of ["/data", "/data/snapshots"]) {
       const { exit, message } = await failure(run("snapshot", "verify", folder));
       expect(exit).toBe(1);

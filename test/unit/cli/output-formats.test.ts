@@ -57,7 +57,7 @@ describe("output formats", () => {
     expect(printed(status, "name")).toEqual(["m1"]);
   });
 
-  it("are selected with -o wherever JSON is available", () => {
+  it("can be selected with -o only on commands that support --json", () => {
     expect(parseAdminArguments(["node", "list", "-o", "yaml"])).toMatchObject({
       json: true,
       form: "yaml",
@@ -72,7 +72,7 @@ describe("output formats", () => {
     expect(() => parseAdminArguments(["cluster", "revive", "d", "-o", "json"])).toThrow("no flag");
   });
 
-  it("pass the Ctrl-C message on to the underlying terminal", () => {
+  it("do not change the message that is printed on Ctrl-C", () => {
     const terminal = new RecordedTerminal();
     withOutputFormat(terminal, "yaml").interruptNote = "it goes on";
     expect(terminal.interruptNote).toBe("it goes on");

@@ -47,7 +47,7 @@ describe("batching in node rollout", () => {
     expect(setsOf(rollout)).toEqual(["n1, n4", "n2, n5", "n3, n6"]);
   });
 
-  it("waits until Go coordination nodes can reach the nodes that would get primaries", async () => {
+  it("gives a restarted node no primary until Go coordination nodes can reach it", async () => {
     const scene = await sceneOf();
     const changes = { "cluster.routing.allocation.coordination_delays": "on" };
     await scene.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -175,7 +175,7 @@ describe("concurrent rollouts", () => {
     expectFinished(scene, both.find(({ exit }) => exit === 0) ?? expect.unreachable());
   });
 
-  it("a rollout cancels its restart intent if another node gets one meanwhile", async () => {
+  it("a rollout backs off if a restart of another node is announced at the same time", async () => {
     const scene = await sceneOf();
     const rollout = scene.start(command, scene.restartAfter(1_000));
     const terms = { replacementId: "", owner: "bob", reason: "", expiresAtMs: 0 };
@@ -211,7 +211,7 @@ describe("concurrent rollouts", () => {
 });
 
 describe("safety checks of node rollout", () => {
-  it("stops after the current batch has returned if a restart command fails", async () => {
+  it("if a restart command fails, waits for the rest of the batch and then stops", async () => {
     const scene = await sceneOf({ nodesCount: 6 });
     const rollout = await scene.run(command, (nodeId, signal) =>
       nodeId === "n1" ? Promise.resolve("failed") : scene.restartAfter(8_000)(nodeId, signal),
@@ -322,7 +322,7 @@ describe("node rollout without a restart command", () => {
     return nodes.map((node) => node.node_id);
   }
 
-  it("marks the next batch for restart on each call, and exits with 3 when done", async () => {
+  it("marks one batch for restart per call, and exits with status 3 at the end", async () => {
     const scene = await sceneOf();
     let call = await scene.run("--json");
     for (; call.exit === 0; call = await scene.run("--json")) {
@@ -335,7 +335,7 @@ describe("node rollout without a restart command", () => {
     expect(nodesOf(call)).toEqual([]);
   });
 
-  it("prints an unfinished batch a second time only with --take-over", async () => {
+  it("gives an unfinished batch to a second call only with --take-over", async () => {
     const scene = await sceneOf();
     expect(nodesOf(await scene.run("--json"))).toEqual(["n1"]);
     const again = await scene.run("--json --timeout 40s");
@@ -365,7 +365,7 @@ it.each([
   expect(() => parseAdminArguments(["node", "rollout", ...line.split(" ")])).toThrow(text);
 });
 
-it("stores a large rollout record in several settings, and rejects an incomplete record", () => {
+it("a large rollout's state is split over several settings, and rejected if one is missing", () => {
   const processes = new Map(Array.from({ length: 1_000 }, (_, n) => [`n${String(n)}`, "12345678"]));
   const counts = { redShardsCount: 0, missingCopiesCount: 2, newestIndexAtMs: 5 };
   const record = { owner: "eve", startedAtMs: 7, downNodes: ["n3"], processes, ...counts };

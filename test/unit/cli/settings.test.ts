@@ -143,7 +143,7 @@ describe("an allocation filter by address", () => {
     expect(text).toContain("quidditch-admin upgrade finish");
   });
 
-  it.each(["_ip", "_host_ip", "_publish_ip", "_host"])("matches by %s", async (attribute) => {
+  it.each(["_ip", "_host_ip", "_publish_ip", "_host"])("matches nodes by %s", async (attribute) => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     const prefix = "index.routing.allocation.require";
     const text = await run(`index settings logs ${prefix}.${attribute}=10.0.0.*`);
@@ -153,8 +153,8 @@ describe("an allocation filter by address", () => {
   });
 });
 
-describe("a plan", () => {
-  it("lists the settings and drains that stay in effect, in preview and on apply", async () => {
+describe("the plan command", () => {
+  it("lists the settings and drains that a plan sets, in the preview and on apply", async () => {
     const key = "cluster.routing.allocation.enable";
     const shown = await run(`plan --set ${key}=none --drain n2 --set-index logs:blocks.write=TRUE`);
     const changes = [
@@ -190,7 +190,7 @@ it.each([
   ["cluster.routing.allocation.enable", "primaries", "primaries"],
   ["cluster.metadata.note", undefined, "unset"],
 ])(
-  "settings get shows what %s reverts to on expiry (old value: %s)",
+  "'settings get' shows the value that %s will have after its expiry (previous value: %s)",
   async (key, before, shown) => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     if (before !== undefined) await run(`settings set ${key}=${before}`);

@@ -94,7 +94,7 @@ describe("status", () => {
   it.each([
     [1_700_000_600_000, /^ {2}return of m3 with an empty disk; .*, until \S+.*\)$/m, false],
     [undefined, /^ {2}return of m3 with an empty disk; .*, no fixed end\)$/m, true],
-  ])("reports a master with an empty disk (deadline: %s)", async (untilMs, line, isManual) => {
+  ])("reports a master with an empty disk (waits until: %s)", async (untilMs, line, isManual) => {
     scene.registerNodes("n1");
     admin.edit(103, { lastContactMs: 60_000 });
     const waitingMasters = [{ nodeId: "m3", sinceMs: 1_700_000_000_000, untilMs }];
@@ -143,7 +143,7 @@ describe("status", () => {
     expect(text).toContain("quidditch-admin shard explain logs 0");
   });
 
-  it("names a master that does not answer, and what its loss means", async () => {
+  it("names a master that does not answer, and warns about the next failure", async () => {
     admin.edit(103, { lastContactMs: 60_000 });
     scene.registerNodes("n1");
     const { text, exit } = await status();
@@ -182,7 +182,7 @@ describe("status", () => {
     expect((await status()).text).toMatch(/^Master m3: Its state differs from that of 2 other/m);
   });
 
-  it("shows an old master that has returned after a restore, with the remedy", async () => {
+  it("reports a master from before a restore that has returned, and says to stop it", async () => {
     const other = new FakeMemberAdmin();
     other.known = () => ({ ...other.view, seenBy: "m3" });
     const oldMasters = [{ nodeId: "m7", address: "10.0.0.7:9300", rejoins: false }];

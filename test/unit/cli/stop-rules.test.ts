@@ -44,7 +44,7 @@ describe("the order in which masters are stopped", () => {
   it.each([
     ["the followers first and the leader last", sight(), "m2 m3 m1"],
     ["only masters on an older release", sight([{}, { release: "1.10.0" }]), "m3 m1"],
-    ["only the leader if the rest is upgraded", sight([{ release: "1.8.0" }]), "m1"],
+    ["only the leader if the others are upgraded", sight([{ release: "1.8.0" }]), "m1"],
     ["a master too old to report its release", sight([{}, {}, { release: "" }]), "m3"],
     [
       "only the master with a lower feature version if the releases are equal",
@@ -68,7 +68,7 @@ describe("stopping a master", () => {
   });
 
   it.each([
-    ["a peer is silent", sight([{}, {}, { isSilent: true }]), "m3 does not answer the leader"],
+    ["a peer is offline", sight([{}, {}, { isSilent: true }]), "m3 does not answer the leader"],
     ["another master lags", sight([{ behindCount: 1 }]), "m1 is 1 entry behind"],
     ["a disk is nearly full", sight([{}, {}, { troubles: ["no room"] }]), "m3: no room"],
     ["that master's own disk is full", sight([{}, { troubles: ["no room"] }]), "m2: no room"],
@@ -85,11 +85,11 @@ describe("stopping a master", () => {
     expect(others).toEqual([]);
   });
 
-  it("is allowed if only that master is silent or behind", () => {
+  it("is allowed if the master to stop is the only one that is unresponsive or behind", () => {
     expect(obstaclesTo("m2", sight([{}, { isSilent: true, behindCount: 9 }]))).toEqual([]);
   });
 
-  it("is not blocked by a lost spare, which is also omitted from the stop order", () => {
+  it("is not blocked by a lost spare (non-voting) master, which the stop order omits", () => {
     const spare = { isSilent: true, isLostSpare: true, isVoter: false, behindCount: 9 };
     const lost = { ...healthy, nodeId: "m4", ...spare };
     const facts = sight([], { masters: [...sight().masters, lost] });

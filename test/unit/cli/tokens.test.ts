@@ -77,7 +77,7 @@ it.each([
   ["token create ci --role reader", 1, /upgrade finish/],
   ["token create ci --role king", 6, /use admin, operator, coordination, node, reader, metrics/],
   ["token revoke ci", 6, /there is no token \[ci\]/],
-] as const)("'%s' fails with advice at feature version %i", async (line, featureVersion, text) => {
+] as const)("'%s' says why it fails (feature version %i)", async (line, featureVersion, text) => {
   const { run } = await start(featureVersion);
   const refused: unknown = await run(line).catch((thrown: unknown) => thrown);
   expect(refused).toBeInstanceOf(FatalError);

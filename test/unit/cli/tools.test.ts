@@ -64,14 +64,14 @@ describe("api get", () => {
     await run([path, "--endpoint", await serve()]);
   }
 
-  it("finds the master's HTTP port if the endpoint variable names its gRPC port", async () => {
+  it("finds the HTTP port if the endpoint environment variable has the gRPC port", async () => {
     const httpAddress = await serve();
     Object.assign(harness.deps.self, { httpAddress });
     await run(["/ready"], `127.0.0.1:${String(harness.port)}`);
     expect(terminal.stdout).toEqual(['{"path":"/ready"}']);
   });
 
-  it("says that the endpoint variable lists gRPC ports if the HTTP port is closed", async () => {
+  it("if the HTTP port is closed, says that the environment variable has gRPC ports", async () => {
     const [port = 0] = await freePorts(1);
     Object.assign(harness.deps.self, { httpAddress: `127.0.0.1:${String(port)}` });
     const asked = run(["/ready"], `127.0.0.1:${String(harness.port)}`);

@@ -171,7 +171,7 @@ describe("upgrade check", () => {
     expect(members.listedCount).toBeLessThan(5);
   });
 
-  it("distinguishes masters without a leader from masters that do not answer", async () => {
+  it("exits with status 1 if there is no leader, and with 75 if no master answers", async () => {
     const { run, members } = await settled();
     members.failures.push(new MasterError("no_leader", "nobody leads"));
     expect(await refusal(run("upgrade check"))).toContain(

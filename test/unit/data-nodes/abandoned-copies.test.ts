@@ -56,7 +56,7 @@ describe.each<[string, Command]>([
   ["that was removed", replicas(0)],
   ["of a purged index", { kind: "index.delete", name: "logs" }],
 ])("a copy %s", (_, ending) => {
-  it("is deleted if it never started and its node creates it late", async () => {
+  it("is deleted if it never started and its node creates it after the removal", async () => {
     expect(await isKept(await afterEnd(ending, { starts: false }))).toBe(false);
   });
 
@@ -64,7 +64,7 @@ describe.each<[string, Command]>([
     expect(await isKept(await afterEnd(ending, { starts: true }))).toBe(true);
   });
 
-  it("does not cause the deletion of another copy of its shard", async () => {
+  it("does not cause a copy with a different allocation ID to be deleted", async () => {
     const scene = await afterEnd(ending, { starts: false });
     expect(await isKept({ ...scene, order: { ...scene.order, allocationId: "other" } })).toBe(true);
   });

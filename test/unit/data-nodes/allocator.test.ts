@@ -118,7 +118,7 @@ describe("the allocator", () => {
     expect(harness.states("docs")).toBe("STARTED 3");
   });
 
-  it("logs copies-assigned, with the count, only after the assignment succeeds", async () => {
+  it("logs the event 'copies-assigned' only after the assignment succeeds", async () => {
     const { harness } = await leading(2);
     const { plane } = harness;
     const propose = plane.propose.bind(plane);
@@ -152,7 +152,7 @@ describe("the allocator", () => {
     expect(ready).toMatchObject([{ isReady: true }, { isReady: false }]);
   });
 
-  it("executes interim and final plans under the plan ID, then requests a new plan", async () => {
+  it("executes a plan's moves, tagged with the plan ID, and then requests a new plan", async () => {
     const { harness, planner } = await leading(3);
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(10_000);
@@ -178,7 +178,7 @@ describe("the allocator", () => {
     expect(planner.asked.length).toBe(after);
   });
 
-  it("requests a plan at once for a drain, but limits plans for repeated changes", async () => {
+  it("requests a plan at once for a drain, but rate-limits plans if changes repeat", async () => {
     const { harness, planner } = await leading(3);
     await harness.clock.advance(5_000);
     planner.answer([]);
@@ -304,7 +304,7 @@ describe("the allocator with the real planner", () => {
     expect(harness.perNode("docs")).toEqual([0, 0, 1]);
   });
 
-  it("resumes a drain when a disk has enough space again, however little was freed", async () => {
+  it("resumes a stuck drain when a small drop in disk usage lets the copy fit", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     await harness.createIndex("docs", {});
     await harness.clock.advance(5_000);

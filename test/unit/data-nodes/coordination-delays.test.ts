@@ -98,7 +98,7 @@ describe("the 35 s delay until Go coordination nodes see a new node", () => {
     expect(harness.primariesPerNode("logs")).toEqual([1, 1]);
   });
 
-  it("new primaries go to a new node only if no other is allowed", async () => {
+  it("new primaries go to a new node only if no other node is allowed", async () => {
     const harness = await withCoordinationNodes(1);
     await join(harness, "e2");
     await harness.clock.advance(500);
@@ -110,7 +110,7 @@ describe("the 35 s delay until Go coordination nodes see a new node", () => {
     expect(harness.primariesPerNode("books")).toEqual([0, 2]);
   });
 
-  it("delays a planned restart of the primary's node, but not a failover", async () => {
+  it("a planned restart that would promote a new node waits, but a failover does not", async () => {
     const harness = await withCoordinationNodes(1);
     await create(harness, 1, 1);
     await join(harness, "e2");

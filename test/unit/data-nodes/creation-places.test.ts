@@ -15,7 +15,7 @@ function moves(harness: LeaderFixture): number {
     .filter(({ action }) => action === "relocate" || action === "swapPrimary").length;
 }
 
-describe("a new index in an upgraded cluster", () => {
+describe("a new index", () => {
   it("starts all copies with two log entries: index.create and shard.started", async () => {
     const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     await harness.createIndex("logs", tenByTwo);
@@ -40,7 +40,7 @@ describe("a new index in an upgraded cluster", () => {
     expect(await reasons(true)).toEqual(await reasons(false));
   });
 
-  it("is placed by the allocation loop while the cluster is not upgraded", async () => {
+  it("is placed later, by the allocation loop, if the feature version is old", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     await harness.createIndex("logs", tenByTwo);
     await harness.clock.advance(2_000);
@@ -90,8 +90,8 @@ describe("replicas of a new index", () => {
   });
 });
 
-describe("a replica whose node is slow", () => {
-  it("is cancelled after a short time and recovers soon after", async () => {
+describe("a new index's replica on a slow node", () => {
+  it("does not delay the start of its primary, and starts soon afterwards", async () => {
     const harness = await LeaderFixture.start({ capable: 2, isUpgraded: true });
     harness.node("n2").responseDelayMs = 700;
     await harness.createIndex("logs", { numberOfReplicas: 1 });

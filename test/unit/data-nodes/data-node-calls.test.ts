@@ -79,55 +79,55 @@ const inTheWay = failure("failed to create Diagon shard: shard at path /d alread
 
 describe("executeShardRequest", () => {
   it.each([
-    ["is done if a Go node created the copy", run(create, done), "done"],
-    ["is done if an empty copy was created", run(create, done, { peerRecovery: true }), "done"],
-    ["waits for a peer recovery", run(fromPeer, done, { peerRecovery: true }), "recovering"],
-    ["is done if the copy already exists and is started", run(create, exists, loaded), "done"],
-    ["is refused if leftover files block the creation", run(create, inTheWay), "refused"],
+    ["returns 'done' if a Go node created the copy", run(create, done), "done"],
+    ["returns 'done' for a new empty copy", run(create, done, { peerRecovery: true }), "done"],
+    ["reports a running peer recovery", run(fromPeer, done, { peerRecovery: true }), "recovering"],
+    ["returns 'done' if the copy exists and is started", run(create, exists, loaded), "done"],
+    ["returns 'refused' if leftover files block the creation", run(create, inTheWay), "refused"],
     [
-      "retries if the copy already exists but its state cannot be read",
+      "returns 'retry' if the copy already exists but its state cannot be read",
       run(create, exists, { phase: failure("?") }),
       "retry",
     ],
     [
-      "is refused at the node's shard limit",
+      "returns 'refused' if the node is at its shard limit",
       run(create, failure("max shards limit reached")),
       "refused",
     ],
     [
-      "is refused on INVALID_ARGUMENT",
+      "returns 'refused' on INVALID_ARGUMENT",
       run(create, failure("bad", grpcStatus.invalidArgument)),
       "refused",
     ],
-    ["retries a create after an unknown error", run(create, failure("disk is slow")), "retry"],
+    ["returns 'retry' on an unknown create error", run(create, failure("disk is slow")), "retry"],
     [
-      "retries on timeout",
+      "returns 'retry' on a timeout",
       run(create, failure("", grpcStatus.deadlineExceeded, "timeout")),
       "retry",
     ],
     [
-      "retries if unreachable",
+      "returns 'retry' if the node is unreachable",
       run(create, failure("", grpcStatus.unavailable, "unreachable")),
       "retry",
     ],
     [
-      "drops a cancelled call",
+      "returns 'dropped' if the call was cancelled",
       run(create, failure("", grpcStatus.cancelled, "cancelled")),
       "dropped",
     ],
     [
-      "is fenced by a newer leader",
+      "returns 'fenced' if the node knows a newer leader",
       run(create, failure("", grpcStatus.failedPrecondition)),
       "fenced",
     ],
-    ["is done if the node deleted the copy", run(remove, done), "done"],
+    ["returns 'done' if the node deleted the copy", run(remove, done), "done"],
     [
-      "is done if the copy to delete is not found",
+      "returns 'done' if the copy to delete is not found",
       run(remove, failure("shard logs:0 not found")),
       "done",
     ],
-    ["retries a delete that failed", run(remove, failure("busy")), "retry"],
-    ["is done if updates are unimplemented", run(update, failure("", 12, "unimplemented")), "done"],
+    ["returns 'retry' if a delete failed", run(remove, failure("busy")), "retry"],
+    ["ignores UNIMPLEMENTED for an update", run(update, failure("", 12, "unimplemented")), "done"],
     ["retries an update on NOT_FOUND", run(update, failure("", grpcStatus.notFound)), "retry"],
   ] as const)("%s", async (_name, outcome, kind) => {
     expect((await outcome).kind).toBe(kind);

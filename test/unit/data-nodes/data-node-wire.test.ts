@@ -87,7 +87,7 @@ function drawStats(random: Random, shards: ShardStats[]): DataNodeStats {
 }
 
 describe("an answer to GetNodeStats", () => {
-  it("decodes to the same value as with the generated decoder, after any earlier answer", () => {
+  it("decodes as with the generated protobuf decoder, whatever was decoded before", () => {
     const random = createRandom(1);
     for (let history = 0; history < 40; history += 1) {
       const reader = new NodeResponseReader();

@@ -91,7 +91,7 @@ describe("a deleted index", () => {
     expect([namesOnNodes(cluster), cluster.plane.fixture.state.tombstones.size]).toEqual([[], 0]);
   });
 
-  it("is kept beside a new index of the same name, and adds nothing to its stats", async () => {
+  it("is kept if a new index reuses its name, and is not in the new index's stats", async () => {
     const cluster = await clusterOf(1);
     const uuid = await createAndDelete(cluster, "logs");
     await cluster.clock.advance(10_000);
@@ -165,7 +165,7 @@ describe("a deleted index", () => {
     expect(namesOnNodes(cluster)).toEqual(["c"]);
   });
 
-  it("keeps its files if a backup from before its undeletion is restored", async () => {
+  it("keeps its files if it is undeleted and an earlier backup is then restored", async () => {
     const cluster = await clusterOf(2);
     await propose(cluster, { kind: "cluster.settings", changes: { [keepFor]: "20s" } });
     const uuid = await createAndDelete(cluster, "logs");

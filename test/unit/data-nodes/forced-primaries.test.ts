@@ -90,7 +90,7 @@ describe("a forced primary", () => {
     expect(shardRequest).toMatchObject({ source: "empty", acceptDataLoss: false });
   });
 
-  it("must start before the files of the old primary are deleted", () => {
+  it("causes the old primary's files to be deleted, but only after it has started", () => {
     const forced = force("emptyPrimary", "n3");
     const { cluster, lost } = forced;
     cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
@@ -117,7 +117,7 @@ describe("a forced primary", () => {
     expect(look(forced, "n1", [lost]).shardRequest).toBeUndefined();
   });
 
-  it("fails if its node registers again without capabilities", () => {
+  it("fails if its node registers again without the capability to open stale copies", () => {
     const forced = force("stalePrimary", "n2");
     forced.cluster.ok(nodeRegister("n2", { capabilities: [] }));
     expect(look(forced, "n2", [shardReport("logs", 0)]).failed).toMatchObject({
@@ -169,7 +169,7 @@ describe("a write block", () => {
     },
   };
 
-  it.each(Object.entries(blockers))("is sent to a returning primary in %s", (_, blocker) => {
+  it.each(Object.entries(blockers))("is sent to a primary that is back in %s", (_, blocker) => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const lost = reportedCopy(cluster, "logs", 0, { writeBlocked: false });
@@ -184,7 +184,7 @@ describe("a write block", () => {
     expect(orderFor({ ...lost, writeBlocked: true })).toBeUndefined();
   });
 
-  it.each(Object.entries(blockers))("is sent to a replaced primary in %s", (_, blocker) => {
+  it.each(Object.entries(blockers))("is also sent to a former primary in %s", (_, blocker) => {
     const forced = force("emptyPrimary", "n3");
     forced.cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
     forced.cluster.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });

@@ -28,7 +28,7 @@ function takeAll(taking: InitialScan): {
   }
 }
 
-describe("the first scan of a new leader", () => {
+describe("a new leader's first scan of the cluster state", () => {
   it("takes one step for a small cluster", () => {
     const { portionsCount } = takeAll(new InitialScan(clusterOf(300).state, 0));
     expect(portionsCount).toBe(1);

@@ -31,7 +31,7 @@ function kindOn(cluster: StateFixture, nodeId: string, entry: ReportedShard): st
   return shardDispositionOf(nodeContextOf(cluster, nodeId, [entry]), entry).kind;
 }
 
-it.each(["initializing", "started"] as const)("deletes a cancelled copy that is %s", (phase) => {
+it.each(["initializing", "started"] as const)("deletes a cancelled copy in state %s", (phase) => {
   const { cluster, late } = afterCancellation();
   expect(kindOn(cluster, "n2", { ...late, phase })).toBe("delete");
 });
@@ -48,7 +48,7 @@ it("treats an unknown copy as dangling if no cancellation is recorded for its no
   expect(kindOn(cluster, "n1", late)).toBe("dangling");
 });
 
-describe("the files of an abandoned allocate-stale-primary", () => {
+describe("a node's files after allocate-stale-primary is cancelled", () => {
   function force(
     cluster: StateFixture,
     action: "stalePrimary" | "emptyPrimary",

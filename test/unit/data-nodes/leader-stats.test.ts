@@ -28,10 +28,10 @@ const cpuLoad = (
 describe("change detection for statistics", () => {
   it.each([
     ["ignores disk usage that stays unknown", undefined, undefined, false],
-    ["reports the first disk usage", undefined, disk(1), true],
-    ["ignores disk growth of a twentieth of the disk", disk(100), disk(150), false],
-    ["reports disk growth of over a twentieth of the disk", disk(100), disk(151), true],
-    ["reports a drop of over a twentieth of the disk", disk(151), disk(100), true],
+    ["reports disk usage when it first becomes known", undefined, disk(1), true],
+    ["ignores a usage rise of 5 percent of the disk", disk(100), disk(150), false],
+    ["reports a usage rise of over 5 percent of the disk", disk(100), disk(151), true],
+    ["reports a usage drop of over 5 percent of the disk", disk(151), disk(100), true],
     ["reports a change of the disk size", disk(100), disk(100, 2_000), true],
   ])("%s", (_, told, now, isNews) => {
     expect(isDiskChanged(told, now)).toBe(isNews);
@@ -39,7 +39,7 @@ describe("change detection for statistics", () => {
 
   it.each([
     ["ignores a load that stays unknown", undefined, undefined, false],
-    ["reports the first load", undefined, cpuLoad(1), true],
+    ["reports a load when it first becomes known", undefined, cpuLoad(1), true],
     ["ignores a CPU rise from 50 to 59 percent", cpuLoad(50), cpuLoad(59), false],
     ["reports a CPU rise from 50 to 60 percent", cpuLoad(50), cpuLoad(60), true],
     ["ignores a rise from 1 to 9 searches/s", cpuLoad(50, 1), cpuLoad(50, 9), false],
@@ -59,7 +59,7 @@ describe("change detection for statistics", () => {
     expect(news).toBe(8);
   });
 
-  it("delivers the collected changes only once, statsQuietMs after the first change", () => {
+  it("delivers changes in one batch, when statsQuietMs have passed since the first change", () => {
     const news = new ChangedStats();
     expect(news.isDue(0)).toBe(false);
     news.noteNode("n1", 100);
@@ -95,7 +95,7 @@ describe("the disk watermark level", () => {
     [700, "free-byte", absolute, "low"],
     [800, "free-byte", absolute, "high"],
     [900, "free-byte", absolute, "flood"],
-  ] as const)("at %i of 1000 bytes with %s watermarks is '$3'", (usedBytes, _, settings, stage) => {
+  ] as const)("is '$3' at %i of 1000 bytes (%s watermarks)", (usedBytes, _, settings, stage) => {
     expect(diskStage({ totalBytes: 1_000, usedBytes }, settings)).toBe(stage);
   });
 });

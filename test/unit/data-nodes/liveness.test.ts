@@ -24,9 +24,9 @@ function after(...signs: readonly (readonly [atMs: number, sign: Sign["kind"]])[
 
 describe("the health status of a data node", () => {
   it.each([
-    ["stays healthy after one reset", after([0, "answered"], [1000, "refused"]), 1000, "healthy"],
+    ["is healthy after one TCP reset", after([0, "answered"], [1000, "refused"]), 1000, "healthy"],
     [
-      "stays healthy after two resets",
+      "stays healthy after two connection resets",
       after([1000, "refused"], [2000, "refused"]),
       2000,
       "healthy",
@@ -55,29 +55,29 @@ describe("the health status of a data node", () => {
       2000,
       "healthy",
     ],
-    ["is healthy before 5 s of silence", after([0, "answered"], [2000, "silent"]), 4999, "healthy"],
+    ["is healthy if silent under 5 s", after([0, "answered"], [2000, "silent"]), 4999, "healthy"],
     ["is unhealthy at 5 s of silence", after([0, "answered"], [2000, "silent"]), 5000, "unhealthy"],
     [
-      "is unhealthy until 6 s of silence",
+      "is unhealthy, not offline, just before 6 s of silence",
       after([0, "answered"]),
       limits.lostAfterMs - 1,
       "unhealthy",
     ],
     ["is offline at 6 s of silence", after([0, "answered"]), limits.lostAfterMs, "offline"],
     [
-      "is healthy after a late response",
+      "is healthy again if the node responds after 20 s of silence",
       after([0, "answered"], [20_000, "answered"]),
       20_000,
       "healthy",
     ],
     [
-      "is unhealthy if another node responds at its address",
+      "is unhealthy if a different node responds at the node's address",
       after([0, "answered"], [1000, "stranger"]),
       1000,
       "unhealthy",
     ],
     [
-      "is offline if only another node responds at its address for 10 s",
+      "is offline after 10 s without a response, even if a different node responds at its address",
       after([0, "answered"], [9000, "stranger"]),
       10_000,
       "offline",
@@ -92,7 +92,7 @@ describe("the health status of a data node", () => {
     expect(verdictOf(liveness, capable, nowMs).status).toBe(status);
   });
 
-  it("becomes offline after a longer silence if the node lacks peer recovery", () => {
+  it("takes longer to become offline if the node does not support peer recovery", () => {
     const silent = after([0, "answered"]);
     expect(verdictOf(silent, plain, limits.lostAfterMs).status).toBe("unhealthy");
     expect(verdictOf(silent, plain, limits.lostWithoutRecoveryAfterMs - 1).status).toBe(
@@ -115,7 +115,7 @@ describe("the health status of a data node", () => {
     expect(after([0, "answered"], [1, "heartbeat"]).reachable).toBe(true);
   });
 
-  it("is updated for a new status or reason, but not for a new offline reason", () => {
+  it("is updated if the status or reason changes, except the reason of an offline node", () => {
     const healthy = { status: "healthy", statusReason: "" } as const;
     expect(isNewVerdict(healthy, { status: "healthy", reason: "" })).toBe(false);
     expect(isNewVerdict(healthy, { status: "offline", reason: "silent" })).toBe(true);

@@ -22,7 +22,7 @@ function health(harness: LeaderFixture): string {
 }
 
 describe("a new index", () => {
-  it("is red while the rules allow no node, and green once they allow one", async () => {
+  it("is red while allocation rules reject every node, and green once they do not", async () => {
     const harness = await upgraded(2);
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: "rack" } });
     await harness.createIndex("logs", { numberOfShards: 3 });
@@ -56,7 +56,7 @@ describe("a new index", () => {
     );
   });
 
-  it("turns from yellow to red at the cluster upgrade if there is no data node", async () => {
+  it("without a data node, turns from yellow to red when the feature version rises", async () => {
     const harness = await LeaderFixture.start({ capable: 0 });
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(1_000);
@@ -127,7 +127,7 @@ describe("a new index", () => {
     expect(health(harness)).toBe("RED 1");
   });
 
-  it("stays yellow if the rules allow no node and the cluster is not yet upgraded", async () => {
+  it("stays yellow at an old feature version if allocation rules reject every node", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: "rack" } });
     await harness.createIndex("logs", { numberOfShards: 1 });

@@ -21,7 +21,7 @@ it("keeps the disk usage and CPU load from a probe if a later heartbeat omits th
   expect(tracker).toMatchObject({ lastCpuLoad: cpuLoad, disk });
 });
 
-it.each([60_000, Infinity])("failures do not shorten a shard's %d ms ban on a node", (untilMs) => {
+it.each([60_000, Infinity])("a shard's ban from a node (%d ms) is never shortened", (untilMs) => {
   const tracker = newTracker();
   tracker.refuseUntil("logs/0", 10);
   tracker.refuseUntil("logs/0", untilMs);

@@ -95,7 +95,7 @@ describe("a failing data node", () => {
     );
   });
 
-  it("gets a longer failure timeout if all nodes are silent, unless it is a Go node", async () => {
+  it("is marked offline later if all nodes stop responding, unless it is a Go node", async () => {
     const harness = await LeaderFixture.start({ capable: 1, go: 1 });
     await harness.clock.advance(20_000);
     harness.node("n1").condition = "silent";
@@ -119,7 +119,7 @@ describe("a failing data node", () => {
     expect(await untilOffline(harness, "n1")).toBeGreaterThan(6_000);
   });
 
-  it("has its silent time and failure timeouts shown in the leader's node statistics", async () => {
+  it("appears in the leader's statistics with its timeouts and time without response", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const leader = harness.controller.leader();
     expect(leader.nodeStats("n9")).toBeUndefined();
@@ -194,7 +194,7 @@ describe("a leader that was paused", () => {
     expect(verdicts(harness).filter((verdict) => verdict.includes("offline"))).toEqual([]);
   });
 
-  it("still marks a silent node offline after the pause", async () => {
+  it("marks an unresponsive node offline soon after the pause ends", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     await harness.clock.advance(90_000);
     harness.node("n1").condition = "silent";
@@ -204,8 +204,8 @@ describe("a leader that was paused", () => {
   });
 });
 
-describe("processes with the same node ID", () => {
-  it("get no requests while an older process answers at the registered address", async () => {
+describe("data node processes", () => {
+  it("get no requests while an older process with their node ID holds the address", async () => {
     const harness = new LeaderFixture();
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     harness.plane.setLeading(true);

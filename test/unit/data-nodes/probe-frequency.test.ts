@@ -81,10 +81,10 @@ describe("a data node that answers", () => {
   });
 });
 
-describe("failure detection", () => {
+describe("failure detection, at any offset into the 2 s heartbeat interval", () => {
   const phases = Array.from({ length: 10 }, (_, phase) => 200 * phase);
 
-  it.each(phases)("marks a hung node offline in 4 s (hang at +%i ms)", async (ms) => {
+  it.each(phases)("marks a hung node offline within 4 s (offset %i ms)", async (ms) => {
     const harness = await started({ capable: 1 });
     await pass(harness, 90_000 + ms);
     harness.node("n1").condition = "hung";
@@ -93,7 +93,7 @@ describe("failure detection", () => {
     );
   });
 
-  it.each(phases)("marks a crashed node offline in 1.2 s (crash at +%i ms)", async (ms) => {
+  it.each(phases)("marks a crashed node offline within 1.2 s (offset %i ms)", async (ms) => {
     const harness = await started({ capable: 1, go: 1 });
     await pass(harness, 10_000 + ms);
     harness.node("n1").kill();

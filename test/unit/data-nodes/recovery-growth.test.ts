@@ -28,13 +28,13 @@ describe("a recovery", () => {
     ["is stalled if its size stays the same", [{ sizeBytes: 5 }, { sizeBytes: 5 }], true],
     ["is not stalled if its size grows", [{ sizeBytes: 5 }, { sizeBytes: 6 }], false],
     ["is not stalled if its document count grows", [{ docsCount: 1 }, { docsCount: 2 }], false],
-    ["is not stalled if its allocation ID is new", [{ allocationId: "a0" }, {}], false],
+    ["is not stalled if it has a new allocation ID", [{ allocationId: "a0" }, {}], false],
     ["is not stalled after it has ended", [{}, undefined], false],
   ])("%s", (_, reports, expected) => {
     expect(idleAfter(...reports)).toBe(expected);
   });
 
-  it("counts as stalled recoveryIdleMs after its first report, never without a report", () => {
+  it("is stalled once recoveryIdleMs pass without progress after its first report", () => {
     const growth = new RecoveryGrowth();
     expect(growth.isIdle("a1", recoveryIdleMs)).toBe(false);
     growth.note([shardReport("logs", 0, copy)], 0);

@@ -35,7 +35,7 @@ describe("restoring a shard that had not started at backup time", () => {
     return cluster;
   };
 
-  it("keeps the shard new if all nodes have responded and none holds a copy", () => {
+  it("treats the shard as never started if all nodes respond and none holds a copy", () => {
     const { cluster, changedCount } = settled(created(), new Map([["n1", []]]));
     expect(cluster.indices.get("logs")?.shards[0]?.everStarted).toBe(false);
     expect(changedCount).toBe(0);
@@ -46,7 +46,7 @@ describe("restoring a shard that had not started at backup time", () => {
     expect(cluster.indices.get("logs")?.shards[0]?.primaryTerm).toBe(limits.restoredTermGapCount);
   });
 
-  it.each(["a restarted node has it", "a node is silent"])("never starts it empty if %s", (why) => {
+  it.each(["a restarted node has it", "a node is silent"])("creates no empty copy if %s", (why) => {
     const before = created();
     const isHeld = why !== "a node is silent";
     const copy = held(before, { allocationId: "later", primaryTerm: 1 });
@@ -57,7 +57,7 @@ describe("restoring a shard that had not started at backup time", () => {
     expect(undecidedCount).toBe(1);
   });
 
-  it("takes the index's engine kind from the node that started the shard later", () => {
+  it("takes the index's search engine from a node that started it after the backup", () => {
     const before = created();
     before.upgrade();
     before.ok(nodeRegister("e1", { engineKind: "sqlite-1" }));

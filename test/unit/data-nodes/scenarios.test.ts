@@ -75,7 +75,7 @@ describe("the leader, with 4 nodes and an index of 10 shards and 1 replica", () 
     expect(harness.shardRequests()).toHaveLength(orders);
   });
 
-  it("uses the files of a node that returns within the delay", async () => {
+  it("gives a lost node its copies back if it returns within delayed_timeout", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", tenByTwo);
     await harness.clock.advance(5_000);
@@ -225,7 +225,7 @@ describe("a cluster of Go data nodes", () => {
     expect(harness.plane.fixture.state.tombstones.size).toBe(0);
   });
 
-  it("starts a shard from the files that an interrupted creation left", async () => {
+  it("starts a shard from existing files if its node crashed while creating it", async () => {
     const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");
     node.condition = "silent";

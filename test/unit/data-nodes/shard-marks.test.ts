@@ -248,7 +248,7 @@ function pick<T>(random: Random, list: readonly T[]): T {
 
 const seeds = Array.from({ length: 12 }, (_, at) => at + 1);
 
-it.each(seeds)("reconciliation misses no shard under random faults (seed %i)", async (seed) => {
+it.each(seeds)("no shard is left unreconciled after random faults (seed %i)", async (seed) => {
   const history = new RandomHistory(seed);
   await history.begin();
   for (let step = 0; step < 150; step += 1) await history.step();

@@ -76,7 +76,7 @@ describe("reconciliation of missing copies", () => {
 });
 
 describe("reconciliation of initializing copies", () => {
-  it("starts a Go node's copy only if this leader received the acknowledgement", () => {
+  it("starts a Go node's copy only if the node acknowledged this leader's create request", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "g1");
@@ -107,7 +107,7 @@ describe("reconciliation of initializing copies", () => {
     expect(danglingOf(listed, shards)).toHaveLength(1);
   });
 
-  it("starts a replica of the current primary term, and recovers one of an older term", () => {
+  it("starts a replica if its primary term is current, and otherwise repeats its recovery", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     cluster.assign("logs", 0, "n1");
@@ -152,7 +152,7 @@ describe("reconciliation of initializing copies", () => {
     expect(failed.failed).toMatchObject({ reason: "allocation_failed", detail: "disk full" });
   });
 
-  it("fails a peer recovery after 30 min without progress, but not an empty primary", () => {
+  it("fails a peer recovery after 30 min without progress, but lets a new primary wait", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     const outcomes = ["n1", "n2"].map((nodeId, slot) => {
@@ -276,7 +276,7 @@ describe("reconciliation of obsolete copies", () => {
     expect(reconcileShard(picture, "what/3")).toEqual({});
   });
 
-  it("keeps a Go node's dangling shard even if a failed copy there becomes superseded", () => {
+  it("keeps a dangling shard on a Go node after a copy fails there and starts elsewhere", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "g1");
@@ -325,7 +325,7 @@ describe("removing tombstones and superseded copies", () => {
     }
   });
 
-  it("records a superseded copy as deleted only from an up-to-date report", () => {
+  it("records a replaced copy as deleted only if the node's report is up to date", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const { allocationId } = cluster.copy("logs", 1);

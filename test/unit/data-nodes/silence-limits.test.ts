@@ -32,20 +32,20 @@ function heard(gapMs: number, count: number, ...more: readonly number[]): [GapHi
 describe("the adaptive failure timeouts of a node", () => {
   it.each([
     ["have their defaults before any response", heard(1000, 0), 5000, 6000],
-    ["have their defaults with under 60 s of history", heard(1000, 59), 5000, 6000],
-    ["are not lowered with only 29 samples", heard(3000, 29), 5000, 9000],
+    ["have their defaults with less than 60 s of history", heard(1000, 59), 5000, 6000],
+    ["are not lowered after only 29 responses", heard(3000, 29), 5000, 9000],
     [
-      "are minimal for steady responses",
+      "are at their minimum after 60 s of regular responses",
       heard(1000, 60),
       limits.suspectFloorMs,
       limits.lostFloorMs,
     ],
-    ["allow 3 times the response gap", heard(2000, 40), limits.suspectFloorMs, 6000],
+    ["are up to 3 times the response interval", heard(2000, 40), limits.suspectFloorMs, 6000],
     ["grow after a single pause of 2.5 s", heard(1000, 60, 2500), 3750, 7500],
     ["grow after a pause even with a short history", heard(1000, 5, 5000), 7500, 15_000],
     ["are capped at 20 s after long pauses", heard(1000, 60, 3000, 8000), 10_000, 20_000],
-    ["allow only 6 s after a 60 s outage", heard(1000, 60, 60_000), 3300, 6000],
-    ["allow only 6 s after two 60 s outages", heard(1000, 60, 60_000, 60_000), 3300, 6000],
+    ["are at most 6 s after a 60 s outage", heard(1000, 60, 60_000), 3300, 6000],
+    ["are at most 6 s after two 60 s outages", heard(1000, 60, 60_000, 60_000), 3300, 6000],
   ] as const)("%s", (_name, [rhythm, nowMs], suspectAfterMs, lostAfterMs) => {
     expect(usualLimits(rhythm, nowMs)).toEqual({ suspectAfterMs, lostAfterMs });
   });
@@ -68,7 +68,7 @@ describe("the adaptive failure timeouts of a node", () => {
     }
   });
 
-  it("are lowered only after two unanswered probes, and only for peer-recovery nodes", () => {
+  it("are below the default only after two unanswered probes to a node with peer recovery", () => {
     let liveness = steady(120);
     const silentMs = limits.lostFloorMs + 100;
     const lastMs = liveness.heardAtMs;
@@ -81,7 +81,7 @@ describe("the adaptive failure timeouts of a node", () => {
     expect(verdictOf(steady(120), capable, lastMs + limits.lostAfterMs).status).toBe("offline");
   });
 
-  it.each([100, 1500, 30_000])("do not treat a leader pause of %i ms as an answer", (ms) => {
+  it.each([100, 1500, 30_000])("are not reset by a leader pause of %i ms", (ms) => {
     const paused = discountPause(steady(120), ms, 120_100 + ms);
     expect(isSilentSince(paused, 120_000)).toBe(false);
     expect(isSilentSince(paused, 120_050)).toBe(true);
@@ -199,7 +199,7 @@ describe("failure detection over many simulated probes", () => {
     ["often", 3, 0.6, 10],
     ["rarely", 4, 2.5, 2],
     ["once an hour", 9, 0.1, 3600],
-  ] as const)("keeps a node online if short pauses occur %s", (_name, seed, shape, every) => {
+  ] as const)("keeps a node online if it pauses briefly %s", (_name, seed, shape, every) => {
     // The interval before a pause and the pause itself stay below the floor, so no history matters.
     const mostMs = limits.lostFloorMs - 1.1 * limits.probeIntervalMs - 2 * limits.tickMs;
     let pausedAt = -1;

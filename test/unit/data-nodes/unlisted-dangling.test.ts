@@ -29,7 +29,7 @@ function learn(cluster: StateFixture, shards: readonly ReportedShard[]): void {
   expect(cluster.state.nodes.get("g1")?.dangling).toHaveLength(listedMax);
 }
 
-describe("a dangling shard that does not fit in the node's dangling list", () => {
+describe("a dangling shard that is unlisted because its node has too many", () => {
   it("is not mistaken for a new copy that an earlier leader requested", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");

@@ -37,7 +37,7 @@ describe("load balancing after 5 nodes join a cluster of 50", () => {
   // Takes two minutes. workloads.test.ts checks the hour in a small cluster.
   if (isLongRun) {
     it(
-      "evens out a long-standing load in 10 minutes, and moves no shard twice in an hour",
+      "evens out a long-standing imbalance in 10 minutes, and moves no shard twice in an hour",
       async () => {
         const cluster = await skewedCluster(2, minuteMs);
         await cluster.advance(30 * minuteMs);

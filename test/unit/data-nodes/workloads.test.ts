@@ -102,14 +102,14 @@ describe("a node with a high load", () => {
     expect(cluster.workloadPerNode()).toEqual([1_800, 1_800, 0]);
   });
 
-  it("keeps a single shard that is too busy for any node", async () => {
+  it("keeps its only busy shard if that shard would overload any other node", async () => {
     const { cluster } = await withBusyNode(5_000, { busyCount: 1 });
     for (const key of cluster.harness.node("n1").shards.slice(1)) cluster.workloads.set(key, 5);
     await cluster.advance(4 * minuteMs);
     expect(cluster.moves()).toEqual([]);
   });
 
-  it("spreads its busy copies when it is drained", async () => {
+  it("has its busy copies spread evenly over the other nodes when it is emptied", async () => {
     const { cluster } = await withBusyNode(1_000, { nodesCount: 5, busyCount: 4 });
     await cluster.setSettings({ "cluster.routing.rebalance.enable": "none" });
     await cluster.advance(minuteMs);
@@ -209,7 +209,7 @@ describe("a node that has just joined", () => {
 });
 
 describe("the load of a copy that moves while the load rises", () => {
-  it("is averaged like that of the copies that stay", async () => {
+  it("has about the same moving average as the load of copies that do not move", async () => {
     const { cluster, busy } = await withBusyNode(3_000);
     cluster.noiseRatio = 0;
     await cluster.advance(2 * minuteMs);

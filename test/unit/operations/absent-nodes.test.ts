@@ -86,8 +86,8 @@ describe("a replica that its primary reports as failed", () => {
   });
 });
 
-describe.each(["crash", "stop"])("nodes that leave by a %s", (how) => {
-  it("two nodes lost minutes apart do not count as a mass loss after an undelete", async () => {
+describe.each(["crash", "stop"])("the loss of a data node by a %s", (how) => {
+  it("an undelete does not turn two losses, minutes apart, into a mass loss", async () => {
     const operated = await OperatedCluster.start(5);
     await operated.createIndex("logs", 5, 2);
     await operated.propose({ kind: "index.delete", name: "logs" });
@@ -101,7 +101,7 @@ describe.each(["crash", "stop"])("nodes that leave by a %s", (how) => {
     expect(clusterHealth(stateOf(operated)).status).toBe("GREEN");
   });
 
-  it("a new leader keeps the mass-loss delay although one index is already rebuilt", async () => {
+  it("a new leader keeps delaying rebuilds after a mass loss, even if some are done", async () => {
     const operated = await OperatedCluster.start(5);
     const { cluster } = operated;
     await operated.createIndex("three", 1, 2);
@@ -122,7 +122,7 @@ describe.each(["crash", "stop"])("nodes that leave by a %s", (how) => {
   });
 
   it.each(["before", "after"])(
-    "no tombstone or intent remains if a node is removed %s an index is deleted",
+    "removing the node %s an index is deleted leaves no tombstone or drain intent",
     async (when) => {
       const operated = await OperatedCluster.start(3);
       await operated.createIndex("logs", 3, 1);
@@ -144,7 +144,7 @@ describe.each(["crash", "stop"])("nodes that leave by a %s", (how) => {
   );
 });
 
-it("lists a stopped node only while the cluster expects it back", async () => {
+it("the node list includes a stopped node only while its return is expected", async () => {
   const operated = await OperatedCluster.start(3);
   const stoppedIds = async (): Promise<string[]> =>
     (await operated.call<Nodes>("ListDataNodes")).stopped_nodes.map((node) => node.node_id);
@@ -208,7 +208,7 @@ it("detects the loss of a zone although other nodes of that zone stopped days ag
   expect([...findMassLoss(cluster.state, new Map(losses))].sort()).toEqual(["a1", "a2"]);
 });
 
-it("delays copying after a zone has stopped normally, until its nodes are removed", async () => {
+it("a clean shutdown of a zone delays rebuilds until its nodes are removed", async () => {
   const operated = await OperatedCluster.start(0);
   const { cluster } = operated;
   const zoneIds = ["a1", "a2"];
@@ -253,7 +253,7 @@ describe("a deleted index", () => {
     ["primary", "starts once without its files"],
     ["replica", "stops"],
     ["replica", "starts once without its files"],
-  ])("is restored if the node of the %s is removed and the other node %s", async (role, how) => {
+  ])("can be undeleted if its %s's node is removed and its other node %s", async (role, how) => {
     const operated = await OperatedCluster.start(3);
     const { cluster } = operated;
     await operated.createIndex("logs", 1, 1);
@@ -285,7 +285,7 @@ describe("a deleted index", () => {
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 0, lost_shards_count: 0 }]);
   });
 
-  it("is purged without waiting for a removed node that stopped before the upgrade", () => {
+  it("is purged without waiting for a removed node that stopped before an upgrade", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok({ kind: "cluster.init", clusterUuid: "cluster-uuid-----------", clusterName: "t" });
     cluster.ok({ kind: "cluster.upgrade", featureVersion: 13 });

@@ -70,7 +70,7 @@ it.each([
   expect(await suggestedCommands(operated)).toEqual([]);
 });
 
-it("does not suggest discarding the files of a Go data node", async () => {
+it("status suggests index adopt, not index discard, for a Go node's dangling index", async () => {
   const operated = await OperatedCluster.start(1, { isGo: true });
   await undo(operated, async () => {
     await operated.requestIndex("logs", 1, 0);
@@ -79,7 +79,7 @@ it("does not suggest discarding the files of a Go data node", async () => {
   expect(await suggestedCommands(operated)).toEqual(["index adopt logs --shards N"]);
 });
 
-it("suggests only index discard for a deleted index that a removed node brings back", async () => {
+it("status suggests 'index discard' if a removed node returns with a deleted index", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   await operated.stopNode("n2");
@@ -119,8 +119,8 @@ it.each(["stops", "crashes"])("index adopt fails if a node with a copy %s", asyn
 
 it.each([
   { index: "is newer than the backup", isInBackup: false },
-  { index: "has moved there since the backup", isInBackup: true },
-])("after a restore, a drained node is not empty if its index $index", async ({ isInBackup }) => {
+  { index: "moved to it after the backup", isInBackup: true },
+])("after a restore, a drained node is not empty if its copy $index", async ({ isInBackup }) => {
   const operated = await OperatedCluster.start(isInBackup ? 1 : 0);
   if (isInBackup) await operated.createIndex("logs", 1, 0);
   await operated.addNode("late");
@@ -137,7 +137,7 @@ it.each([
   expect((await operated.admin("node remove late")).output).toContain("keep its disk");
 });
 
-it("tells the operator to start the only node that has a dangling index", async () => {
+it("'index adopt' says to start the node if the only node with the index is stopped", async () => {
   const operated = await OperatedCluster.start(1);
   await undo(operated, () => operated.createIndex("logs", 1, 0));
   await operated.stopNode("n1");
@@ -146,7 +146,7 @@ it("tells the operator to start the only node that has a dangling index", async 
 });
 
 it.each([1, 2, 3])(
-  "fails a running write of a primary that becomes dangling (seed %i)",
+  "a former primary acknowledges no write after its removed node rejoins (seed %i)",
   async (seed) => {
     const operated = await OperatedCluster.start(3, {}, seed);
     const { cluster } = operated;
@@ -163,7 +163,7 @@ it.each([1, 2, 3])(
   },
 );
 
-it("a drained node with a dangling copy is not empty if the other copy is discarded", async () => {
+it("a drained node is not empty if it has the last dangling copy not being discarded", async () => {
   const operated = await OperatedCluster.start(2);
   await undo(operated, () => operated.createIndex("logs", 1, 1));
   await operated.admin("node drain n1");

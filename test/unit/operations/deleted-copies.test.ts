@@ -37,7 +37,7 @@ const losses = ["n1", "n2"].flatMap((gone) =>
 );
 
 it.each(losses)(
-  "undelete uses the surviving copy if $gone has crashed (drained first: $isDrained)",
+  "undelete uses the surviving copy if node $gone has crashed (drained before: $isDrained)",
   async ({ gone, isDrained }) => {
     const operated = await OperatedCluster.start(2);
     const { cluster } = operated;

@@ -36,7 +36,7 @@ it.each([
   expect(seen).toEqual(counts);
 });
 
-it.each(["crash", "stop"])("after a node %s, drops its replica only after a delay", async (how) => {
+it.each(["crash", "stop"])("a node %s lowers the replica count only after a delay", async (how) => {
   const operated = await withRange(3, "0-all");
   if (how === "crash") operated.cluster.node("n2").crash();
   else await operated.stopNode("n2");
@@ -81,7 +81,7 @@ it.each([
   },
   { range: "0-all", line: "node drain n1", count: 1 },
   { range: "0-1", line: `index settings logs ${key}=0-all`, count: 2 },
-])("the replica count is $count once relocations end after '$line'", async (one) => {
+])("after '$line', the replica count is $count once relocations end", async (one) => {
   const operated = await withRange(3, one.range);
   await operated.cluster.clock.advance(5000);
   expect(await operated.admin(one.line)).toMatchObject({ exit: 0 });
@@ -94,7 +94,7 @@ it.each([
   expect(nodeIds()).toEqual(atEnd);
 });
 
-it("auto_expand_replicas from before the upgrade applies only after it is set again", async () => {
+it("auto_expand_replicas set at an old feature version applies only once set again", async () => {
   const operated = await OperatedCluster.start(2, {}, 1, featureVersions.protections - 1);
   await operated.createIndex("logs", 1, 0);
   await operated.cluster.setCustomSettings("logs", { [key]: "0-1" });
@@ -107,7 +107,7 @@ it("auto_expand_replicas from before the upgrade applies only after it is set ag
   expect(await replicasAfter(operated, 5000)).toBe(1);
 });
 
-it("rejects documents while the cluster is read-only", async () => {
+it("rejects document writes while the cluster is read-only", async () => {
   const operated = await withRange(2, "0-1");
   await operated.admin("settings set cluster.blocks.read_only=true");
   await operated.cluster.clock.advance(1000);

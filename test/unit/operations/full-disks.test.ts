@@ -17,7 +17,7 @@ function write(operated: OperatedCluster): Promise<boolean> {
   return operated.finish(operated.cluster.write("logs", 0, { id: "d", body: "x" }));
 }
 
-it("lists the blocked indices for as long as they reject writes", async () => {
+it("status lists the indices that a full disk blocks, until they accept writes", async () => {
   const operated = await withFullDisk();
   const finding = async (): Promise<unknown> =>
     (await operated.findings()).findings.find(({ kind }) => kind === "indices_blocked");
@@ -34,7 +34,7 @@ it("lists the blocked indices for as long as they reject writes", async () => {
 });
 
 it.each(["stop", "crash"])(
-  "blocks writes again when a full node returns from a %s",
+  "writes stay blocked if a node with a full disk restarts after a %s",
   async (how) => {
     const operated = await withFullDisk();
     const { cluster } = operated;

@@ -25,8 +25,8 @@ async function withOneCopy(recoveryMs: number): Promise<OperatedCluster> {
   return operated;
 }
 
-describe("a drained node", () => {
-  it.each(["stops", "crashes"])("is not empty if it %s with the last copy", async (how) => {
+describe("a node that is being drained", () => {
+  it.each(["stops", "crashes"])("is not empty if it %s with a last copy", async (how) => {
     const operated = await withOneCopy(30_000);
     const { cluster } = operated;
     await operated.setIntent("drain", "n1");
@@ -83,7 +83,7 @@ describe("a drained node", () => {
     expect(await progressOf(operated)).toMatchObject({ is_empty: false });
   });
 
-  it("is not empty if the other node of a deleted index has lost its disk", async () => {
+  it("is not empty if it has a deleted index whose other copy was lost with a disk", async () => {
     const operated = await OperatedCluster.start(2);
     await operated.createIndex("books", 1, 1);
     await operated.propose({ kind: "index.delete", name: "books" });

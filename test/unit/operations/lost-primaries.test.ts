@@ -20,7 +20,7 @@ it.each([2, 3, 4])("starts new primaries although 1 of %i nodes is dead", async 
 });
 
 it.each([200, 500, 1_000])(
-  "rejects a write to a replaced primary that restarted %i ms into a recovery",
+  "a former primary acknowledges no write if it had restarted %i ms into its replica's recovery",
   async (restartMs) => {
     const operated = await OperatedCluster.start(1);
     const { cluster } = operated;
@@ -68,7 +68,7 @@ it("frees the recovery slot of a replica whose only source is lost", async () =>
   expect(await cluster.untilComplete("logs")).toBe(true);
 });
 
-it("unassigns a replica whose source is lost before the target node has created it", async () => {
+it("unassigns a replica if its primary is lost before the replica's node creates it", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 0);

@@ -33,7 +33,7 @@ async function findingsAfter(
   return (await operated.findings()).findings;
 }
 
-it("warns of copies still opening after ten minutes, until they are open or deleted", async () => {
+it("status warns while a restarted node takes over ten minutes to open its copies", async () => {
   const operated = await OperatedCluster.start(2);
   for (const name of ["logs", "books", "fast"]) await operated.createIndex(name, 2, 1);
   const opening = new Set(["logs", "books"]);
@@ -55,7 +55,7 @@ it("warns of copies still opening after ten minutes, until they are open or dele
   expect(await findingsAfter(operated, minuteMs)).toEqual([]);
 });
 
-it("does not warn about a long recovery", async () => {
+it("status does not report a long recovery as a copy that fails to open", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.createIndex("logs", 1, 0);
   await operated.addNode("n2", { equipment: { recoveryMs: 15 * minuteMs } });

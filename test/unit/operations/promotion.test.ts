@@ -29,7 +29,7 @@ async function startWithIndex(nodesCount: number, ageMs = 0): Promise<DevNodeClu
 }
 
 describe.each([0, 120_000])("a data node with an uptime of %i ms", (ageMs) => {
-  it("has its primary failed over at the first refused connection", async () => {
+  it("loses its primary to a replica at the first refused connection", async () => {
     const cluster = await startWithIndex(3, ageMs);
     const node = cluster.node(primaryNode(cluster));
     const handle = node.handle.bind(node);
@@ -45,7 +45,7 @@ describe.each([0, 120_000])("a data node with an uptime of %i ms", (ageMs) => {
     );
   });
 
-  it("has its primary failed over within 6.2 s if it stops responding", async () => {
+  it("loses its primary to a replica within 6.2 s if it stops responding", async () => {
     const cluster = await startWithIndex(3, ageMs);
     const nodeId = primaryNode(cluster);
     cluster.cut(nodeId, "master");
@@ -71,7 +71,7 @@ describe.each([0, 120_000])("a data node with an uptime of %i ms", (ageMs) => {
   });
 });
 
-it("declares all nodes lost if they stay silent", async () => {
+it("the leader marks all data nodes offline if none responds for 30 s", async () => {
   const cluster = await startWithIndex(3);
   for (const nodeId of cluster.nodes.keys()) cluster.cut(nodeId, "master");
   await cluster.clock.advance(30_000);
@@ -82,7 +82,7 @@ const nodesCount = casesCount({ all: 20, long: 100 });
 const minutesCount = casesCount({ all: 10, long: 60 });
 
 /** A lost message is gone, which is worse than a lost packet, because TCP repeats that. */
-it(`promotes nothing in ${String(minutesCount)} minutes of pauses, resets and 5 % loss on ${String(nodesCount)} nodes`, async () => {
+it(`no failover occurs in ${String(minutesCount)} minutes of pauses, resets and 5 % message loss on ${String(nodesCount)} nodes`, async () => {
   const cluster = await startWithIndex(nodesCount);
   const { clock } = cluster;
   const random = createRandom(7);

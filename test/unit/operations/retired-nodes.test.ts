@@ -27,7 +27,7 @@ function shardsOn({ state }: OperatedCluster, nodeId: string): number[] {
     .map(({ number }) => number);
 }
 
-it("does not count an empty node towards a mass loss", async () => {
+it("the loss of an empty node does not count towards a mass loss of nodes", async () => {
   const operated = await OperatedCluster.start(6);
   const { cluster } = operated;
   await operated.admin("node drain n6");
@@ -113,7 +113,7 @@ it("does not suggest removing a lost node that has the last copy", async () => {
   expect(JSON.stringify(findings)).not.toContain("node remove");
 });
 
-it("a drained node is not empty while it opens a last copy that was missing before", async () => {
+it("a drained node is not empty while it opens a last copy on a remounted disk", async () => {
   const operated = await OperatedCluster.start(1);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 0);
@@ -159,7 +159,7 @@ it("shard explain suggests the placeholder NEW_NODE if no node can take the prim
   expect(output).toContain("shard allocate-empty-primary logs 0 NEW_NODE");
 });
 
-it("a drained node is not empty if its superseded copy is the last copy of a shard", async () => {
+it("a drained node is not empty if its outdated copy is the last copy of a shard", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 1);
@@ -175,7 +175,7 @@ it("a drained node is not empty if its superseded copy is the last copy of a sha
   expect((await operated.admin("node intents")).output).toContain("an outdated copy");
 });
 
-it("node replace empties the old node although a replica waits for the new node", async () => {
+it("'node replace' empties the old node even if the new node had the shard's replica", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   await operated.stopNode("n2");

@@ -56,7 +56,7 @@ it.each([
   [60_000, 2],
   [60_000, 60],
 ])(
-  "waits while a node opens copies for %i ms (%i unreplicated shards)",
+  "a rollout waits for a node that takes %i ms to open its copies (%i shards without replicas)",
   async (openMs, soloCount) => {
     const operated = await OperatedCluster.start(2);
     await operated.createIndex("logs", 1, 1);
@@ -87,7 +87,7 @@ it("a rollout skips a node that was already degraded, and restarts the others", 
   expect(rollout.commands.toSorted()).toEqual(["n1", "n2", "n3"]);
 });
 
-it("a rollout without a command waits for a node that was down at the start", async () => {
+it("a rollout without a restart command waits for a node that was down when it began", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   cluster.cut("n2", "master");

@@ -143,7 +143,7 @@ describe("rebalancing moves", () => {
     }
   });
 
-  it("stop waiting for a lost node after the delay", () => {
+  it("stop waiting for a lost node after delayed_timeout", () => {
     made.apply(nodeOffline("n2"));
     setting(made, "cluster.routing.allocation.enable", "primaries");
     made.setDesiredMoves([swap(0)]);
@@ -263,7 +263,7 @@ describe("primary roles", () => {
   });
 });
 
-describe("planned nodes for unassigned copies", () => {
+describe("the target nodes that the planner chose for unassigned copies", () => {
   it("are used when the copies are assigned", () => {
     const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "docs", { numberOfReplicas: 1 });

@@ -104,7 +104,7 @@ describe("allocation after a node has left", () => {
     expect(late.batches[0]?.reason).toBe("node n2 left");
   });
 
-  it("assigns the replica to its old node as soon as that node is back and has reported", () => {
+  it("assigns the replica to its old node once that node returns and reports its copies", () => {
     const cluster = withLostReplica();
     cluster.ok(nodeRegister("n2"));
     const unreported = planOnce(cluster, { isReady: (id) => id !== "n2" });
@@ -115,7 +115,7 @@ describe("allocation after a node has left", () => {
     ]);
   });
 
-  it("reassigns a lost primary only when its node reports the copy, and never empty", () => {
+  it("reassigns a lost primary only when its node reports the copy, never as an empty copy", () => {
     const cluster = StateFixture.withNodes(2);
     createIndexOn(cluster, "logs", "n1");
     cluster.ok(nodeOffline("n1"));

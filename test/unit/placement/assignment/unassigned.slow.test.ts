@@ -28,8 +28,8 @@ function growUp(life: AllocationDriver, seed: number): void {
   }
 }
 
-describe("first placement", () => {
-  it("is even without any move, in whatever order the copies start", () => {
+describe("the initial placement of copies", () => {
+  it("is balanced without any move, in whatever order the copies start", () => {
     for (let seed = 1; seed <= 20; seed += 1) {
       const life = new AllocationDriver(StateFixture.withNodes(4));
       life.apply(
@@ -44,7 +44,7 @@ describe("first placement", () => {
     }
   });
 
-  it("stays even with several indices and with replicas that are added later", () => {
+  it("stays balanced with several indices and with replicas that are added later", () => {
     for (let seed = 1; seed <= 10; seed += 1) {
       const life = new AllocationDriver(StateFixture.withNodes(5));
       for (const name of ["a", "b", "c"]) {
@@ -62,7 +62,7 @@ describe("first placement", () => {
     }
   });
 
-  it("gives each node two copies when three replicas are placed on three nodes", () => {
+  it("gives each node two copies if three nodes hold three shards with one replica each", () => {
     // Primaries are placed so that the last replica finds its primary on the only node with
     // capacity.
     const cluster = StateFixture.withNodes(3);

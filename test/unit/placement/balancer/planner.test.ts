@@ -68,7 +68,7 @@ describe("copies that must leave their node", () => {
   it.each([
     [40, 2, 0],
     [1, 3, 1],
-  ])("are stuck only if the disk stays full (movable copies: %i B)", (bytes, moved, stranded) => {
+  ])("are stuck only if moving the %i B copies frees too little", (bytes, moved, stranded) => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);
     cluster.addIndex("a", 4, { replicas: 0 });
@@ -96,7 +96,7 @@ describe("copies that must leave their node", () => {
 });
 
 describe("an unassigned copy", () => {
-  it("waits for its node during the index's delay, or while a restart is announced", () => {
+  it("waits for its lost node during delayed_timeout, or while a restart is announced", () => {
     const { cluster, planner } = settled(4, [["a", 8, 1]]);
     cluster.nowMs = 5_000;
     planner.feed(cluster.loseNode("n001"));
@@ -110,7 +110,7 @@ describe("an unassigned copy", () => {
     expect(placesOf(planToEnd(planner, 1e9).moves)).toHaveLength(4);
   });
 
-  it("is placed on its old node once that node is back and has reported", () => {
+  it("is placed on its old node once that node returns and reports its copies", () => {
     const { cluster, planner } = settled(4, [["a", 8, 1]]);
     planner.feed(cluster.loseNode("n001"));
     cluster.unreportedNodes.add("n001");
@@ -162,7 +162,7 @@ describe("an unassigned copy", () => {
     expect(new Set(targetsOf(planner))).toEqual(new Set(["n000", "n001"]));
   });
 
-  it("is placed so that ten shards on four nodes have even copies and primaries", () => {
+  it("is placed so that copies and primaries are balanced (ten shards, four nodes)", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(4);
     cluster.addIndex("a", 10);

@@ -53,7 +53,7 @@ it("the random clusters exercise every rule that the planner checks", patient, (
 describe.each([
   ["one kind of node", [undefined]],
   ["three kinds of nodes", threeKinds],
-])("in any cluster with %s", patient, (_, engineKinds) => {
+])("the planner, in random clusters with %s", patient, (_, engineKinds) => {
   it("the placement rules allow every planned move", () => {
     const kinds = new Map<string, number>();
     each(
@@ -76,7 +76,7 @@ describe.each([
     ]);
   });
 
-  it("every possible step for an unassigned or misplaced copy is planned", () => {
+  it("every unassigned or misplaced copy gets a target node if the rules allow one", () => {
     each((seed) => {
       const cluster = mixedCluster(createRandom(seed), engineKinds);
       const { moves } = planToEnd(plannerOf(cluster));
@@ -133,7 +133,7 @@ describe.each([
   });
 });
 
-describe("in a uniform cluster", patient, () => {
+describe("the planner, in a cluster of identical nodes", patient, () => {
   it("all copies are assigned, and the counts per node differ by at most one", () => {
     each((seed) => {
       const cluster = uniformCluster(createRandom(seed));

@@ -138,7 +138,7 @@ describe("allocation advice", () => {
     expect(adviseShard(world.view, world.leaderStats, query)).toBeUndefined();
   });
 
-  it("is to wait if the replica's node was just lost and another node could take it later", () => {
+  it("suggests waiting if a replica's node was just lost and another node can take over", () => {
     const world = worldOf(3, 1);
     const { nodeId } = world.fixture.copy(stuckIndex, 1);
     world.ok(nodeOffline(nodeId));

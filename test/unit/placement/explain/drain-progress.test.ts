@@ -120,7 +120,7 @@ describe("the progress of a drain", () => {
     expect(progress(world)).toMatchObject({ stuckCount: 0, waiting: { node_not_reported: 1 } });
   });
 
-  it("lists equally endangered copies largest first, and estimates the remaining time", () => {
+  it("lists copies of equal risk largest first, and estimates the remaining time", () => {
     const world = drainedWorld(3, 2);
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 0 } });
     world.sizes.set("logs/2", 500);

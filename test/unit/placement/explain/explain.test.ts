@@ -29,7 +29,7 @@ describe("explaining a shard", () => {
     return explainShard(new ClusterView(cluster.state, 0), noLeaderStats, query);
   }
 
-  it("names the rule that keeps a replica off each node, among all evaluated rules", () => {
+  it("lists each rule's verdict per node, and names the rule that blocks a replica", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     cluster.assign("logs", 0, "g1");

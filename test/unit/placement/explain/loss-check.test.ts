@@ -106,7 +106,7 @@ describe("the simulation of node and zone losses", () => {
     ]);
   });
 
-  it("includes shards with a copy in every zone in the count of a warning", () => {
+  it("counts a shard as unplaceable in a warning even if it has a copy in every zone", () => {
     const cluster = clusterOf({ percent: 60 });
     for (const key of cluster.addIndex("wide", 4, 2)) cluster.sizes.set(key, 6 * gib);
     const count = String(cluster.unassignedAfterLoss(["a0", "a1"]));
@@ -192,7 +192,7 @@ describe("the trend of disk usage", () => {
     ["the daily growth if usage grows steadily", [130, 120, 110, 100], 10],
     ["no growth from only three days of data", [120, 110, 100], 0],
     ["no growth from a one-time import", [200, 150, 100, 100], 0],
-    ["the steady growth without a one-time import", [230, 220, 110, 100], 10],
+    ["only the steady growth if there is also a one-time import", [230, 220, 110, 100], 10],
     ["no growth if data is deleted weekly", [130, 120, 110, 100, 160, 150, 140, 130], 0],
     ["no growth if usage shrinks", [100, 110, 120], 0],
   ])("estimates %s", (_, peaks, perDayBytes) => {
@@ -282,7 +282,7 @@ describe("the metrics of the loss simulation", () => {
     return lines.flatMap((line) => /^quidditch_master_loss_harm_(.*)/.exec(line)?.[1] ?? []);
   }
 
-  it("report the days until shards are at risk and their count, once a check has run", async () => {
+  it("report how many shards are at risk and in how many days, once a check has run", async () => {
     expect(await samplesOf(undefined)).toEqual([]);
     expect(await samplesOf(reportOf(clusterOf({ percent: 65 })))).toEqual([
       ...['days{loss="node"} +Inf', 'days{loss="zone"} 0'],

@@ -159,7 +159,7 @@ async function stay(seed: number): Promise<boolean> {
 describe("the warning that a loss would leave shards unassigned", () => {
   // Faster: unit/devnode/simulated-loss-warning
   it.runIf(runsSlowScenarios)(
-    `comes in time in ${clustersCount} growing clusters, and too early in at most one`,
+    `precedes the risk in all ${clustersCount} growing clusters, and is too early in at most one`,
     async () => {
       const runs: Filled[] = [];
       for (const seed of seeds) runs.push(await fill(seed));
@@ -170,7 +170,7 @@ describe("the warning that a loss would leave shards unassigned", () => {
   );
 
   it(
-    `is a false alarm in at most one of ${clustersCount} clusters that stay just safe`,
+    `is a false alarm in at most one of ${clustersCount} clusters that stay just below the limit`,
     async () => {
       const warned: number[] = [];
       for (const seed of seeds) if (await stay(seed)) warned.push(seed);

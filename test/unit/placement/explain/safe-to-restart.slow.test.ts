@@ -33,7 +33,7 @@ function put(cluster: StateFixture, name: string, nodes: readonly string[]): voi
 }
 
 describe("a node that cannot restart with the others", () => {
-  it("is reported as safe alone, with the shard that a joint restart would take down", () => {
+  it("is reported as safe to restart alone, with the shard that a joint restart endangers", () => {
     const cluster = StateFixture.withNodes(3);
     put(cluster, "logs", ["n1", "n2"]);
     put(cluster, "other", ["n2", "n3"]);
@@ -58,7 +58,7 @@ describe("a deleted index", () => {
     return cluster;
   }
 
-  it("does not block the restart of the node with its last copy, but is mentioned", () => {
+  it("does not block a restart of the node with its last copy, but the advice mentions it", () => {
     const cluster = withDeleted(["n1"]);
     expect(ask(cluster)).toMatchObject({
       together: ["n1", "n2"],
@@ -82,7 +82,7 @@ describe("a deleted index", () => {
 });
 
 describe("a copy that is moving", () => {
-  it("counts on both nodes, because the move can end before the restart", () => {
+  it("is treated as being on its source and its target, as the move can end at any time", () => {
     const cluster = StateFixture.withNodes(3);
     put(cluster, "logs", ["n1", "n2"]);
     const move = { action: "relocate", slot: 1, nodeId: "n3", allocationId: "moved" } as const;
@@ -282,7 +282,7 @@ describe("the restart advice for one node", () => {
 });
 
 describe("largestSet", () => {
-  it("selects as many nodes as possible without including a whole group", () => {
+  it("selects as many nodes as possible, but never all nodes of a given group", () => {
     expect(largestSet(3, [])).toEqual({ members: [0, 1, 2], isLargest: true });
     expect(largestSet(4, [[0, 1, 2]]).members).toHaveLength(3);
     const pairs = Array.from({ length: 24 }, (_, a) => a).flatMap((a) =>

@@ -102,7 +102,7 @@ describe("a what-if plan", () => {
     expect(moves.map((step) => step.cause)).toEqual([cause, cause, cause, cause]);
   });
 
-  it("counts steps in their rounds even if they are too many to be listed", () => {
+  it("includes all steps in the totals per round, even if there are too many to list", () => {
     const world = settledWorld({ "cluster.routing.allocation.node_concurrent_recoveries": "100" });
     for (const name of ["a", "b", "c"]) {
       world.ok(indexCreate(name, { numberOfShards: 250, numberOfReplicas: 2 }));
@@ -210,7 +210,7 @@ describe("applying a plan", () => {
   it.each([
     [0, "resume"],
     [1, "assign"],
-  ])("with %i replicas, plans '%s' for a returned node's copies", (replicas, expected) => {
+  ])("with %i replicas, uses '%s' for a returning node's copies", (replicas, expected) => {
     const world = settledWorld();
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: replicas } });
     const heldCount = heldBy(world, "n1");
@@ -238,7 +238,7 @@ describe("applying a plan", () => {
     ["2", { settings: { seen: "1" }, drain: ["n1"] }],
     ["0", { drain: ["n1"] }],
     ["1", { drain: ["n1"] }],
-  ])("sets %s replicas and then starts the first moves (other changes: %j)", (replicas, more) => {
+  ])("sets %s replicas before it assigns copies (other changes: %j)", (replicas, more) => {
     const world = settledWorld();
     const indexSettings = { logs: { "index.number_of_replicas": replicas } };
     const plan = ask(world, { indexSettings, ...more });

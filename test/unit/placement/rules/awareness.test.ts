@@ -136,7 +136,7 @@ describe("awareness", () => {
     expect(stays(cluster, "a1", 0)).toBe("yes");
   });
 
-  it("counts both the forced zones and the zones that have nodes", () => {
+  it("divides copies among the zones in force.zone.values plus the zones that have nodes", () => {
     const cluster = zones("a", "b");
     configure(cluster, { [forcedSetting]: "b,c" });
     placed(cluster, 2, "a1");

@@ -33,7 +33,7 @@ function answer(cluster: StateFixture, asked: QuestionOptions): string {
   return decisionText(decideDelayed(copyQuestion(cluster, { slot: 1, ...asked })));
 }
 
-describe("delayed", () => {
+describe("the placement rule 'delayed'", () => {
   it("a replica waits for its lost node until the index's delayed_timeout has passed", () => {
     const cluster = lost();
     expect(answer(cluster, { leaderStats: { nowMs: 0 } })).toBe(waits(5));

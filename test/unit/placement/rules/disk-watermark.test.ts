@@ -179,7 +179,7 @@ describe("disk_watermark: existing copies", () => {
     expect(stays(primaries(), disks({ n1: used }, 1))).toBe(expected);
   });
 
-  it("leave a node above the high watermark until it will be below the low watermark", () => {
+  it("must leave a too full node until its projected usage is below the low watermark", () => {
     const cluster = primaries();
     const leaderStats = disks({ n1: 91 }, 4);
     expect(lastStays(cluster, leaderStats)).toBe(highNo("91.0"));
@@ -189,7 +189,7 @@ describe("disk_watermark: existing copies", () => {
     expect(lastStays(cluster, leaderStats)).toBe("yes");
   });
 
-  it("counts moves planned earlier as freed space", () => {
+  it("may stay if moves that are already planned free enough space", () => {
     const cluster = primaries();
     const planned = (keys: readonly string[]): string =>
       decisionText(
@@ -208,7 +208,7 @@ describe("disk_watermark: existing copies", () => {
     expect(planned(["logs/0", "logs/1"])).toBe("yes");
   });
 
-  it("keep leaving a node that has dropped below the high but not the low watermark", () => {
+  it("keep leaving a node whose usage has dropped to between the two watermarks", () => {
     const cluster = primaries();
     moving(cluster, 0);
     const relieved = "n1 is moving copies away, but still uses 87.0 % of its 100.0 GiB disk";
@@ -218,7 +218,7 @@ describe("disk_watermark: existing copies", () => {
     expect(lastStays(cluster, disks({ n1: 84 }, 2))).toBe("yes");
   });
 
-  it("files pending deletion count as freed, unless the node cannot delete them", () => {
+  it("may stay if pending deletions free enough space, unless the node cannot delete files", () => {
     const cluster = primaries();
     for (const shard of [0, 1]) {
       moving(cluster, shard);
@@ -230,7 +230,7 @@ describe("disk_watermark: existing copies", () => {
     expect(lastStays(cluster, leaderStats)).toBe(highNo("91.0"));
   });
 
-  it("counts incoming copies towards the node's disk usage", () => {
+  it("must leave if incoming copies keep the node's disk too full", () => {
     const cluster = primaries();
     createIndex(cluster, "other", { numberOfReplicas: 1 });
     cluster.assign("other", 0, "n3");
@@ -243,7 +243,7 @@ describe("disk_watermark: existing copies", () => {
     expect(lastStays(cluster, leaderStats)).toBe(highNo("87.0"));
   });
 
-  it("formats bytes in a suitable unit", () => {
+  it("the explanation gives the disk size in a suitable unit", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs");
     const text = (totalBytes: number): string =>

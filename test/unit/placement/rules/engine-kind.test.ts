@@ -35,7 +35,7 @@ function settledNodes(world: PlacementCluster): string[] {
 }
 
 describe("a new index, if only some nodes have a search engine", () => {
-  it("goes to the nodes with an engine, even if they are too few", () => {
+  it("goes only to nodes with an engine, even if a replica stays unassigned", () => {
     expect(nodesOfNewIndex(worldWith("n1", "n2", "n3", "e1", "e2"))).toEqual(["e1", "e2"]);
     expect(nodesOfNewIndex(worldWith("n1", "n2", "e1"))).toEqual(["-", "e1"]);
   });
@@ -73,7 +73,7 @@ describe("a new index, if only some nodes have a search engine", () => {
     );
   });
 
-  it("is placed when the first node joins", () => {
+  it("is placed on the first node that joins an empty cluster", () => {
     const world = worldWith();
     expect(nodesOfNewIndex(world, { numberOfReplicas: 0 })).toEqual(["-"]);
     add(world, "e1");

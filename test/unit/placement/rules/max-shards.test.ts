@@ -36,7 +36,7 @@ describe("max_shards", () => {
     expect(answer(most, held)).toBe(expected);
   });
 
-  it.each(["stalePrimary", "emptyPrimary"] as const)("counts a pending %s command", (kind) => {
+  it.each(["stalePrimary", "emptyPrimary"] as const)("counts a pending %s as a shard", (kind) => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(register("n3", { maxShards: 1 }));
     createIndexOn(cluster, "lost", "n1");

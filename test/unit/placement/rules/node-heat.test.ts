@@ -28,7 +28,7 @@ function hot(percent: number, mean: number): string {
   return `not_preferred node_heat: ${busy}; ${others}`;
 }
 
-describe("node_heat", () => {
+describe("node_heat, the rule for CPU load", () => {
   it.each([
     ["accepts a node if no CPU usage is known", heats(), "yes"],
     ["accepts a node just below 90 percent CPU", heats(89.9, 0, 0), "yes"],

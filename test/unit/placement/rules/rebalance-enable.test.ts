@@ -28,7 +28,7 @@ describe("rebalance_enable", () => {
     ["primaries", ["yes", no("replica", "primaries")]],
     ["replicas", [no("primary", "replicas"), "yes"]],
     ["none", [no("primary", "none"), no("replica", "none")]],
-  ])("the cluster setting '%s' allows rebalancing of exactly those copies", (value, expected) => {
+  ])("with the setting '%s', rebalances only the copies that it names", (value, expected) => {
     expect(answers(value)).toEqual(expected);
   });
 

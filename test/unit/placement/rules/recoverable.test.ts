@@ -7,7 +7,7 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const inactive = "no primary_inactive: waiting for the primary to start";
 
-describe("recoverable", () => {
+describe("the placement rule 'recoverable'", () => {
   it("a lost primary may be created empty only if it has never started", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");

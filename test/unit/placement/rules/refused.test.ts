@@ -7,7 +7,7 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const refusal = "n1 rejected logs[1]; " + "allocation is retried later, or after n1 restarts";
 
-describe("refused", () => {
+describe("the placement rule 'refused'", () => {
   it.each([
     ["rejects a node for a shard that the node refused earlier", "n1", 1, `no refused: ${refusal}`],
     ["accepts a node for a shard other than the one it refused", "n1", 0, "yes"],

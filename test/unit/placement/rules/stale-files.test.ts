@@ -65,7 +65,7 @@ describe("stale_files", () => {
     expect(decisionText(decideStaleFiles(nodeQuestion(cluster, "g1")))).toBe("yes");
   });
 
-  it("rejects a node with files of an earlier copy only if it cannot delete them", () => {
+  it("rejects a node with files of an earlier copy only if the node cannot delete them", () => {
     const cluster = StateFixture.withNodes(2);
     createIndexOn(cluster, "logs", "n1");
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "m1" } as const;

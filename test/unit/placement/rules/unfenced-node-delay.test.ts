@@ -11,11 +11,11 @@ import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
-describe("held_back: the wait for late requests of the previous leader", () => {
+describe("the wait for a node that may still execute a request of the previous leader", () => {
   it.each([
-    ["throttles a node without fencing before its deadline", "n1", 49],
-    ["accepts a node without fencing at its deadline", "n1", 50],
-    ["accepts a node that has no deadline", "n2", 0],
+    ["throttles a node without fencing until the wait ends", "n1", 49],
+    ["accepts a node without fencing when the wait ends", "n1", 50],
+    ["accepts a node for which no wait is recorded", "n2", 0],
   ])("%s", (_, nodeId, nowMs) => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
@@ -30,7 +30,7 @@ describe("held_back: the wait for late requests of the previous leader", () => {
     ).toBe(expected);
   });
 
-  it.each(["stalePrimary", "emptyPrimary"] as const)("delays a manual %s", (kind) => {
+  it.each(["stalePrimary", "emptyPrimary"] as const)("delays a %s command", (kind) => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1"));
@@ -46,7 +46,7 @@ describe("held_back: the wait for late requests of the previous leader", () => {
     expect(resultAt(50).assignment).toMatchObject({ action: kind, nodeId: "n2" });
   });
 
-  it("looks up the deadline by node, index name and allocation ID", () => {
+  it("is looked up by node, index name and allocation ID", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "n1");

@@ -60,7 +60,7 @@ describe("a what-if request in a worker thread", () => {
     );
   }, 20_000);
 
-  it("is cancelled with its caller, and rejected if too many are pending", async () => {
+  it("is cancelled if its caller aborts, and rejected if too many are pending", async () => {
     const state = startedState();
     const threads = new WhatIfThreads(setImmediate);
     const caller = new AbortController();

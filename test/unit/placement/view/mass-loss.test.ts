@@ -79,7 +79,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     { name: "most of a small zone", nodes: 16, zone: [2, 3, 4], lost: [2, 3], waiting: 0 },
     { name: "a zone of one node", nodes: 4, zone: [2], lost: [2], waiting: 0 },
     { name: "a zone and another node", nodes: 16, zone: [2, 3], lost: [2, 3, 4], waiting: 2 },
-  ])("applies to $waiting copies after losing $name", ({ nodes, zone = [], lost, waiting }) => {
+  ])("holds back $waiting copies after losing $name", ({ nodes, zone = [], lost, waiting }) => {
     const life = lifeOf({ nodes, zoneOf: (n) => (zone.includes(n) ? "b" : "a") });
     lose(life, ...lost);
     expect(missingAfter(life, minuteMs - 1)).toBe(lost.length);
@@ -92,7 +92,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
   it.each([
     [59_000, 2],
     [61_000, 0],
-  ])("if two nodes are lost %i ms apart, applies to %i copies", (gapMs, waiting) => {
+  ])("if two of ten nodes are lost %i ms apart, holds back %i copies", (gapMs, waiting) => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2);
     pass(life, gapMs);
@@ -100,7 +100,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect(missingAfter(life, minuteMs)).toBe(waiting);
   });
 
-  it("does not apply to a single node that is lost later", () => {
+  it("does not apply to another node that is lost alone five minutes later", () => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2, 3);
     expect(missingAfter(life, 5 * minuteMs)).toBe(2);
@@ -108,7 +108,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect(missingAfter(life, minuteMs)).toBe(2);
   });
 
-  it("does not apply to the second copy of a shard that has only one copy left", () => {
+  it("does not hold back a second copy if a shard has only one copy left", () => {
     const life = lifeOf({ nodes: 6, shards: [[0, 2, 3]] });
     lose(life, 2, 3);
     expect(missingAfter(life, minuteMs)).toBe(1);
@@ -150,7 +150,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect(missingAfter(life, 0)).toBe(0);
   });
 
-  it("counts nodes that shut down cleanly, and ends for a lost node that is removed", () => {
+  it("also applies after clean shutdowns, and ends for a lost node that is removed", () => {
     const stopped = lifeOf({ nodes: 10 });
     for (const nodeId of ["n2", "n3"]) stopped.apply({ kind: "node.unregister", nodeId });
     expect(missingAfter(stopped, minuteMs)).toBe(2);
@@ -161,7 +161,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect(missingAfter(removed, 0)).toBe(2);
   });
 
-  it("ends five minutes after the other nodes have returned", () => {
+  it("ends for the last lost node five minutes after the other nodes have returned", () => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2, 3, 4);
     expect(missingAfter(life, 4 * minuteMs)).toBe(3);
@@ -220,7 +220,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect(life.view.awaitsNodes(life.nowMs)).toBe(false);
   });
 
-  it("the planner places a replica only for a shard that has one copy left", () => {
+  it("makes the planner place a replica only for a shard that has one copy left", () => {
     const life = lifeOf({
       nodes: 6,
       shards: [
@@ -258,7 +258,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect(named).toEqual(["n3", "n4"]);
   });
 
-  it("a what-if plan shows the placement after the delay", () => {
+  it("is ignored by a what-if plan, which places all copies", () => {
     const life = lifeOf({ nodes: 6 });
     lose(life, 2, 3);
     const nothing = { drain: [], addNodes: [], settings: {}, indexSettings: {} };

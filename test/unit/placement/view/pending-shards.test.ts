@@ -15,7 +15,7 @@ function drain(pending: PendingShards): string[] {
   return keys;
 }
 
-describe("pending shards", () => {
+describe("shards that are queued for allocation", () => {
   it("are returned by urgency, and in order of arrival if equally urgent", () => {
     const pending = new PendingShards();
     pending.touch("safe/0", 3);
@@ -35,7 +35,7 @@ describe("pending shards", () => {
     expect(drain(pending)).toEqual(["a/0", "b/0"]);
   });
 
-  it("are each returned once after touchAll, the most urgent first", () => {
+  it("are each returned once, the most urgent first, after touchAll() requeues them", () => {
     const pending = new PendingShards();
     for (const key of ["a/0", "b/0", "c/0"]) pending.touch(key, 1);
     pending.touch("p/0", 0);
