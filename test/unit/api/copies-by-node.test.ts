@@ -5,7 +5,7 @@ import { createRandom } from "../../../src/base/random.js";
 import { CopiesByNode } from "../../../src/api/opensearch/responses/shard-routing.js";
 import type { IndexRecord } from "../../../src/state/model/model.js";
 
-it("CopiesByNode lists each node's shards in state order, also for unlisted nodes", () => {
+it("CopiesByNode groups shard copies by node, including nodes not given in advance", () => {
   const random = createRandom(3);
   for (let round = 0; round < 50; round += 1) {
     const expected = new Map<string, string[]>([

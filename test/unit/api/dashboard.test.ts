@@ -126,7 +126,7 @@ describe("the dashboard overview", () => {
   it.each([
     [[102], "If most masters have no free disk space, the cluster rejects changes"],
     [[102, 103], "The cluster rejects changes until most masters have free disk space"],
-  ] as const)("warns of full disks on the masters with IDs %j", async (full, consequence) => {
+  ] as const)("warns if the masters with the IDs %j have full disks", async (full, consequence) => {
     const memberAdmin = new FakeMemberAdmin();
     for (const memberId of full) memberAdmin.edit(memberId, { diskLow: true, diskCritical: true });
     const own = withFindings({ ...testDeps(controlPlane, clock), memberAdmin }, noOtherMasters);
@@ -170,7 +170,7 @@ describe("the dashboard overview", () => {
     expect(findings[1]?.commands).toEqual(["settings unset cluster.routing.allocation.enable"]);
   });
 
-  it("is sent at once to waiting clients when the leader is lost", async () => {
+  it("is sent at once to long-polling clients when the leader is lost", async () => {
     scene.registerNodes("n1");
     const { tag } = await get<Overview>("overview");
     const next = get<Overview>(`overview?after=${tag}`);

@@ -48,7 +48,7 @@ describe("the master service, called in-process without gRPC", () => {
     expect(plane.state.nodes.get("n1")).toMatchObject({ bindAddr: "10.0.0.7", grpcPort: 9303 });
   });
 
-  it("returns a decoded message for GetClusterState, whose handler produces bytes", async () => {
+  it("returns the GetClusterState response as a decoded message, not as bytes", async () => {
     await call("RegisterNode", node, caller);
     const request = { include_nodes: true, include_indices: true, include_routing: true };
     expect(await call("GetClusterState", request, caller)).toMatchObject({

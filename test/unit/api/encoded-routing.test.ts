@@ -49,13 +49,13 @@ describe.each([
     expect(pausesCount).toBeGreaterThanOrEqual(pausesCountMin);
   });
 
-  it("is complete in the snapshot of a watch", () => {
+  it("is complete in the initial snapshot that a watcher receives", () => {
     const events = [...snapshotEvents(state)];
     expect(routingIn(events)).toEqual([table]);
     expect(events.filter((one) => one === undefined).length).toBeGreaterThanOrEqual(pausesCountMin);
   });
 
-  it("is complete in the cluster state", () => {
+  it("is complete in a GetClusterState response", () => {
     const fragments = new Fragments();
     expect([...fragments.copiesSteps(record)].length).toBeGreaterThanOrEqual(pausesCountMin);
     const { indices } = messages.RoutingTable.deserialize(fragments.routing(record, true));

@@ -82,7 +82,7 @@ interface Row {
 const rows: readonly Row[] = [
   { name: "nothing in a healthy cluster", finds: [] },
   {
-    name: "a lost leader first, and name the masters that do not answer",
+    name: "the loss of the leader first, with the masters that do not respond",
     arrange: () => {
       scene.createStartedIndex("logs", ["n1", "n2"]);
       scene.loseNode("n2");
@@ -427,8 +427,8 @@ const rows: readonly Row[] = [
   },
 ];
 
-describe("cluster findings", () => {
-  it("list a limited number of indices, and count the others", () => {
+describe("clusterFindings", () => {
+  it("lists a limited number of affected indices, and counts the rest", () => {
     scene.commit({ kind: "node.unregister", nodeId: "n1" });
     const count = indicesListedMax + 234;
     for (let n = 0; n < count; n += 1) {
@@ -444,7 +444,7 @@ describe("cluster findings", () => {
   it.each([
     ["primaries", []],
     ["none", ["plain"]],
-  ])("name the setting that blocks each index (cluster allocation.enable=%s)", (value, blocked) => {
+  ])("names the setting that blocks an index (cluster allocation.enable=%s)", (value, blocked) => {
     scene.registerNodes("n1");
     const changes = { "cluster.routing.allocation.enable": value };
     const custom = { "index.routing.allocation.enable": "none" };
@@ -458,7 +458,7 @@ describe("cluster findings", () => {
 
   const namedRows = rows.map((row) => [row.name, row] as const);
 
-  it.each(namedRows)("report %s", (_name, { arrange, facts, finds, says = [] }) => {
+  it.each(namedRows)("reports %s", (_name, { arrange, facts, finds, says = [] }) => {
     scene.registerNodes("n1", "n2", "n3");
     arrange?.();
     const findings = clusterFindings(factsNow(facts?.()));
@@ -473,7 +473,7 @@ describe("cluster findings", () => {
     expect(headingOf(findings)).toBe(headings[worst] ?? "ok");
   });
 
-  it("report in one finding why a master has not joined a cluster yet", () => {
+  it("reports in one finding why a master has not joined a cluster yet", () => {
     const state = { ...controlPlane.state, clusterUuid: "" };
     const waitsBecause = "this member is in no cluster yet: no response from 10.0.0.2:9300";
     expect(clusterFindings(factsNow({ state, waitsBecause }))).toMatchObject([
@@ -488,7 +488,7 @@ describe("cluster findings", () => {
     ["critical", "no leader", undefined, /^$/],
     ["warning", "the leader", "m1", /leader of the cluster is m1/],
   ])(
-    "have the severity %s if a joining master has reached %s",
+    "reports the severity %s if a joining master has reached %s",
     (severity, _what, leaderId, advice) => {
       const state = { ...controlPlane.state, clusterUuid: "" };
       const [finding] = clusterFindings(factsNow({ state, reachedLeaderId: leaderId }));
@@ -497,7 +497,7 @@ describe("cluster findings", () => {
     },
   );
 
-  it("keep their first-seen time, and are marked if they predate the current leader", () => {
+  it("keeps the first-seen time of findings, and flags any that predate the leader", () => {
     const times = new StartTimes();
     const finding = (kind: Finding["kind"], startedMs?: number): Finding => ({
       ...{ kind, subjects: ["n1"], severity: "warning", text: "", consequences: [] },

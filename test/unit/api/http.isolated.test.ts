@@ -129,7 +129,7 @@ describe("probes", () => {
     expect(text).toContain("\nquidditch_master_cluster_upgrade_can_finish 1\n");
   });
 
-  it("without a leader, /ready reports an expired certificate but no other hosts", async () => {
+  it("without a leader, /ready names an expired certificate but no peer addresses", async () => {
     const finding = (kind: Finding["kind"], text: string): Finding => ({
       ...{ kind, text, subjects: [], severity: "warning", consequences: [] },
       ...{ advice: "", commands: [] },
@@ -471,7 +471,7 @@ describe("/_cluster/health", () => {
     },
   );
 
-  it("keeps waiting for a deleted index only if the path names it explicitly", async () => {
+  it("keeps waiting for a deleted index if the path has its name, but not a pattern", async () => {
     controlPlane.accept(indexCreate("logs-2"));
     const wish = "wait_for_active_shards=2&timeout=5s";
     const named = get(`/_cluster/health/logs,logs-2?${wish}`);
@@ -734,7 +734,7 @@ describe("unsupported requests", () => {
   });
 });
 
-describe("the error for an OpenSearch API that the master does not serve", () => {
+describe("hints for OpenSearch APIs that the master does not serve", () => {
   it.each([
     ["POST", "/logs/_clone/copy", "PUT /{index}"],
     ["POST", "/logs/_shrink/copy", "PUT /{index}"],
@@ -745,7 +745,7 @@ describe("the error for an OpenSearch API that the master does not serve", () =>
     ["GET", "/_plugins/_ism/policies", "Quidditch has no plugins"],
     ["POST", "/logs/_search", "coordination nodes serve documents and searches"],
     ["GET", "/logs/_doc/1", "serve documents and searches, by default on port 9200"],
-  ])("answers %s %s with the hint %j", async (method, path, text) => {
+  ])("the error for %s %s contains %j", async (method, path, text) => {
     const response = await fetch(`http://127.0.0.1:${String(port)}${path}`, { method });
     const said = await response.text();
     expect([400, 405, 501]).toContain(response.status);

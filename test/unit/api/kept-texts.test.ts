@@ -21,7 +21,7 @@ function ask(name: string, records: readonly unknown[], text = name): Uint8Array
   });
 }
 
-it("TextCache reuses a text for the same records, and rebuilds it for other records", () => {
+it("TextCache reuses a cached text until the records that it was built from change", () => {
   const [one, other] = [{}, {}];
   expect(ask("a", [one], "first")).toEqual(bytesOf("first"));
   expect(ask("a", [one], "second")).toEqual(bytesOf("first"));

@@ -68,7 +68,7 @@ describe("LargeResponses", () => {
     expect(gone).toHaveLength(10);
   });
 
-  it("holds back a client's third response until the client reads the first", async () => {
+  it("delays a client's third large response until the client has read the first", async () => {
     const [read, , giveUp] = [answer("a"), answer("a"), answer("a"), answer("a")];
     for (let n = 0; n < 5; n += 1) await turn();
     expect(gone).toHaveLength(2);

@@ -50,7 +50,7 @@ it("a role filter is rejected if its value is neither true nor false", () => {
   );
 });
 
-it.each([2, 100_000])("%i leading dashes in a node filter count as one", (count) => {
+it.each([2, 100_000])("a node filter treats %i leading dashes as one dash", (count) => {
   const found = runToEnd(selectNodes(nodes, `_all,${"-".repeat(count)}m*`));
   expect(found.map(({ id }) => id)).toEqual(["data-1", "data-2", "proxy"]);
   expect(runToEnd(selectNodes(nodes, "-".repeat(count)))).toEqual([]);

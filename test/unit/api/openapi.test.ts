@@ -57,7 +57,7 @@ describe("the OpenAPI document", () => {
     ).toEqual(served.sort());
   });
 
-  it("describes parameters, blocks and conditions that have an effect", () => {
+  it("documents supported parameters, and does not mark them as having no effect", () => {
     const byRoute = new Map(operations());
     const descriptionOf = (route: string, name: string): unknown =>
       byRoute.get(route)?.parameters?.find((one) => one["name"] === name)?.["description"];

@@ -124,7 +124,7 @@ it.each([
   ["closed", "", 0],
   ["open", "expand_wildcards=none", 0],
 ])(
-  "if the only index is %s, /_search with the parameters %j counts %i documents",
+  "if the only index is %s, /_search with the query string %j finds %i of its 12 documents",
   async (kind, query, value) => {
     const own = new HttpHarness();
     await own.start();

@@ -24,7 +24,7 @@ it.each([
   { terms: { "book.title.keyword": ["a"] } },
   { exists: { field: "title.keyword" } },
 ])(
-  "an unmapped nested path in an alias filter is rejected despite the valid clause %j",
+  "an alias filter with an unmapped nested path is rejected even if it also has the clause %j",
   (query) => {
     const title = { type: "text", fields: { keyword: { type: "keyword" } } };
     const nested = { nested: { path: "comments", query: { match_all: {} } } };

@@ -37,7 +37,7 @@ it.each([
   ["stale primary initializing", ["primary >n3 EXISTING_STORE runs"]],
   ["empty primary initializing", ["primary >n3 EMPTY_STORE runs"]],
 ] as const)(
-  "recoveriesOf returns the type and source of each recovery for the shard state %j",
+  "recoveriesOf returns the type and source of each recovery of a shard in the state %j",
   (situation, texts) => {
     expect(recoveriesIn(situation, () => undefined)).toEqual(texts);
   },
@@ -68,7 +68,7 @@ it.each([
     ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"],
   ],
 ])(
-  "recovery sources do not change when the primary role moves to the copies %j in turn",
+  "each copy keeps its recovery source after primary swaps (new primaries: copies %j)",
   (slots, texts) => {
     const swap = (cluster: StateFixture): void => {
       for (const slot of slots)

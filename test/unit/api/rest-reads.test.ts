@@ -165,7 +165,7 @@ describe("/_cluster/health/{pattern}", () => {
   }
 
   it.each(["new-*", "other,n*,-none*", "_all"])(
-    "includes an index that is created while the request for %j waits",
+    "a waiting request for %j includes an index that is created later",
     async (names) => {
       const count = names === "_all" ? "2" : "1";
       const query = `wait_for_active_shards=${count}&expand_wildcards=open&timeout=5s`;
@@ -179,7 +179,7 @@ describe("/_cluster/health/{pattern}", () => {
     },
   );
 
-  it("includes the index of a matching alias that is added while the request waits", async () => {
+  it("a waiting request includes an index that later gets a matching alias", async () => {
     controlPlane.state = { ...controlPlane.state, featureVersion: 6 };
     const waiting = ask("/_cluster/health/new-*?wait_for_active_shards=1&timeout=5s");
     await untilWaiting();
@@ -193,7 +193,7 @@ describe("/_cluster/health/{pattern}", () => {
     ["wait_for_status=yellow", 408],
     ["wait_for_status=red", 200],
     ["wait_for_no_relocating_shards=true", 200],
-  ])("is red with allow_no_indices=false and no match (%s gives %i)", async (condition, status) => {
+  ])("with allow_no_indices=false and no match, %s gives %i (red)", async (condition, status) => {
     const got = await ask(`/_cluster/health/none-*?allow_no_indices=false&timeout=0&${condition}`);
     expect(got).toMatchObject({ status, json: { status: "red", timed_out: status === 408 } });
   });

@@ -21,7 +21,7 @@ describe("assertions", () => {
     }).toThrow('unknown: {"kind":"x"}');
   });
 
-  it("pass a true condition, and assertDefined returns falsy values unchanged", () => {
+  it("do not throw if the condition is true, or if a value is falsy but defined", () => {
     expect(() => {
       assert(true, "it holds");
     }).not.toThrow();

@@ -40,7 +40,7 @@ describe("Cache", () => {
     expect(await source.get()).toBe(2);
   });
 
-  it("reloads a fast value on every call if ttlMs is 0", async () => {
+  it("reloads on every call if ttlMs is 0 and loading takes no time", async () => {
     const source = new Source({ ttlMs: 0, loadPercentMax: 5 });
     expect(await source.get()).toBe(1);
     expect(await source.get()).toBe(2);

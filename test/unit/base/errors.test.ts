@@ -50,7 +50,7 @@ describe("errorTable", () => {
     expect(errorTable[code].type).toMatch(/^[a-z_]+$/);
   });
 
-  it("uses FAILED_PRECONDITION only for errors that occur before a proposal", () => {
+  it("uses FAILED_PRECONDITION only for errors that occur before a write is proposed", () => {
     const repeated = rows.filter(([, grpc]) => grpc === "failedPrecondition").map(([code]) => code);
     expect(repeated).toEqual(["not_leader", "no_leader", "stopping"]);
   });

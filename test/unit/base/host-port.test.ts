@@ -20,7 +20,7 @@ it.each([
   ["[::1:0]:9300", "[::1]:9300", false],
   ["host-a:9300", "host-a:9301", false],
   ["host-a:9300", "host-b:9300", false],
-])("comparing the addresses %s and %s for equality gives %s", (one, other, isSame) => {
+])("%s and %s count as the same address: %s", (one, other, isSame) => {
   expect(comparableAddress(one) === comparableAddress(other)).toBe(isSame);
 });
 

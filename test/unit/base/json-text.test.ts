@@ -44,7 +44,7 @@ describe("parseJson", () => {
   });
 });
 
-it("asInteger drops a fraction of zeros, as in 1.0, and leaves other values unchanged", () => {
+it("asInteger converts numbers such as 1.0 to integers, and leaves other values unchanged", () => {
   const texts = ["1.0", "-20.00", "9007199254740993.0", "1.5", "1e2", '"1.0"'];
   expect(JSON.stringify(texts.map((text) => asInteger(parseJson(text))))).toBe(
     '[1,-20,9007199254740993,1.5,1e2,"1.0"]',
@@ -127,7 +127,7 @@ function isJson(text: string): boolean {
   }
 }
 
-it("parseJson agrees with JSON.parse on the other values of a text that contains 1.0", () => {
+it("parseJson agrees with JSON.parse on random JSON that follows the lossless number 1.0", () => {
   const special = '{"__proto__":{"a":1},"b":1,"2":[],"b":{"":"\\\\"}}';
   fc.assert(
     fc.property(fc.json({ stringUnit: "binary" }), (text) => {

@@ -59,7 +59,7 @@ function manyKeys(count: number): Record<string, number> {
 }
 
 describe("the check for canonical JSON", () => {
-  it("accepts exactly the texts that parsing and writing leave unchanged", () => {
+  it("accepts a text if and only if parsing and serializing it gives the same text", () => {
     const insertions = fc.constantFrom(
       ...[
         "",
@@ -94,7 +94,7 @@ describe("the check for canonical JSON", () => {
   }, 60_000);
 
   it.each(['{"a":1,"a":1}', '{"a":1,"0":1}', '{"10":1,"9":1}', '{"a":01}', '{"a":1}x', "[]", ""])(
-    "rejects the text [%s]",
+    "rejects the text '%s'",
     (text) => {
       expect(canonicalMembers(text, depthMax)).toBeUndefined();
     },
@@ -111,7 +111,7 @@ describe("large JSON values", () => {
     fc.assert(property, { seed: 1, numRuns: 300 });
   });
 
-  it("serializing, parsing, building and sorting 20,000 keys each yield many times", () => {
+  it("yields many times while it serializes, parses, builds or sorts 20,000 keys", () => {
     const value = manyKeys(20_000);
     const written = countedSteps(canonicalJsonSteps(value, 1));
     const parsed = countedSteps(parseJsonSteps(written.result ?? ""));
@@ -145,7 +145,7 @@ describe("large JSON values", () => {
     expect(readsCount).toBeLessThan(30);
   });
 
-  it("isLongerThan never overestimates, and jsonStart returns a prefix of the JSON", () => {
+  it("isLongerThan never overestimates the JSON length, and jsonStart returns a prefix", () => {
     const property = fc.property(objects, fc.nat(60), (value, length) => {
       const text = JSON.stringify(value);
       expect(isLongerThan(value, text.length)).toBe(false);

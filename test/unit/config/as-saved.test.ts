@@ -183,7 +183,7 @@ describe("data_dir", () => {
     ["~anna/data", env, /"~anna\/data" is not a full path: replace ~ with the directory/],
     ["$DATA/q", env, /"\$DATA\/q" is not a full path: write \$\{DATA\} in the file/],
     ["~/data", {}, /HOME is not set/],
-  ])("rejects the path %s if it cannot be expanded", (written, variables, message) => {
+  ])("rejects the path %s if its prefix cannot be expanded", (written, variables, message) => {
     expect(refusal(`data_dir: ${written}`, variables)).toMatch(message);
   });
 

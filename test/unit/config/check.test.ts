@@ -47,7 +47,7 @@ describe("config check", () => {
     ["this master's gRPC port", "[127.0.0.1:9301, b:9300, c:9300]", "127.0.0.1:9301 (grpc_port)"],
     ["only gRPC ports", "[a:9301, b:9301]", "a:9301 (grpc_port), b:9301 (grpc_port)"],
     ["an HTTP port", "[a:9300, b:9400]", "b:9400 (http_port)"],
-  ])("reports an error if peers lists %s, while startup only warns", (_name, peers, named) => {
+  ])("fails if `peers` lists %s, although startup only warns", (_name, peers, named) => {
     const text = `peers: ${named} cannot be a peer; list the Raft port of each master, here 9300 (raft_port)`;
     const ports = "raft_port: 9300\ngrpc_port: 9301\nhttp_port: 9400\n";
     expect(check(`${ports}peers: ${peers}`).mistakes).toEqual([`m.yml:4: ${text}`]);
@@ -156,7 +156,7 @@ describe("an unknown configuration key", () => {
     ]);
   });
 
-  it("gets a suggestion if it is an environment variable or a flag", () => {
+  it("a misspelled environment variable or flag gets a 'did you mean' suggestion", () => {
     const [warning] = check("", { QUIDDITCH_PEER: "a:1" }).warnings;
     expect(warning).toMatchObject({ origin: "QUIDDITCH_PEER" });
     expect(warning?.text).toContain("did you mean QUIDDITCH_PEERS?");

@@ -115,7 +115,7 @@ describe("configuration file parser", () => {
     expect(refusal(() => yaml(text))[0]).toMatch(message);
   });
 
-  it.each(["", "# only a comment", "raft:", "---\n", "{}"])("uses defaults for %j", (text) => {
+  it.each(["", "# only a comment", "raft:", "---\n", "{}"])("treats %j as empty", (text) => {
     expect(yaml(text).config).toEqual(serve({}).config);
   });
 
@@ -179,7 +179,7 @@ describe("configuration keys", () => {
     ]);
   });
 
-  it("a key causes a warning if an environment variable overrides it with another value", () => {
+  it("a key causes a warning if an environment variable overrides its value", () => {
     const text = "data_dir: /srv/q\nbind_addr: 127.0.0.1\npeers: [a:1, b:2, c:3]";
     const env = { QUIDDITCH_DATA_DIR: "/data", QUIDDITCH_PEERS: "a:1,b:2,c:3" };
     expect(yaml(text, env).config.dataDir).toBe("/data");
@@ -230,7 +230,7 @@ raft:
   });
 });
 
-describe("expansion of environment variables", () => {
+describe("variable expansion (A=m1, PORT=77, LIST='a:1, b:2', EMPTY='', NONE unset)", () => {
   const env = { A: "m1", PORT: "77", EMPTY: "", LIST: "a:1, b:2" };
   it.each([
     ["node_id: ${A}", { nodeId: "m1" }],

@@ -228,7 +228,7 @@ describe("log_format", () => {
     { yaml: "log_format: json" },
     { yaml: "log_format:" },
     { env: { QUIDDITCH_LOG_FORMAT: "json" } },
-  ])("accepts %j without a warning", (given) => {
+  ])("accepts the configuration %j without a warning", (given) => {
     expect(warnings(given)).toEqual(warnings({}));
   });
 
@@ -236,13 +236,13 @@ describe("log_format", () => {
     [{ yaml: "# first\nlog_format: text" }, /^m\.yml:2: .*no other format exists/],
     [{ yaml: "log_format: {a: 1}" }, /^m\.yml:1: .* (a map|this) is not /],
     [{ env: { QUIDDITCH_LOG_FORMAT: "text" } }, /^QUIDDITCH_LOG_FORMAT: .*no other format exists/],
-  ])("rejects %j", (given, message) => {
+  ])("rejects the configuration %j", (given, message) => {
     expect(refusal(given)).toEqual([expect.stringMatching(message)]);
   });
 });
 
 describe("http_writes", () => {
-  it("is a boolean in the file, in a variable and as a flag", () => {
+  it("is read as a boolean from the file, an environment variable or a flag", () => {
     expect(serve({ yaml: "http_writes: yes" }).httpWrites).toBe(true);
     expect(serve({ env: { QUIDDITCH_HTTP_WRITES: "true" } }).httpWrites).toBe(true);
     expect(serve({ argv: ["--http-writes"] }).httpWrites).toBe(true);
@@ -327,7 +327,7 @@ describe("precedence of configuration sources", () => {
     expect(serve({ yaml, env: prefixed }).nodeId).toBe("prefixed");
     expect(serve({ yaml, env: prefixed, argv: ["--node-id", "flag"] }).nodeId).toBe("flag");
   });
-  it("ignores the variables that Kubernetes injects for a Service, but not a plain port", () => {
+  it("ignores the Service variables that Kubernetes injects, but reads a numeric port", () => {
     const links = {
       QUIDDITCH_GRPC_SERVICE_HOST: "10.0.0.1",
       QUIDDITCH_GRPC_SERVICE_PORT: "9301",
@@ -344,7 +344,7 @@ describe("precedence of configuration sources", () => {
   it("treats an empty variable as unset", () => {
     expect(serve({ yaml, env: { NODE_ID: "", QUIDDITCH_NODE_ID: "" } }).nodeId).toBe("file");
   });
-  it("ignores an invalid variable that a flag overrides, but not an invalid file value", () => {
+  it("a flag hides an invalid environment variable, but not an invalid value in the file", () => {
     expect(serve({ env: { LOG_LEVEL: "trace" }, argv: ["--log-level", "warn"] }).logLevel).toBe(
       "warn",
     );
@@ -480,7 +480,7 @@ describe("security.plain_text_roles", () => {
     ["optional", "security: {plain_text_roles: []}", []],
     ["required", "security: {plain_text_roles: none}", []],
     ["optional", "security: {plain_text_roles: 'node, reader'}", ["node", "reader"]],
-  ])("with TLS %s, the configuration %j gives the roles %j", (mode, text, roles) => {
+  ])("if TLS is %s, the YAML %j gives callers without TLS the roles %j", (mode, text, roles) => {
     expect(serve({ yaml: `${secured(mode)}${text}` }).plainTextRoles).toEqual(roles);
   });
 

@@ -19,8 +19,8 @@ function begin(): StateFixture {
   return cluster;
 }
 
-describe("index.adopt", () => {
-  it("keeps the UUID, state and creation time, and reserves each primary for its node", () => {
+describe("index.adopt (imports a dangling index)", () => {
+  it("keeps the index metadata, and reserves each primary for the node with its files", () => {
     const cluster = begin();
     const { indexUuid } = cluster.ok(indexAdopt("logs", ["g2", "g1"], { state: "closed" }));
     expect(indexUuid).toBe("uuid-logs");
@@ -34,7 +34,7 @@ describe("index.adopt", () => {
     expect(cluster.copies("logs", 1)).toEqual(["0 primary UNASSIGNED g1 index_adopted"]);
   });
 
-  it("allows an adopted primary to resume in a higher term, but not to be created empty", () => {
+  it("lets a primary restart from its files in a higher term, but never as an empty copy", () => {
     const cluster = begin();
     const shards = [{ nodeId: "n1", allocationId: "a", primaryTerm: 7 }];
     cluster.ok(indexAdopt("logs", ["n1"], { shards }));

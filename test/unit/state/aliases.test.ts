@@ -133,7 +133,7 @@ describe("aliases", () => {
       [aliasAdd("a", "x", { indexRouting: "" })],
       ...(["invalid_argument", "index routing must not be empty"] as const),
     ],
-  ])("no action is applied if the request has %s", (_, actions, code, text) => {
+  ])("the whole request is rejected if it has %s", (_, actions, code, text) => {
     const cluster = withIndices("a", "b");
     const command = indexAliases(
       ...(actions.length === 0 ? [] : [aliasAdd("b", "fine")]),

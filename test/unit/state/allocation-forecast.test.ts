@@ -51,7 +51,7 @@ function randomState(random: Random): ClusterState {
   return { ...cluster.state, tombstones: PersistentMap.from(graves) };
 }
 
-it("the warnings and rejections for a new index agree with a naive scan of random nodes", () => {
+it("the allocation checks for a new index match a brute-force check on random clusters", () => {
   const seen = { refused: 0, warned: 0, hopeless: 0 };
   for (let seed = 1; seed <= 400; seed += 1) {
     const random = createRandom(seed);
@@ -109,7 +109,7 @@ it.each([
     tiering: { defaultTier: "frozen", tierRules: {} },
     custom: { "index.routing.allocation.include._tier_preference": "warm,cold,hot" },
   },
-])("a new index uses the first preferred tier with a healthy node, given %j", (tiers) => {
+])("a new index with %j uses the first listed tier that has a healthy node", (tiers) => {
   const cluster = new PlannedCluster();
   cluster.addNode("n1", { tier: "warm", status: "offline" });
   cluster.addNode("n2", { tier: "cold" });

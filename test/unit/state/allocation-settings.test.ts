@@ -363,7 +363,7 @@ describe("index allocation settings", () => {
     }
   });
 
-  it("takes the tiers from _tier_preference or tiering.default_tier, and records which", () => {
+  it("reads the tiers from _tier_preference or tiering.default_tier, and names the source", () => {
     expect(read({}).tiersSetting).toBe("tiering.default_tier");
     const key = `${i}.include._tier_preference`;
     expect(read({ [key]: "warm" }).tiersSetting).toBe(key);
@@ -395,7 +395,7 @@ describe("index.unassigned.node_left.delayed_timeout", () => {
     ["5m", 300_000],
     ["2H", 7_200_000],
     ["30d", 2_592_000_000],
-  ])("stores the value %s in delayedTimeoutMs as %i", (text, delayedTimeoutMs) => {
+  ])("stores the value %s as %i ms", (text, delayedTimeoutMs) => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs", { custom: { [key]: text, other: "x" } }));
     const kept = { delayedTimeoutMs, custom: { other: "x" } };

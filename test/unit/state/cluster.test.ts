@@ -80,7 +80,7 @@ describe("cluster.move", () => {
     none.rejects({ kind: "cluster.move", to: "kubernetes" }, "wrong_state");
   });
 
-  it("is not needed for a cluster created on the Kubernetes backend to accept writes there", () => {
+  it("is not needed if the cluster was created on the Kubernetes backend", () => {
     const cluster = new StateFixture();
     cluster.backend = "kubernetes";
     cluster.ok({ ...init, featureVersion: featureVersionMax });
@@ -118,7 +118,7 @@ describe("cluster.settings", () => {
 });
 
 describe("feature versions", () => {
-  it.each([0, 2, 3, 4, 5, featureVersionMax + 1])("version %i is rejected", (featureVersion) => {
+  it.each([0, 2, 3, 4, 5, featureVersionMax + 1])("rejects the version %i", (featureVersion) => {
     const cluster = new StateFixture();
     const upgrade: Command = { kind: "cluster.upgrade", featureVersion };
     expect(validateCommand(upgrade)).toMatchObject({ code: "invalid_argument" });

@@ -43,7 +43,7 @@ describe("the delay before primaries may move to a node that has just joined", (
     expect(waitMs(cluster, "go1")).toBe(35_000);
   });
 
-  it.each(["lost", "stopped"])("outlasts gRPC's backoff if a %s node returns", (cause) => {
+  it.each(["lost", "stopped"])("exceeds gRPC's reconnect backoff if a %s node returns", (cause) => {
     // gRPC starts with 1 s, multiplies by 1.6 up to 120 s, and varies each pause by a fifth.
     let shortestAbsenceMs = 0;
     for (let pauseMs = 1_000, attempt = 0; attempt < 14; attempt += 1) {
@@ -58,7 +58,7 @@ describe("the delay before primaries may move to a node that has just joined", (
     }
   });
 
-  it("applies only for a day after the last recorded call from a coordination node", () => {
+  it("applies only if a coordination node has called a data node within the last day", () => {
     const cluster = called();
     call(cluster);
     const { version } = cluster.state;
@@ -83,7 +83,7 @@ describe("the delay before primaries may move to a node that has just joined", (
     expect(waitMs(cluster)).toBe(0);
   });
 
-  it("does not store reachableAtMs before the upgrade is finished", () => {
+  it("applies before the upgrade is finished, without storing the new field reachableAtMs", () => {
     const cluster = new StateFixture();
     configure(cluster, { [setting]: "on" });
     cluster.ok(nodeRegister("n1"));
@@ -131,7 +131,7 @@ describe("the warning that a data node has changed its address", () => {
     ]);
   });
 
-  it("clears if the old address is back, after a day, or if coordination_delays is off", () => {
+  it("clears after a day, on a return to the old address, or with coordination_delays off", () => {
     const [back, later, off] = [moved(), moved(), moved()];
     back.ok(register());
     configure(later, { [setting]: "on" });

@@ -66,7 +66,7 @@ function replacing(): Command {
 }
 
 describe("feature gates before `upgrade finish`", () => {
-  it.each(early)("requires feature version %i for %s (row %#)", (needed, what, command) => {
+  it.each(early)("feature version %i is required for %s (example %#)", (needed, what, command) => {
     const cluster = new StateFixture();
     const featureVersion = needed === 6 ? 1 : needed - 1;
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion });
@@ -80,7 +80,7 @@ describe("feature gates before `upgrade finish`", () => {
     expect(featureGateProblem({ featureVersion: needed }, command)).toBeUndefined();
   });
 
-  it("an index is stored in the old format, which the upgrade leaves unchanged", () => {
+  it("a new index is stored in the old format, and the upgrade does not rewrite it", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("a", {}, { aliases: { x: "f" } }));
     const textOf = (): string | undefined => new Map(itemsOf(cluster.state)).get("index/a");

@@ -63,7 +63,7 @@ describe("node.register with a storage engine kind", () => {
     ]);
   });
 
-  it("prevents the last copy from resuming while its node has a different engine kind", () => {
+  it("prevents a shard's last copy from restarting while its node has another engine kind", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeRegister("n1", sqlite));
@@ -94,7 +94,7 @@ describe("the engine kind of an index", () => {
   it.each([
     ["e1", "n1", "sqlite-1"],
     ["n1", "e1", undefined],
-  ])("is taken from node %s if the same command then assigns to %s", (first, second, kind) => {
+  ])("comes from the first of two nodes in one command (%s, then %s)", (first, second, kind) => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs", { numberOfShards: 2 }));
     const command = cluster.assignCommand("logs", assignment(first));
@@ -130,7 +130,7 @@ describe("the engine kind of an index", () => {
     expect(cluster.index("logs").engineKind).toBeUndefined();
   });
 
-  it("rules out replicas, moves and forced primaries on nodes of another kind", () => {
+  it("blocks replicas, relocations and forced primaries on nodes with another engine", () => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     cluster.assign("logs", 0, "e1");
@@ -149,7 +149,7 @@ describe("the engine kind of an index", () => {
     expectRejected({ action: "stalePrimary", ...place, acceptDataLoss: true });
   });
 
-  it("is taken from the nodes in index.adopt, which must all have the same kind", () => {
+  it("is taken from the nodes of an adopted index, which must all have the same engine", () => {
     const cluster = mixed();
     expect(cluster.rejects(indexAdopt("logs", ["n1", "e1"]), "wrong_state").message).toContain(
       rule,
@@ -195,7 +195,7 @@ describe("the engine kind of an index", () => {
 });
 
 describe("checks of a new index in a cluster with mixed engine kinds", () => {
-  it("the index gets a replica even if its preferred tier has only nodes without an engine", () => {
+  it("the index defaults to one replica if only its second tier has nodes with an engine", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 18 });
     cluster.ok(nodeRegister("go", { capabilities: [] }));

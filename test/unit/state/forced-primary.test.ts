@@ -37,7 +37,7 @@ function refusal(cluster: StateFixture, decision: PartialAssignment): string {
 }
 
 describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with %s", (action) => {
-  it("keeps the lost copy in-sync until the forced primary starts, then supersedes it", () => {
+  it("keeps the lost copy in the in-sync set until the forced primary has started", () => {
     const cluster = lost();
     const { allocationId } = cluster.copy("logs", 1);
     cluster.ok(cluster.assignCommand("logs", force(action)));
@@ -105,7 +105,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
     expect(message).toContain("acceptDataLoss");
   });
 
-  it("is rejected if a copy is active, a primary is initializing, or the slot is a replica", () => {
+  it("is rejected for a replica, or while a copy is active or a primary is initializing", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 1);
     const text = "its copy on node [n1] is active";
@@ -194,7 +194,7 @@ describe("a stale primary that replaces active copies", () => {
     return cluster;
   }
 
-  it("keeps the former primary in-sync until the stale primary starts, then supersedes it", () => {
+  it("keeps the former primary in the in-sync set until the stale primary has started", () => {
     const cluster = replaced();
     expect(cluster.copies("logs")).toEqual([
       "0 primary INITIALIZING n3",
@@ -225,7 +225,7 @@ describe("a stale primary that replaces active copies", () => {
 });
 
 describe("stalePrimary", () => {
-  it("is refused for a shard that never started, and on a node without capabilities", () => {
+  it("is rejected if the shard never started, or the node cannot open existing files", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.ok(indexCreate("logs"));
     const never = force("stalePrimary", { slot: 0 });
@@ -235,7 +235,7 @@ describe("stalePrimary", () => {
     expect(refusal(other, force("stalePrimary", { nodeId: "go" }))).toContain("cannot open files");
   });
 
-  it("can reuse a superseded copy, and removes it from the list of copies to delete", () => {
+  it("can reuse a copy that was marked for deletion, and removes that mark", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 0);
     cluster.ok(
@@ -274,7 +274,7 @@ describe("stalePrimary", () => {
 });
 
 describe("emptyPrimary", () => {
-  it("creates the primary of a never-started shard, even on a node without capabilities", () => {
+  it("creates the primary of a shard that never started, even on a legacy data node", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(nodeRegister("go", { capabilities: [] }));
     cluster.ok(indexCreate("logs"));
@@ -319,7 +319,7 @@ describe("shard.assign with the action cancel", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n2", allocationId }]);
   });
 
-  it.each([0, 1])("aborts the move of copy %i, and marks the target for deletion", (slot) => {
+  it.each([0, 1])("aborts relocating copy %i, and marks the target for deletion", (slot) => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const started = cluster.copies("logs");
@@ -363,7 +363,7 @@ describe("shard.retry", () => {
     cluster.unchanged(retry);
   });
 
-  it("resets a shard even if other shards in the request do not exist", () => {
+  it("clears a shard's failed attempts even if other shards in the request do not exist", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     const allocationId = cluster.assign("logs", 0, "n1");

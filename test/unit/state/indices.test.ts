@@ -26,7 +26,7 @@ describe("index.create", () => {
     ]);
   });
 
-  it("reports one change, which contains the index with its shards", () => {
+  it("emits a single change event, which contains the index and its shards", () => {
     const cluster = new StateFixture();
     const { changes } = cluster.apply(indexCreate("logs", { numberOfShards: 3 }));
     expect(changes).toEqual([
@@ -34,7 +34,7 @@ describe("index.create", () => {
     ]);
   });
 
-  it("rejects a name that an index or alias has, and an alias named like an index", () => {
+  it("rejects an index name that is in use, and an alias with the name of an index", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("logs", {}, { aliases: { current: "" } }));
     cluster.rejects(indexCreate("logs"), "index_already_exists");

@@ -46,7 +46,7 @@ describe("node.intent (drain, exclude, restart or replace a node)", () => {
     expect(changes).toEqual([{ kind: "intent", key: "drain/n1", before, after: undefined }]);
   });
 
-  it("keeps the start time and initial copy count if it is repeated with a new reason", () => {
+  it("keeps an intent's start time and initial copy count if only its details change", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     cluster.ok(noted("n1", 12, 3_400));
@@ -63,7 +63,7 @@ describe("node.intent (drain, exclude, restart or replace a node)", () => {
     });
   });
 
-  it("gets a new start time if it is set again after expiry or with another replacement", () => {
+  it("resets the start time if the intent had expired or its replacement node changes", () => {
     const cluster = StateFixture.withNodes(1);
     const expiresAtMs = cluster.nowMs + 50;
     cluster.ok(intentSet("n1", { expiresAtMs }));
@@ -85,17 +85,20 @@ describe("node.intent (drain, exclude, restart or replace a node)", () => {
     cluster.ok(intentSet("n1", { expiresAtMs: cluster.nowMs + 21 }));
   });
 
-  it.each(["drain", "replace"] as const)("rejects a replacement with a %s intent", (intent) => {
-    const cluster = StateFixture.withNodes(3);
-    const expiresAtMs = cluster.nowMs + 100;
-    const replacementId = intent === "replace" ? "n3" : "";
-    cluster.ok(intentSet("n2", { intent, replacementId, expiresAtMs }));
-    const replace = intentSet("n1", { intent: "replace", replacementId: "n2" });
-    const { message } = cluster.rejects(replace, "wrong_state");
-    expect(message).toContain(`node [n2] cannot replace node [n1]: it has intent [${intent}]`);
-    cluster.nowMs = expiresAtMs;
-    cluster.ok(replace);
-  });
+  it.each(["drain", "replace"] as const)(
+    "rejects a replacement node that itself has a %s intent",
+    (intent) => {
+      const cluster = StateFixture.withNodes(3);
+      const expiresAtMs = cluster.nowMs + 100;
+      const replacementId = intent === "replace" ? "n3" : "";
+      cluster.ok(intentSet("n2", { intent, replacementId, expiresAtMs }));
+      const replace = intentSet("n1", { intent: "replace", replacementId: "n2" });
+      const { message } = cluster.rejects(replace, "wrong_state");
+      expect(message).toContain(`node [n2] cannot replace node [n1]: it has intent [${intent}]`);
+      cluster.nowMs = expiresAtMs;
+      cluster.ok(replace);
+    },
+  );
 
   it("cannot make two nodes replace each other", () => {
     const cluster = StateFixture.withNodes(2);
@@ -161,7 +164,7 @@ describe("node.intentClear", () => {
 });
 
 describe("node.intentNoted", () => {
-  it("records the initial copy and byte counts of an intent once, in the current epoch", () => {
+  it("records a node's initial shard and byte counts once, only from the current leader", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.unchanged(noted("n1", 1, 2));
     cluster.ok(intentSet("n1"));

@@ -81,7 +81,7 @@ describe("checkState", () => {
         ]),
     ],
     [
-      "a backup that is not older than the state",
+      "a backup whose version is not below the current state version",
       "is not older than the state",
       (c) => withBackups(c, [[c.state.version, 1]]),
     ],

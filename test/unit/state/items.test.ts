@@ -119,7 +119,7 @@ describe("itemsOf", () => {
 });
 
 describe("itemDelta", () => {
-  it("writes only the shard, its move record and the key `meta` if one shard changes", () => {
+  it("writes only the shard, its history record and the key `meta` if one shard moves", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0, 5);
     const delta = step(cluster, () => {

@@ -119,7 +119,7 @@ it("the state machine does not parse _meta or the content of a template", () => 
   expect(cluster.state.indices.get("books")?.mappings).toBe(textOf(merged));
 });
 
-it("the state machine's merge gives the same result as mergeMappings on whole trees", () => {
+it("the state machine merges random mappings with the same result as mergeMappings", () => {
   const { group } = fc.letrec<{ group: Record<string, unknown>; fields: object }>((tie) => ({
     fields: fc.dictionary(
       fc.constantFrom("a", "b", "9", "10"),

@@ -31,7 +31,7 @@ function chain(cluster: StateFixture, name: string, shard = 0): readonly MoveRec
 }
 
 describe("the history of shard moves", () => {
-  it("records action, copy, source, target, time, reason, initiator and plan", () => {
+  it("records a relocation with its copy, nodes, time, reason, initiator and plan", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "target" } as const;
@@ -109,7 +109,7 @@ describe("the history of shard moves", () => {
     },
   );
 
-  it("records a promotion after the loss of the primary, with the same reason", () => {
+  it("records the loss of a primary and the resulting promotion with the same reason", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     cluster.ok(nodeOffline("n1"));

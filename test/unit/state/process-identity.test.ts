@@ -64,7 +64,7 @@ describe("the process UUID of a data node", () => {
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("a report with a process UUID is rejected if the node is unknown or has no such UUID", () => {
+  it("a shard report is rejected if its node is unknown or did not register its UUID", () => {
     const cluster = creating();
     cluster.rejects(started(cluster, { nodeId: "n9", processUuid: "first" }), "node_not_found");
     cluster.rejects(started(cluster, { nodeId: "n2", processUuid: "first" }), "wrong_state");
@@ -79,7 +79,7 @@ describe("the process UUID of a data node", () => {
     expect(cluster.state.nodes.has("n1")).toBe(false);
   });
 
-  it("is rejected if it is too long, or is empty in a report", () => {
+  it("is rejected if it is too long, or if a shard report has an empty UUID", () => {
     const long = "x".repeat(limits.uuidLengthMax + 1);
     const cluster = creating();
     expect(validateCommand(nodeRegister("n1", { processUuid: long }))?.code).toBe(

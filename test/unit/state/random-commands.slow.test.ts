@@ -421,7 +421,7 @@ describe("random command sequences", () => {
   const events = new Set<string>();
   const outcomes = new Set<string>();
 
-  it("keep all invariants, and make only the copy transitions that copyTable allows", () => {
+  it("keep all invariants, and cause only allowed state transitions of shard copies", () => {
     fc.assert(
       fc.property(fc.array(stepArbitrary, { maxLength: 60, size: "max" }), (steps) => {
         const cluster = StateFixture.withNodes(4);

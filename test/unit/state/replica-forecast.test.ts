@@ -24,9 +24,9 @@ const awareness = "cluster.routing.allocation.awareness";
 const filter = "routing.allocation.exclude._name";
 
 const cases: Readonly<Record<string, Case>> = {
-  "does not warn if each copy has a node": { index: { numberOfReplicas: 3 }, warns: undefined },
+  "does not warn if there are enough nodes": { index: { numberOfReplicas: 3 }, warns: undefined },
   "does not warn if there is no data node yet": { nodes: [], warns: undefined },
-  "does not warn if a needed node is only offline": {
+  "does not warn if there are enough nodes but one is offline": {
     nodes: [{}, {}, {}, { status: "offline" }],
     index: { numberOfReplicas: 3 },
     warns: undefined,
@@ -54,7 +54,7 @@ const cases: Readonly<Record<string, Case>> = {
     index: { numberOfReplicas: 3, custom: { [`index.${filter}`]: "n1" } },
     warns: /^1 of 3 replicas .* 3 data nodes .*matches \[index\.routing/,
   },
-  "warns if a needed node lacks the awareness label": {
+  "warns if too few nodes have the awareness label": {
     nodes: [...zones, {}],
     cluster: { [`${awareness}.attributes`]: "zone" },
     index: { numberOfReplicas: 4 },
@@ -88,12 +88,12 @@ const cases: Readonly<Record<string, Case>> = {
     index: { numberOfReplicas: 1 },
     warns: /^replicas .* stay unassigned while cluster\.routing\.allocation\.enable=primaries$/,
   },
-  "warns if a needed node is being drained": {
+  "warns if a drain leaves too few nodes": {
     drained: "n1",
     index: { numberOfReplicas: 3 },
     warns: /^1 of 3 replicas .*\[n1\] has the intent drain/,
   },
-  "warns if a needed node does not support peer recovery": {
+  "warns if too few nodes support peer recovery": {
     nodes: [{}, {}, { capabilities: [] }],
     index: { numberOfReplicas: 2 },
     warns: /^1 of 2 replicas .*\[n3\] cannot copy/,

@@ -142,7 +142,7 @@ describe("validation of settings", () => {
     expect(never.map(({ row }) => row.key)).toEqual([]);
   });
 
-  it("each cluster setting is read by code in src/, unless it is marked as stored only", () => {
+  it("each cluster setting is read by code in src/, unless it is marked isStoredOnly", () => {
     const folder = new URL("../../../src/", import.meta.url);
     const source = readdirSync(folder, { recursive: true, encoding: "utf8" })
       .filter(
@@ -270,7 +270,7 @@ it.each([
   ["index.unassigned.node_left.delayed_timeout", "5 min", "5m"],
   ["index.unassigned.node_left.delayed_timeout", "90sec", "90s"],
   ["index.unassigned.node_left.delayed_timeout", "1 day", "1d"],
-])("%s accepts %s, and stores it in a form that every release can read", (key, text, value) => {
+])("%s accepts the value '%s', and stores it as '%s'", (key, text, value) => {
   const scope = key.startsWith("index.") ? "index" : "cluster";
   expect(checkSetting(scope, key, text)).toMatchObject({ key, value });
 });
@@ -283,11 +283,11 @@ it.each([
   ["index.mapping.field_name_length.limit", "5", false],
   ["index.mapping.nested_objects.limit", "5", true],
   ["hidden", "true", true],
-])("accepts the index setting %s=%s (warns of no effect: %s)", (name, value, warned) => {
+])("the index setting %s=%s is accepted ('no effect' warning: %s)", (name, value, warned) => {
   expect(give("index", name, value)).toMatchObject({ refused: false, warned });
 });
 
-it("a what-if plan rejects index.tiering.default_tier, and suggests _tier_preference", () => {
+it("a dry-run plan rejects index.tiering.default_tier, and suggests _tier_preference", () => {
   const cluster = new StateFixture();
   cluster.ok(indexCreate("logs"));
   const plan = (key: string) => (): unknown =>

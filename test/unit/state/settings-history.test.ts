@@ -39,7 +39,7 @@ function pass(cluster: StateFixture, ms: number): void {
 }
 
 describe("cluster settings before `upgrade finish`", () => {
-  it("a change records no history, and expiry and revert are rejected", () => {
+  it("changes are not recorded in the history, and cannot be temporary or reverted", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 9 });
     cluster.ok({ kind: "cluster.settings", changes: { a: "1" } });
@@ -83,7 +83,7 @@ describe("a temporary cluster setting", () => {
     expect(cluster.state.settings).toEqual({ [enable]: value });
   });
 
-  it("prevents a change that would leave the disk watermarks out of order after the expiry", () => {
+  it("blocks a disk watermark change that would become invalid when the setting expires", () => {
     const cluster = upgraded();
     cluster.ok(set({ [high]: "94%" }, hourMs));
     for (const command of [set({ [low]: "92%" }), set({ [low]: "92%" }, 2 * hourMs)]) {
@@ -97,7 +97,7 @@ describe("a temporary cluster setting", () => {
     expect(upgraded().rejects(set({ a: "1" }, ms), "invalid_argument").message).toContain("1000");
   });
 
-  it("restores the transient and persistent values at expiry, unless it was overwritten", () => {
+  it("restores both the transient and the persistent value at expiry, unless set again", () => {
     for (const isChanged of [false, true]) {
       const cluster = upgraded();
       cluster.ok(set(layeredChanges({}, { persistent: { a: "p" }, transient: { a: "t" } })));
@@ -130,18 +130,21 @@ describe("cluster.revertSettings", () => {
     expect(cluster.rejects(revert(9), "invalid_argument").message).toContain("settings history");
   });
 
-  it.each([0, 2 * hourMs])("keeps a temporary value's expiry if run %i ms later", (ms) => {
-    const cluster = upgraded();
-    cluster.ok(set({ [enable]: "none" }, hourMs));
-    cluster.ok(set({ [enable]: "primaries" }));
-    cluster.nowMs += ms;
-    cluster.ok(revert(2));
-    expect(cluster.state.settings).toEqual(ms === 0 ? { [enable]: "none" } : {});
-    pass(cluster, hourMs);
-    expect(cluster.state.settings).toEqual({});
-  });
+  it.each([0, 2 * hourMs])(
+    "restores a temporary value with its original 1-hour expiry (reverted after %i ms)",
+    (ms) => {
+      const cluster = upgraded();
+      cluster.ok(set({ [enable]: "none" }, hourMs));
+      cluster.ok(set({ [enable]: "primaries" }));
+      cluster.nowMs += ms;
+      cluster.ok(revert(2));
+      expect(cluster.state.settings).toEqual(ms === 0 ? { [enable]: "none" } : {});
+      pass(cluster, hourMs);
+      expect(cluster.state.settings).toEqual({});
+    },
+  );
 
-  it("refuses to revert an expiry", () => {
+  it("rejects reverting the automatic expiry of a temporary setting", () => {
     const cluster = upgraded();
     cluster.ok(set({ a: "1" }, hourMs));
     pass(cluster, hourMs);

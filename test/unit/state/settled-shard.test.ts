@@ -27,7 +27,7 @@ function shardOf(copies: readonly ShardCopy[], others: Partial<ShardRecord> = {}
   };
 }
 
-describe("parseSettledShard", () => {
+describe("parseSettledShard (fast path for decoding shards)", () => {
   it("reads shards whose copies are all started and in-sync", () => {
     const one = shardOf([started(0, "primary", "a")]);
     const three = shardOf([
@@ -54,7 +54,7 @@ describe("parseSettledShard", () => {
     for (const shard of others) expect(readAgain(shard)).toBeUndefined();
   });
 
-  it("gives the same result as the codec, for any names", () => {
+  it("agrees with the general decoder on shards with random IDs", () => {
     const name = fc.oneof(fc.string({ unit: "binary", maxLength: 6 }), fc.constantFrom("a", "b"));
     const copies = fc.array(fc.tuple(fc.nat(3), fc.constantFrom("primary", "replica"), name), {
       maxLength: 3,

@@ -65,7 +65,7 @@ describe("shard.assign with the action assign", () => {
     });
   });
 
-  it("starts a new term for each attempt at a primary, and supersedes the earlier copy", () => {
+  it("starts a new term if a primary is reassigned, and marks the old copy for deletion", () => {
     const cluster = fresh();
     const allocationId = cluster.assign("logs", 0, "n1");
     cluster.ok(nodeOffline("n1"));
@@ -77,7 +77,7 @@ describe("shard.assign with the action assign", () => {
     });
   });
 
-  it("limits the list of superseded copies when attempts on one node keep failing", () => {
+  it("limits the list of copies to delete if allocations on one node keep failing", () => {
     const cluster = fresh();
     for (let n = 0; n < limits.supersededPerShardCountMax + 3; n += 1) {
       const id = cluster.assign("logs", 0, "n1");
@@ -137,7 +137,7 @@ describe("shard.assign with the action assign", () => {
     expect(cluster.shard("logs").inSync).toHaveLength(1);
   });
 
-  it("refuses an allocation id that the shard has or had", () => {
+  it("rejects an allocation ID that the shard has already used", () => {
     const cluster = started();
     const { allocationId } = cluster.copy("logs", 0);
     cluster.ok(nodeOffline("n2"));
@@ -209,7 +209,7 @@ describe("shard.assign with the action resume", () => {
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("refuses a copy that is not in-sync, not unassigned, or whose node has gone", () => {
+  it("rejects a copy that is stale, is already assigned, or is on an unregistered node", () => {
     const cluster = started();
     cluster.rejects(cluster.assignCommand("logs", { action: "resume", slot: 0 }), "wrong_state");
     cluster.rejects(
@@ -225,7 +225,7 @@ describe("shard.assign with the action resume", () => {
 });
 
 describe("shard.assign with the action relocate", () => {
-  it("moves a replica to another node, and supersedes the source copy", () => {
+  it("moves a replica to another node, and marks the source copy for deletion", () => {
     const cluster = started();
     const source = cluster.copy("logs", 1);
     cluster.ok(cluster.assignCommand("logs", move(1, "n3")));

@@ -47,7 +47,7 @@ describe("the state transition table of a shard copy", () => {
     .split("\n")
     .map((line) => line.split(/\s+/));
 
-  it("has a row for each event and a column for each stage", () => {
+  it("has a row for each event and a column for each state", () => {
     expect(header).toEqual(["event", ...copyStages]);
     expect(rows.map(([event]) => event)).toEqual([...copyEvents]);
   });
@@ -60,7 +60,7 @@ describe("the state transition table of a shard copy", () => {
     expect(drawn).toEqual(rows);
   });
 
-  it("agrees with stageOf and isLegal for a copy in each stage", () => {
+  it("agrees with the functions stageOf and isLegal for a copy in each state", () => {
     for (const stage of copyStages) {
       const copy = copies[stage];
       if (copy === undefined) continue;

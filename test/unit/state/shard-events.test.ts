@@ -100,7 +100,7 @@ describe("shard.started", () => {
   });
 });
 
-describe("shard.failed: allocation_failed", () => {
+describe("shard.failed with the reason allocation_failed", () => {
   it("counts the failed attempts, and stores the truncated reason", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
@@ -139,7 +139,7 @@ describe("shard.failed: allocation_failed", () => {
   });
 });
 
-describe("shard.failed: copy_missing", () => {
+describe("shard.failed with the reason copy_missing", () => {
   it("promotes an in-sync copy at once when a primary is missing", () => {
     const cluster = started(2);
     const missing = cluster.copy("logs", 0).allocationId;
@@ -180,7 +180,7 @@ describe("shard.failed: copy_missing", () => {
     cluster.rejects(failure(cluster, 1, { reason: "copy_missing" }), "wrong_state");
   });
 
-  it("turns the target into a normal replica if the source of a relocation is missing", () => {
+  it("turns a relocation target into a normal replica if the source copy is missing", () => {
     const cluster = started();
     relocate(cluster, 1, "n3");
     cluster.ok(failure(cluster, 1, { reason: "copy_missing" }));
@@ -190,7 +190,7 @@ describe("shard.failed: copy_missing", () => {
   });
 });
 
-describe("shard.failed: primary_failed (the primary reports a failed replica)", () => {
+describe("shard.failed, sent by a primary about a failed replica", () => {
   it("unassigns the replica and removes it from the in-sync set", () => {
     const cluster = started();
     const { allocationId } = cluster.copy("logs", 1);
@@ -214,7 +214,7 @@ describe("shard.failed: primary_failed (the primary reports a failed replica)", 
     cluster.ok(primaryFails(cluster, 2));
   });
 
-  it("ignores an unknown copy, but rejects the same report from a former primary", () => {
+  it("ignores a report about an unknown copy, but rejects it from a former primary", () => {
     const cluster = started();
     const gone = (): ReturnType<typeof failure> => {
       const { items, ...command } = primaryFails(cluster, 1);
@@ -284,7 +284,7 @@ describe("the loss of a data node", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n3", allocationId: "to-n3" }]);
   });
 
-  it("turns the target into a normal replica if the node had a relocating replica", () => {
+  it("turns a relocation target into a normal replica if the source was on the lost node", () => {
     const cluster = started();
     const lost = cluster.copy("logs", 1).allocationId;
     relocate(cluster, 1, "n3");
@@ -339,7 +339,7 @@ describe("the loss of a data node", () => {
 });
 
 describe("shard.cleaned", () => {
-  it("removes a superseded copy only when its own node confirms the deletion", () => {
+  it("keeps a copy on the deletion list until its node confirms the deletion", () => {
     const cluster = started();
     const { allocationId } = cluster.copy("logs", 1);
     cluster.ok(nodeOffline("n2"));

@@ -232,7 +232,7 @@ describe("shard state transitions", () => {
   });
 
   it.each(Object.entries(life))(
-    "all events have the expected result in the state %j",
+    "a shard in the state %j handles every event as the transition table specifies",
     (situation, expected) => {
       const lines = describeTransitions(situation).split("\n");
       expect(lines).toEqual(

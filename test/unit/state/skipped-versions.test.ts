@@ -23,17 +23,20 @@ function riseAtReopening(featureVersion: number, acceptsDataLoss: boolean, atMs:
   return cluster.state.version - version;
 }
 
-it("a return to Raft with data loss adds the time in microseconds to the state version", () => {
+it("moving back to Raft with data loss adds the time in microseconds to the state version", () => {
   const aheadCount = riseAtReopening(skippedVersions, true, nowMs) - nowMs * 1000;
   expect(aheadCount).toBeGreaterThan(0);
   expect(aheadCount).toBeLessThan(1_000_000);
 });
 
-it.each([2000, 9e15])("a return to Raft skips 10^9 versions if the clock is at %d ms", (atMs) => {
-  expect(riseAtReopening(skippedVersions, true, atMs)).toBe(1_000_000_001);
-});
+it.each([2000, 9e15])(
+  "moving back to Raft adds 10^9 to the state version if the clock is implausible (%d ms)",
+  (atMs) => {
+    expect(riseAtReopening(skippedVersions, true, atMs)).toBe(1_000_000_001);
+  },
+);
 
-it("a return to Raft skips no versions without data loss, or before `upgrade finish`", () => {
+it("moving back to Raft skips no state versions if lossless, or before `upgrade finish`", () => {
   expect(riseAtReopening(skippedVersions, false, nowMs)).toBe(1);
   expect(riseAtReopening(skippedVersions - 1, true, nowMs)).toBe(1);
 });

@@ -87,7 +87,7 @@ describe("templates", () => {
     ["component", "a/b", base, "must not contain [/]"],
     ["component", "X", base, "lowercase; use [x]"],
     ["component", "", base, "empty"],
-  ])("the invalid %s template %j with the body %j is rejected", (kind, name, body, text) => {
+  ])("the %s template named %j with the body %j is rejected", (kind, name, body, text) => {
     const { message } = upgraded().rejects(set(kind, name, body), "invalid_argument");
     expect(message).toContain(text);
   });

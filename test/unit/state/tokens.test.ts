@@ -69,7 +69,7 @@ describe("an access token", () => {
     cluster.rejects(tokenSet("ci", "b"), "invalid_argument");
   });
 
-  it("evicts an expired token at the count limit, and is rejected if none has expired", () => {
+  it("at the token limit, a new token replaces an expired token or else is rejected", () => {
     const cluster = upgraded();
     const many = Array.from({ length: limits.tokensCountMax }, (_, at): [string, AccessToken] => {
       const name = `t${String(at)}`;

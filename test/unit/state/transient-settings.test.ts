@@ -31,7 +31,12 @@ function patched(settings: Settings, changes: Changes): Settings {
 
 describe("transient and persistent settings", () => {
   it.each([
-    ["a transient value applies on its own", [{ transient: { a: "2" } }], {}, { a: "2" }],
+    [
+      "a transient value applies if there is no persistent value",
+      [{ transient: { a: "2" } }],
+      {},
+      { a: "2" },
+    ],
     [
       "a transient value overrides the persistent value",
       [{ persistent: { a: "1" } }, { transient: { a: "2" } }],
@@ -69,7 +74,7 @@ describe("transient and persistent settings", () => {
     expect(stored([both, { persistent: { a: null }, transient: { a: null } }])).toEqual({});
   });
 
-  it("a plain change sets the persistent value and removes the transient value", () => {
+  it("overridingTransient sets the persistent value and removes the transient value", () => {
     const settings = stored([{ persistent: { a: "1" }, transient: { a: "2" } }]);
     const after = patched(settings, overridingTransient(settings, { a: "3" }));
     expect(settingLayers(after)).toEqual({ persistent: { a: "3" }, transient: {} });

@@ -76,7 +76,7 @@ describe("a deleted index", () => {
       ["n1", "n2"],
       ["0 replica UNASSIGNED n1 node_left", "1 primary UNASSIGNED n2 node_left"],
     ],
-  ])("is restored with unassigned copies if %j went offline meanwhile", (lost, copies) => {
+  ])("is restored with unassigned copies if the nodes %j are now offline", (lost, copies) => {
     const cluster = withLogs();
     const { indexUuid } = cluster.ok(remove);
     for (const nodeId of lost) cluster.ok(nodeOffline(nodeId));
@@ -85,7 +85,7 @@ describe("a deleted index", () => {
     expect(cluster.shard("logs").inSync).toHaveLength(1);
   });
 
-  it("is restored with an offline node's copy in-sync, rather than an unregistered node's", () => {
+  it("is restored with its primary on an offline node rather than on an unregistered node", () => {
     const cluster = withLogs();
     const { allocationId } = cluster.copy("logs", 1);
     const { indexUuid } = cluster.ok(remove);
@@ -105,7 +105,7 @@ describe("a deleted index", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n3", allocationId: "target" }]);
   });
 
-  it("cannot be restored until a later index of that name is deleted, purged and cleaned", () => {
+  it("cannot be restored while a newer index of that name, or its files, still exist", () => {
     const cluster = withLogs();
     const first = cluster.ok(remove).indexUuid;
     cluster.startedIndex("logs", 0);
@@ -146,7 +146,7 @@ describe("index.blocks.delete", () => {
     patch: { custom: { "index.blocks.delete": value } },
   });
 
-  it("rejects each command that deletes the index", () => {
+  it("blocks both index.delete and the alias action removeIndex", () => {
     const cluster = withLogs();
     cluster.ok(block("true"));
     for (const command of [remove, indexAliases({ action: "removeIndex", indexName: "logs" })]) {

@@ -102,7 +102,7 @@ describe("validation of index settings", () => {
     { custom: { "index.routing.allocation.require.zone": "a\nb" } },
     { compression: { codec: "", level: -1 } },
   ];
-  it.each(good)("accepts %j", (settings) => {
+  it.each(good)("accepts the settings %j", (settings) => {
     expect(problem(indexCreate("logs", settings))).toBeUndefined();
   });
 
@@ -215,7 +215,7 @@ describe("validation of node commands", () => {
     ["n1", { bindAddr: "fd00::1", grpcPort: 65_535 }],
     ["n1", { bindAddr: "data-1.internal", attributes: { ...attributes, labels: keys(64) } }],
   ];
-  it.each(good)("accepts a valid registration of node %j (row %#)", (id, overrides) => {
+  it.each(good)("accepts a valid registration of node %j (example %#)", (id, overrides) => {
     expect(problem(nodeRegister(id, overrides))).toBeUndefined();
   });
 

@@ -35,7 +35,7 @@ describe("backupFindings", () => {
     ["two days of daily backups by three masters", rounds(2, 24, 3), 72],
     ["hourly backups with two long gaps", [0, 50, ...rounds(25, 1).map((hour) => hour + 99)], 3],
   ])(
-    "after %s, reports an overdue backup once $2 hours have passed",
+    "reports an overdue backup after $2 hours without one, given a history of %s",
     (_case, backups, overdueHours) => {
       expect(findingsAfter(overdueHours, backups)).toEqual([]);
       expect(findingsAfter(overdueHours + minute, backups)).toHaveLength(1);

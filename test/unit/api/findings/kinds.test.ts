@@ -73,14 +73,14 @@ it.each<[Partial<MasterFacts>, string[]]>([
   [{ lagEntriesCount: 1_001 }, ["master_behind m3"]],
   [{ hasSilentApi: true }, ["master_api_unreachable m3"]],
   [{ disk: "low" }, ["master_disk_nearly_full m3"]],
-])("a master with %j causes the findings %j", (changes, findings) => {
+])("for a master with the status %j, the findings are %j", (changes, findings) => {
   expect(found({ masters: mastersWith(changes) })).toEqual(findings);
 });
 
 it.each([
   ["unhealthy", "silent", "node_unhealthy"],
   ["offline", "wrong_cluster: the node belongs to cluster other", "node_of_other_cluster"],
-] as const)("a data node that is %s with the reason %j causes %s", (status, reason, kind) => {
+] as const)("a data node that is %s (reason %j) gets the finding %s", (status, reason, kind) => {
   scene.loseNode("n2", { status, reason });
   expect(found()).toEqual([`${kind} n2`]);
 });
@@ -91,7 +91,7 @@ it.each([
   [96, 0, ["data_disk_nearly_full n1"]],
   [96, 1, ["data_disk_full n1"]],
 ])(
-  "a data disk that is %i percent full with %i copies causes %j",
+  "for a data node with %i percent disk usage and a shard count of %i, the findings are %j",
   (percent, copiesCount, findings) => {
     const disk = { totalBytes: 100 * 2 ** 30, usedBytes: percent * 2 ** 30 };
     const dataNodes = new Map([["n1", { lastSeenMs: undefined, disk, copiesCount }]]);
@@ -99,12 +99,12 @@ it.each([
   },
 );
 
-it("a copy that has had no node for an hour causes copies_unassigned", () => {
+it("a shard copy that has been unassigned for an hour causes the finding copies_unassigned", () => {
   scene.commit(indexCreate("logs"));
   expect(found()).toEqual(["copies_unassigned logs"]);
 });
 
-it("a copy that has failed the maximum number of times causes copy_failed", () => {
+it("a shard copy that has used up its allocation retries causes the finding copy_failed", () => {
   const custom = { "index.allocation.max_retries": "1" };
   scene.commit(indexCreate("logs", { custom }));
   scene.assign("logs", 0, "n1");
@@ -112,7 +112,7 @@ it("a copy that has failed the maximum number of times causes copy_failed", () =
   expect(found()).toEqual(["copy_failed logs"]);
 });
 
-it("a red shard causes shards_unusable only if no other finding is critical", () => {
+it("a red shard causes the finding shards_unusable only if no other finding is critical", () => {
   scene.createStartedIndex("logs", ["n1"]);
   scene.loseNode("n1");
   expect(found()).toEqual(["node_lost n1"]);

@@ -127,7 +127,7 @@ describe("findings about the connections of a data node", () => {
   });
 
   it.each([
-    ["runs the Go release, which sends no heartbeats", { heartbeatAgeMs: undefined }, false],
+    ["is a legacy Go node, which sends no heartbeats", { heartbeatAgeMs: undefined }, false],
     [
       "is unreachable, because another finding covers that",
       { isReachable: false, heartbeatAgeMs: 60_000 },

@@ -37,7 +37,7 @@ afterAll(() => {
   server.forceShutdown();
 });
 
-it("the leader converts the texts of an older master to master_report", async () => {
+it("a plain-text problem from an older master becomes a master_report finding", async () => {
   const link = new GrpcMemberLink(systemClock, undefined);
   onTestFinished(() => {
     link.close();
@@ -47,7 +47,7 @@ it("the leader converts the texts of an older master to master_report", async ()
   });
 });
 
-it("status reports older_release and red shards if no master reports findings", async () => {
+it("`status` reports red shards and the old release if the master lacks ListFindings", async () => {
   const { text } = await runStatus(port, "--json");
   expect(JSON.parse(text)).toMatchObject({
     findings: [

@@ -13,23 +13,33 @@ const oldMasters = (rejoins: boolean): object => ({
 });
 
 it.each([
-  ["master_data_distrusted", "its data is suspect", { isSuspect: true }, {}],
-  ["master_waiting", "it waits to take part", { waitsBecause: "no peer responds" }, {}],
+  ["master_data_distrusted", "its data may be damaged", { isSuspect: true }, {}],
+  ["master_waiting", "it is waiting to join the cluster", { waitsBecause: "no peer responds" }, {}],
   [
     "master_state_differs",
     "another master has a different state",
     { selfCheck: { differingMembersCount: 1 } },
     {},
   ],
-  ["old_master", "it has rejected an old master", oldMasters(false), { severity: "critical" }],
-  ["old_master", "an old master will rejoin", oldMasters(true), { severity: "warning" }],
-])("a master reports %s if %s", (kind, _situation, status, rest) => {
+  [
+    "old_master",
+    "it has rejected a master with data from before a restore",
+    oldMasters(false),
+    { severity: "critical" },
+  ],
+  [
+    "old_master",
+    "a master with data from before a restore will rejoin",
+    oldMasters(true),
+    { severity: "warning" },
+  ],
+])("a master reports the finding %s if %s", (kind, _situation, status, rest) => {
   const deps = { memberStatus: () => status };
   const found = ownFindings(deps as unknown as Parameters<typeof ownFindings>[0]);
   expect(found).toMatchObject([{ kind, ...rest }]);
 });
 
-it("a warning about a distrusted peer has a different kind than other warnings", () => {
+it("a peer with an unknown CA is reported as peer_distrusted, not as master_warning", () => {
   const deps = {
     memberStatus: () => ({}),
     warnings: () => ["m2 has an unknown CA", "the clock is wrong"],

@@ -21,7 +21,7 @@ it.each([
   ["metadata", ["DELETE /a", "GET /a", "GET /a/_alias", "GET /_cat/indices"], "GET /b"],
   ["write", [], "DELETE /a"],
 ])(
-  "with a %s block on index a, the requests %j are rejected and %j is allowed",
+  "a %s block on the index `a` allows '$2' (blocked requests: %j)",
   async (block, rejected, allowed) => {
     expect((await http.sendJson(`PUT /a/_block/${block}`)).json).toEqual({
       acknowledged: true,

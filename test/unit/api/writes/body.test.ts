@@ -59,7 +59,12 @@ describe("request body parsing", () => {
   });
 
   it.each([
-    ["curl without -H", "{}", "application/x-www-form-urlencoded", /^406 .*\[application\/json\]/],
+    [
+      "curl's default Content-Type",
+      "{}",
+      "application/x-www-form-urlencoded",
+      /^406 .*\[application\/json\]/,
+    ],
     ["text/plain, which needs no CORS preflight", "{}", "text/plain", /^406 .*text\/plain/],
     ["a missing Content-Type", "{}", undefined, /^406 Content-Type header \[\] is not/],
     ["a Content-Type without a slash", "{}", "json", /^400 .*\[json\]/],
@@ -85,7 +90,7 @@ describe("comments in JSON", () => {
     '{/**/"a"/*x*/:/***/1//x\n}//',
     '/* "b": 2, { */{"a":1/**/}',
     '// first line\r\n{"a":1 // "\r}',
-  ])("are skipped in %j", (text) => {
+  ])("are skipped in the body %j", (text) => {
     expect(parse(text, json)).toEqual({ a: 1 });
   });
 
@@ -174,7 +179,7 @@ describe("the YAML parser", () => {
     expect(parse(text, yaml)).toEqual({ a: true });
   });
 
-  it("reads a YAML response of the master that has very long keys", () => {
+  it("reads the master's own YAML output, even with very long keys", () => {
     const key = "k".repeat(1_100);
     const value = { [key]: [{ [key]: { a: 1 }, b: 2 }, { [key]: [] }], c: { [key]: "d" } };
     const text = encodedWhole(value, "yaml", false);

@@ -12,7 +12,7 @@ async function start(featureVersion?: number): Promise<HttpHarness> {
 }
 
 it.each(["lost-uuid", "lost"])(
-  "POST /_dangling/%s creates an index from the existing shards",
+  "POST /_dangling/%s imports the dangling shards as an index",
   async (name) => {
     const server = await start();
     const { status, json } = await server.sendJson(`POST /_dangling/${name}?accept_data_loss=true`);
@@ -50,7 +50,7 @@ it.each([
     /illegal_argument_exception.*No dangling index found for UUID \[none\]/,
   ],
 ] as const)(
-  "%s is rejected with the reason, and changes nothing",
+  "%s is rejected because it lacks accept_data_loss=true or names an unknown index",
   async (request, status, text) => {
     const server = await start();
     const answer = await server.sendJson(request);

@@ -39,7 +39,7 @@ function useGoNodes(): void {
   }
 }
 
-describe("the replica count of an index over HTTP", () => {
+describe("the replica count in REST requests", () => {
   it.each([
     [undefined, 1],
     [{}, 1],
@@ -101,7 +101,7 @@ describe("the replica count of an index over HTTP", () => {
     expect(replicasOf("a")).toBe(0);
   });
 
-  describe("if the hot tier supports peer recovery and the cold tier does not", () => {
+  describe("with peer recovery in the hot tier but not in the cold tier", () => {
     const preference = "index.routing.allocation.include._tier_preference";
     beforeEach(() => {
       const attributes = { ...nodeRegister("go").attributes, storageTier: "cold" };
@@ -134,7 +134,7 @@ describe("the replica count of an index over HTTP", () => {
       },
     );
 
-    it("a reset of the count ignores a tier preference that the same request removes", async () => {
+    it("a reset to the default ignores a tier preference that is reset with it", async () => {
       await ask(`PUT /a${now}`, { settings: { [preference]: "cold" } });
       await ask("PUT /a/_settings", { [preference]: null, number_of_replicas: null });
       expect(replicasOf("a")).toBe(1);

@@ -71,7 +71,7 @@ describe("an invalid template that an earlier release stored", () => {
     await accepted("PUT /a?wait_for_active_shards=0");
   });
 
-  it("does not prevent changes of its components", async () => {
+  it("does not block updates of its component templates", async () => {
     await http.start();
     store("component", "part", { template: {} });
     const template = { mappings: { dynamic: "maybe" } };
@@ -115,7 +115,7 @@ describe("a cluster setting that an earlier release stored", () => {
     expect(http.controlPlane.state.settings).toEqual({});
   });
 
-  it("can be reset as a transient setting until the upgrade is finished", async () => {
+  it("can be reset through `transient` until the upgrade is finished", async () => {
     await http.start(featureVersions.transientSettings - 1);
     set({ [enable]: "none" });
     await accepted("PUT /_cluster/settings", { transient: { [enable]: null } });
@@ -124,7 +124,7 @@ describe("a cluster setting that an earlier release stored", () => {
     expect(http.controlPlane.state.settings).toEqual({ [enable]: "none" });
   });
 
-  it("causes a hint to use persistent if it is reset as transient after the upgrade", async () => {
+  it("after the upgrade, a reset through `transient` warns to use `persistent`", async () => {
     await http.start();
     set({ [enable]: "none" });
     const reset = { transient: { [enable]: null } };

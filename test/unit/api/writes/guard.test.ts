@@ -41,7 +41,7 @@ describe("isFromThisHost", () => {
   });
 });
 
-describe("isOwnPage", () => {
+describe("isOwnPage (same-origin check)", () => {
   it.each([
     ["http://localhost:9400", "localhost:9400", true],
     ["http://10.1.2.3:9400", "10.1.2.3:9400", true],

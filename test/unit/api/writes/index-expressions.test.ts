@@ -35,7 +35,7 @@ function logsOf(days: number): string {
   return `logs-${date.slice(0, 10).replaceAll("-", ".")}`;
 }
 
-describe("aliases in index expressions", () => {
+describe("aliases in index expressions (`both` is an alias of a and b, `one` of c)", () => {
   beforeEach(async () => {
     for (const name of ["a", "b", "c"]) http.controlPlane.accept(indexCreate(name));
     const add = [
@@ -52,7 +52,7 @@ describe("aliases in index expressions", () => {
     ["*,-bo*", ["c"]],
     ["*,-on*", ["a", "b"]],
     ["one", ["c"]],
-  ])("reads and changes of /%s apply to the indices %j", async (expression, indices) => {
+  ])("requests to /%s apply to the indices %j", async (expression, indices) => {
     await ok(`PUT /${expression}/_settings`, { "index.refresh_interval": "7s" });
     await ok(`PUT /${expression}/_mapping`, { properties: { at: { type: "date" } } });
     const changed = names().filter((name) => {
@@ -74,7 +74,7 @@ describe("aliases in index expressions", () => {
     expect(states()).toEqual([]);
   });
 
-  it("requests that delete an index or add an alias reject an alias as the index", async () => {
+  it("an alias is rejected in place of the index when deleting it or adding an alias", async () => {
     const actions = [{ remove_index: { index: "one" } }];
     const refused: readonly (readonly [string, unknown])[] = [
       ["DELETE /one", undefined],

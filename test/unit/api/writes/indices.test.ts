@@ -107,7 +107,7 @@ describe("PUT /{index}", () => {
     ],
     ["/a?wait_for_active_shards=x", {}, "illegal_argument_exception", "[wait_for_active_shards]"],
     ["/a?wait=1", {}, "illegal_argument_exception", "unrecognized parameter: [wait]"],
-  ])("rejects the path %s with the body %j as %s", async (path, body, type, reason) => {
+  ])("PUT %s with the body %j fails with %s", async (path, body, type, reason) => {
     await create("there");
     const { status, json } = await http.sendJson(`PUT ${path}`, body);
     expect({ status, json }).toMatchObject({ status: 400, json: { status: 400, error: { type } } });
@@ -142,7 +142,7 @@ describe("DELETE /{index}", () => {
     ["_all", []],
     ["none,b?ignore_unavailable=true", ["a1", "a2", "c"]],
     ["x*", ["a1", "a2", "b", "c"]],
-  ])("DELETE /%s leaves %j of the indices a1, a2, b and c", async (expression, left) => {
+  ])("given the indices a1, a2, b and c, DELETE /%s leaves %j", async (expression, left) => {
     await create("a1", "a2", "b", "c");
     const { status, json } = await http.sendJson(`DELETE /${expression}`);
     expect({ status, json }).toEqual({ status: 200, json: { acknowledged: true } });
@@ -258,7 +258,7 @@ describe("changes to existing indices", () => {
     ["doc_values", { type: "binary", doc_values: true }, { type: "binary" }],
     ["doc_values", { type: "wildcard" }, { type: "wildcard", doc_values: true }],
   ])(
-    "PUT _mapping rejects a change of %s in the field or multi-field %j",
+    "PUT _mapping rejects a change of %s in a field or multi-field that is mapped as %j",
     async (key, before, after) => {
       const both = (field: object, raw: object): object => ({
         properties: { field, title: { type: "text", fields: { raw } } },

@@ -46,7 +46,7 @@ it.each([
   ["PUT /_component_template/t", "mapping fields", { template: { mappings } }],
   ["PUT /_template/t", "mapping fields", { index_patterns: ["x"], mappings }],
   ["GET /_openapi.json?filter_path=**.none", "response fields", undefined],
-])("%s yields to the event loop between %s", async (request, _items, body) => {
+])("%s yields to the event loop while it processes many %s", async (request, _items, body) => {
   expect(await pausesOf(request, body)).toBeGreaterThanOrEqual(count);
 });
 
@@ -54,7 +54,7 @@ it.each([
   ...["/logs", "/logs/_mapping?filter_path=**.type", "/logs/_mapping/field/x*", "/logs/_alias"],
   ...["/_cat/aliases/x*", "/_cluster/state/metadata/logs", "/_template/t"],
   "/_cluster/state/metadata?filter_path=metadata.templates",
-])("GET %s yields to the event loop within one large index or template", async (path) => {
+])("GET %s yields to the event loop while it lists one large index or template", async (path) => {
   await http.sendJson(create, { mappings, aliases });
   await http.sendJson("PUT /_template/t", { index_patterns: ["x"], mappings });
   expect(await pausesOf(`GET ${path}`)).toBeGreaterThanOrEqual(count);
@@ -95,7 +95,7 @@ it.each([
     "an alias filter has more than",
   ],
 ])(
-  '%s reports the size error "$2" before it validates the content',
+  '%s rejects an oversized body before it validates the content (error text: "$2")',
   async (request, body, message) => {
     const { status, text } = await http.send(request, JSON.stringify(body));
     expect([status, text]).toEqual([400, expect.stringContaining(message)]);

@@ -31,7 +31,7 @@ function holdersCount(alias: string): number {
   return [...indexNamesOfAlias(http.controlPlane.state, alias)].length;
 }
 
-it("one request switches an alias of 5000 indices in a single state version", async () => {
+it("one request replaces an alias on 5000 indices in a single cluster state update", async () => {
   await http.start();
   createAll(numbered("logs-", 5000));
   const filter = { terms: { user: numbered("user-", 20) } };
@@ -56,7 +56,7 @@ it("an index accepts aliases up to the limit, and the error names that limit", a
   expect(http.controlPlane.state.indices.get("shared")?.aliases).toEqual({});
 });
 
-it("the lower alias limits apply until the upgrade is finished", async () => {
+it("the previous release's lower alias limits apply until the upgrade is finished", async () => {
   await http.start(featureVersions.manyAliases - 1);
   createAll(numbered("logs-", 1001));
   const { status, json } = await change({ add: { index: "logs-*", alias: "all" } });

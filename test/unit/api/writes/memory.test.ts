@@ -58,7 +58,7 @@ async function fill(): Promise<void> {
   await Promise.all(names.slice(16).map(create));
 }
 
-it("at the memory limit, rejects growth but accepts deletions and replica changes", async () => {
+it("a master at its memory limit rejects new metadata, but accepts deletions", async () => {
   await fill();
   const { state } = http.controlPlane;
   expect(stateBytes(state)).toBeLessThanOrEqual(capacityBytes);
@@ -84,7 +84,7 @@ it("at the memory limit, rejects growth but accepts deletions and replica change
 });
 
 it.each([1, 100, 400])(
-  "a deleted index is not purged to fit a new index with the same mapping (%i shards)",
+  "a deleted index is not purged for a new index that needs the same mapping (shards: %i)",
   async (shardsCount) => {
     const put = (name: string, count: number): ReturnType<HttpHarness["sendJson"]> =>
       http.sendJson(`PUT /${name}?wait_for_active_shards=0`, {
@@ -105,7 +105,7 @@ it.each([1, 100, 400])(
   },
 );
 
-it("at the memory limit, accepts a few more replicas but not many more", async () => {
+it("a master at its memory limit accepts only a small increase in replicas", async () => {
   await fill();
   const { controlPlane } = http;
   controlPlane.accept(indexCreate("wide", { numberOfShards: 1000, numberOfReplicas: 0 }));
@@ -156,7 +156,7 @@ it.each<Command>([
   indexAdopt("b", ["n1"], { mappings: `{"_meta":{"pad":"${pad}"}}` }),
   { kind: "index.mappings", name: "a", mapping: `{"_meta":{"pad":"${pad}"}}` },
 ])(
-  "growthBytes and stateBytes count the bytes that a large $kind command adds (case %#)",
+  "the memory estimates include the bytes that a large $kind command adds (example %#)",
   (command) => {
     const { controlPlane } = http;
     const storedLength = (): number => [...itemsOf(controlPlane.state)].join("").length;
@@ -179,7 +179,7 @@ it("growthBytes is 0 for a moved alias, and counts a repeated removal only once"
   expect(growthBytes(controlPlane.state, twice)).toBeGreaterThan(0);
 });
 
-it("the oldest deleted index is purged to fit a new index if memory stays low", async () => {
+it("if memory stays low, the oldest deleted index is purged so that a new index fits", async () => {
   const { controlPlane } = http;
   for (const name of ["old", "new"]) {
     await create(name);
@@ -245,7 +245,7 @@ it("the state size limit drops while heap usage stays higher than estimated", ()
   expect([240, 60, 240, 234, 244, 120].map(after)).toEqual([156, 156, 156, 90, 90, 156]);
 });
 
-it("MeasuredCapacity.lastingBytes drops only after the heap was full for a minute", () => {
+it("MeasuredCapacity.lastingBytes ignores heap peaks that last less than a minute", () => {
   const capacity = new MeasuredCapacity({ heapBytes: 280 * mebibyte, cgroupBytes: 0 });
   const lasting = [234, 234, 234, 234, 120, 234, 234].map((liveMib, step) => {
     capacity.note(liveMib * mebibyte, () => 100 * mebibyte, step * 25_000);

@@ -40,7 +40,7 @@ it.each([
     undefined,
   ],
 ])(
-  "a new index gets a warning only for unknown components of the analyzer %j",
+  "index creation warns about undefined tokenizers and filters, if any, in the analyzer %j",
   async (analyzer, missing) => {
     const settings = { "analysis.filter.stored.type": "stop" };
     await http.sendJson("PUT /_template/t", { index_patterns: ["a"], settings });
@@ -57,7 +57,7 @@ it.each([
   { name: "a-high", source: "legacy template [high]" },
   { name: "a-own", source: "the request" },
 ])(
-  "the mapping error names $source if it overrides a field's type incompatibly",
+  "if $source causes a field type conflict, the error names it as the source",
   async ({ name, source }) => {
     const mappingsOf = (f: object): object => ({ properties: { o: { properties: { f } } } });
     const [text, keyword] = [{ type: "text", analyzer: "english" }, { type: "keyword" }].map(

@@ -54,7 +54,7 @@ it.each(scopes)(
  * Each line has a scope, a name and a value that a running OpenSearch 2.19 has accepted.
  * The names are those of its registry of settings, and those that it lists with `include_defaults`.
  */
-it("every setting change that OpenSearch 2.19 accepted in a recording is accepted", async () => {
+it("accepts every setting change in a list recorded from OpenSearch 2.19", async () => {
   const file = new URL("../../../opensearch/dynamic-settings.jsonl", import.meta.url);
   const lines = readFileSync(file, "utf8").trim().split("\n");
   const problems: string[] = [];
@@ -76,7 +76,7 @@ function exampleOf(kind: string): string {
 }
 
 it.each(["balanse", "awareness.balanse", "awareness.zone", "disk.nothing", "includes"])(
-  "the error for the unknown setting routing.allocation.%s suggests no allocation filter",
+  "the 'did you mean' hint for the unknown routing.allocation.%s is not an allocation filter",
   (end) => {
     for (const scope of scopes) {
       const problem = checkSetting(scope, `${scope}.routing.allocation.${end}`, "1") as string;
@@ -109,7 +109,7 @@ it.each(["_ip", "_host", "_host_ip", "_publish_ip"])(
 );
 
 it.each(scopes)(
-  "too many or too long %s setting names are rejected before unknown names",
+  "the count and length of %s setting names are checked before the names are looked up",
   async (scope) => {
     const many = Array.from({ length: 5000 }, (_, at) => [`${scope}.routing.x${String(at)}`, "1"]);
     const tooMany = await change(scope, Object.fromEntries(many) as object);

@@ -100,7 +100,7 @@ it.each([
   { name: "zone.values", value: "", kept: [] },
   { name: "zone.values", value: [], kept: [] },
 ])(
-  "setting awareness.force.$name to '$value' warns that the setting is now unset",
+  "awareness.force.$name='$value' is not stored, and the response warns that it is unset",
   async ({ name, value, kept }) => {
     const put = (key: string, given: unknown): ReturnType<HttpHarness["sendJson"]> =>
       http.sendJson("PUT /_cluster/settings", {

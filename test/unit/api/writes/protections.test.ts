@@ -44,7 +44,7 @@ it.each([
   { name: "read_only", layer: "persistent", deletion: blocked },
   { name: "read_only", layer: "transient", deletion: blocked },
   { name: "read_only_allow_delete", layer: "persistent", deletion: "200" },
-])("the $layer setting cluster.blocks.$name rejects changes", async ({ name, layer, deletion }) => {
+])("cluster.blocks.$name, set as $layer, blocks changes", async ({ name, layer, deletion }) => {
   await start();
   const key = `cluster.blocks.${name}`;
   await set({ [key]: true }, layer);
@@ -83,7 +83,7 @@ it.each([
   ["cluster.blocks.read_only_allow_delete", "true"],
   ["cluster.blocks.create_index", "true"],
   ["cluster.max_shards_per_node", "1"],
-])("%s, if set before the upgrade, has no effect until it is set again", async (key, value) => {
+])("a value of %s from before the upgrade is ignored until set again", async (key, value) => {
   await start(featureVersions.protections - 1);
   const { headers } = await http.sendJson("PUT /_cluster/settings", {
     persistent: { [key]: value },

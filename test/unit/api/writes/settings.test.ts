@@ -53,7 +53,7 @@ describe("parsing of index settings", () => {
     [{ sort: [{ field: 1 }] }, 'setting [sort] does not take [{"field":1}]'],
     [[], "[settings] must be an object, not [[]]"],
     ["x", '[settings] must be an object, not ["x"]'],
-  ])("rejects %j and names the invalid key", (given, text) => {
+  ])("rejects the settings %j, and names the invalid part", (given, text) => {
     expect(() => indexSettingsOf(given, "settings")).toThrow(text);
   });
 });
@@ -64,7 +64,7 @@ describe("setting names", () => {
   const known = (given: unknown): unknown =>
     Object.fromEntries(changeableSettings(flatSettings(given, "transient"), cluster));
 
-  it("null for a name that ends in * resets all matching stored settings", () => {
+  it("setting a wildcard name such as search.* to null resets all matching settings", () => {
     expect(known({ "cluster.routing.*": null, "search.*": null, "x.*": null })).toEqual({
       "cluster.routing.allocation.enable": null,
       "search.max_buckets": null,

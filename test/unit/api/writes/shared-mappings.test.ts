@@ -64,7 +64,7 @@ it.each([
   { featureVersion: featureVersions.mappingReferences, isShort: true, verb: "omits" },
   { featureVersion: featureVersions.mappingReferences - 1, isShort: false, verb: "repeats" },
 ])(
-  "a log entry $verb a mapping that another index has (feature version $featureVersion)",
+  "at feature version $featureVersion, a new index's log entry $verb an already stored mapping",
   async (one) => {
     await http.start(one.featureVersion);
     await putTemplate("a");
@@ -78,7 +78,7 @@ it.each<Command>([
   { kind: "index.delete", name: "logs-1" },
   { kind: "index.mappings", name: "logs-1", mapping: '{"properties":{"b":{"type":"long"}}}' },
 ])(
-  "a new index gets a shared mapping even if $kind concurrently changes the other index",
+  "a new index gets the right mapping if $kind races on the index that shares the mapping",
   async (change) => {
     await http.start();
     await putTemplate("a");
@@ -120,7 +120,7 @@ it("random changes keep the size estimate exact and each shared mapping correct"
 });
 
 it.each(["text", "fields"])(
-  "equal mappings are shared after a restart, even among many of one size (stored as %s)",
+  "equal mappings share memory after a restart, even if others have the same size (%s form)",
   async (form) => {
     await http.start();
     const random = createRandom(3);

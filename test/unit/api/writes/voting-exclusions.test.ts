@@ -31,7 +31,7 @@ async function listed(): Promise<unknown> {
 }
 
 it.each(["?node_names=m2", "?node_ids=102", "/m2", "?node_names=m1"])(
-  "rejects the exclusion of a second of three masters (%s) until exclusions are cleared",
+  "with one of three masters excluded, a second voting exclusion (%s) is rejected",
   async (second) => {
     expect(await statusOf(`POST ${path}?node_names=m3`)).toBe(200);
     expect(await statusOf(`POST ${path}?node_ids=103`)).toBe(200);
@@ -44,7 +44,7 @@ it.each(["?node_names=m2", "?node_ids=102", "/m2", "?node_names=m1"])(
   },
 );
 
-it("accepts and lists at most one of two concurrent exclusions", async () => {
+it("at most one of two concurrent voting exclusions is accepted", async () => {
   const statuses = await Promise.all(
     ["m2", "m3"].map((name) => statusOf(`POST ${path}?node_names=${name}`)),
   );

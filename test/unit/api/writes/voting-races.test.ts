@@ -57,7 +57,7 @@ async function race(names: readonly string[], random: Random): Promise<Set<strin
   return accepted;
 }
 
-it("concurrent requests exclude at most one of three masters, which stays listed", async () => {
+it("concurrent voting exclusion requests exclude at most one of three masters", async () => {
   const members = memberAdmin.view.members.map((one) => ({ ...one, lastContactMs: 40 }));
   memberAdmin.view = { ...memberAdmin.view, members };
   await http.start();
