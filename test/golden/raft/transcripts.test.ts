@@ -12,11 +12,11 @@ const files = readdirSync(folder).filter((file) => file.endsWith(".txt"));
 const { UPDATE_GOLDEN: update } = globalThis.process.env;
 
 describe("Raft transcripts", () => {
-  it("exist in at least 8 files", () => {
+  it("finds at least 8 transcript files", () => {
     expect(files.length).toBeGreaterThanOrEqual(8);
   });
 
-  it.each(files)("%s replays with the recorded output", (file) => {
+  it.each(files)("replaying %s gives the recorded output", (file) => {
     const path = `${folder}/${file}`;
     const text = readFileSync(path, "utf8");
     const now = runTranscript(text);

@@ -119,7 +119,7 @@ describe("the WAL watchdog", () => {
     },
   );
 
-  it("neither transfers leadership nor exits early on a follower", async () => {
+  it("takes no action on a follower while a slow sync is below the stall limit", async () => {
     const one = watch();
     one.role = "follower";
     one.queuedSinceMs = 0;

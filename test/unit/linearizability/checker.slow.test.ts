@@ -277,7 +277,7 @@ describe("the partitions of a history (one per key)", () => {
   });
 });
 
-describe("a step budget", () => {
+describe("the checker's step budget", () => {
   // Readers that each saw a different one of many concurrent writes: exponentially many orders
   // fail.
   const writers = Array.from({ length: 9 }, (_, n) => write(0, 1000, n));
@@ -295,7 +295,7 @@ describe("a step budget", () => {
   });
 });
 
-describe("a nondeterministic model", () => {
+describe("the checker with a counter whose add() adds either 1 or 2", () => {
   /** A counter whose add may be rounded up. Reads reveal the result. */
   const coarse: Model<number, "add" | "read", number> = {
     init: 0,
@@ -323,12 +323,12 @@ describe("a nondeterministic model", () => {
     [2, 4, "linearizable"],
     [1, 4, "not-linearizable"],
     [3, 4, "not-linearizable"],
-  ] as const)("judges reads of %i then %i as %s", (first, second, verdict) => {
+  ] as const)("judges the history add, read %i, add, read %i as %s", (first, second, verdict) => {
     const history = [at("add", 0, 1), at("read", first, 2), at("add", 0, 3), at("read", second, 4)];
     expect(checkLinearizable(coarse, history).verdict).toBe(verdict);
   });
 
-  it("keeps every possible state until an answer decides", () => {
+  it("keeps every possible state until a read rules it out", () => {
     const adds = [at("add", 0, 1), at("add", 0, 2), at("add", 0, 3)];
     for (const [total, verdict] of [
       [2, "not-linearizable"],
@@ -354,7 +354,7 @@ describe("a counterexample", () => {
     expect(text.at(-1)).toBe("nothing else was under way");
   });
 
-  it("is not searched for if an operation has invalid times; the check throws", () => {
+  it("is not produced for an operation with invalid times; the checker throws instead", () => {
     expect(() => checkLinearizable(registerModel, [read(5, 4)])).toThrow("before its call");
     const answered = { ...read(1, 2), returnedAt: neverReturned };
     expect(() => checkLinearizable(registerModel, [answered])).toThrow("with its time");

@@ -94,7 +94,7 @@ describe("publishedVerdict", () => {
     ["c10-ok.txt", true],
     ["c10-bad.txt", false],
     ["README.md", undefined],
-  ])("maps the file %s to linearizable = %s", (name, verdict) => {
+  ])("says whether the public test history %s is linearizable: %s", (name, verdict) => {
     expect(publishedVerdict(name)).toBe(verdict);
   });
 });

@@ -64,7 +64,7 @@ function tick(cluster: RaftCoreCluster, count: number): void {
   for (let at = 0; at < count; at += 1) cluster.tickAll();
 }
 
-describe.each(preVoting)("an election with the options %j (5.2, 9.6)", (config) => {
+describe.each(preVoting)("an election with the options %j (Raft paper 5.2, thesis 9.6)", (config) => {
   const campaigner = config.preVote === true ? "preCandidate" : "candidate";
   it.each([
     { size: 3, down: [], elected: true, is: "succeeds" },
@@ -101,7 +101,7 @@ describe.each(preVoting)("an election with the options %j (5.2, 9.6)", (config) 
     }
   });
 
-  it("overwrites entries of a later term that no majority has (5.4)", () => {
+  it("overwrites entries of a later term that no majority has (Raft paper 5.4)", () => {
     // Members 1, 2 and 4 missed the election of 3 in term 2, which wrote to its own disk alone.
     const logs = {
       1: { terms: [1], term: 2 },
@@ -117,7 +117,7 @@ describe.each(preVoting)("an election with the options %j (5.2, 9.6)", (config) 
   });
 });
 
-describe("replication in a cluster (5.3)", () => {
+describe("replication in a cluster (Raft paper 5.3)", () => {
   it("delivers every proposal to all members in the same order", () => {
     const cluster = clusterOf(3, {});
     campaign(cluster, 1);
@@ -143,7 +143,7 @@ describe("replication in a cluster (5.3)", () => {
     expect(viewOf(cluster, 1).commit).toBe(committed ? 2 : 1);
   });
 
-  it("commits entries of old terms only with an entry of the current term (5.4.2)", () => {
+  it("commits entries of old terms only with one of the current term (Raft paper 5.4.2)", () => {
     const cluster = clusterOf(5, { preVote: false, checkQuorum: false });
     campaign(cluster, 1);
     for (const id of [3, 4, 5]) cut(cluster, 1, id);
@@ -196,7 +196,7 @@ describe("replication in a cluster (5.3)", () => {
     expect(viewOf(cluster, 2)).toMatchObject({ commit: 7, lastLogIndex: 7 });
   });
 
-  it("sends a snapshot to a member that missed compacted entries (7)", () => {
+  it("sends a snapshot to a member that missed compacted entries (Raft paper 7)", () => {
     const cluster = clusterOf(3, {});
     campaign(cluster, 1);
     isolate(cluster, 3);
@@ -210,7 +210,7 @@ describe("replication in a cluster (5.3)", () => {
   });
 });
 
-describe("competing candidates (5.2)", () => {
+describe("competing candidates (Raft paper 5.2)", () => {
   it("never elect the candidate with the outdated log", () => {
     const cluster = clusterOf(3, { preVote: false, checkQuorum: false });
     cut(cluster, 1, 3);
@@ -228,7 +228,7 @@ describe("competing candidates (5.2)", () => {
     expect(termsOf(cluster, 3)).toEqual(termsOf(cluster, 1));
   });
 
-  it("do not disturb the leader at all with pre-votes (9.6)", () => {
+  it("do not disturb the leader if pre-vote is on (Raft thesis 9.6)", () => {
     const cluster = clusterOf(3, { preVote: true, checkQuorum: false });
     cut(cluster, 1, 3);
     campaign(cluster, 1);
@@ -267,7 +267,7 @@ describe("competing candidates (5.2)", () => {
   });
 });
 
-describe("a partitioned member (4.2.3, 6.2, 9.6)", () => {
+describe("a partitioned member (Raft thesis 4.2.3, 6.2, 9.6)", () => {
   const safe = { preVote: true, checkQuorum: true };
 
   it("rejoins as a follower without raising the term if pre-vote is on", () => {
@@ -296,7 +296,7 @@ describe("a partitioned member (4.2.3, 6.2, 9.6)", () => {
     for (const id of [1, 2, 3]) expect(viewOf(cluster, id).leader).toBe(leader?.memberId);
   });
 
-  it("that was the leader steps down, and follows the new leader when it returns", () => {
+  it("steps down if it was the leader, and follows the new leader when it returns", () => {
     const cluster = clusterOf(3, safe);
     campaign(cluster, 1);
     isolate(cluster, 1);
@@ -311,7 +311,7 @@ describe("a partitioned member (4.2.3, 6.2, 9.6)", () => {
     expect(viewOf(cluster, 1)).toMatchObject({ role: "follower", leader: before });
   });
 
-  it("with a smaller term and a longer log can still be elected", () => {
+  it("can be elected despite a lower term if it has a longer log", () => {
     const logs = {
       1: { terms: [1, 1], term: 1 },
       2: { terms: [1], term: 9 },
@@ -324,7 +324,7 @@ describe("a partitioned member (4.2.3, 6.2, 9.6)", () => {
     expect(cluster.leader?.node.inspect().term).toBeGreaterThan(9);
   });
 
-  it("with the highest term but an outdated log catches up once pre-votes are on", () => {
+  it("catches up once pre-vote is on, although it has the highest term and an outdated log", () => {
     // Member 3 still campaigned without pre-votes, so it is ahead in term and behind in its log.
     const logs = { 1: { terms: [1, 2] }, 2: { terms: [1, 2] }, 3: { terms: [1], term: 7 } };
     const cluster = clusterOf(3, safe, logs);
@@ -334,7 +334,7 @@ describe("a partitioned member (4.2.3, 6.2, 9.6)", () => {
     expect(viewOf(cluster, 3).leader).toBe(cluster.leader?.id);
   });
 
-  it("that receives no messages neither raises its term nor disturbs the leader", () => {
+  it("neither raises its term nor disturbs the leader if it can send but not receive", () => {
     const cluster = clusterOf(3, safe);
     campaign(cluster, 1);
     for (const id of [1, 2]) cluster.setCut(id, 3, "cut");

@@ -67,7 +67,7 @@ describe("a membership change", () => {
     expect(solo.node.proposeMembership(parseChange("v4")).ok).toBe(true);
   });
 
-  it("left in the log by an old leader blocks new changes until it is applied", () => {
+  it("is refused until a change that an old leader left in the log is applied", () => {
     const old = settledLeader();
     old.node.proposeMembership(parseChange("v4"));
     const change = ofKind(old.settle(), "append")[0]?.entries ?? [];
@@ -125,7 +125,7 @@ describe("a membership change", () => {
     }
   });
 
-  it("that adds a member probes it at once, without later proposals", () => {
+  it("makes the leader probe added members at once, without waiting for a proposal", () => {
     const solo = settledLeader({ voters: [1] });
     solo.node.proposeMembership(parseChange("v2 v3"));
     const sent = solo.settle();
@@ -133,7 +133,7 @@ describe("a membership change", () => {
     expect([appendTexts(sent, 2), appendTexts(sent, 3)]).toEqual([["1/1 [1] 2"], ["1/1 [1] 2"]]);
   });
 
-  it("that shrinks the quorum commits entries that waited for the old quorum", () => {
+  it("commits waiting entries if it shrinks the quorum", () => {
     const solo = settledLeader({ voters: [1, 2] });
     solo.node.proposeMembership(parseChange("r2"));
     solo.settle();

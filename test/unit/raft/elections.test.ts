@@ -22,18 +22,18 @@ function inRole(role: Role, options: ScriptedMemberOptions = {}): ScriptedMember
 const roles: readonly Role[] = ["follower", "preCandidate", "candidate", "leader"];
 const voting = ["vote", "preVote"] as const;
 
-describe("a member (5.1, 5.2)", () => {
+describe("a member (Raft paper 5.1, 5.2)", () => {
   it("starts as a follower that knows no leader", () => {
     expect(new ScriptedMember().view).toMatchObject({ role: "follower", leader: 0, term: 0 });
   });
 
-  it.each(roles)("as %s follows the leader of a higher term", (role) => {
+  it.each(roles)("in the %s role, follows the leader of a higher term", (role) => {
     const solo = inRole(role);
     solo.receiveAppend(3, { term: 5 });
     expect(solo.view).toMatchObject({ role: "follower", term: 5, leader: 3, vote: 0 });
   });
 
-  it.each(roles)("as %s ignores messages from an old term", (role) => {
+  it.each(roles)("in the %s role, ignores messages from an old term", (role) => {
     const solo = inRole(role, { term: 6, terms: [1] });
     const before = solo.view;
     solo.receiveAppend(2, { term: 2, prev: [1, 1], terms: [2], commit: 2 });
@@ -42,7 +42,7 @@ describe("a member (5.1, 5.2)", () => {
     expect(solo.view).toEqual(before);
   });
 
-  it.each(roles)("as %s grants a vote for a higher term and becomes a follower", (role) => {
+  it.each(roles)("in the %s role, grants a vote for a higher term and becomes a follower", (role) => {
     const solo = inRole(role);
     const sent = solo.receive(3, "vote", {
       term: 9,
@@ -54,7 +54,7 @@ describe("a member (5.1, 5.2)", () => {
     expect(solo.view).toMatchObject({ role: "follower", term: 9, vote: 3, leader: 0 });
   });
 
-  it.each(roles)("as %s grants a pre-vote for a higher term, and keeps its role", (role) => {
+  it.each(roles)("in the %s role, grants a pre-vote for a higher term, and keeps its role", (role) => {
     const solo = inRole(role);
     const { term, vote, leader } = solo.view;
     const request = { term: 9, lastLogIndex: 5, lastLogTerm: 8, transfer: false };
@@ -68,7 +68,7 @@ describe("a member (5.1, 5.2)", () => {
     ["candidate", "heartbeat"],
     ["candidate", "snapshot"],
     ["preCandidate", "heartbeat"],
-  ] as const)("as %s yields to the leader of the same term that sends %s", (role, kind) => {
+  ] as const)("in the %s role, follows a leader of the same term after its %s message", (role, kind) => {
     const solo = inRole(role, { term: 3 });
     if (kind === "append") solo.receiveAppend(2, {});
     else if (kind === "heartbeat") solo.heartbeat(2);
@@ -80,7 +80,7 @@ describe("a member (5.1, 5.2)", () => {
   });
 });
 
-describe("an election timeout (5.2)", () => {
+describe("an election timeout (Raft paper 5.2)", () => {
   it.each(["follower", "candidate"] as const)("makes a %s campaign in a new term", (role) => {
     const solo = inRole(role, { extraTimeoutTicks: 4 });
     expect(ofKind(solo.tick(13), "vote")).toEqual([]);
@@ -92,7 +92,7 @@ describe("an election timeout (5.2)", () => {
     ]);
   });
 
-  it.each([1, 5, 14])("never expires if the leader sends a heartbeat every %i ticks", (ticks) => {
+  it.each([1, 5, 14])("never expires if the leader sends heartbeats at a tick interval of %i", (ticks) => {
     const solo = inRole("follower", { extraTimeoutTicks: 5 });
     for (let round = 0; round < 5; round += 1) {
       solo.tick(ticks);
@@ -157,7 +157,7 @@ describe("an election timeout (5.2)", () => {
   });
 });
 
-describe("a campaign (5.2)", () => {
+describe("a campaign (Raft paper 5.2)", () => {
   const rows: readonly (readonly [number, Readonly<Record<number, boolean>>, Role])[] = [
     [1, {}, "leader"],
     [2, {}, "candidate"],
@@ -180,7 +180,7 @@ describe("a campaign (5.2)", () => {
     [5, { 2: true, 3: false, 4: false, 5: false }, "follower"],
   ];
   it.each(rows)(
-    "among %i voters, given the peers' votes %j, leaves the member as %s",
+    "in a %i-voter cluster where the peers vote %j, the member ends up as %s",
     (size, votes, role) => {
       const voters = Array.from({ length: size }, (_, at) => at + 1);
       const solo = new ScriptedMember({ voters });
@@ -231,7 +231,7 @@ describe("a campaign (5.2)", () => {
     { terms: [1], last: [1, 1] },
     { terms: [1, 2], last: [2, 2] },
     { terms: [1, 1, 4], last: [3, 4] },
-  ])("requests votes with last log index $last.0 and term $last.1 (5.4.1)", ({ terms, last }) => {
+  ])("sends the last log index ($last.0) and term ($last.1) in its vote requests", ({ terms, last }) => {
     const solo = new ScriptedMember({ terms });
     const named = ofKind(solo.campaign(), "vote").map((vote) => [
       vote.lastLogIndex,
@@ -268,7 +268,7 @@ describe("a campaign (5.2)", () => {
   });
 });
 
-describe("a vote (5.2, 5.4.1)", () => {
+describe("a vote (Raft paper 5.2, 5.4.1)", () => {
   it.each([
     { vote: 0, from: 2, reject: false, is: "granted", past: "not voted" },
     { vote: 0, from: 3, reject: false, is: "granted", past: "not voted" },
@@ -325,7 +325,7 @@ describe("a vote (5.2, 5.4.1)", () => {
   it.each([
     ["a learner", { voters: [2, 3], learners: [1] }],
     ["a member that does not know of its promotion", { voters: [2], learners: [1, 3] }],
-  ])("is also granted by %s", (_, options) => {
+  ])("can be granted by %s", (_, options) => {
     const solo = new ScriptedMember(options);
     const request = { term: 2, lastLogIndex: 4, lastLogTerm: 1, transfer: false };
     const sent = solo.receive(2, "vote", request);
@@ -392,7 +392,7 @@ describe("a member's own vote", () => {
   });
 });
 
-describe("a pre-vote (9.6)", () => {
+describe("a pre-vote (Raft thesis 9.6)", () => {
   function preCandidate(voters: readonly MemberId[] = [1, 2, 3]): ScriptedMember {
     const solo = new ScriptedMember({ voters, term: 4, terms: [4], config: { preVote: true } });
     solo.campaign();
@@ -406,7 +406,7 @@ describe("a pre-vote (9.6)", () => {
     expect(ofKind(sent, "preVote").map(({ term }) => term)).toEqual([5, 5]);
   });
 
-  it("that is won starts the real campaign", () => {
+  it("starts the real campaign if it is won", () => {
     const solo = preCandidate();
     const sent = solo.receive(2, "preVoteResponse", { term: 5, reject: false });
     expect(solo.view).toMatchObject({ role: "candidate", term: 5, vote: 1 });
@@ -416,20 +416,20 @@ describe("a pre-vote (9.6)", () => {
     ]);
   });
 
-  it("that is lost makes the member a follower in its old term", () => {
+  it("makes the member a follower in its old term if it is lost", () => {
     const solo = preCandidate();
     solo.receive(2, "preVoteResponse", { term: 4, reject: true });
     solo.receive(3, "preVoteResponse", { term: 4, reject: true });
     expect(solo.view).toMatchObject({ role: "follower", term: 4 });
   });
 
-  it("that is rejected with a higher term makes the member a follower in that term", () => {
+  it("makes the member a follower in the higher term that a rejection carries", () => {
     const solo = preCandidate();
     solo.receive(2, "preVoteResponse", { term: 8, reject: true });
     expect(solo.view).toMatchObject({ role: "follower", term: 8, vote: 0 });
   });
 
-  it("of an old term is answered with the current term, so that the sender learns it", () => {
+  it("is answered with the current term if the request has an old term", () => {
     const solo = new ScriptedMember({ term: 7 });
     const request = { term: 3, lastLogIndex: 9, lastLogTerm: 9, transfer: false };
     const sent = solo.receive(2, "preVote", request);
@@ -437,7 +437,7 @@ describe("a pre-vote (9.6)", () => {
   });
 
   it.each(["follower", "candidate", "leader"] as const)(
-    "that is granted late does not change the role, term or vote of a %s",
+    "does not change the role, term or vote of a %s if it is granted late",
     (role) => {
       const solo = inRole(role);
       const before = solo.view;
@@ -446,7 +446,7 @@ describe("a pre-vote (9.6)", () => {
     },
   );
 
-  it("granted for a term that has since started is ignored", () => {
+  it("is ignored if it was granted for a term that has since started", () => {
     const solo = preCandidate();
     solo.receiveAppend(3, { term: 5, prev: [1, 4] });
     solo.campaign();
@@ -456,7 +456,7 @@ describe("a pre-vote (9.6)", () => {
     expect(solo.view).toMatchObject({ role: "candidate", term: 6 });
   });
 
-  it("granted in an earlier round does not count in a later term", () => {
+  it("does not count in a later term if it was granted in an earlier round", () => {
     const solo = preCandidate([1, 2, 3, 4, 5]);
     solo.receive(2, "preVoteResponse", { term: 5, reject: false });
     solo.receiveAppend(3, { term: 6, prev: [1, 4] });
@@ -469,7 +469,7 @@ describe("a pre-vote (9.6)", () => {
   });
 });
 
-describe("a member in contact with a leader (4.2.3)", () => {
+describe("a member in contact with a leader (Raft thesis 4.2.3)", () => {
   const request = { term: 6, lastLogIndex: 9, lastLogTerm: 5, transfer: false };
 
   it.each(voting)("ignores a %s request until the minimum election timeout has passed", (kind) => {
@@ -558,13 +558,13 @@ describe("a message from the leader of an old term", () => {
   });
 });
 
-describe("a leader that checks its quorum (6.2)", () => {
+describe("a leader that checks its quorum (Raft thesis 6.2)", () => {
   it.each([
     { who: "no member", answers: [], role: "follower" },
     { who: "only a learner", answers: [4], role: "follower" },
     { who: "one of two followers", answers: [2], role: "leader" },
     { who: "each follower", answers: [2, 3], role: "leader" },
-  ])("ends as $role if $who replies within an election timeout", ({ answers, role }) => {
+  ])("is a $role afterwards if $who replies within an election timeout", ({ answers, role }) => {
     const solo = ScriptedMember.leader({ learners: [4], config: { checkQuorum: true } });
     solo.acknowledgeAll();
     solo.tick(10);

@@ -120,13 +120,13 @@ describe("findConflictByTerm", () => {
     { terms: [2, 2, 5], from: 3, term: 1, expected: 0 },
     { terms: [2, 2, 5], from: 9, term: 1, expected: 9 },
   ])(
-    "returns $expected for term $term, searching log terms $terms back from $from",
+    "returns index $expected for term $term, searching back from index $from in log $terms",
     ({ terms, from, term, expected }) => {
       expect(logOf(terms).findConflictByTerm(from, term).logIndex).toBe(expected);
     },
   );
 
-  it("equals a linear search", () => {
+  it("gives the same result as a linear search", () => {
     const terms = fc.array(fc.integer({ min: 1, max: 6 }), { maxLength: 12 });
     fc.assert(
       fc.property(terms, fc.nat(12), fc.nat(7), (unsorted, from, term) => {
@@ -149,7 +149,7 @@ describe("slice() of four 10-byte entries", () => {
     { from: 1, count: 9, bytes: 3, expected: [1] },
     { from: 5, count: 9, bytes: 3, expected: [] },
   ])(
-    "returns $expected from position $from, with limits of $count entries and $bytes bytes",
+    "returns entries $expected from position $from, limited to $count entries and $bytes bytes",
     ({ from, count, bytes, expected }) => {
       const log = logOf([]);
       log.append(entriesOf(1, [1, 1, 1, 1], 10));
@@ -329,7 +329,7 @@ describe("a restored log", () => {
   it.each([
     { name: "a commit position beyond its end", commit: 9, applied: 0 },
     { name: "an applied position beyond its end", commit: 0, applied: 9 },
-  ])("with $name is refused", ({ commit, applied }) => {
+  ])("is refused if it has $name", ({ commit, applied }) => {
     expect(() => logOf([1, 1], { commit, applied })).toThrow("are in the log");
   });
 });

@@ -47,7 +47,7 @@ describe("a simple (non-joint) membership change", () => {
     ["refuses to swap a voter", three, "r1 v4", "severalVotersChanged"],
     ["refuses to add two voters", three, "v4 v5", "severalVotersChanged"],
     ["refuses to remove all voters", three, "r1 r2 r3", "allVotersRemoved"],
-    ["keeps the voters on an update", three, "u1 u9", "(1 2 3)"],
+    ["does not change the voters when a member is updated", three, "u1 u9", "(1 2 3)"],
     ["ignores ID 0 and the removal of an unknown ID", three, "r9 v0 r0", "(1 2 3)"],
     ["is refused in a joint configuration", joint, "v4", "simpleInJoint"],
   ])("%s", (_, from, steps, expected) => {
@@ -62,8 +62,8 @@ describe("a joint membership change", () => {
     ["defers the demotion of a voter", three, "l1 v4", "(2 3 4)&&(1 2 3) next=(1)"],
     ["adds a learner at once", three, "l4", "(1 2 3)&&(1 2 3) learners=(4)"],
     ["refuses to remove all voters", three, "r1 r2 r3", "allVotersRemoved"],
-    ["keeps a voter that it demotes and promotes", three, "l1 l1 v1", "(1 2 3)&&(1 2 3)"],
-    ["is refused without voters", emptyMembership, "v1", "noVoters"],
+    ["keeps a voter that is demoted and promoted in the same change", three, "l1 l1 v1", "(1 2 3)&&(1 2 3)"],
+    ["is refused if the current configuration has no voters", emptyMembership, "v1", "noVoters"],
     ["is refused in a joint configuration", joint, "v4", "alreadyJoint"],
   ])("%s", (_, from, steps, expected) => {
     expect(show(changer.enterJoint(from, "explicit", stepsOf(steps)))).toBe(expected);
@@ -143,7 +143,7 @@ describe("assertMembership", () => {
   it.each([
     ["unsorted voters", { ...three, voters: [2, 1] }, "are sorted"],
     ["a voter that is also a learner", { ...three, learners: [3] }, "a learner is not a voter"],
-    ["a future learner that is not outgoing", { ...three, learnersNext: [3] }, "outgoing voter"],
+    ["a member in learnersNext that is not an outgoing voter", { ...three, learnersNext: [3] }, "outgoing voter"],
     [
       "autoLeave outside joint consensus",
       { ...three, autoLeave: true },

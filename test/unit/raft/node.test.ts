@@ -154,7 +154,7 @@ describe("a proposal", () => {
     expect(node.propose([payload(1)])).toEqual({ ok: false, reason });
   });
 
-  it("of several entries gets consecutive log positions", () => {
+  it("gets consecutive log positions if it has several entries", () => {
     const node = leaderOfThree();
     expect(node.propose([payload(1), payload(2)])).toEqual({ ok: true, firstLogIndex: 2, term: 1 });
     expect(node.inspect().lastLogIndex).toBe(3);
@@ -171,7 +171,7 @@ describe("a proposal", () => {
     }
   });
 
-  it("of any size is accepted if there are no uncommitted entries", () => {
+  it("is accepted regardless of size if there are no uncommitted entries", () => {
     const node = leaderOfThree({ uncommittedBytesMax: 100 });
     expect(node.propose([payload(5000)]).ok).toBe(true);
   });
@@ -208,7 +208,7 @@ describe("a membership change", () => {
     expect(node.inspect().membership.learners).toEqual([4]);
   });
 
-  it("that is invalid is refused and not appended to the log", () => {
+  it("is refused and not appended to the log if it is invalid", () => {
     const node = leaderOfThree();
     acknowledge(node, 2, 1);
     const leave = { transition: "auto", steps: [], context: payload(0) } as const;
@@ -343,7 +343,7 @@ describe("assertConfig", () => {
     [{ inflightBytesMax: 1 }, "fits into"],
     [{ appendEntriesCountMax: 0 }, "at least one entry"],
     [{ uncommittedBytesMax: -1 }, "not negative"],
-  ])("rejects %j", (change, message) => {
+  ])("rejects a configuration with %j", (change, message) => {
     expect(() => {
       assertConfig({ ...config, ...change });
     }).toThrow(message);

@@ -76,7 +76,7 @@ describe("a follower in the probe state", () => {
     { match: 7, next: 10, rejected: 9, hint: 2, expected: 8, changed: true },
     { match: 0, next: 10, rejected: 8, hint: 5, expected: 10, changed: false },
   ])(
-    "is next probed at $expected after rejecting $rejected with hint $hint (match $match)",
+    "has next index $expected after it rejects index $rejected (hint $hint, match index $match)",
     (row) => {
       const progress = progressOf(row.match, row.next);
       expect(progress.maybeDecrementTo(row.rejected, row.hint)).toBe(row.changed);

@@ -106,7 +106,7 @@ describe("majorityCount", () => {
     [3, 2],
     [4, 3],
     [5, 3],
-  ])("for %i voters is %i", (count, expected) => {
+  ])("says that the majority of %i is %i", (count, expected) => {
     expect(majorityCount(count)).toBe(expected);
   });
 

@@ -38,7 +38,7 @@ describe("a read at a leader", () => {
     { size: 4, from: [2], answered: false, does: "keeps waiting" },
     { size: 5, from: [2], answered: false, does: "keeps waiting" },
     { size: 5, from: [2, 5], answered: true, does: "completes" },
-  ])("$does if the leader and $from.length more of $size voters confirm", (row) => {
+  ])("$does in a $size-voter cluster if $from.length of the followers confirm", (row) => {
     const solo = settledLeader({ voters: Array.from({ length: row.size }, (_, at) => at + 1) });
     solo.node.readIndex(1);
     solo.settle();
@@ -85,7 +85,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates).toEqual([{ requestId: 1, logIndex: 4 }]);
   });
 
-  it("that is the only voter needs no confirmation, but waits for the first commit", () => {
+  it("needs no confirmation in a single-voter cluster, but waits for the first commit", () => {
     const solo = new ScriptedMember({ voters: [1] });
     solo.node.stepLocal({ kind: "hup" });
     const campaign = solo.takeReady();
@@ -99,7 +99,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates).toEqual([{ requestId: 1, logIndex: 1 }]);
   });
 
-  it("that is requested twice with the same ID needs two separate confirmations", () => {
+  it("needs two separate confirmations if it is requested twice with the same ID", () => {
     const solo = settledLeader();
     solo.node.readIndex(5);
     solo.settle();

@@ -20,7 +20,7 @@ function settledLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
   return solo;
 }
 
-describe("a leader's heartbeat (5.2)", () => {
+describe("a leader's heartbeat (Raft paper 5.2)", () => {
   it("is sent to all members once per interval, including learners", () => {
     const solo = ScriptedMember.leader({
       learners: [4],
@@ -44,7 +44,7 @@ describe("a leader's heartbeat (5.2)", () => {
   });
 });
 
-describe("a leader's proposal (5.3)", () => {
+describe("a leader's proposal (Raft paper 5.3)", () => {
   it("is appended and sent to all members, but not yet committed", () => {
     const solo = settledLeader();
     expect(solo.propose(1)).toEqual({ ok: true, firstLogIndex: 2, term: 1 });
@@ -64,7 +64,7 @@ describe("a leader's proposal (5.3)", () => {
     { size: 5, from: [2], committed: false, is: "is not" },
     { size: 5, from: [2, 3], committed: true, is: "is" },
     { size: 5, from: [2, 3, 4, 5], committed: true, is: "is" },
-  ])("$is committed if the leader and $from.length more of $size voters have it", (row) => {
+  ])("$is committed in a $size-voter cluster if $from.length of the followers have it", (row) => {
     const voters = Array.from({ length: row.size }, (_, at) => at + 1);
     const solo = settledLeader({ voters });
     solo.propose(1);
@@ -110,7 +110,7 @@ describe("a leader's proposal (5.3)", () => {
   });
 });
 
-describe("a new leader (5.4.2)", () => {
+describe("a new leader (Raft paper 5.4.2)", () => {
   it.each([
     { terms: [] },
     { terms: [2] },
@@ -130,7 +130,7 @@ describe("a new leader (5.4.2)", () => {
     { logIndex: 2, commit: 0 },
     { logIndex: 3, commit: 3 },
     { logIndex: 4, commit: 4 },
-  ])("commits up to $commit if a quorum has position $logIndex and its term starts at 3", (row) => {
+  ])("has commit index $commit if a quorum has index $logIndex and its own entries start at 3", (row) => {
     const solo = ScriptedMember.leader({ terms: [1, 2], term: 2 });
     solo.propose(1);
     solo.settle();
@@ -210,7 +210,7 @@ describe("a new leader (5.4.2)", () => {
   });
 });
 
-describe("a follower that receives an append (5.3)", () => {
+describe("a follower that receives an append (Raft paper 5.3)", () => {
   it.each([
     { does: "accepts a matching", prev: [0, 0], answer: { logIndex: 1, reject: false } },
     { does: "accepts a matching", prev: [1, 1], answer: { logIndex: 1, reject: false } },
@@ -240,7 +240,7 @@ describe("a follower that receives an append (5.3)", () => {
     { prev: [1, 1], terms: [2], after: [1, 2], written: [] },
     { prev: [0, 0], terms: [1, 2, 2], after: [1, 2, 2], written: [2] },
   ] as const)(
-    "turns log terms [ 1, 2 ] into $after given terms $terms after index $prev.0",
+    "has log terms $after after it receives terms $terms behind index $prev.0 of log [ 1, 2 ]",
     ({ prev, terms, after, written }) => {
       const solo = new ScriptedMember({ terms: [1, 2], term: 2 });
       const from = solo.readys.length;
@@ -258,7 +258,7 @@ describe("a follower that receives an append (5.3)", () => {
     { prev: [0, 0], terms: [1, 1], commit: 9, expected: 2 },
     { prev: [0, 0], terms: [], commit: 3, expected: 0 },
   ] as const)(
-    "commits up to $expected given leader commit $commit and entry terms $terms",
+    "commits up to index $expected if the append has commit index $commit and entry terms $terms",
     (row) => {
       const solo = new ScriptedMember({ term: 1 });
       solo.receiveAppend(2, row);
@@ -291,7 +291,7 @@ describe("a follower that receives an append (5.3)", () => {
     expect(ready.sendAfterPersist).toMatchObject([{ kind: "appendResponse", logIndex: 1 }]);
   });
 
-  it("rejects it if the follower has an empty log and no configuration", () => {
+  it("rejects the append if its log is empty and it has no configuration", () => {
     const solo = new ScriptedMember({ voters: [], term: 1 });
     const sent = solo.receiveAppend(2, { terms: [1, 1], commit: 2 });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ logIndex: 0, reject: true }]);
@@ -306,7 +306,7 @@ describe("a follower with commit position 2", () => {
     { commit: 3, expected: 3 },
     { commit: 1, expected: 2 },
     { commit: 0, expected: 2 },
-  ])("ends at $expected after a heartbeat with commit $commit", ({ commit, expected }) => {
+  ])("has commit position $expected after a heartbeat with commit position $commit", ({ commit, expected }) => {
     const solo = new ScriptedMember({ terms: [1, 2, 3], term: 3, commit: 2 });
     const sent = solo.heartbeat(2, commit, 7);
     expect(ofKind(sent, "heartbeatResponse")).toMatchObject([{ to: 2, term: 3, readRound: 7 }]);
@@ -314,7 +314,7 @@ describe("a follower with commit position 2", () => {
   });
 });
 
-describe("repairing a follower's log (5.3)", () => {
+describe("repairing a follower's log (Raft paper 5.3)", () => {
   /**
    * A leader in term 8 and a follower talk until both rest; the third member is silent. Returns
    * the follower and how many appends it refused.
@@ -373,7 +373,7 @@ describe("repairing a follower's log (5.3)", () => {
     { leader: many(6, 40), follower: [...many(2, 10), ...many(3, 10), ...many(4, 10)], max: 2 },
     { leader: [1, 2, 2, 4, 4, 4, 4], follower: [1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3], max: 2 },
     { leader: [1, 2, 2, 5, 5, 5], follower: [1, 2, 2, 3, 4, 4, 4, 4], max: 2 },
-  ])("needs at most $max rejections for a log of $follower.length entries", (row) => {
+  ])("limits rejected appends to $max for a follower log of $follower.length entries", (row) => {
     const { leader, follower, refusals } = repair(row.leader, row.follower);
     expect(follower.terms).toEqual(leader.terms);
     expect(refusals).toBeGreaterThan(0);
@@ -419,7 +419,7 @@ describe("a response to an append", () => {
     expect(appendTexts(sent, 2)).toEqual(["2/1 [1 1 2] 0"]);
   });
 
-  it("from the leader's earlier term is ignored", () => {
+  it("is ignored if it is from the leader's earlier term", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
     solo.settle();
@@ -432,7 +432,7 @@ describe("a response to an append", () => {
     expect(solo.view.commit).toBe(1);
   });
 
-  it("from a non-member is ignored", () => {
+  it("is ignored if it is from a non-member", () => {
     const solo = settledLeader();
     const before = solo.view;
     solo.acknowledge(9, 1);
@@ -560,7 +560,7 @@ describe("uncommitted entries", () => {
     }
   });
 
-  it("from an earlier term do not count toward the limit after a new election", () => {
+  it("do not count toward the size limit if they are from an earlier term", () => {
     const solo = settledLeader({ config: { uncommittedBytesMax: 1000 } });
     expect(solo.propose(900).ok).toBe(true);
     solo.settle();

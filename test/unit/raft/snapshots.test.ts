@@ -85,7 +85,7 @@ describe("an offered snapshot", () => {
     });
   });
 
-  it("that was delivered makes the leader send the next entries once the member responds", () => {
+  it("is followed by the next entries once it is delivered and the member responds", () => {
     const solo = offeringLeader();
     solo.node.stepLocal({ kind: "snapshotStatus", member: 2, failed: false });
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", next: 12, paused: true });
@@ -93,7 +93,7 @@ describe("an offered snapshot", () => {
     expect(appendTexts(sent, 2)).toEqual(["11/11 [12] 11"]);
   });
 
-  it("that is acknowledged makes the leader pipeline the following entries", () => {
+  it("is followed by pipelined entries once it is acknowledged", () => {
     const solo = offeringLeader();
     const sent = solo.acknowledge(2, 11);
     expect(solo.progressOf(2)).toMatchObject({
@@ -162,13 +162,13 @@ describe("a received snapshot", () => {
     expect(solo.node.termAt(11)).toBe(11);
   });
 
-  it("of a higher term makes the member follow the sender", () => {
+  it("makes the member follow the sender if it has a higher term", () => {
     const solo = new ScriptedMember({ term: 1 });
     solo.receive(2, "snapshot", { snapshot: snapshotAt(11, 11), term: 12 });
     expect(solo.view).toMatchObject({ leader: 2, term: 12, role: "follower" });
   });
 
-  it("at or below the commit position is only answered with the commit position", () => {
+  it("is not installed if it is at or below the commit position", () => {
     const solo = new ScriptedMember({ term: 1, terms: [1, 1, 1], commit: 2 });
     solo.settle();
     for (const logIndex of [1, 2]) {
@@ -178,28 +178,28 @@ describe("a received snapshot", () => {
     expect(solo.terms).toEqual([1, 1, 1]);
   });
 
-  it("whose last entry is already in the log only advances the commit position", () => {
+  it("only advances the commit position if its last entry is already in the log", () => {
     const solo = new ScriptedMember({ term: 2, terms: [1, 1, 2], commit: 1 });
     const sent = solo.receive(2, "snapshot", { snapshot: snapshotAt(2, 1) });
     expect(solo.view).toMatchObject({ commit: 2, lastLogIndex: 3, snapshotLogIndex: 0 });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ logIndex: 2 }]);
   });
 
-  it("that conflicts with an entry of the log replaces the whole log", () => {
+  it("replaces the whole log if it conflicts with an entry of the log", () => {
     const solo = new ScriptedMember({ term: 3, terms: [1, 1, 1, 1], commit: 1 });
     solo.receive(2, "snapshot", { snapshot: snapshotAt(2, 3) });
     expect(solo.view).toMatchObject({ lastLogIndex: 2, commit: 2, applied: 2 });
     expect(solo.node.termAt(2)).toBe(3);
   });
 
-  it("of a greater term never replaces committed entries", () => {
+  it("never replaces committed entries, even if it has a higher term", () => {
     const solo = new ScriptedMember({ term: 3, terms: [1, 1, 1], commit: 3 });
     solo.settle();
     solo.receive(2, "snapshot", { snapshot: snapshotAt(3, 3) });
     expect([solo.terms, solo.view.snapshotLogIndex]).toEqual([[1, 1, 1], 0]);
   });
 
-  it("from before this member was added is installed, and the member does not campaign", () => {
+  it("is installed even if it does not list this member, which then does not campaign", () => {
     const solo = new ScriptedMember({ term: 3 });
     const before = { ...emptyMembership, voters: [2, 3, 4] };
     const sent = solo.receive(2, "snapshot", { snapshot: snapshotAt(9, 3, before) });
@@ -215,7 +215,7 @@ describe("a received snapshot", () => {
     ["a learner", { ...emptyMembership, voters: [2, 3], learners: [1] }],
     ["an outgoing voter", outgoing],
     ["an outgoing voter that becomes a learner", { ...outgoing, learnersNext: [1] }],
-  ])("makes this member %s once it is durable", (_, membership) => {
+  ])("takes effect only once it is durable if it lists this member as %s", (_, membership) => {
     const solo = new ScriptedMember({ term: 3 });
     solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3, membership) });
     expect(solo.view.membership).toEqual(three);
@@ -223,7 +223,7 @@ describe("a received snapshot", () => {
     expect(solo.view.membership).toEqual(membership);
   });
 
-  it("that lists a learner as a voter lets that learner campaign", () => {
+  it("lets a learner campaign if it lists that learner as a voter", () => {
     const solo = new ScriptedMember({ voters: [2, 3], learners: [1], term: 3 });
     solo.receive(2, "snapshot", { snapshot: snapshotAt(9, 3) });
     solo.campaign();
@@ -239,7 +239,7 @@ describe("a received snapshot", () => {
   it.each([
     ["separately", [1, 2]],
     ["together", [2]],
-  ])("is installed along with a second snapshot if both become durable %s", (_, marks) => {
+  ])("is superseded by a second snapshot if the two become durable %s", (_, marks) => {
     const solo = new ScriptedMember({ term: 4, terms: [1, 1] });
     const later = { ...emptyMembership, voters: [1, 2, 3, 4] };
     solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3) });

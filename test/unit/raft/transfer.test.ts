@@ -40,14 +40,14 @@ function isolate(of: RaftCoreCluster, id: MemberId): void {
 }
 
 describe("a leadership transfer", () => {
-  it("to an up-to-date member sends timeoutNow at once", () => {
+  it("sends timeoutNow at once if the target is up to date", () => {
     const solo = settledLeader();
     expect(solo.node.transferLeadership(2)).toEqual({ ok: true });
     expect(ofKind(solo.settle(), "timeoutNow")).toMatchObject([{ to: 2, term: 1 }]);
     expect(solo.view.transferTarget).toBe(2);
   });
 
-  it("to a member that lacks entries sends the entries first, then timeoutNow", () => {
+  it("sends missing entries to the target first, then timeoutNow", () => {
     const solo = settledLeader();
     solo.propose(1);
     solo.settle();
@@ -58,7 +58,7 @@ describe("a leadership transfer", () => {
     expect(ofKind(solo.acknowledge(2, 2), "timeoutNow")).toMatchObject([{ to: 2 }]);
   });
 
-  it("to a member that needs a snapshot sends timeoutNow once the member has caught up", () => {
+  it("sends timeoutNow only after a target that needs a snapshot has caught up", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
     solo.settle();
@@ -76,13 +76,13 @@ describe("a leadership transfer", () => {
     ["ID 0", 0, "unknownMember"],
     ["a non-member", 9, "unknownMember"],
     ["a learner", 4, "unknownMember"],
-  ])("to %s is refused as unknownMember", (_, to, reason) => {
+  ])("is refused as unknownMember if the target is %s", (_, to, reason) => {
     const solo = settledLeader({ learners: [4] });
     expect(solo.node.transferLeadership(to)).toEqual({ ok: false, reason });
     expect(solo.propose(1).ok).toBe(true);
   });
 
-  it("to the leader itself changes nothing", () => {
+  it("changes nothing if the target is the leader itself", () => {
     const solo = settledLeader();
     expect(solo.node.transferLeadership(1)).toEqual({ ok: true });
     expect(solo.view.transferTarget).toBe(0);
@@ -113,7 +113,7 @@ describe("a leadership transfer", () => {
     expect(solo.propose(1).ok).toBe(true);
   });
 
-  it("that is requested again for the same member does not restart the timeout", () => {
+  it("does not restart its timeout if it is requested again for the same target", () => {
     const solo = settledLeader();
     solo.node.transferLeadership(2);
     solo.settle();
@@ -124,7 +124,7 @@ describe("a leadership transfer", () => {
     expect(solo.view.transferTarget).toBe(0);
   });
 
-  it("to another member replaces the pending transfer and restarts the timeout", () => {
+  it("replaces a pending transfer to another target, and restarts the timeout", () => {
     const solo = settledLeader();
     solo.node.transferLeadership(2);
     solo.tick(5);
@@ -136,7 +136,7 @@ describe("a leadership transfer", () => {
     expect(solo.view.transferTarget).toBe(0);
   });
 
-  it("to the leader itself cancels the pending transfer", () => {
+  it("is cancelled by a later transfer to the leader itself", () => {
     const solo = settledLeader();
     solo.node.transferLeadership(2);
     solo.node.transferLeadership(1);
@@ -257,7 +257,7 @@ describe("a leadership transfer in a simulated cluster", () => {
     expect(three.leader?.id).toBe(2);
   });
 
-  it("to a member that was disconnected succeeds after the member catches up", () => {
+  it("succeeds after a target that was disconnected has caught up", () => {
     const three = cluster();
     isolate(three, 3);
     three.leader?.node.propose([new Uint8Array(1)]);
@@ -280,7 +280,7 @@ describe("a leadership transfer in a simulated cluster", () => {
     expect(three.leader?.id).toBe(3);
   });
 
-  it("to an unreachable member leaves the current leader in place", () => {
+  it("leaves the current leader in place if the target is unreachable", () => {
     const three = cluster();
     isolate(three, 3);
     three.leader?.node.transferLeadership(3);

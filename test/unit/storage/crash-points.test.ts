@@ -86,7 +86,7 @@ function afterCrash(disk: MemoryDisk, seed: number, style: CrashStyle): MemoryDi
 }
 
 describe("a storage workload", () => {
-  it("keeps its durable data if power fails at any call", { timeout: 300_000 }, async () => {
+  it("keeps its durable data if power fails at any disk call", { timeout: 300_000 }, async () => {
     const visited = new Map<string, number>();
     let pointCount = 0;
     for (const { mutation, call, path, disk, promised } of await pointsOfLife()) {

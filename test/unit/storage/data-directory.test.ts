@@ -129,7 +129,7 @@ describe("the data directory", () => {
     expect(readBootstrapRecord(disk, directory)).toBeUndefined();
   });
 
-  it.each(["raft", "raft/raft"])("is not formatted if %s/ has a log of the Go master", (folder) => {
+  it.each(["raft", "raft/raft"])("is refused if %s/ contains a log of the master's Go implementation", (folder) => {
     const log = join(directory, folder, "raft-log.db");
     const beside = new MemoryDisk();
     prepareDataDirectory(beside, directory);

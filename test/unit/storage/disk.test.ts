@@ -32,13 +32,13 @@ const disks: { name: string; create: () => { disk: Disk; root: string } }[] = [
   },
 ];
 
-describe("a failed write", () => {
+describe("writeFailure", () => {
   it.each([
     ["ENOSPC", exitCode.temporary, /free space/],
     ["EMFILE", exitCode.temporary, /restart/],
     ["EACCES", exitCode.config, /chown/],
     ["ENOTDIR", exitCode.dataRefused, /replace this member/],
-  ])("with %s gives exit status %d and advice", (code, exit, message) => {
+  ])("maps %s to exit status %d and a message with advice", (code, exit, message) => {
     const thrown = Object.assign(new Error(`${code}: no`), { code });
     const failure = { exit, message: expect.stringMatching(message) as string };
     expect(writeFailure("the log", "/data/wal", thrown)).toMatchObject(failure);
@@ -132,7 +132,7 @@ describe("the real disk", () => {
   });
 });
 
-describe("the disk in memory", () => {
+describe("the in-memory disk", () => {
   it("keeps synced data after a crash, and any subset of the unsynced sectors", () => {
     const disk = new MemoryDisk();
     const file = disk.open("/f", "create");

@@ -108,7 +108,7 @@ describe("inspecting a log", () => {
     ["batch", 64],
     ["term", 80],
     ["commit position", 96],
-    ["floor", 120],
+    ["truncation point", 120],
   ])("reports damage if a header has a valid checksum but an impossible %s field", (_, at) => {
     const disk = writtenDisk();
     const path = segmentPath(disk, 0);
@@ -143,7 +143,7 @@ describe("inspecting a log", () => {
     expect(finding).toMatchObject({ file: path, firstLogIndex: 4, lastLogIndex: 6 });
   });
 
-  it("names the lost positions up to the start of the next segment if no entry follows", () => {
+  it("names the lost log positions if the last batch of a segment is damaged", () => {
     const appends = [1, 4, 7, 10, 13, 16, 19, 22, 25, 28, 31, 34];
     const written = (): MemoryDisk =>
       writtenDisk(appends.map((first) => ({ seq: first, entries: entriesOf(first, 3) })));
@@ -255,7 +255,7 @@ describe("inspecting a snapshot", () => {
     }
   });
 
-  it.each([16, 24])("reports an impossible number at byte %i as damage", async (at) => {
+  it.each([16, 24])("reports damage if the header has a valid checksum but an impossible number at byte %i", async (at) => {
     const { disk, file } = await taken();
     disk.damage(file, (bytes) => {
       bytes.fill(0xff, at, at + 8);

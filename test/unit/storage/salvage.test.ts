@@ -69,17 +69,17 @@ describe("salvage of a log with a damaged batch", () => {
   const cases: readonly Damaged[] = [
     {
       ...covered,
-      when: "keeps later entries if the state is beyond the damaged batch",
+      when: "keeps later entries if the saved state is beyond the damaged batch",
       base: [3, 1],
     },
     {
       ...covered,
-      when: "keeps later entries if the state ends at the damaged batch",
+      when: "keeps later entries if the saved state ends at the damaged batch",
       base: [2, 1],
     },
     {
       ...covered,
-      when: "drops later entries if the state ends before the damaged batch",
+      when: "drops later entries if the saved state ends before the damaged batch",
       base: [0, 0],
       last: [1, 1],
       leftOut: [4, 1],
@@ -260,7 +260,7 @@ describe("salvage of a log that is followed by stale entries", () => {
     { older: [1, 1, 1, 1, 1], present: [1, 2], last: [2, 2], leftOut: [5, 1] },
     { older: [1, 1, 1, 3, 3], present: [1, 2], last: [2, 2], leftOut: [5, 3] },
   ])(
-    "ends at position $last.0 for log terms $present and stale terms $older",
+    "recovers up to index $last.0 if log $present was written over an older log $older",
     ({ older, present, last, leftOut }) => {
       const disk = writtenDisk(logOf(...present));
       const [path = ""] = segmentPaths(disk);

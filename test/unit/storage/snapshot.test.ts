@@ -81,7 +81,7 @@ function pathOf(id: string): string {
 }
 
 describe("snapshots", () => {
-  it("return header and body as written, in chunks within their limit", async () => {
+  it("are read back as written, in chunks of limited size", async () => {
     const disk = new MemoryDisk();
     const store = storeOn(disk);
     const bytes = 2 * snapshotChunkBytesMax + 300;
@@ -116,7 +116,7 @@ describe("snapshots", () => {
     expect(disk.list(directory)).toHaveLength(2);
   });
 
-  it("that are unfinished are never listed, and leave no file when aborted", async () => {
+  it("are not listed while unfinished, and leave no file when aborted", async () => {
     const disk = new MemoryDisk();
     const writer = await storeOn(disk).create({ logIndex: 5, term: 1, meta: new Uint8Array() });
     await writer.write(new Uint8Array(10));
@@ -127,7 +127,7 @@ describe("snapshots", () => {
     expect(disk.openFileCount).toBe(0);
   });
 
-  it("with any changed byte are reported as damaged, and the older one is used", async () => {
+  it("are reported as damaged if any byte is changed, and the previous one is used", async () => {
     const original = new MemoryDisk();
     const store = storeOn(original);
     await take(store, 10);
@@ -149,7 +149,7 @@ describe("snapshots", () => {
     }
   });
 
-  it("that are truncated or have trailing bytes are reported as damaged", async () => {
+  it("are reported as damaged if they are truncated or have trailing bytes", async () => {
     const original = new MemoryDisk();
     const { id, bytes } = await take(storeOn(original), 20);
     for (let length = 0; length <= bytes + 1; length += 1) {
@@ -166,7 +166,7 @@ describe("snapshots", () => {
     }
   });
 
-  it("with an unreadable sector, another cluster's UUID or a wrong name are damaged", async () => {
+  it("are damaged if they have an unreadable sector, a foreign UUID or a wrong name", async () => {
     const disk = new MemoryDisk();
     const { id } = await take(storeOn(disk), 20, 2000);
     expect((await newestOf(storeOn(disk, "other"))).damaged[0]?.error.message).toContain("other");
@@ -180,7 +180,7 @@ describe("snapshots", () => {
     expect(disk.openFileCount).toBe(0);
   });
 
-  it("from another cluster cause an error that names it, even if the body is damaged", async () => {
+  it("are reported as belonging to another cluster even if their body is damaged", async () => {
     const disk = new MemoryDisk();
     const writer = await storeOn(disk).create({ logIndex: 20, term: 3, meta: new Uint8Array(1) });
     await writer.write(bodyOf(20, 2000));
@@ -189,7 +189,7 @@ describe("snapshots", () => {
     expect(disk.openFileCount).toBe(0);
   });
 
-  it("that are damaged do not count among the two that are kept", async () => {
+  it("do not count among the two that are kept if they are damaged", async () => {
     const disk = new MemoryDisk();
     await take(storeOn(disk), 10);
     const { id } = await take(storeOn(disk), 20);
@@ -203,7 +203,7 @@ describe("snapshots", () => {
     expect(store.list().map((file) => file.logIndex)).toEqual([40, 30]);
   });
 
-  it("are limited to two unused downloads, which never displace a usable snapshot", async () => {
+  it("are not displaced by unused downloads, of which only the newest two are kept", async () => {
     const source = storeOn(new MemoryDisk());
     const disk = new MemoryDisk();
     await take(storeOn(disk), 9);
@@ -256,7 +256,7 @@ describe("snapshots", () => {
     expect((await newestOf(target)).newest?.id).toBe(id);
   });
 
-  it("from a peer are rejected if they are damaged, incomplete or have another id", async () => {
+  it("are rejected after a download if damaged, incomplete or not the requested one", async () => {
     const disk = new MemoryDisk();
     const source = storeOn(new MemoryDisk());
     const { id } = await take(source, 9);

@@ -398,7 +398,7 @@ describe("a state store change that is written in parts", () => {
   });
 
   it.each([0, 1, 2, 3, 4])(
-    "is never read half-applied if writing stops after %i parts",
+    "is never read half-applied if writing stops early (parts written: %i)",
     async (count) => {
       const directory = join(scratchDirectory(), "state");
       const before = manyItems(4);

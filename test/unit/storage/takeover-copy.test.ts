@@ -8,9 +8,9 @@ import { MemoryDisk } from "../../support/storage/memory-disk.js";
 const paths = dataPaths("/data");
 const parts = [paths.wal, paths.snapshots, paths.state];
 
-describe("setting aside the unfinished data copy of a takeover", () => {
+describe("setAsideTakeoverCopy after an interrupted takeover from Kubernetes mode", () => {
   it.each([0, 1, 2, 3, 4, 5, 6, 7])(
-    "leaves no cluster data (empty-folder combination %i)",
+    "leaves no cluster data, whichever data folders are empty (combination %i)",
     (mask) => {
       const disk = new MemoryDisk();
       for (const [at, part] of parts.entries()) {

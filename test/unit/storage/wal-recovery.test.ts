@@ -98,7 +98,7 @@ describe("recovery of a log that was closed", () => {
     expect(openSmallLog(disk).recovered.finding).toEqual({ kind: "clean" });
   });
 
-  it("returns the appended entries after each prefix of a history", () => {
+  it("returns the appended entries, however many batches were written", () => {
     const batches = sampleBatches();
     const pictures = expectedContents(batches);
     for (const [count, picture] of pictures.entries()) {
@@ -460,15 +460,15 @@ describe("a start without disk space for the log", () => {
     }
   }
 
-  it("frees the space that it used for the first segment", () => {
+  it("leaves no partial file if creating the first segment fails", () => {
     expectNothingLeft(new MemoryDisk(), smallSegmentBytes - 1);
   });
 
-  it("frees the space that it used to renew the last segment", () => {
+  it("leaves no partial file if renewing the last segment fails", () => {
     expectNothingLeft(writtenDisk(), smallSegmentBytes - 1);
   });
 
-  it("frees the space that it used to copy a torn tail", () => {
+  it("leaves no partial file if copying a torn tail fails", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 2, { bytes: 600 }) }]);
@@ -518,7 +518,7 @@ describe("a torn write at the end of the log", () => {
     }
   });
 
-  it("is refused as suspect when one of its sectors holds other bytes", () => {
+  it("is refused as suspect if one of its sectors contains garbage", () => {
     const { disk, start } = diskWithWideTail();
     disk.damage(lastSegment(disk), (bytes) => {
       bytes.fill(0, start, start + sector);

@@ -153,7 +153,7 @@ describe("the log with manually scheduled disk writes", () => {
     expect(errors[0]?.message).toContain("cannot be written");
   });
 
-  it("rejects an append that has or leaves a gap in the log positions", () => {
+  it("rejects an append whose log positions are not consecutive with the log or each other", () => {
     const { wal, runDisk } = openManual(new MemoryDisk());
     const errors: FatalError[] = [];
     wal.onError((error) => errors.push(error));
@@ -169,7 +169,7 @@ describe("the log with manually scheduled disk writes", () => {
   });
 });
 
-describe("the log of the daemon", () => {
+describe("the log returned by openWal()", () => {
   const directories: string[] = [];
   afterEach(() => {
     for (const path of directories.splice(0)) rmSync(path, { recursive: true });

@@ -104,8 +104,8 @@ function bytesAt(disk: MemoryDisk, path: string): Uint8Array {
   return bytes;
 }
 
-describe("a backup file", () => {
-  it("fails verification if any byte is changed or the file is truncated", async () => {
+describe("backup files", () => {
+  it("a backup fails verification if any byte is changed or the file is truncated", async () => {
     const whole = Buffer.concat(backupOf(stateOf("c1"), 1_000).map((piece) => piece.data));
     const random = createRandom(17);
     const offsets = Array.from({ length: 60 }, () => random.below(whole.length));
@@ -136,7 +136,7 @@ describe("a backup file", () => {
     }
   });
 
-  it("appears only when complete, and never overwrites an existing file", async () => {
+  it("a backup appears only when complete, and never overwrites an existing file", async () => {
     const pieces = backupOf(stateOf("c1"), 1_000);
     const path = `${folder}/mine`;
     const full = emptyFolder();
@@ -160,7 +160,7 @@ describe("a backup file", () => {
     expect(bytesAt(disk, path)).toEqual(before);
   });
 
-  it("prunes the oldest backups of its cluster, but no foreign or damaged files", async () => {
+  it("pruning deletes the oldest backups, but skips damaged and other clusters' ones", async () => {
     const disk = emptyFolder();
     const [own, other] = [stateOf("c1"), stateOf("c2")];
     const at = (version: number, cluster = own): ReadBackupResponse__Output[] =>
@@ -192,7 +192,7 @@ describe("a backup file", () => {
     expect((await removeOldBackups(disk, folder, kept)).removed).toEqual([]);
   });
 
-  it("is not pruned for having a lower version than backups from before a restore", async () => {
+  it("pruning keeps new backups after a restore, although their versions are lower", async () => {
     const disk = emptyFolder();
     const state = stateOf("c1", 0);
     const keptAfter = async (version: number): Promise<number[]> => {
@@ -209,7 +209,7 @@ describe("a backup file", () => {
     expect(await keptAfter(140)).toEqual([120, 130, 140]);
   });
 
-  it("is kept together with a newer backup that another master has just written", async () => {
+  it("pruning keeps both the new backup and a later version from another master", async () => {
     const disk = emptyFolder();
     const state = stateOf("c1", 0);
     for (const version of [100, 102, 101]) {
@@ -218,7 +218,7 @@ describe("a backup file", () => {
     expect(disk.list(folder).map((name) => /v\d+/.exec(name)?.[0])).toEqual(["v101", "v102"]);
   });
 
-  it("is created even if an old one has just disappeared or cannot be removed", async () => {
+  it("a backup succeeds even if pruning fails to delete an old backup", async () => {
     const disk = emptyFolder();
     const at = (version: number): ReadBackupResponse__Output[] =>
       backupOf({ ...stateOf("c1"), version }, version * 1_000);
@@ -237,7 +237,7 @@ describe("a backup file", () => {
     ]);
   });
 
-  it("cannot be created in a folder that does not exist", () => {
+  it("a backup cannot be created in a folder that does not exist", () => {
     const self = { hostName: "host", processId: 7, isRunning: () => false };
     expect(() => BackupFile.begin(new MemoryDisk(), "/nowhere", self)).toThrow(
       /cannot write \/nowhere/,
@@ -277,7 +277,7 @@ describe("backup restore", () => {
     ["a directory", { directory: "/copy" }, true, " /copy"],
     ["--new-uuid", { directory: "/copy", isCopy: true }, true, " /copy --new-uuid"],
     ["--endpoint", {}, false, " --endpoint m1:9301 --endpoint m2:9301"],
-  ])("shows the wrong OS user a runuser command with %s", async (_, options, isLocal, rest) => {
+  ])("suggests runuser if run as the wrong OS user with %s", async (_, options, isLocal, rest) => {
     const done = restore(emptyFolder(), options, { owner: "q", connection: { isLocal } });
     await expect(done).rejects.toThrow(
       new RegExp(`runuser -u q -- quidditch-admin backup restore ${path}${rest}$`),

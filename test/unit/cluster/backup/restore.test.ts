@@ -135,7 +135,7 @@ function names(members: SimCluster, at: number): string[] {
 
 describe("a restore that was killed", { timeout }, () => {
   it.each(["", "/*", "/*/snapshots", "/*/snapshots/*"])(
-    "must be repeated before the master can start, if it had not yet created set-aside%s",
+    "must be repeated before the master can start (killed before creating set-aside%s)",
     async (pattern) => {
       const members = await formed(1);
       await backUp(members, 0);
@@ -257,7 +257,7 @@ describe("a restored cluster", { timeout }, () => {
     await members.leader([5]);
   }
 
-  it.each([1, 3])("stops and reports returning masters of the old cluster of %i", async (size) => {
+  it.each([1, 3])("makes returning masters of the old %i-member cluster exit", async (size) => {
     const members = await formed(size);
     await backUp(members, 0);
     for (const at of members.members) await members.stop(at);
@@ -323,7 +323,7 @@ describe("a restored cluster", { timeout }, () => {
     expect(names(members, 1)).toEqual(["first", "second"]);
   });
 
-  it("adds a master with its old name at a new address", async () => {
+  it("accepts a master that returns with its old name at a new address", async () => {
     const members = await formed();
     await backUp(members, 0);
     for (const at of members.members) await members.stop(at);
@@ -333,7 +333,7 @@ describe("a restored cluster", { timeout }, () => {
     expect(names(members, 6)).toEqual(["first", "second"]);
   });
 
-  it("adds a master although the leader has left its recorded address", async () => {
+  it("accepts a joining master even if the leader has moved to a new address", async () => {
     const members = await formed();
     await backUp(members, 0);
     for (const at of members.members) await members.stop(at);
@@ -388,7 +388,7 @@ describe("a backup of a cluster in Kubernetes mode", { timeout }, () => {
 });
 
 describe("backup restore", { timeout }, () => {
-  it("refuses a used directory, a live master, the wrong OS user and a missing file", async () => {
+  it("fails on a non-empty directory, running master, wrong OS user or missing file", async () => {
     const members = await formed();
     const path = await backUp(members, 0);
     const { clusterUuid } = members.member(0);

@@ -36,7 +36,7 @@ describe("a cluster that is restored twice from the same data", { timeout: 30_00
 });
 
 describe("a restore that finds the data nodes of another cluster", { timeout: 30_000 }, () => {
-  it("reports the foreign nodes while it waits, separately from a stopped node", async () => {
+  it("waits, and reports which of the awaited nodes have another cluster's data", async () => {
     const cluster = await DevNodeCluster.withNodes(1, 3);
     await cluster.createIndex("logs", 3, 1);
     expect(await cluster.untilComplete("logs")).toBe(true);

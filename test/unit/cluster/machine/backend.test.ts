@@ -36,7 +36,7 @@ describe("mayWrite", () => {
     ["allows no entry", "kubernetes", "kubernetes", "raft", false, false],
     ["allows all entries", "raft", "kubernetes", "kubernetes", true, true],
     ["allows only a leader's first entry", "raft", "kubernetes", "raft", true, false],
-  ] as const)("%s if the state is on %s, the last leader on %s, the writer on %s", (...row) => {
+  ] as const)("%s if the state's backend is %s, the last leader's is %s and the writer's is %s", (...row) => {
     const [, home, leads, asks, ...may] = row;
     const state = lived(home, leads);
     const kinds = ["epoch", "command"] as const;
@@ -67,7 +67,7 @@ describe("a takeover of the Kubernetes log by Raft masters", () => {
       ...more,
     });
 
-  it("is recognized only by the first entry of a Raft leader", () => {
+  it("is detected from a Raft leader's first entry, and from no other entry", () => {
     const leader = { ...noEpochLeader, epoch: 4, nodeId: "m1" };
     expect(takeoverLeader(entry({ payload: encodeLeader(leader) }))).toEqual(leader);
     const other = { ...leader, ...backendField("kubernetes") };

@@ -136,7 +136,7 @@ describe("the state machine", () => {
     { kind: "index.aliases", actions: [{ ...alias, otherIndices: ["b", "c"] }] },
     { kind: "index.mappings", name: "a", mapping: '{"properties":{"x":{"type":"long"}}}' },
     indexCreate("d"),
-  ])("gives the same outcome for $kind wherever its computation pauses", (long) => {
+  ])("gives the same outcome for the command $kind if it is computed in steps", (long) => {
     const next = entry(existing.length + 1, command(long));
     const other = machineWith(...existing);
     const expected = other.applyEntry(next);
@@ -183,7 +183,7 @@ describe("the state machine", () => {
     expect(machine.state).toEqual({ ...before, logIndex: 2 });
   });
 
-  it("updates the member list and the compared hash for a membership entry", () => {
+  it("applies a membership entry to the member list and to the hash that members compare", () => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;
     const add = { memberId: 4, nodeId: "m4", address: "h4:1", promotes: true, replaces: 0 };
@@ -211,7 +211,7 @@ describe("the state machine", () => {
     ],
     ["metadata that is not JSON", membershipEntry(1, "update", 1, "{")],
     ["the removal of the last voter", membershipEntry(1, "remove", 1, { origin: "" })],
-  ])("exits with status 79, state unchanged, on a membership entry with %s", (_, change) => {
+  ])("exits with status 79 instead of applying a membership entry with %s", (_, change) => {
     const machine = new Machine(emptyMachineState(founders.slice(0, 1)), hashText);
     const before = machine.state;
     let thrown: unknown;
@@ -253,7 +253,7 @@ describe("the state machine", () => {
     ["a leader record without an epoch", envelope("{}", { kind: "epoch" })],
     ["a leader record that is not an object", envelope("7", { kind: "epoch" })],
     ["a truncated leader record", envelope("{", { kind: "epoch" })],
-  ])("exits with status 79, without changing the state, on %s", (_, data) => {
+  ])("exits with status 79 instead of applying %s", (_, data) => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;
     let thrown: unknown;
@@ -299,7 +299,7 @@ describe("the stored form of the state (metadata and items)", () => {
     }
   });
 
-  it("uses the founding members for metadata of 0.1.0, which has no member list", () => {
+  it("uses the founding members for metadata from release 0.1.0, which has no member list", () => {
     const { directory, ...old } = JSON.parse(encodeMeta(meta)) as Record<string, unknown>;
     expect(directory).toBeDefined();
     expect(decodeMeta(JSON.stringify(old), founders)).toEqual(meta);
@@ -377,7 +377,7 @@ describe("a snapshot", () => {
     expect((await readSnapshot(store, machine.state, reader)).state.hash).toBe(machine.state.hash);
   });
 
-  it("with unreadable metadata is rejected, and leaves no file open", async () => {
+  it("is rejected if its metadata is unreadable, and leaves no file open", async () => {
     const disk = new MemoryDisk();
     const store = new SnapshotStore({ disk, directory: "/s", clusterUuid: "c" });
     const id = { logIndex: 5, term: 1 };
@@ -388,7 +388,7 @@ describe("a snapshot", () => {
     expect(disk.openFileCount).toBe(0);
   });
 
-  it("is verified after a download, and discarded if it differs from the offer", async () => {
+  it("is verified after a download, and discarded if it is not the announced one", async () => {
     const { disk, machine } = await written();
     const bytes = disk.bytesOf(`/s/${snapshotId(machine.state)}.snap`);
     const other = new SnapshotStore({ disk: new MemoryDisk(), directory: "/s", clusterUuid: "c" });

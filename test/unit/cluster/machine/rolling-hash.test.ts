@@ -84,7 +84,7 @@ function wholeHash({ cluster }: MachineState): string {
   return hashState(cluster, hashText);
 }
 
-describe("the rolling hash", () => {
+describe("the incremental state hash", () => {
   it("equals the full state hash at every position, even if read later", () => {
     const random = createRandom(11);
     const scene = new StoredMachine();
@@ -105,7 +105,7 @@ describe("the rolling hash", () => {
     scene.checkStored();
   });
 
-  it.each([1, 2, 3, 4])("stores a consistent state when computed in steps (seed %i)", (seed) => {
+  it.each([1, 2, 3, 4])("matches the stored items when computed in steps (seed %i)", (seed) => {
     const random = createRandom(seed);
     const slices: (() => void)[] = [];
     const scene = new StoredMachine({ soon: (slice) => slices.push(slice), sliceLength: 500 });
@@ -166,7 +166,7 @@ describe("the rolling hash", () => {
     expect(scene.foldsCount).toBeGreaterThan(0);
   });
 
-  it("stays correct for a state that a snapshot replaced, but does not store that state", () => {
+  it("is still correct for an old state after a snapshot has replaced that state", () => {
     const scene = new StoredMachine();
     const replaced = scene.apply(indexCreate("old"));
     const other = new StoredMachine();

@@ -59,7 +59,7 @@ describe("a new watch", () => {
     expect(sink.got).toEqual(["4>5", "5>6"]);
   });
 
-  it("receives an empty snapshot, then each change, from version 0 on an empty member", () => {
+  it("receives an empty snapshot, then changes, if it and the member are at version 0", () => {
     const { hub, publish } = hubAt(0);
     const sink = new RecordingSink();
     hub.subscribe(0, sink);
@@ -69,7 +69,7 @@ describe("a new watch", () => {
 });
 
 describe("the watch history", () => {
-  it("is replaced by a snapshot for a subscriber whose version is too old", () => {
+  it("is not replayed to a watcher whose version is too old; a snapshot is sent instead", () => {
     const { hub } = hubAt(historyVersionsMax + 10);
     const [old, oldest] = [new RecordingSink(), new RecordingSink()];
     hub.subscribe(9, old);
@@ -111,7 +111,7 @@ function churnMappings(hub: WatchHub, count: number): void {
   }
 }
 
-describe("the size limit of the history", () => {
+describe("the size limit of the watch history", () => {
   it("counts the size of index mappings", () => {
     const hub = new WatchHub(at(0));
     churnMappings(hub, 400);
@@ -175,7 +175,7 @@ describe("the size limit of the history", () => {
   });
 });
 
-describe("past versions", () => {
+describe("past versions in the watch history", () => {
   it("are delivered as changes only, because their full states are not retained", async () => {
     const { hub, publish } = hubAt(1);
     const passed = new WeakRef(assertDefined(stateOf(hub), "a state"));
@@ -188,8 +188,8 @@ describe("past versions", () => {
   });
 });
 
-describe("a replaced state", () => {
-  it("is sent as a snapshot only to watchers that are behind its version", () => {
+describe("replacing the whole state in the watch hub", () => {
+  it("sends a snapshot only to watchers that are behind the new version", () => {
     const { hub } = hubAt(5);
     const sinks = [undefined, 8, 20].map((from) => {
       const sink = new RecordingSink();

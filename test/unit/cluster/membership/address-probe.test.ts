@@ -42,13 +42,13 @@ function scene(reply: Reply): Scene {
   return one;
 }
 
-describe("the member at an address", () => {
-  it("is queried on every host that its name resolves to", async () => {
+describe("probing a member's address", () => {
+  it("queries every IP address that the host name resolves to", async () => {
     const one = scene(["192.0.2.1", "10.0.0.2", "10.0.0.3"]);
     expect(await one.ask("master-2:9300")).toEqual(["10.0.0.2:9300", "10.0.0.3:9300"]);
   });
 
-  it("is probed without a name lookup if the address is an IP address", async () => {
+  it("skips the name lookup if the address is an IP address", async () => {
     const one = scene("silent");
     expect(await one.ask("10.0.0.2:9300")).toEqual(["10.0.0.2:9300"]);
     expect(await one.ask("[::1]:9300")).toEqual([]);
@@ -59,7 +59,7 @@ describe("the member at an address", () => {
     ["fails", "fails"],
     ["times out", "silent"],
     ["returns no address", []],
-  ] as const)("is probed at the last resolved address if the name lookup %s", async (_, reply) => {
+  ] as const)("uses the last resolved address if the name lookup %s", async (_, reply) => {
     const one = scene(["10.0.0.2"]);
     await one.ask("master-2:9300");
     one.reply = reply;
@@ -68,7 +68,7 @@ describe("the member at an address", () => {
     expect(await asked).toEqual(["10.0.0.2:9300"]);
   });
 
-  it("is unknown while the name server hangs, and no second lookup starts", async () => {
+  it("gives no result while the name server hangs, and starts no second lookup", async () => {
     const one = scene("silent");
     for (let n = 0; n < 3; n += 1) {
       const asked = one.ask("master-2:9300");

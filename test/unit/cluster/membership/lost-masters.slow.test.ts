@@ -110,7 +110,7 @@ describe("a lost member", () => {
     expect(roles(leader)).toBe("123|4");
   });
 
-  it("is not replaced earlier if all machines were paused for a while", async () => {
+  it("is not replaced early because of time in which all machines were paused", async () => {
     const members = await formed();
     await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "30s" } });
     await addSpare(3);
@@ -125,7 +125,7 @@ describe("a lost member", () => {
     expect(roles(leader)).toBe("123|4");
   });
 
-  it("that was the leader is listed with the age of its last message", async () => {
+  it("is listed with the time since its last message, even if it was the leader", async () => {
     const members = await formed();
     const former = await members.leader();
     const formerId = members.idOf(former);
@@ -138,7 +138,7 @@ describe("a lost member", () => {
     expect(Math.abs(members.clock.monotonicMs() - stoppedMs - lastContactMs)).toBeLessThan(1000);
   });
 
-  it("that was the leader is replaced with a spare by the next leader", async () => {
+  it("is replaced with a spare even if it was the leader", async () => {
     const members = await formed();
     await addSpare(3);
     const lost = await members.leader();
@@ -255,7 +255,7 @@ describe("a master with an erased disk", () => {
     await members.waitForAgreement();
   });
 
-  it("waits for a member that is still starting", async () => {
+  it("waits to rejoin while another member is still starting", async () => {
     const members = await formed();
     const [at = 0, starting = 0] = members.others(await members.leader());
     for (const one of members.members) await members.stop(one);
@@ -309,7 +309,7 @@ describe("a master with an erased disk", () => {
 });
 
 describe("a spare", () => {
-  it("is rejected until all members support spares", async () => {
+  it("is rejected if the cluster's feature version does not support spares", async () => {
     const members = await formed(8);
     await expect(addSpare(3)).rejects.toThrow("a spare needs feature version 9");
     await members.stop(3);

@@ -51,7 +51,7 @@ it("MemberFinder keeps probing a peer address at which a removed member responds
   expect(probed).toEqual([own, connected, removed, removed, removed]);
 });
 
-it("MemberFinder probes former addresses, and flags those that no peer or member uses", () => {
+it("MemberFinder probes former addresses, and flags the probe if the address is now unused", () => {
   const clock = new VirtualClock();
   const probed: unknown[] = [];
   const finder = new MemberFinder({

@@ -64,7 +64,7 @@ describe("the leader's health counters for each member", () => {
   const leader = { term: 1, lastLogIndex: 10, voters, lostAfterChecks };
   const seen = (watch: MemberWatch): unknown => watch.members.get(4);
 
-  it("count absences up while a member is away, and down while it keeps up", () => {
+  it("raise the absence count while a member is away, and lower it while it keeps up", () => {
     const watch = new MemberWatch();
     const absences = [{}, silent, silent, silent, {}, behind, {}, {}, {}].map((state) => {
       watch.check([observe(4, state)], leader);
@@ -87,9 +87,9 @@ describe("the leader's health counters for each member", () => {
   });
 
   it.each([
-    ["cap the absence count on return after a day", 86_400, [9, 8, 7]],
-    ["cap the absence count on return exactly at the lost-member timeout", 10, [9, 8, 7]],
-    ["keep the absence count on return before the lost-member timeout", 9, [8, 7, 6]],
+    ["cap the absence count if a member returns after a day", 86_400, [9, 8, 7]],
+    ["cap the absence count if a member returns exactly at the lost-member timeout", 10, [9, 8, 7]],
+    ["keep the absence count if a member returns before the lost-member timeout", 9, [8, 7, 6]],
   ])("%s", (_, absentChecks, expected) => {
     const watch = new MemberWatch();
     watch.check([observe(4)], leader);

@@ -208,7 +208,7 @@ describe("a joining master", () => {
     expect(refusal(second)).toContain("wrong_state: m4 already replaces m3");
   });
 
-  it("replaces a learner at once and inherits its pending change", () => {
+  it("replaces a learner at once and takes over that learner's pending promotion", () => {
     const request = { kind: "replace", memberId: 4, peerAddress: "h5:1" } as const;
     const { directory } = after(replacing, planReplace(replacing, newcomer(5), request));
     expect(directory.membership).toMatchObject({ voters: [1, 2, 3], learners: [5] });
@@ -240,7 +240,7 @@ describe("a member that returns under a new id", () => {
     expect(planRejoin(waiting, back, request, false)).toEqual({ kind: "done", memberId: 7 });
   });
 
-  it("replaces its waiting learner if it returns again under a third ID", () => {
+  it("replaces the learner with its second ID if it returns again under a third ID", () => {
     const again = { ...request, newMemberId: 8 };
     const { directory } = after(waiting, planRejoin(waiting, newcomer(8), again, false));
     expect(directory.membership).toMatchObject({ voters: [1, 2, 3], learners: [8] });
@@ -248,20 +248,20 @@ describe("a member that returns under a new id", () => {
     expect(directory.members.at(-1)?.replaces).toBe(3);
   });
 
-  describe("with the ID of a placeholder from another restore of the same backup", () => {
+  describe("if its old ID is a placeholder from another restore of the same backup", () => {
     const self = { memberId: 9, nodeId: "m1", address: "h9:1" };
     const restored = { ...three, directory: restoredDirectory(three.directory, self), selfId: 9 };
     const placeOf = (name: string): number =>
       restored.directory.members.find(({ nodeId }) => nodeId === name)?.memberId ?? 0;
     const misled = { ...request, memberId: placeOf("m2"), reason: restoreReason };
 
-    it("replaces the placeholder that has the member's name", () => {
+    it("the member replaces the placeholder that has the same name", () => {
       const { directory } = after(restored, planRejoin(restored, back, misled, false));
       expect(directory.members.map(({ nodeId }) => nodeId).sort()).toEqual(["m1", "m2", "m3"]);
       expect(directory.removed).toContain(placeOf("m3"));
     });
 
-    it("is refused if a member has its name", () => {
+    it("the member is refused if an existing member has the same name", () => {
       const plan = planRejoin(restored, back, { ...misled, nodeId: "m1" }, false);
       expect(refusal(plan)).toContain("the member at h9:1 already has node ID m1");
     });
@@ -427,7 +427,7 @@ describe("the quorum check of a membership change", () => {
   });
 });
 
-describe("checking the member list after a lost response", () => {
+describe("checking whether a member command took effect after its response was lost", () => {
   function described(...members: Partial<MemberDescription>[]): MembersDescription {
     const nobody: MemberDescription = {
       memberId: 1,
@@ -577,7 +577,7 @@ describe("checking the member list after a lost response", () => {
 });
 
 describe("a member that moved", () => {
-  it("is recorded only at the address where it answers", () => {
+  it("gets its new address recorded only if it responds at that address", () => {
     const moved = after(three, planUpdate(three, newcomer(2), moveSecond));
     expect(moved.directory.members.map(({ address }) => address)).toEqual(["h1:1", "h7:1", "h3:1"]);
     expect(moved.directory.membership).toEqual(three.directory.membership);

@@ -50,7 +50,7 @@ describe("a cluster whose members change addresses", () => {
     ["all three rotate their addresses", ["10.0.0.2:9300", "10.0.0.3:9300", "10.0.0.1:9300"]],
     ["two swap addresses", ["10.0.0.2:9300", "10.0.0.1:9300", "10.0.0.3:9300"]],
     ["all move, one to another's old address", ["10.0.0.2:9300", elsewhere[1], elsewhere[2]]],
-  ])("recovers with its data and records the addresses if %s", async (_, to) => {
+  ])("keeps its data and records the new addresses if %s", async (_, to) => {
     const members = await formed();
     await write(members, "before");
     const ids = members.members.map((at) => members.idOf(at));
@@ -150,7 +150,7 @@ describe("the host name of a member", () => {
     await members.waitForAgreement();
   });
 
-  it("stays in the log while correct, although the member announces an IP address", async () => {
+  it("stays in the log if it resolves correctly, even if the member announces an IP", async () => {
     cluster = await SimCluster.formed({ size: 3, named: true });
     const members = cluster;
     const leader = await members.leader();

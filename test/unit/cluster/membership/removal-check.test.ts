@@ -121,16 +121,16 @@ describe("a removed member", () => {
   });
 
   it.each<readonly [string, PeerProbeResponse]>([
-    ["another member", answerOf(9, [4])],
+    ["a member other than the probed one", answerOf(9, [4])],
     ["a member that does not list the removal", { ...answerOf(4, [4]), removed: [] }],
     ["a member that lists no voters", answerOf(4, [])],
-  ])("ignores the response of %s", async (_, answer) => {
+  ])("ignores a probe response from %s", async (_, answer) => {
     const [check, observed] = removedMember(() => answer);
     await check.onRejected(4, "h4:1");
     expect(observed.isStopped).toBe(false);
   });
 
-  it("opens no connection after it has closed", async () => {
+  it("opens no connection after shutdown", async () => {
     const closed = new AbortController();
     const [check, observed] = removedMember((id) => answerOf(id, [2, 7, 8]), closed.signal);
     const checking = check.onRejected(4, "h4:1");

@@ -74,7 +74,7 @@ function warnings(model: ReplacementModel): string[] {
   );
 }
 
-describe("automatic replacement of lost members, scenario", () => {
+describe("scenarios of automatic replacement of lost members", () => {
   const threeLosses = [
     [stop(1), "234 | 1x 5"],
     [start(), "234 | 1x 5"],
@@ -160,7 +160,7 @@ describe("automatic replacement of lost members, scenario", () => {
     expect(model.changes).toEqual([]);
   });
 
-  it("8: the majority suspends the votes of two lost members, including the leader", () => {
+  it("8: two lost voters of five, including the leader, are demoted until they return", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     expect(model.leader).toBe(1);
     expectSteps(model, [
@@ -169,7 +169,7 @@ describe("automatic replacement of lost members, scenario", () => {
     ]);
   });
 
-  it("9: an empty disk takes the place of a lost member, whose old disk is then rejected", () => {
+  it("9: a wiped master replaces its lost identity, and its old disk is then rejected", () => {
     const model = prepared([1, 2, 3]);
     const oldDisk = { directory: model.directory, selfId: 3 };
     model.reinstall(3);
@@ -297,7 +297,7 @@ describe("an automatic replacement", () => {
 });
 
 describe("automatic membership changes", () => {
-  it("only promote previously demoted voters again once they are disabled", () => {
+  it("demote no voters while disabled, but still promote demoted voters that return", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     stop(4, 5)(model);
     model.lostAfterChecks = 0;
@@ -356,7 +356,7 @@ describe("zones", () => {
     expect(model.text).toBe("125 | 3x 4");
   });
 
-  it("the votes are spread again after a lost zone has returned", () => {
+  it("voters are spread across the zones again after a lost zone returns", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], zones });
     model.pass(settling);
     expectSteps(model, [

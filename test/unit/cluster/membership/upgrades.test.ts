@@ -68,7 +68,7 @@ function versions(members: SimCluster): number[] {
 }
 
 describe("the feature version", () => {
-  it("is raised on all members by one command at any of them, and states stay equal", async () => {
+  it("is raised on all members by one command, even if it is sent to a follower", async () => {
     const members = await named();
     const follower = members.others(await members.leader())[0] ?? 0;
     await sees(members, follower, []);
@@ -82,7 +82,7 @@ describe("the feature version", () => {
     expect(members.plane(0).local().state.version).toBe(version);
   });
 
-  it("waits for members that do not support it or are down, and names them", async () => {
+  it("is not raised while members are down or too old, and the error names them", async () => {
     const members = await named([2]);
     await members.settle(
       members.plane(0).propose(indexCreate("logs"), { budgetMs: 8000, origin: "" }),
@@ -132,7 +132,7 @@ describe("the feature version", () => {
     );
   });
 
-  it("that a joining master needs is the highest in the log, not the latest", async () => {
+  it("is still required of joining masters after a later request for a lower version", async () => {
     const members = await named();
     const leader = await members.leader();
     await sees(members, leader, []);
@@ -149,7 +149,7 @@ describe("the feature version", () => {
     }
   });
 
-  it("enables nothing before it is applied, because its entry may never be appended", async () => {
+  it("enables no feature until the upgrade entry is applied", async () => {
     const members = await named();
     const leader = await members.leader();
     await members.startJoining(3);
@@ -172,7 +172,7 @@ describe("the feature version", () => {
     });
   });
 
-  it("stops a member that returns with too old a release, and says why", async () => {
+  it("makes a member exit with an explanation if it restarts with too old a release", async () => {
     const members = await named();
     await sees(members, 0, []);
     await finish(members, 0);

@@ -74,7 +74,7 @@ describe("the error of a failed member list request", () => {
   });
 });
 
-it("a member without a cluster fails reads and writes with the reason at their timeout", async () => {
+it("reads and writes on a member without a cluster time out with an explanation", async () => {
   cluster = SimCluster.create({ size: 3 });
   await cluster.restart(0);
   const reason = "this member is in no cluster yet: no response from 10.0.0.2:9300, 10.0.0.3:9300";

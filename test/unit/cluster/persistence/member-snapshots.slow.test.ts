@@ -60,7 +60,7 @@ async function pickFollower(members: SimCluster): Promise<number> {
 }
 
 describe("a member that restarts frequently", () => {
-  it("counts entries applied before the restart, so a snapshot is still taken", async () => {
+  it("takes a snapshot on time, because entries applied before a restart are counted", async () => {
     const members = await formed({ size: 1, snapshot: { ...often, entriesCount: 50 } });
     for (let start = 0; start < 4; start += 1) {
       await write(members, 0, names(`start-${String(start)}`, 15));

@@ -115,7 +115,7 @@ describe("snapshots", () => {
     { bytes: 100, compactedTo: 5 },
     { bytes: 2 ** 20, compactedTo: 13 },
   ])(
-    "compact the log to $compactedTo if entries have $bytes bytes",
+    "compact a log of 20 entries up to index $compactedTo if each entry has $bytes bytes",
     async ({ bytes, compactedTo }) => {
       const scene = new PersistingMember(15);
       await scene.applyTen(bytes);
@@ -124,7 +124,7 @@ describe("snapshots", () => {
     },
   );
 
-  it("that do not fit on the disk are retried later, and the process keeps running", async () => {
+  it("are retried later if the disk is full, and the process keeps running", async () => {
     const scene = new PersistingMember();
     scene.disk.capacityBytes = 100;
     await scene.applyTen();
@@ -140,7 +140,7 @@ describe("snapshots", () => {
     expect(scene).toMatchObject({ compacted: [20], errors: [] });
   });
 
-  it("are rewritten instead of sent to a peer if damaged, even without new entries", async () => {
+  it("are rewritten if they are found damaged when a peer fetches them", async () => {
     const scene = new PersistingMember();
     await scene.applyTen();
     await scene.applyTen();

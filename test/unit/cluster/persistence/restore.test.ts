@@ -131,7 +131,7 @@ describe("restoring a member's state at startup", () => {
     );
   });
 
-  it("uses the membership of the newest state, and keeps the snapshot's own membership", () => {
+  it("takes the membership from the newest state, without changing that of the snapshot", () => {
     const { raft } = restore(
       states(savedAt(7, 2, [1, 2]), savedAt(5, 2, [1, 2, 3, 4])),
       logOf(3, 9),

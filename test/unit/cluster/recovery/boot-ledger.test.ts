@@ -80,14 +80,14 @@ describe("the check of a peer's start count", () => {
   it.each([
     ["admits a peer that connects for the first time", [[5, 1]], true],
     ["admits the same process when it reconnects", [[5, 1], [5, 1]], true], // prettier-ignore
-    ["admits the next count", [[5, 1], [6, 2, 1]], true], // prettier-ignore
-    ["admits a count that skips unseen starts", [[5, 1], [8, 4, 3, 2, 1]], true], // prettier-ignore
-    ["admits a count too high for its history to include the last seen start", [[5, 1], [9, 4, 3]], true], // prettier-ignore
+    ["admits a count that is one higher than the last seen count", [[5, 1], [6, 2, 1]], true], // prettier-ignore
+    ["admits a higher count after several unobserved restarts", [[5, 1], [8, 4, 3, 2, 1]], true], // prettier-ignore
+    ["admits a higher count if the peer's start history is too short to check", [[5, 1], [9, 4, 3]], true], // prettier-ignore
     ["rejects a lower count", [[5, 1], [4, 2]], false], // prettier-ignore
     ["rejects an earlier process after a later one has connected", [[5, 1], [6, 2, 1], [5, 1]], false], // prettier-ignore
     ["rejects the same count from a different process", [[5, 1], [5, 2]], false], // prettier-ignore
     ["rejects a higher count from an old disk copy that was rejected before", [[5, 1], [5, 2], [6, 3, 2]], false], // prettier-ignore
-    ["rejects a higher count whose history lacks the last seen start", [[5, 1], [8, 6, 5, 4, 3]], false], // prettier-ignore
+    ["rejects a higher count if the peer's start history lacks the last seen start", [[5, 1], [8, 6, 5, 4, 3]], false], // prettier-ignore
     ["admits the current process after a delayed handshake of the previous one", [[5, 1], [6, 2, 1], [5, 1], [6, 2, 1]], true], // prettier-ignore
     ["admits the next count after a delayed handshake of an earlier process", [[5, 1], [6, 2, 1], [5, 1], [7, 3, 2, 1]], true], // prettier-ignore
     ["admits a peer that sends no count (0)", [[5, 1], [0, 2]], true], // prettier-ignore

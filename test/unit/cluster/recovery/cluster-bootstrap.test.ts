@@ -77,8 +77,8 @@ describe("bootstrap of a member that is configured to join", () => {
   const other = { ...current("voter", 7), nodeId: "m7", address: "b:1" };
 
   it.each([
-    ["joins if masters of its peers' cluster with a newer term", "theirs", 9, "adopt"],
-    ["waits if masters of its peers' cluster with an older term", "theirs", 2, "wait"],
+    ["joins if unconfigured masters of the same cluster, in a newer term,", "theirs", 9, "adopt"],
+    ["waits if unconfigured masters of the same cluster, in an older term,", "theirs", 2, "wait"],
     ["waits if masters of another cluster", "another", 9, "wait"],
   ])("%s have added it", (_, clusterUuid, logTerm, kind) => {
     const lineage = { incarnationId: 0, firstTerm: 0, logTerm: 5 };
@@ -184,7 +184,7 @@ describe("bootstrap of a member that is configured to join", () => {
 describe("bootstrap after probing the peers", () => {
   const former = { memberId: 9, reason: "revival" };
   const all = probes(answer(1), answer(2), answer(3));
-  it("creates the cluster on the lowest ID if all peers agree and none has a cluster", () => {
+  it("creates the cluster if this member has the lowest ID and all peers agree", () => {
     const [newest, newer] = [answer(1, { featureVersion: 9 }), answer(3, { featureVersion: 8 })];
     const step = decideBootstrap(probes(newest, newer, answer(2, { featureVersion: 7 })), self);
     expect(step).toEqual({
@@ -264,7 +264,7 @@ describe("bootstrap after probing the peers", () => {
     expect(step.kind === "found" && step.members.map((one) => one.memberId)).toEqual([1, 2, 3]);
   });
 
-  it("invites a peer that has an empty cluster of one, once all other peers agree", () => {
+  it("invites a peer to leave its empty single-member cluster once all other peers agree", () => {
     const alone = answer(3, { bootstrapRecord: formationOf(3), peers: [], leavesIfInvited: true });
     expect(decideBootstrap(probes(answer(1), answer(2), alone), self)).toMatchObject({
       kind: "wait",
@@ -283,7 +283,7 @@ describe("bootstrap after probing the peers", () => {
     });
   });
 
-  it("waits to be added if a peer keeps its cluster of one", () => {
+  it("waits to be added if a peer does not give up its single-member cluster", () => {
     const bootstrapRecord = formationOf(3);
     const members = [{ ...current("voter", 3), nodeId: "m3", address: "c:1" }];
     const step = decideBootstrap(
@@ -313,7 +313,7 @@ describe("bootstrap after probing the peers", () => {
     });
   });
 
-  it("rejects a cluster other than the configured one, even if it knows this member", () => {
+  it("rejects a cluster other than the configured one, even if it lists this member", () => {
     const bootstrapRecord = formationOf(1, 2, 3);
     const probed = probes(undefined, answer(2, { bootstrapRecord }), undefined);
     const step = decideBootstrap(probed, { ...self, clusterUuid: "ours" });
@@ -363,7 +363,7 @@ describe("bootstrap after probing the peers", () => {
     }
   });
 
-  it("waits while a member of its cluster is starting, even if another one rejects it", () => {
+  it("waits while a peer is starting, even if another peer does not list this member", () => {
     const starting = answer(3, { bootstrapRecord: formationOf(2, 3, 9) });
     for (const one of [undefined, answer(2), running]) {
       expect(decideBootstrap(probes(answer(1), one, starting), self)).toEqual({
@@ -373,7 +373,7 @@ describe("bootstrap after probing the peers", () => {
     }
   });
 
-  it("accepts one peer's offer to replace its old identity, even if another peer lags", () => {
+  it("asks to replace its old identity if one peer allows that, even if another peer lags", () => {
     const others = [2, 3].map((id) => ({ ...current("voter", id), nodeId: `m${String(id)}` }));
     const members = [...others, current("voter", 9)];
     const bootstrapRecord = formationOf(2, 3, 9);
@@ -425,7 +425,7 @@ describe("bootstrap after probing the peers", () => {
 
   it.each([
     [
-      "peers lists one member under two addresses",
+      "`peers` lists one member under two addresses",
       probes(answer(1), answer(1), answer(3)),
       "list each once",
     ],
@@ -435,7 +435,7 @@ describe("bootstrap after probing the peers", () => {
       "both have node id m3",
     ],
     [
-      "peers does not include this member",
+      "`peers` does not include this member",
       probes(answer(4), answer(2), answer(3)),
       "add its own address",
     ],
@@ -564,7 +564,7 @@ describe("forming a cluster", () => {
     expect(await ended).toBe("stopping");
   });
 
-  it("waits for the founding delay, so that an existing cluster can probe a founder", async () => {
+  it("is delayed so that an existing cluster has time to contact the founders", async () => {
     const { clock, outcome } = form([probes(answer(1), answer(2), answer(3))]);
     const startedMs = clock.monotonicMs();
     const waiting = outcome.then(() => clock.monotonicMs() - startedMs);

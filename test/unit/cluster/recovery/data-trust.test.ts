@@ -179,7 +179,7 @@ describe("opening a data directory", () => {
     expect(take(disk).boot.count).toBe(2);
   });
 
-  it("marks the directory suspect if the start count is damaged, despite any crash", () => {
+  it("marks the directory suspect if the start count is damaged, even across a crash", () => {
     const harmed = (): MemoryDisk => {
       const disk = formed();
       take(disk);
@@ -266,7 +266,7 @@ describe("resetting a suspect data directory", () => {
     expect(Math.min(found.old, found.reborn)).toBeGreaterThan(0);
   });
 
-  it("replaces the original member ID even if it is reset twice before rejoining", async () => {
+  it("records the original member ID as the one to replace, even after two resets", async () => {
     const disk = formed();
     writeSuspicion(disk, dataDir, marked);
     await heal(disk, take(disk));

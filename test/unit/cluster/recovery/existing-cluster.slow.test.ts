@@ -77,7 +77,7 @@ describe("founders with empty disks", () => {
 
 /** Starts the first member so that it does not take part for 20 s. */
 const slowStarts: Readonly<Record<string, (members: SimCluster) => Promise<void>>> = {
-  "restores its state": async (members) => {
+  "is still loading its state": async (members) => {
     const openWal = async (): Promise<never> => {
       await passed(members, 20_000);
       throw new Error("the test has ended");
@@ -88,7 +88,7 @@ const slowStarts: Readonly<Record<string, (members: SimCluster) => Promise<void>
     damageTail(members.paths(0));
     await members.restart(0);
   },
-  "restarts the cluster from its data": async (members) => {
+  "recovers the old one": async (members) => {
     const disk = createDisk();
     const { directory } = members.paths(0);
     const remains = readOfflineMemberData(disk, directory);
@@ -107,8 +107,8 @@ function passed({ clock }: SimCluster, ms: number): Promise<void> {
   });
 }
 
-describe("two wiped masters whose peers omit the third member", () => {
-  it.each(Object.entries(slowStarts))("form no cluster while that member %s", async (_, start) => {
+describe("two wiped masters that list only each other in `peers`", () => {
+  it.each(Object.entries(slowStarts))("do not form a cluster while the third master %s", async (_, start) => {
     cluster = await SimCluster.formed({ size: 3 });
     const members = cluster;
     for (const at of members.members) await members.stop(at);
@@ -123,7 +123,7 @@ describe("two wiped masters whose peers omit the third member", () => {
   });
 });
 
-describe("a master with an empty disk and without peers", () => {
+describe("a master with an empty disk and no `peers` setting", () => {
   it("exits with status 79 instead of creating a cluster if it was a member before", async () => {
     cluster = await SimCluster.formed({ size: 3 });
     const members = cluster;

@@ -50,7 +50,7 @@ async function areOne(members: SimCluster, gaveWay: readonly number[]): Promise<
 }
 
 describe("an empty single-member cluster", () => {
-  it("is discarded if founders list its member, which then joins them under a new ID", async () => {
+  it("is discarded if new masters list its member in `peers` to form a cluster", async () => {
     const members = prepared();
     const former = await foundsAlone(members, 0);
     for (const at of [1, 2]) await members.restart(at);
@@ -61,7 +61,7 @@ describe("an empty single-member cluster", () => {
     ]);
   });
 
-  it("is discarded as soon as its member is started with peers", async () => {
+  it("is discarded as soon as its member is restarted with `peers` set", async () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.stop(0);
@@ -69,7 +69,7 @@ describe("an empty single-member cluster", () => {
     await areOne(members, [0]);
   });
 
-  it("merges with two others when any of them restarts with all three as peers", async () => {
+  it("merges with two others if one member restarts with all three in `peers`", async () => {
     const members = prepared();
     for (const at of members.members) await foundsAlone(members, at);
     await members.stop(2);
@@ -77,7 +77,7 @@ describe("an empty single-member cluster", () => {
     await areOne(members, [0, 1, 2]);
   });
 
-  it("is kept while one of the founders that list its member is down", async () => {
+  it("is kept while one of the new masters that list its member in `peers` is down", async () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.restart(1);

@@ -81,7 +81,7 @@ describe("a member with suspect data", () => {
     );
   });
 
-  it("requires the same majority in two probe rounds, including new addresses", async () => {
+  it("recovers only after two probe rounds have found the same majority", async () => {
     const clock = new VirtualClock();
     let roundsCount = 0;
     const probe = (address: string): Promise<PeerProbeResponse> => {
@@ -159,7 +159,7 @@ describe("a member with suspect data", () => {
     expect(step.kind === "wait" && step.why).toMatch(why);
   });
 
-  it("that was removed in the meantime does not rejoin automatically", () => {
+  it("does not rejoin automatically if it was removed in the meantime", () => {
     const probed = [at("m2:1", { leaderEpoch: 4, members: members.slice(1), removed: [1] })];
     expect(decideHealing(probed, old)).toEqual({ kind: "removed", leader: "m2:1" });
     // Only a leader's answer counts.

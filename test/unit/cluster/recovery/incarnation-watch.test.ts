@@ -33,13 +33,13 @@ function watchOfFirst(): IncarnationWatch {
   });
 }
 
-it("a member does not report itself as an old master because of its own stale probe", () => {
+it("a member that receives its own probe from before a revival does not report itself", () => {
   const watch = watchOfFirst();
   expect(watch.meet(master(1, before))).toBeUndefined();
   expect(watch.oldMasters()).toEqual([]);
 });
 
-it("a master from before a revival is reported only until it has the new cluster's log", () => {
+it("a master from before `cluster revive` is reported as old until it has the new log", () => {
   const watch = watchOfFirst();
   watch.meet(master(2, before));
   expect(watch.oldMasters()).toMatchObject([{ nodeId: "m2" }]);

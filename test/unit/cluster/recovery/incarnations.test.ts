@@ -74,7 +74,7 @@ describe("running cluster revive on two different masters", { timeout: 60_000 },
     expect(readdirSync(members.paths(2).setAside)).toHaveLength(2);
   });
 
-  it("ends in the cluster that was revived first if a wrong clock reverses the order", async () => {
+  it("ends in the first revived cluster if the second master's clock is behind", async () => {
     await reviveTwice(-3_600_000);
     await untilAllVote(members);
     for (const at of members.members) {
@@ -109,7 +109,7 @@ describe("an old majority that still runs during cluster revive", { timeout: 60_
     expect(oldMasters()).toEqual([]);
   });
 
-  it("stops entirely, also after restarts, once one member meets the new cluster", async () => {
+  it("stops serving permanently once any of its members contacts the new cluster", async () => {
     await split(5);
     const { lineage, memberId } = members.transport(0).handlers.describe();
     const { clusterUuid } = members.member(0);
@@ -146,7 +146,7 @@ describe("an old majority that still runs during cluster revive", { timeout: 60_
 });
 
 describe("cluster revive on a member that is being replaced", { timeout: 60_000 }, () => {
-  it("drops the learner that has the same name", async () => {
+  it("drops the learner that was to replace the member", async () => {
     members = await SimCluster.formed({ size: 1 });
     await createIndexAt(members, 0, "first");
     await members.startJoining(1, { nodeId: "m1" });
@@ -190,7 +190,7 @@ describe("a master from before cluster revive", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a removed master of release 0.5", { timeout: 60_000 }, () => {
+describe("a removed master that runs release 0.5", { timeout: 60_000 }, () => {
   async function remove({ memberId }: PeerAddress, at: number): Promise<void> {
     await members.settle(
       members.admin(at).administer({ kind: "remove", memberId }, { budgetMs: 8000 }),
@@ -204,7 +204,7 @@ describe("a removed master of release 0.5", { timeout: 60_000 }, () => {
     return assertDefined(learner, "a revival keeps the other masters as learners");
   }
 
-  it("is reported if it has never connected since the revival", async () => {
+  it("is reported as an old master if it has not connected since `cluster revive`", async () => {
     const old = await reviveWithLearner();
     await remove(old, 0);
     expect(greetAsOlderRelease(members, 0, old)).toBe("removed");
@@ -213,7 +213,7 @@ describe("a removed master of release 0.5", { timeout: 60_000 }, () => {
     ]);
   });
 
-  it("is not reported if it was a member of the revived cluster", async () => {
+  it("is not reported as an old master if it was a member of the revived cluster", async () => {
     const old = await reviveWithLearner();
     expect(greetAsOlderRelease(members, 0, old)).toBeUndefined();
     await remove(old, 0);
@@ -221,7 +221,7 @@ describe("a removed master of release 0.5", { timeout: 60_000 }, () => {
     expect(members.status(0).selfCheck.oldMasters).toEqual([]);
   });
 
-  it("is not reported by a cluster that was never revived", async () => {
+  it("is not reported as an old master by a cluster that was never revived", async () => {
     members = await SimCluster.formed({ size: 3 });
     const old = { memberId: members.idOf(2), nodeId: "m3", address: members.addressOf(2) };
     await members.stop(2);

@@ -10,7 +10,7 @@ it.each([
   { entryBytes: 500, reportedLogIndex: 1 },
   { entryBytes: 500_000, reportedLogIndex: 100 },
 ])(
-  "after 100 entries of $entryBytes bytes, the oldest kept hash is at $reportedLogIndex",
+  "after 100 entries of $entryBytes bytes, state hashes are kept from index $reportedLogIndex",
   (one) => {
     const hashes = new StateHashes(1);
     for (let logIndex = 1; logIndex <= 100; logIndex += 1) {

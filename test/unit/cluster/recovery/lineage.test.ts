@@ -74,12 +74,12 @@ describe("isOlderLineage", () => {
     ["members in different terms", lineageOf(undefined, 1), lineageOf(undefined, 5000)],
     ["members of the same revived cluster", recorded(5, first, 0), recorded(5, first, first + 1e9)],
     [
-      "a member that joined with an older release",
+      "a revived cluster and a member that joined it with an older release",
       recorded(5, first),
       lineageOf(undefined, first + 3),
     ],
-    ["a new member with an empty log", lineageOf(undefined, 0), recorded(5, first)],
-  ])("treats neither side as older for %s", (_, one, other) => {
+    ["a revived cluster and a new member with an empty log", lineageOf(undefined, 0), recorded(5, first)],
+  ])("finds no older lineage when comparing %s", (_, one, other) => {
     expect([isOlderLineage(one, other), isOlderLineage(other, one)]).toEqual([false, false]);
   });
 });

@@ -129,7 +129,7 @@ describe("a member with a suspect log tail", () => {
     },
   );
 
-  it("recovers even if its peers use a host name for it that it has not configured", async () => {
+  it("recovers even if its peers know it by a host name that it has not configured", async () => {
     const members = await formed({ named: true });
     const oldId = members.idOf(1);
     await members.stop(1);
@@ -168,7 +168,7 @@ describe("a member with a suspect log tail", () => {
     { what: "tail (with host names)", named: true, harm: damageTail },
     { what: "last batch", named: false, harm: damageLastBatch },
   ])(
-    "exits with status 79, files intact, as sole member with a damaged $what",
+    "exits with status 79 and keeps its files if it is the only member and has a damaged $what",
     async ({ named, harm }) => {
       const members = await formed({ size: 1, named });
       await members.stop(0);
@@ -402,7 +402,7 @@ describe("a diverged state hash", () => {
     await comesBack(members, at, oldId);
   });
 
-  it("is only reported if no hash has a majority", async () => {
+  it("is logged, but stops no member, if no hash has a majority", async () => {
     const members = await formed();
     const at = members.others(await members.leader())[0] ?? 0;
     const third = members.others(at).find((one) => !members.plane(one).leader().isSelf) ?? 0;
@@ -442,7 +442,7 @@ describe("a diverged state hash", () => {
 });
 
 describe("a restart of the machine without a clean stop", () => {
-  it("rebuilds the state from the log, whatever the store held", async () => {
+  it("makes the member rebuild its state from the log and ignore the state store", async () => {
     const members = await formed();
     await members.stop(1);
     await alterStoredState(members.paths(1), indexCreate("lost-by-the-power-cut"));

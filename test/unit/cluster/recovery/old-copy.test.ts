@@ -45,7 +45,7 @@ describe("the record of a peer's durable log position", () => {
   }
 
   it.each<[string, Message | DurablePosition, DurablePosition | undefined, boolean]>([
-    ["admits a restarted peer that has all that it reported", at(4, 9), at(4, 9), true],
+    ["admits a restarted peer that has all entries that it had reported", at(4, 9), at(4, 9), true],
     ["rejects a restarted peer that lacks a reported entry", at(4, 9), at(4, 8), false],
     ["rejects a restarted peer that lacks an acknowledged entry", acknowledged, at(4, 8), false],
     ["rejects a restarted peer that is in an earlier term", acknowledged, at(3, 20), false],
@@ -58,13 +58,13 @@ describe("the record of a peer's durable log position", () => {
       false,
     ],
     [
-      "admits a restarted peer that was truncated by a later leader",
+      "admits a restarted peer whose log was truncated by a later leader",
       at(4, 9),
       at(5, 6, { logTerm: 2 }),
       true,
     ],
     [
-      "admits a restarted peer that was truncated by the current leader",
+      "admits a restarted peer whose log was truncated by the current leader",
       at(4, 9, { logTerm: 3 }),
       at(4, 6, { logTerm: 2 }),
       true,
@@ -76,13 +76,13 @@ describe("the record of a peer's durable log position", () => {
       false,
     ],
     [
-      "admits a restarted peer that has only rejected entries",
+      "admits a restarted peer that lacks only entries that it had rejected",
       { ...acknowledged, reject: true },
       at(4, 2),
       true,
     ],
     [
-      "admits a restarted peer that has only granted a pre-vote",
+      "admits a restarted peer that has forgotten only a pre-vote",
       { ...voted, kind: "preVoteResponse" },
       at(3, 2),
       true,
@@ -101,7 +101,7 @@ describe("the record of a peer's durable log position", () => {
   });
 
   it.each(["ENOSPC", "EMFILE"] as const)(
-    "is saved in the background, where %s does not end the process",
+    "is saved in the background, and the process survives if saving fails with %s",
     async (code) => {
       const disk = new MemoryDisk();
       const clock = new VirtualClock();
@@ -132,7 +132,7 @@ describe("a follower", { timeout: 60_000 }, () => {
     return { members, a, b, c };
   }
 
-  it("cannot help elect a leader that lacks a write after a volume snapshot restore", async () => {
+  it("cannot help elect an outdated leader after its disk is restored from a copy", async () => {
     const { members, a, b, c } = await formed();
     await members.pass(3000);
     const reset = copyDirectory(members.paths(b).directory);

@@ -137,8 +137,8 @@ describe("a member that cannot be opened", () => {
 describe("a disk that is full at any write between start and stop", () => {
   it.each([
     ["first", (): MemoryDisk => new MemoryDisk()],
-    ["later", formed],
-  ] as const)("ends a %s run with status 75, and the next run works", async (_, prepare) => {
+    ["second", formed],
+  ] as const)("makes a member exit with status 75 on its %s run, and the next start succeeds", async (_, prepare) => {
     const before = await prepare();
     const whole = before.restart();
     await lifeOn(whole);

@@ -19,7 +19,7 @@ async function add(at: number): Promise<void> {
   await members.settle(members.joined(at));
 }
 
-it("a joining master clears reachedLeaderId once added, even if no state arrives", async () => {
+it("a joining master forgets the contacted leader (reachedLeaderId) once it is added", async () => {
   members = await SimCluster.formed({ size: 1 });
   await createIndexAt(members, 0, "first");
   members.network.drops = () => true;
@@ -27,7 +27,7 @@ it("a joining master clears reachedLeaderId once added, even if no state arrives
   expect(members.member(1).reachedLeaderId).toBeUndefined();
 });
 
-it("a master from before a revival has no reachedLeaderId left from its first join", async () => {
+it("a master that must rejoin after a revival does not reuse its old reachedLeaderId", async () => {
   members = await SimCluster.formed({ size: 1 });
   await createIndexAt(members, 0, "first");
   await add(1);

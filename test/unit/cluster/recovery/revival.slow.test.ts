@@ -136,7 +136,7 @@ describe("cluster revive on a path without data", () => {
     expect(existsSync(directory)).toBe(false);
   });
 
-  it("mentions Kubernetes mode if the directory exists", async () => {
+  it("hints at Kubernetes mode if the directory exists but is empty", async () => {
     cluster = SimCluster.create({ size: 1 });
     mkdirSync(cluster.paths(0).directory);
     const { code, said } = await revive(cluster, 0);
@@ -421,7 +421,7 @@ describe("a member that is prepared for a revival", { timeout }, () => {
     expect(await members.settle(Promise.all(ends))).toEqual([refused, refused]);
   });
 
-  it("waits while a second member is also prepared, until that member is stopped", async () => {
+  it("waits until a second member that is also prepared for a revival is stopped", async () => {
     const members = await formed();
     for (const at of members.members) await members.stop(at);
     for (const at of [0, 1]) await revive(members, at);

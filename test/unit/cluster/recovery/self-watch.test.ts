@@ -142,7 +142,7 @@ describe("a member's state report", () => {
     expect(one.sent).toHaveLength(4);
   });
 
-  it("contains, on a follower, the hash at the position that the leader last reported", () => {
+  it("has the hash at the leader's last reported position if the member is a follower", () => {
     const one = watched();
     one.apply(9);
     one.told(3, 4);
@@ -170,7 +170,7 @@ describe("a member's state report", () => {
     expect(one.sent.at(-1)).toMatchObject({ hashLogIndex: 12 });
   });
 
-  it("contains, on the leader, the newest position, whatever the followers reported", () => {
+  it("has the hash at the newest position if the member is the leader", () => {
     const one = watched();
     one.apply(9);
     one.told(2, 7);
@@ -216,7 +216,7 @@ describe("the state hash check", () => {
     expect(one.suspicions).toHaveLength(1);
   });
 
-  it("only logs, once, that one peer differs from the majority", () => {
+  it("logs once, and does nothing else, if one peer differs from the majority", () => {
     const one = watched();
     one.apply(6);
     one.told(2, 5);

@@ -133,7 +133,7 @@ describe("comparing state hashes", () => {
   });
 });
 
-describe("remembered hashes", () => {
+describe("the state hashes of recent log positions", () => {
   const at = (logIndex: number): { logIndex: number; hash: string } => ({
     logIndex,
     hash: `h${String(logIndex)}`,

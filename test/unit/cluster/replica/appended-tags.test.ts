@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { AppendedTags } from "../../../../src/cluster/raft-backend/replica/proposals.js";
 
 describe("the deduplication tags of appended proposals", () => {
-  it("are distinguished by member, process start and number", () => {
+  it("are distinguished by member, process start and sequence number", () => {
     const tags = new AppendedTags(10);
     tags.add({ member: 1, boot: 2, sequence: 3 });
     expect(tags.has({ member: 1, boot: 2, sequence: 3 })).toBe(true);
@@ -14,7 +14,7 @@ describe("the deduplication tags of appended proposals", () => {
     expect(tags.has({ member: 1, boot: 2, sequence: 4 })).toBe(false);
   });
 
-  it("still count as appended after eviction, and so do lower sequence numbers", () => {
+  it("count as duplicates even after eviction, as do tags with lower sequence numbers", () => {
     const tags = new AppendedTags(2);
     for (const sequence of [5, 6, 7, 8]) tags.add({ member: 1, boot: 1, sequence });
     for (const sequence of [4, 5, 6, 7, 8]) {

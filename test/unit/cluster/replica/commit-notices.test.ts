@@ -28,7 +28,7 @@ it("commit notices are delayed, and only the newest one is sent to each member",
   expect(late).toHaveLength(2);
 });
 
-it("a commit notice is dropped if entries follow, and is sent with any other message", () => {
+it("a delayed commit notice is dropped if entries follow, but sent along with a heartbeat", () => {
   const { notices, clock, late } = opened();
   notices.filter([append(2, 8), append(3, 8)]);
   const entries = append(2, 8, [entry]);

@@ -50,7 +50,7 @@ function peer(member: number, match: number, rest: Partial<ProgressView> = {}): 
   };
 }
 
-describe("the disk level, with a low watermark of 100 bytes", () => {
+describe("diskLevel with a low watermark of 100 bytes", () => {
   it.each([
     ["room", 1000, "room"],
     ["room", 100, "room"],
@@ -63,12 +63,12 @@ describe("the disk level, with a low watermark of 100 bytes", () => {
     ["critical", 60, "low"],
     ["critical", 149, "low"],
     ["critical", 150, "room"],
-  ] as const)("goes from '%s', at %i free bytes, to '%s'", (before, free, after) => {
+  ] as const)("given the previous level '%s' and %i free bytes, returns '%s'", (before, free, after) => {
     expect(diskLevel(before, free, 100)).toBe(after);
   });
 });
 
-describe("a follower's action based on free disk space", () => {
+describe("a follower that checks free disk space", () => {
   it.each([
     ["accepts entries if its own disk has space", view("room", [2, 3]), false],
     ["drops entries if only its own disk is low", view("low", []), true],
@@ -90,7 +90,7 @@ describe("a follower's action based on free disk space", () => {
   });
 });
 
-describe("a leader's action based on free disk space", () => {
+describe("a leader that checks free disk space", () => {
   it.each([
     [
       "accepts writes if all disks have space",
@@ -291,7 +291,7 @@ describe("the disk space monitor", () => {
     ]);
   });
 
-  it("accepts entries on a low disk while another member is also low, or silent", () => {
+  it("accepts entries on a low disk while another member is low on space or unresponsive", () => {
     const one = watched();
     one.freeBytes = 60;
     const dropsAfter = (...reports: readonly (readonly [number, typeof low])[]): boolean => {

@@ -117,7 +117,7 @@ function loopOf(node: RaftNode): Loop {
 
 describe("many entries that are committed at once", () => {
   it.each([false, true])(
-    "are applied over several iterations (with a membership change: %s)",
+    "are applied over several event loop iterations (with a membership change: %s)",
     (changesMembers) => {
       const { membership } = foundingDirectory(founders);
       const entries = Array.from({ length: 450 }, (_, n) =>
@@ -222,7 +222,7 @@ describe("a follower's responses to the leader", () => {
   const first = { kind: "append", prevLogIndex: 0, prevLogTerm: 0, commit: 0 } as const;
   const next = { ...first, prevLogIndex: 1, prevLogTerm: 1, entries: [] };
 
-  it("are not repeated for commit updates", () => {
+  it("are omitted for an append that only updates the commit position", () => {
     const { hear, fatal } = follower();
     expect(hear({ ...first, entries: [entry] })).toMatchObject([{ logIndex: 1, reject: false }]);
     expect(hear({ ...next, commit: 1 })).toEqual([]);

@@ -38,7 +38,7 @@ function harness(seed: number): {
 const longMs = 10_000;
 
 describe("fast failover", () => {
-  it("staggers campaigns, so that the second member starts after the first member's slot", () => {
+  it("staggers campaigns, so that the second member campaigns later than the first", () => {
     for (let seed = 1; seed <= 50; seed += 1) {
       const [first, second] = [harness(seed), harness(seed * 31)];
       first.failover.onLeaderLost(0);
@@ -87,7 +87,7 @@ describe("fast failover", () => {
     },
   );
 
-  it("stops campaigning when closed, and restarts its count after a second loss", () => {
+  it("campaigns only once if the leader's loss is reported twice, and stops when closed", () => {
     const { clock, failover, campaigns } = harness(6);
     failover.onLeaderLost(0);
     failover.onLeaderLost(0);

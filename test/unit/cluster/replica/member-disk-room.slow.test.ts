@@ -106,7 +106,7 @@ describe("a nearly full disk", () => {
   });
 
   it.each(["the leader", "the other follower"])(
-    "on one follower does not block writes and reads after %s dies",
+    "does not block writes or reads if it affects one follower and %s dies",
     async (who) => {
       const members = await formed();
       const leader = await members.leader();
@@ -142,7 +142,7 @@ describe("a nearly full disk", () => {
     expect(members.plane(leader).local().state.indices.has("waits")).toBe(true);
   });
 
-  it("on a majority of the members blocks writes, but not reads or elections", async () => {
+  it("blocks writes, but not reads or elections, if it affects most members", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [a, b] = followersOf(members, leader);
@@ -171,7 +171,7 @@ describe("a nearly full disk", () => {
     expect(members.plane(next).local().state.indices.size).toBe(3);
   });
 
-  it("on all members blocks writes until two members have space and one takes over", async () => {
+  it("blocks writes if it affects all members, until two of them have space again", async () => {
     const members = await formed();
     const leader = await members.leader();
     for (const at of members.members) members.freeBytes.set(at, lowBytes - 1);
@@ -185,7 +185,7 @@ describe("a nearly full disk", () => {
     expect((await write(members, a, "again")).result.ok).toBe(true);
   });
 
-  it("on the only member blocks writes, but not reads", async () => {
+  it("blocks writes, but not reads, in a single-member cluster", async () => {
     const members = await formed(1);
     await write(members, 0, "before");
     members.freeBytes.set(0, lowBytes - 1);
@@ -201,7 +201,7 @@ describe("a nearly full disk", () => {
     expect((await write(members, 0, "after")).result.ok).toBe(true);
   });
 
-  it("at the critical level on both followers blocks writes, but not reads", async () => {
+  it("blocks writes, but not reads, if both followers are at the critical level", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [a, b] = followersOf(members, leader);

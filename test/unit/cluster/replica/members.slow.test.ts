@@ -102,7 +102,7 @@ describe("a member that joins", () => {
     await members.waitForAgreement([0, 1, 2, 3]);
   });
 
-  it("as a learner does not vote until an operator promotes it", async () => {
+  it("does not vote until an operator promotes it, if it was added as a learner", async () => {
     const members = await formed();
     await members.startJoining(3);
     const peerAddress = members.addressOf(3);
@@ -149,7 +149,7 @@ describe("a member that joins", () => {
     expect(await messageOf(call)).toBe("m4 cannot be promoted: it is not reachable");
   });
 
-  it("is recorded in every member's log with the requester", async () => {
+  it("is logged by every member, with the address of the client that added it", async () => {
     const members = await formed();
     await members.startJoining(3);
     const follower = members.others(await members.leader())[0] ?? 0;
@@ -166,7 +166,7 @@ describe("a member that joins", () => {
     );
   });
 
-  it("after log compaction receives a snapshot that includes the member list", async () => {
+  it("receives a snapshot that includes the member list if the log was compacted", async () => {
     const members = await formed({ snapshot: often });
     await write(members, 100);
     await grow(members, 3);
@@ -578,7 +578,7 @@ describe("a membership change", () => {
     await write(members, 2, other);
   });
 
-  it("counts a member whose connection was just lost as gone", async () => {
+  it("counts a member as unreachable as soon as its connection is lost", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [dead = 0, other = 0] = members.others(leader);
@@ -643,7 +643,7 @@ describe("a membership change", () => {
     }
   });
 
-  it("that replaces a member is completed by the next leader", async () => {
+  it("is completed by the next leader if the leader changes during a replacement", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [old = 0, other = 0] = members.others(leader);
@@ -664,7 +664,7 @@ describe("a membership change", () => {
 });
 
 describe("a member that was away", () => {
-  it("keeps its last reported lag until it reports to a new leader", async () => {
+  it("is listed by a new leader with the lag that it last reported", async () => {
     const members = await formed();
     await write(members, 30, 0);
     await members.pass(2000);

@@ -160,7 +160,7 @@ describe("a proposal", () => {
 });
 
 describe("a proposal whose leader is lost", () => {
-  it("waits for the new leader's first entry before a resend, if it was accepted", async () => {
+  it("is not resent before the new leader's first entry if the old one accepted it", async () => {
     const { host, outcome } = await start(other(3));
     host.last.answer(taken);
     await host.lead(undefined);
@@ -200,7 +200,7 @@ describe("a proposal whose leader is lost", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("waits for the new leader's first entry before a resend, if no answer arrived", async () => {
+  it("is not resent before the new leader's first entry if the old one did not reply", async () => {
     const { host, outcome } = await start(other(3));
     host.last.lose();
     await host.lead(other(4));
@@ -314,7 +314,7 @@ describe("a proposal that is bound to one leader epoch", () => {
 });
 
 describe("pending proposals", () => {
-  it("are limited in number, and each ends with its known outcome at a stop", async () => {
+  it("are limited in number, and all of them end when the member stops", async () => {
     const host = new Host();
     const ask = (): Promise<string> =>
       host.proposals.propose(new Uint8Array(), { deadlineMs: undefined, origin: "t" }).then(
