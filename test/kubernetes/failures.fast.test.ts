@@ -241,7 +241,7 @@ describe("a master in Kubernetes mode", () => {
     }
   });
 
-  it("detects a dead watch, and serves linearizable reads without it", async () => {
+  it("serves linearizable reads and catches up if its watch silently stalls", async () => {
     const masters = await start();
     await masters.leader();
     masters.environment.clients[2]?.silenceWatches();
@@ -257,7 +257,7 @@ describe("a master in Kubernetes mode", () => {
     expect(masters.environment.clock.monotonicMs() - before).toBeLessThan(10_000);
   });
 
-  it("rejects oversized writes before the server does", async () => {
+  it("rejects an oversized write without sending it to the API server", async () => {
     const masters = await start();
     await masters.leader();
     const before = masters.environment.server.version;

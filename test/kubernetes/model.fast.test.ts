@@ -61,7 +61,7 @@ function create(client: ModelClient, name: string): Promise<number | string> {
 }
 
 describe("a connection to the simulated API server", () => {
-  it("holds requests during a partition, and delivers them when it heals, however late", async () => {
+  it("delivers a request after a partition heals, even if the request has timed out", async () => {
     const { time, server, client } = open();
     client.cut();
     const answer = create(client, "late");
@@ -136,7 +136,7 @@ describe("a connection to the simulated API server", () => {
 });
 
 describe("administration of the simulated API server", () => {
-  it("restores a backup with its old resourceVersion, unless an increment is given", () => {
+  it("restores a backup with its old resourceVersion, plus an optional increment", () => {
     const { server } = open();
     const lease = (name: string): string =>
       JSON.stringify({ apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata: { name } });

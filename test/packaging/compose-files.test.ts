@@ -102,7 +102,7 @@ describe.each([
     );
   });
 
-  it("runs quidditch-devnode if quidditch-devnode created its volume", async () => {
+  it("keeps running quidditch-devnode if the volume has that program's data", async () => {
     const { calls, output } = await start(service, ["fence.json", "shards"]);
     expect(calls.map(([program]) => program)).toEqual(["quidditch-devnode"]);
     expect(parseCommandLine(calls[0]?.slice(1) ?? [])).toMatchObject({ options: expected });

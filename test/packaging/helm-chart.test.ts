@@ -56,7 +56,7 @@ describe("controlPlane.mode", () => {
   it.each([
     ["raft", "k8s", { Deployment: 0, StatefulSet: 3 }],
     ["k8s", "raft", { Deployment: 3, StatefulSet: 1 }],
-  ])("renders two workloads and one Service in mode %s with %s.enabled", (from, to, replicas) => {
+  ])("renders both master workloads in mode %s if %s.enabled is set", (from, to, replicas) => {
     const both = render("q", `controlPlane.mode=${from}`, `controlPlane.${to}.enabled=true`);
     const names = both.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
     expect(new Set(names).size).toBe(names.length);
@@ -98,7 +98,7 @@ describe("the hook Jobs of a Helm upgrade", () => {
     );
   });
 
-  it("succeed if the image lacks quidditch-hooks, except the finish-upgrade Job", () => {
+  it("succeed on an image without quidditch-hooks, but the finish-upgrade Job fails", () => {
     const statuses = commandsOf(`controlPlane.finishUpgrade=${programVersion()}`).map(
       ([shell = "", ...words]) => spawnSync(shell, words.with(3, "/missing/hooks")).status,
     );
@@ -129,7 +129,7 @@ describe("the rendered chart", () => {
     },
   );
 
-  it("has object names of at most 52 characters, even if the release name has 53", () => {
+  it("limits object names to 52 characters, even if the release name is longer", () => {
     const release = "a-release-whose-name-has-fifty-three-characters-xxxxx";
     for (const mode of ["k8s", "raft"]) {
       for (const { metadata } of render(release, `controlPlane.mode=${mode}`)) {
@@ -158,7 +158,7 @@ describe("the Helm chart", () => {
     expect(container.volumeMounts?.at(-1)).toEqual({ name: "tls", mountPath: "/tls" });
   });
 
-  it.each(["k8s", "raft"])("gives masters in mode %s the certificate of a Secret", (mode) => {
+  it.each(["k8s", "raft"])("mounts tls.existingSecret in the masters in mode %s", (mode) => {
     const secured = ["tls.existingSecret=masters", "tls.mode=optional"];
     const { pod, container } = masterWorkloadOf(
       render("q", `controlPlane.mode=${mode}`, ...secured),
@@ -235,7 +235,7 @@ describe("the Helm chart", () => {
     expect(stdout.includes("QUIDDITCH_HTTP_WRITES")).toBe(accepts);
   });
 
-  it("suggests --reset-then-reuse-values if a new feature is used with old values", () => {
+  it("suggests --reset-then-reuse-values if reused values lack a new feature's defaults", () => {
     const without = ["evictions=null", "backup=null", "networkPolicy=null", "tls.issue=null"];
     expect(render("q", ...without, "dataNodes=null")).toEqual(render("q"));
     const { stderr } = helmTemplate("q", ...without, "dataNodes.replicas=3");

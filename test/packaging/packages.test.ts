@@ -103,7 +103,7 @@ describe("the release packages", () => {
     );
   });
 
-  it("contain only the runnable part of the build, and the runtime", () => {
+  it("contain only the build output needed at run time, and the Node.js binary", () => {
     const dist = filesBelow("usr/lib/quidditch-master/dist").map((path) =>
       path.replace("usr/lib/quidditch-master/dist/", ""),
     );
@@ -173,7 +173,7 @@ describe("the release packages", () => {
   });
 });
 
-describe("installation on a machine", () => {
+describe("installing a release package", () => {
   const work = join(folder, "work");
   let missing: string | undefined;
 

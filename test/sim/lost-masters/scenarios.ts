@@ -51,7 +51,7 @@ async function shrink(stage: Stage): Promise<void> {
 
 export const scenarios: readonly Scenario[] = [
   {
-    name: "1: a spare takes the vote of a lost member, which returns as a spare",
+    name: "1: a spare replaces a lost voter, and the lost member later rejoins as a spare",
     votersCount: 3,
     sparesCount: 1,
     script: async (stage) => {
@@ -91,7 +91,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "4: nothing changes without a majority",
+    name: "4: the membership does not change without a majority",
     votersCount: 3,
     sparesCount: 2,
     script: async (stage) => {
@@ -130,7 +130,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "7: short absences change nothing",
+    name: "7: short outages of members do not change the membership",
     votersCount: 3,
     sparesCount: 1,
     script: async (stage) => {
@@ -200,7 +200,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "11: a member that was removed while down exits, although all voters it knows are gone",
+    name: "11: a removed member exits on restart, even if all voters that it knew are gone",
     votersCount: 3,
     sparesCount: 2,
     hasUnusedMachine: true,

@@ -26,7 +26,7 @@ describe("the chaos test's log check", () => {
     ["error", "removed"],
     ["fatal", "fatal"],
     ["warn", "peer-silent"],
-  ])("ignores a line with level %s and event '%s', which injected faults cause", (level, event) => {
+  ])("ignores a line with level %s and event '%s', as expected under faults", (level, event) => {
     expect(logFindings(line(level, event))).toEqual([]);
   });
 

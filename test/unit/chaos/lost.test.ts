@@ -35,7 +35,7 @@ describe("the check for lost acknowledged writes", () => {
     ["an unacknowledged update changed the index", [created, lostUpdate], index(6, "x")],
     ["an unacknowledged deletion removed the index", [created, lostDelete], {}],
     [
-      "a deleted index exists with the value of an unacknowledged write",
+      "an unacknowledged write explains why a deleted index exists",
       [created, deleted, lostUpdate],
       index(10, "x"),
     ],
@@ -50,7 +50,7 @@ describe("the check for lost acknowledged writes", () => {
     ["a deletion", [created, deleted], index(5, "c")],
     ["an update, despite an unacknowledged update", [created, updated, lostUpdate], index(6, "x")],
     ["an index creation, despite an unacknowledged update", [created, lostUpdate], {}],
-    ["a write that an unknown value has replaced", [created, lostUpdate], index(8, "y")],
+    ["a write if the index has a value that no client wrote", [created, lostUpdate], index(8, "y")],
   ])("reports the loss of %s", (_, operations, catalogue) => {
     const problems = lostWrites({ operations }, catalogue);
     expect(problems).toHaveLength(1);

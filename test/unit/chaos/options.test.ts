@@ -33,7 +33,7 @@ describe("the chaos test's command line", () => {
     [["--lost-masters", "0.5"], "--lost-masters is a whole number"],
     [["--lost-masters", "2", "--failover", "1"], "--failover stands alone"],
     [["--rain"], "Unknown option"],
-  ])("rejects the arguments %j with '%s'", (args, why) => {
+  ])("rejects the arguments %j with an error that contains '%s'", (args, why) => {
     expect(() => parseOptions(args, 1)).toThrow(why);
   });
 });

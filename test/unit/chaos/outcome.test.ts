@@ -12,7 +12,7 @@ describe("the chaos test's classification of errors", () => {
     [status.ALREADY_EXISTS, "exists"],
     [status.NOT_FOUND, "missing"],
     [status.ABORTED, "conflict"],
-  ])("maps gRPC status %i to the definite result '%s'", (code, kind) => {
+  ])("treats gRPC status code %i as the definite response '%s'", (code, kind) => {
     const outcome = outcomeOfError(failure(code), false);
     expect(outcome).toEqual({ kind: "answered", output: { kind } });
   });
@@ -34,7 +34,7 @@ describe("the chaos test's classification of errors", () => {
     [status.CANCELLED, "", "unknown"],
     [status.INTERNAL, "Received RST_STREAM with code 2 (Internal server error)", "unknown"],
     [status.UNKNOWN, "No status information received", "unknown"],
-  ])("maps gRPC status %i with details %j to the outcome '%s'", (code, details, kind) => {
+  ])("classifies a call with gRPC status %i and message %j as '%s'", (code, details, kind) => {
     const outcome = outcomeOfError(failure(code, details), false);
     expect(outcome.kind).toBe(kind);
     expect(outcome).not.toHaveProperty("isFinding");

@@ -27,7 +27,7 @@ describe("the chaos test's fault schedule", () => {
     );
   });
 
-  it("has up to two faults of masters at a time", () => {
+  it("injects at most two faults into masters at the same time", () => {
     let overlapsCount = 0;
     for (let seed = 0; seed < 50; seed += 1) {
       const plan = planFaults(seed, minuteMs).filter(({ kind }) => !isFaultOfNodes(kind));
@@ -42,7 +42,7 @@ describe("the chaos test's fault schedule", () => {
     expect(overlapsCount).toBeGreaterThan(100);
   });
 
-  it("has one fault of data nodes at a time", () => {
+  it("injects only one fault into data nodes at a time", () => {
     for (let seed = 0; seed < 50; seed += 1) {
       const plan = planFaults(seed, minuteMs).filter(({ kind }) => isFaultOfNodes(kind));
       expect(plan.length).toBeGreaterThan(3);

@@ -5,15 +5,15 @@ import { longestGap, Recorder } from "../../chaos/recorder.js";
 
 const ms = (value: number): number => value * 1_000_000;
 
-describe("the longest gap between acknowledged writes", () => {
+describe("the search for the longest period without an acknowledged write", () => {
   it.each([
-    ["between two writes", [10, 20, 70, 80], { startMs: 20, lengthMs: 50 }],
-    ["before the first write", [60, 70, 80, 90], { startMs: 0, lengthMs: 60 }],
-    ["after the last write", [10, 20, 30], { startMs: 30, lengthMs: 70 }],
-    ["if the writes are not sorted by time", [80, 10, 70, 20], { startMs: 20, lengthMs: 50 }],
-    ["to be the whole period if there are no writes", [], { startMs: 0, lengthMs: 100 }],
-    ["to be the whole period if no write is inside it", [-50, 150], { startMs: 0, lengthMs: 100 }],
-  ])("is found %s", (_, moments, gap) => {
+    ["a gap between two writes", [10, 20, 70, 80], { startMs: 20, lengthMs: 50 }],
+    ["a gap before the first write", [60, 70, 80, 90], { startMs: 0, lengthMs: 60 }],
+    ["a gap after the last write", [10, 20, 30], { startMs: 30, lengthMs: 70 }],
+    ["a gap between writes in unsorted input", [80, 10, 70, 20], { startMs: 20, lengthMs: 50 }],
+    ["the whole run if there are no writes", [], { startMs: 0, lengthMs: 100 }],
+    ["the whole run if all writes are outside the run", [-50, 150], { startMs: 0, lengthMs: 100 }],
+  ])("returns %s", (_, moments, gap) => {
     expect(longestGap(moments.map(ms), 0, ms(100))).toEqual(gap);
   });
 });
@@ -22,7 +22,7 @@ describe("the chaos test's call recorder", () => {
   const get = { kind: "get", name: "a" } as const;
   const create = { kind: "create", name: "a", mark: "1" } as const;
 
-  it("keeps answered calls and writes of unknown outcome, and counts all calls", () => {
+  it("records only calls that got a response and writes whose outcome is unknown", () => {
     const recorder = new Recorder();
     const call = (
       input: typeof get | typeof create,

@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 
 import { delayArguments, droppedCount, firewall } from "../../chaos/rules.js";
 
-describe("network faults as firewall rules", () => {
-  it("apply together, each in the input or the output chain", () => {
+describe("the chaos test's firewall rules", () => {
+  it("combine several network faults, each in the input or the output chain", () => {
     const text = firewall([
       { kind: "deaf", to: ["10.0.0.1", "10.0.0.2"] },
       { kind: "mute", for: ["10.0.0.3"] },
@@ -16,7 +16,7 @@ describe("network faults as firewall rules", () => {
     expect(output).not.toContain("saddr");
   });
 
-  it("are removed if there are no faults, and replace earlier rules", () => {
+  it("replace the earlier rules, and drop no packets if there are no faults", () => {
     const text = firewall([]);
     expect(text).not.toContain("drop");
     expect(text.indexOf("delete table inet chaos")).toBeLessThan(

@@ -7,7 +7,7 @@ import { startOf } from "../../search/scenarios.js";
 import { mutate, sourceOf } from "../../sim/mutants/mutant.js";
 
 describe("the model checker for moves between Raft and Kubernetes", () => {
-  it("explores a cancellation that succeeds and one that fails, with no violation", () => {
+  it("explores both a successful and a failed cancellation, and finds no violation", () => {
     const budget = { writes: 1, requests: 1, cancels: 1, timeouts: 1 };
     const { violation, stepNames } = explore(
       startOf({ name: "", start: "raft", podsCount: 1, takersCount: 0, budget }),
@@ -34,7 +34,7 @@ describe("the model checker for moves between Raft and Kubernetes", () => {
   });
 
   it.each(searchMutants.map((mutant) => [mutant.name, mutant] as const))(
-    "can apply the mutation '%s' to the source",
+    "finds the source code to change for the deliberate bug named '%s'",
     (_, mutant) => {
       expect(mutate(mutant, sourceOf(mutant))).not.toHaveProperty("problem");
     },

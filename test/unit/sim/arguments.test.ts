@@ -46,7 +46,7 @@ describe("the simulator's command line", () => {
   });
 });
 
-describe("--from random", () => {
+describe("the simulator's option --from random", () => {
   it("chooses a different first seed each time", () => {
     const starts = Array.from({ length: 10 }, () => {
       const parsed = parseArguments(["--from", "random"]);
@@ -55,7 +55,7 @@ describe("--from random", () => {
     expect(new Set(starts).size).toBeGreaterThan(8);
   });
 
-  it("prints the first seed that runs", () => {
+  it("prints the chosen first seed, so that the run can be repeated", () => {
     const cwd = fileURLToPath(new URL("../../..", import.meta.url));
     const program = ["--import", "./test/support/ts-imports.mjs", "test/sim/main.ts"];
     // A worker prints the seed of each run, and exits with status 0 whatever the outcome.
@@ -67,12 +67,12 @@ describe("--from random", () => {
   });
 });
 
-describe("the value of --drop", () => {
+describe("the simulator's option --drop", () => {
   it.each([
     { numbers: [], text: "" },
     { numbers: [4], text: "4" },
     { numbers: [1, 2, 3, 5, 8, 9], text: "1-3,5,8-9" },
-  ])("represents the list $numbers as '$text'", ({ numbers, text }) => {
+  ])("formats and parses the list $numbers as '$text'", ({ numbers, text }) => {
     expect(formatNumbers(numbers)).toBe(text);
     const parsed = parseArguments(text === "" ? [] : ["--drop", text]);
     expect(parsed).toMatchObject({ dropped: new Set(numbers) });

@@ -176,7 +176,7 @@ describe("the simulator's Raft checker", () => {
     expect(found()).toBe("promise before disk");
   });
 
-  it("detects an acknowledgement while the disk still has an older entry at that position", () => {
+  it("detects a follower that acknowledges an entry before it replaces the old one on disk", () => {
     const acknowledged: Message = {
       kind: "appendResponse",
       from: 12,

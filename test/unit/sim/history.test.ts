@@ -61,7 +61,7 @@ describe("the simulator's linearizability checker", () => {
     expect(site.findings.first?.checker).toBe("nothing was proposed");
   });
 
-  it("accepts the loss of a write only if allowLoss has declared it", () => {
+  it("accepts a lost write only after a call of allowLoss()", () => {
     const { site, raft, a, b } = setUp();
     site.history.onAnswer(raft, site.history.begin(), stateWith(a, b), b);
     site.allowLoss("test", stateWith(a));

@@ -13,7 +13,7 @@ describe("mutation testing", () => {
   });
 
   it.each(allMutants.map((mutant) => [mutant.name, mutant] as const))(
-    "changes exactly one place in the source for the mutant '%s'",
+    "finds exactly one place in the source to inject the deliberate bug named '%s'",
     (_, mutant) => {
       const source = sourceOf(mutant);
       const mutated = mutate(mutant, source);

@@ -22,12 +22,12 @@ describe("the simulation of lost masters", () => {
   );
 });
 
-describe("a scripted scenario", () => {
+describe("a scripted simulator scenario", () => {
   const first: Scenario = assertDefined(scenarios[0], "there are scenarios");
   it.each<readonly [string, Script]>([
-    ["a different membership change happens", (stage) => stage.becomes(10_000, "134 | 2x")],
+    ["an unexpected membership change happens", (stage) => stage.becomes(10_000, "134 | 2x")],
     ["the expected membership change comes too late", (stage) => stage.becomes(1000, "124 | 3x")],
-    ["the membership is not the one that must stay", (stage) => stage.stays(10_000, "124 | 3x")],
+    ["the membership does not stay as expected", (stage) => stage.stays(10_000, "124 | 3x")],
   ])("fails if %s", async (_, step) => {
     const script: Script = (stage) => {
       stage.stop(3);

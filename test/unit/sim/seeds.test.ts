@@ -60,12 +60,12 @@ describe("the simulator", () => {
   });
 
   it.each([
-    ["raft", 435269507, "a copy of a deleted index is created late"],
-    ["raft", 435269292, "a failed copy is created after its node has registered again"],
-    ["lost-masters", 51180654, "a leader is elected again between two checks"],
+    ["raft", 435269507, "a node creates a shard copy after the index was deleted"],
+    ["raft", 435269292, "a node re-registers and then creates a copy already marked as failed"],
+    ["lost-masters", 51180654, "a leader is re-elected between two checks for lost masters"],
     ["disaster", 142826166, "a lagging master rewrites the log right after an etcd restore"],
     ["disaster", 142826252, "a lagging master rewrites the log right after its deletion"],
-    ["move", 471230514, "a new log replaces a full log but gets no snapshot"],
+    ["move", 471230514, "a new Kubernetes log replaces a full one but gets no snapshot"],
   ] as const)(
     "keeps all invariants in mode %s with seed %i, where %s",
     async (name, seed, _) => {
@@ -80,7 +80,7 @@ describe("the simulator", () => {
     expect(violation).toBeUndefined();
   });
 
-  it("produces a different trace for another seed, and when faults are dropped", async () => {
+  it("produces a different trace if the seed changes or some faults are omitted", async () => {
     const all = await runSeed(1, { dropped: new Set(), isTwice: false });
     const other = await runSeed(2, { dropped: new Set(), isTwice: false });
     const some = await runSeed(1, { dropped: new Set([1, 2, 3]), isTwice: false });

@@ -22,7 +22,7 @@ function failing(needed: readonly number[]): {
 
 describe("shrinking a failing simulation", () => {
   it.each([{ needed: [] }, { needed: [57] }, { needed: [3, 4, 99] }, { needed: [1, 100] }])(
-    "keeps only the steps that cause the failure: $needed",
+    "reduces 100 steps to exactly those that the failure needs (here $needed)",
     async ({ needed }) => {
       const { fails } = failing(needed);
       expect(await reduce(hundred, 1000, fails)).toEqual(needed);

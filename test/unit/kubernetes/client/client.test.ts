@@ -110,7 +110,7 @@ describe("a call to the Kubernetes API", () => {
     await Promise.allSettled(others);
   });
 
-  it("passes on the message of a proxy that does not answer in JSON", async () => {
+  it("returns the text of a proxy's non-JSON response as the error message", async () => {
     const client = await plainClient((_, response) => response.writeHead(502).end("<p>Bad"));
     const { status, body } = await client.call("GET", "/a", { timeoutMs: 5000 });
     expect([status, body]).toEqual([502, { message: "<p>Bad" }]);
@@ -137,7 +137,7 @@ describe("a call to the Kubernetes API", () => {
   });
 });
 
-describe("authentication", () => {
+describe("the Kubernetes client's authentication", () => {
   it("verifies the server certificate, and reads the token file again after a 401", async () => {
     const { key, cert } = makeTestCertificate();
     const handler = reader((request, response) => {

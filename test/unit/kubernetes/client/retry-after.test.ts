@@ -61,7 +61,7 @@ function setUp(): { clock: VirtualClock; server: ScriptedApi; api: RetryAfterApi
 const options = { timeoutMs: 2000 };
 const named = (name: string): object => ({ ...options, body: { metadata: { name } } });
 
-describe("the Retry-After handling of requests", () => {
+describe("the Kubernetes client's Retry-After handling", () => {
   it.each([
     [429, 5000, 5000],
     [429, 0, 1000],
@@ -70,7 +70,7 @@ describe("the Retry-After handling of requests", () => {
     [503, 0, 0],
     [201, 5000, 0],
     [404, 5000, 0],
-  ])("after status %i with Retry-After %i ms, waits %i ms", async (status, given, expected) => {
+  ])("on HTTP %i with Retry-After %i ms, delays a retry %i ms", async (status, given, expected) => {
     const { clock, server, api } = setUp();
     server.answer = { status, retryAfterMs: given };
     expect((await api.call("PUT", "/a", options)).retryAfterMs).toBe(expected);

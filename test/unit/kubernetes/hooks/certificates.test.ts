@@ -35,7 +35,7 @@ class Namespace {
   }
 }
 
-it("the Job issues only missing or expiring certificates, and keeps the CA", async () => {
+it("the TLS Job issues only missing or expiring certificates, and keeps the CA", async () => {
   const namespace = new Namespace();
   await namespace.issue(1);
   const { publicKey } = namespace.certificate("ca", "ca.crt");
@@ -52,7 +52,7 @@ it("the Job issues only missing or expiring certificates, and keeps the CA", asy
   expect(namespace.certificate("nodes", "n1.crt").subjectAltName).toContain("books/node/n1");
 });
 
-it.each([0, 1, 2])("a rerun succeeds if the Job was killed after %i Secrets", async (count) => {
+it.each([0, 1, 2])("a rerun completes a Job killed after saving %i Secrets", async (count) => {
   const namespace = new Namespace();
   namespace.savesCountMax = count;
   await expect(namespace.issue(1)).rejects.toThrow("killed");
@@ -63,7 +63,7 @@ it.each([0, 1, 2])("a rerun succeeds if the Job was killed after %i Secrets", as
   expect(namespace.certificate("nodes", "n0.crt").verify(publicKey)).toBe(true);
 });
 
-it("the Job fails and changes nothing if the CA is lost or from another cluster", async () => {
+it("the TLS Job fails if the CA is missing or belongs to another cluster", async () => {
   const namespace = new Namespace();
   await namespace.issue(1);
   namespace.savesCountMax = 0;

@@ -41,7 +41,7 @@ it("the webhook allows a dry-run eviction, and records no planned restart", asyn
   expect(operated.state.intents.size).toBe(0);
 });
 
-it("the webhook denies evicting an unknown data node only if its pod is ready", async () => {
+it("the webhook allows evicting an unregistered data node only if its pod is unready", async () => {
   const operated = await startPair();
   const review = (pod: DataPod): Promise<string | undefined> =>
     operated.finish(webhookOf(operated).reviewEviction(pod, false));
@@ -64,7 +64,7 @@ it.each([
   expect(operated.state.intents.size).toBe(count);
 });
 
-it("the webhook denies pod updates, but not deletions, while an evicted pod is down", async () => {
+it("the webhook blocks rolling updates, not deletions, while an evicted pod is down", async () => {
   const operated = await startPair();
   const webhook = webhookOf(operated);
   await operated.finish(webhook.reviewEviction(podOf("n1"), false));
@@ -81,7 +81,7 @@ it("the webhook denies updating a draining pod while the other shard copy is dow
   expect(await operated.finish(review)).toContain("[books][0]");
 });
 
-it("the webhook allows updating the next pod as soon as the previous pod is back", async () => {
+it("the webhook lets a rolling update continue as soon as the previous pod is back", async () => {
   const operated = await startPair();
   const webhook = webhookOf(operated);
   await operated.finish(webhook.reviewDeletion(podOf("n2"), true));
@@ -90,7 +90,7 @@ it("the webhook allows updating the next pod as soon as the previous pod is back
   expect(await operated.finish(webhook.reviewDeletion(podOf("n1"), true))).toBeUndefined();
 });
 
-it("the webhook allows updating the only pod, although replicas are unassigned", async () => {
+it("the webhook allows updating the only data pod despite unassigned replicas", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.requestIndex("books", 1, 1);
   await operated.cluster.clock.advance(5000);

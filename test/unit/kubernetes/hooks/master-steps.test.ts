@@ -81,7 +81,7 @@ describe("the Helm hook Job for masters", () => {
       start,
     ],
     [
-      "waits for a leader after it has restarted the Raft masters on their old volumes",
+      "waits for a leader after restarting the Raft masters on their old volumes",
       { workloads: { k8s, raft: started }, pods: [retired, pod("m-0", "silent")] },
       leaderless,
     ],
@@ -101,7 +101,7 @@ describe("the Helm hook Job for masters", () => {
       leaderless,
     ],
     [
-      "starts the Deployment if the Raft masters have never formed a cluster",
+      "starts the Kubernetes-mode masters if the Raft masters have never formed a cluster",
       {
         plan: { ...plan, mode: "k8s" },
         workloads: { raft: { count: 1 } },
@@ -120,7 +120,7 @@ describe("the Helm hook Job for masters", () => {
       start,
     ],
     [
-      "restarts a removed majority even if a cancelled mode change has released its volumes",
+      "restarts a scaled-down majority of masters even if their volumes are marked as disposable",
       {
         workloads: { raft: { count: 1 } },
         pods: [pod("m-0", "member", { memberNames: all })],
@@ -129,7 +129,7 @@ describe("the Helm hook Job for masters", () => {
       start,
     ],
     [
-      "rejects a rollback to a release with both workloads after the mode change has finished",
+      "rejects a Helm rollback that would run masters of both modes after a finished mode change",
       {
         plan: { ...plan, keepsBoth: true },
         workloads: { k8s, raft: { count: 3 } },
@@ -139,12 +139,12 @@ describe("the Helm hook Job for masters", () => {
     ],
     ["restarts a StatefulSet that was scaled to 0", { workloads: { raft: { count: 0 } } }, start],
     [
-      "starts no pod on the volume of a non-member during an election",
+      "does not start the pods of non-members while the cluster has no leader",
       { workloads: { raft: { count: 1 } }, pods: [pod("m-0", "member", { memberNames: ["m-0"] })] },
       leaderless,
     ],
     [
-      "records which volumes will be new before it replaces the volume of a removed member",
+      "records the first pod ordinal to get a new volume before it replaces any volume",
       {
         workloads: { raft: started },
         volumes: volumes.map((one) => ({ ...one, releasedBy: "own" })),
@@ -158,7 +158,7 @@ describe("the Helm hook Job for masters", () => {
       rejection("finish the upgrade"),
     ],
     [
-      "changes no member while a pod runs another cluster",
+      "fails if the masters' pods belong to different clusters",
       {
         workloads: { raft: { count: 2 } },
         pods: [pod("m-0", "member"), pod("m-1", "member", { clusterUuid: "other" })],
@@ -173,7 +173,7 @@ describe("the Helm hook Job for masters", () => {
 
 describe("the finish-upgrade Job", () => {
   it.each([
-    ["finishes the upgrade if a pod has no data", "empty", "finishUpgrade"],
+    ["finishes the upgrade even if one master's pod has no data", "empty", "finishUpgrade"],
     ["waits if a pod does not respond", "silent", "wait"],
   ] as const)("%s", (_, state, kind) => {
     const pods = [pod("m-0", "member"), pod("m-1", state)];
@@ -181,15 +181,15 @@ describe("the finish-upgrade Job", () => {
   });
 });
 
-describe("the pod of a Kubernetes-mode master that lists no members", () => {
+describe("the Helm hook's check of a Kubernetes-mode pod that reports no members", () => {
   const exit = (code: number): object => ({ terminated: { exitCode: code } });
 
   it.each([
     ["silent", "while the master reads the log", { state: { running: {} }, lastState: exit(78) }],
-    ["silent", "after a crash", { state: { waiting: {} }, lastState: exit(137) }],
+    ["silent", "after the master has crashed", { state: { waiting: {} }, lastState: exit(137) }],
     ["empty", "after the master has exited with status 78", { state: exit(78) }],
-    ["empty", "in back-off after exit status 78", { state: { waiting: {} }, lastState: exit(78) }],
-  ])("is classified as '%s' %s", async (state, _, container) => {
+    ["empty", "in CrashLoopBackOff after exit 78", { state: { waiting: {} }, lastState: exit(78) }],
+  ])("classifies the pod as '%s' %s", async (state, _, container) => {
     const items = [
       { metadata: { name: "k" }, status: { podIP: "10.0.0.1", containerStatuses: [container] } },
     ];

@@ -31,7 +31,7 @@ function holders({ state }: OperatedCluster): string[] {
   return [...new Set(copies.map(({ nodeId }) => nodeId))].sort();
 }
 
-it.each([0, 5, 3000])("a scale-down Job resumes after a kill at %i ms", async (atMs) => {
+it.each([0, 5, 3000])("a rerun completes a scale-down Job killed after %i ms", async (atMs) => {
   const operated = await start();
   let isKilled = false;
   inBackground(job(operated, drainSurplus, 2, () => isKilled));
@@ -64,7 +64,7 @@ it("a scale-down fails if a pod to remove has the last copy of a deleted index",
   );
 });
 
-it("a rollback cancels the Job's drains, but keeps an operator's drain", async () => {
+it("a Helm rollback cancels the drains of a scale-down, but not an operator's", async () => {
   const operated = await start();
   await operated.setIntent("drain", "data-0");
   await operated.finish(job(operated, drainSurplus, 3));

@@ -48,7 +48,7 @@ class EmptyServer implements KubeApi {
 }
 
 describe("the permission check of a member", () => {
-  it("sends one access review per permission, and names the Lease in its review", async () => {
+  it("sends one access review per permission, with the resource name for the Lease", async () => {
     const server = new EmptyServer([]);
     await checkAccess(server, place);
     expect(server.reviews).toHaveLength(neededRights.length);

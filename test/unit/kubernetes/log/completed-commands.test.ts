@@ -41,13 +41,13 @@ async function aliasesOf(
   return names.map((name) => Object.keys(indices.get(name)?.aliases ?? {}));
 }
 
-describe("a command to which the leader adds fields", () => {
-  it("gets separate fields if it shares a batch with other commands", async () => {
+describe("the leader in Kubernetes mode", () => {
+  it("adds separately computed fields to each command of a batch", async () => {
     const cluster = await started();
     expect(await aliasesOf(cluster, ["a", "b"])).toEqual([["alias-1"], ["alias-2"]]);
   });
 
-  it("gets its fields only once, even if the write is retried", async () => {
+  it("adds fields to a command only once, even if the log write is retried", async () => {
     const cluster = await started();
     const { server } = cluster.environment;
     const answer = server.respond.bind(server);
@@ -63,7 +63,7 @@ describe("a command to which the leader adds fields", () => {
     expect(rejectedCount).toBe(3);
   });
 
-  it("is written without the added fields if they would exceed the batch size", async () => {
+  it("adds no fields to a command if they would exceed the maximum batch size", async () => {
     const cluster = await started(() => "a".repeat(batchBytesMax));
     expect(await aliasesOf(cluster, ["a"])).toEqual([[]]);
   });

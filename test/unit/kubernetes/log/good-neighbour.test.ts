@@ -14,7 +14,7 @@ import { ServerTime } from "../../../../src/kubernetes/log/server-time.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
 describe("a rate limiter", () => {
-  it("allows a burst, then a fixed rate, and waits longer after overuse", () => {
+  it("allows an initial burst, and then only a fixed rate", () => {
     const clock = new VirtualClock();
     const budget = new RateBudget(clock, { perSecond: 10, burst: 5 });
     for (let no = 0; no < 5; no += 1) {
@@ -102,7 +102,7 @@ describe("the estimate of the API server's time", () => {
 });
 
 describe("a follower", () => {
-  it("leaves log writes to a busy leader for 1 s after it has yielded", () => {
+  it("stops writing to the log for 1 s after it yields to a busy leader", () => {
     const clock = new VirtualClock();
     let isLeaderElsewhere = true;
     const others = new OtherWriters(clock, () => isLeaderElsewhere);

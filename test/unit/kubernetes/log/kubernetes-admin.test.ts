@@ -97,7 +97,7 @@ describe("master administration in Kubernetes mode", () => {
     expect(await masters.settle(codeOf(nobody))).toBe("node_not_found");
   });
 
-  it("rejects membership changes, and a leadership transfer with only one master", async () => {
+  it("rejects membership changes, and a leadership transfer without a successor", async () => {
     const masters = await start(1);
     const operations: MemberOperation[] = [
       { kind: "add", peerAddress: "10.0.0.9:9300", suffrage: "voter" },
@@ -115,7 +115,7 @@ describe("master administration in Kubernetes mode", () => {
     expect(await masters.settle(codeOf(alone))).toBe("wrong_state");
   });
 
-  it("a master that stops together with the leader does not take the Lease", async () => {
+  it("does not transfer leadership to a master that is shutting down", async () => {
     const masters = await start(2);
     const leader = await masters.leader();
     const [other = 0] = masters.others(leader);
@@ -124,7 +124,7 @@ describe("master administration in Kubernetes mode", () => {
     expect(masters.plane(other).leader().isSelf).toBe(false);
   });
 
-  it("a stopping leader transfers leadership to another master within 1.5 s", async () => {
+  it("transfers leadership from a stopping leader to another master within 1.5 s", async () => {
     const masters = await start();
     const leader = await masters.leader();
     const beforeMs = masters.environment.clock.monotonicMs();

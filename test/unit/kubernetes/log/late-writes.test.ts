@@ -100,7 +100,7 @@ it.each(cases)(
 );
 
 it.each(["cut", "kill"] as const)(
-  "a write delayed past an etcd restore fails even if the other masters are gone (fault: %s)",
+  "a write that arrives after an etcd restore fails even if the other masters are gone (fault: %s)",
   async (fault) => {
     const { writer, late } = await afterRestore();
     await masters.environment.pass(5000);
@@ -114,7 +114,7 @@ it.each(["cut", "kill"] as const)(
 );
 
 it.each([true, false])(
-  "a write delayed past an etcd restore fails on a master of release 0.5 (watches work: %s)",
+  "a write that release 0.5 sent before an etcd restore fails afterwards (watches work: %s)",
   async (hasWatches) => {
     const { writer, late } = await afterRestore(2000, 10);
     ignoreRecordedBatch(writer);
@@ -126,7 +126,7 @@ it.each([true, false])(
   },
 );
 
-it("a restarted master does not apply a write delayed past an etcd restore", async () => {
+it("a restarted master ignores a delayed write that arrived after an etcd restore", async () => {
   const { witness, writer } = await afterRestore();
   await masters.environment.pass(5000);
   masters.kill(witness);
@@ -140,7 +140,7 @@ it("a restarted master does not apply a write delayed past an etcd restore", asy
   expect(masters.plane(writer).local().state.indices.sortedKeys()).toEqual(["one"]);
 });
 
-it("a write delayed past an etcd restore fails if a log rewrite has discarded it", async () => {
+it("a write that arrives after an etcd restore fails if a log rewrite discards it", async () => {
   const { witness, writer, late } = await afterRestore();
   await interruptWait(writer);
   await masters.environment.pass(2500);
@@ -150,7 +150,7 @@ it("a write delayed past an etcd restore fails if a log rewrite has discarded it
   expect(await masters.settle(late)).toBe("leader_lost");
 });
 
-it("a write delayed past an etcd restore fails as soon as its master begins to stop", async () => {
+it("a write that arrives after an etcd restore fails at once if its master stops", async () => {
   const { writer, late } = await afterRestore();
   await interruptWait(writer);
   masters.member(writer).endCalls();

@@ -38,7 +38,7 @@ it("the Lease of a crashed master expires even if its annotations change", async
 
 it.each([
   { effect: "releases its own Lease", successor: undefined, isHeld: false },
-  { effect: "does not release a transferred Lease", successor: "m2", isHeld: true },
+  { effect: "does not release its successor's Lease", successor: "m2", isHeld: true },
 ])("a leader that resigns $effect", async (row) => {
   const clock = VirtualClock.repeatable();
   const server = new ModelServer(() => clock.wallMs());

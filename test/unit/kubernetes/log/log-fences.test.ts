@@ -67,7 +67,7 @@ it("a new log starts above all known positions, and blocks appends to the old lo
   fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
-it("a new log starts after an unfinished new log, and does not overwrite its first entry", () => {
+it("a new log starts after the entry that an interrupted log creation has left behind", () => {
   const survey = {
     ringSize,
     slots: holding([1, 2, 11]),
@@ -82,7 +82,7 @@ it("a new log starts after an unfinished new log, and does not overwrite its fir
   });
 });
 
-it.each([3, 4, 9, 10])("fencing fails if the old log grew to position %i meanwhile", (length) => {
+it.each([3, 4, 9, 10])("fencing a log fails if it concurrently grows to position %i", (length) => {
   const survey = {
     ringSize,
     slots: holding([1, 2]),

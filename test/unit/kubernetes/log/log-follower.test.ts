@@ -41,10 +41,10 @@ class LongLog implements KubeApi {
   }
 }
 
-describe("a snapshot that loads while the log watch delivers entries", () => {
+describe("a master that loads a snapshot while its watch delivers log entries", () => {
   it.each([
-    ["is applied if it is ahead of the watch", 3, 9],
-    ["is discarded if the watch has passed its position", 7, 9],
+    ["applies the snapshot if it is newer than the delivered entries", 3, 9],
+    ["discards the snapshot if it is older than the delivered entries", 7, 9],
   ])("%s", async (_, toldUpTo, expected) => {
     const kube = new LongLog();
     const clock = new VirtualClock();

@@ -194,7 +194,7 @@ describe("a log whose last entries were lost", () => {
     ["cut off", 1600],
     ["paused", 1600],
   ])(
-    "accepts no write from a master that was %s throughout an etcd restore of %i ms",
+    "accepts no write from a master that was %s during an etcd restore that took %i ms",
     async (fault, downMs) => {
       const [leader, other] = await start();
       const { server } = masters.environment;
@@ -218,7 +218,7 @@ describe("a log whose last entries were lost", () => {
     },
   );
 
-  it("accepts no write from a restarted master after the up-to-date one was cut off", async () => {
+  it("accepts no write from a restarted master if the up-to-date master was cut off", async () => {
     for (let downMs = 20_000; downMs < 23_000; downMs += 300) {
       const [leader, other] = await start();
       const { server, clients } = masters.environment;
@@ -237,7 +237,7 @@ describe("a log whose last entries were lost", () => {
     }
   });
 
-  it("accepts no write from a master whose delayed request filled a lost position", async () => {
+  it("accepts no write from a master whose delayed write replaced a lost entry", async () => {
     const [leader, other] = await start();
     const { server } = masters.environment;
     await write(other, "own");
@@ -259,7 +259,7 @@ describe("a log whose last entries were lost", () => {
     expect(await storedIndices()).toEqual(["first", "own", "precious"]);
   });
 
-  it("accepts no write from a master that missed these entries in a partition", async () => {
+  it("accepts no write from a master that missed the lost entries during a partition", async () => {
     const [leader, other] = await start();
     masters.cut(other);
     await write(leader, "precious");
@@ -271,7 +271,7 @@ describe("a log whose last entries were lost", () => {
     expect(await storedIndices()).toEqual(["first", "precious"]);
   });
 
-  it("stops a master if another master has written a different entry at its position", async () => {
+  it("accepts no write from a master whose last entry another master has replaced", async () => {
     const [leader, other] = await start();
     const { server } = masters.environment;
     await masters.stop(other);
@@ -300,7 +300,7 @@ describe.each([
     prepare: upgrade,
   },
   { when: "directly after a log rewrite", prepare: rewriteAfterDamage },
-])("undetected deletion of the newest log entry $when", ({ featureVersion, prepare }) => {
+])("a log whose newest entry is deleted unnoticed $when", ({ featureVersion, prepare }) => {
   /** Returns the position of an acknowledged write that only the leader has applied. */
   async function writeAndDelete(leader: number): Promise<number> {
     await prepare(leader);
@@ -313,7 +313,7 @@ describe.each([
     return position;
   }
 
-  it("does not let a lagging master write another entry at that position", async () => {
+  it("does not let a lagging master write a different entry in its place", async () => {
     const [leader, other] = await start(featureVersion);
     await writeAndDelete(leader);
     expect(await write(other, "fork")).toBe(false);
@@ -326,7 +326,7 @@ describe.each([
   it.each([
     ["is missing", false],
     ["was recreated empty by a delayed request", true],
-  ])("blocks a restarted master until --accept-data-loss if the object %s", async (_, isLate) => {
+  ])("needs --accept-data-loss after a restart if the entry's object %s", async (_, isLate) => {
     const [leader, other] = await start(featureVersion);
     const position = await writeAndDelete(leader);
     for (const at of masters.places) masters.kill(at);
@@ -379,7 +379,7 @@ describe("a log rewrite after all log objects were deleted", () => {
 });
 
 describe("placeholder objects for future log entries", () => {
-  it("are created again after a deletion, so that later writes succeed", async () => {
+  it("are recreated after a deletion, so that later writes succeed", async () => {
     const [leader] = await start();
     await masters.environment.pass(100);
     masters.environment.server.respond(
@@ -393,7 +393,7 @@ describe("placeholder objects for future log entries", () => {
   it.each([
     [featureVersions.reservedObjects - 1, 0],
     [featureVersions.reservedObjects, 2],
-  ])("exist as expected at feature version %i (count: %i)", async (featureVersion, count) => {
+  ])("need feature version 12 (version %i creates %i of them)", async (featureVersion, count) => {
     const [leader] = await start(featureVersion);
     await masters.environment.pass(100);
     const { items = [] } = masters.environment.server.respond("GET", logs).body;
@@ -419,7 +419,7 @@ describe("a rewritten log", () => {
 describe.each([featureVersions.settingsHistory, featureVersionMax])(
   "a log rewrite after an etcd restore (feature version %i)",
   (featureVersion) => {
-    it.each([1, ringSize + 5])("recovers %i lost writes from the leader", async (count) => {
+    it.each([1, ringSize + 5])("recovers %i lost write(s) from the leader", async (count) => {
       const [leader] = await start(featureVersion);
       const { server } = masters.environment;
       const backup = server.backup();
@@ -436,7 +436,7 @@ describe.each([featureVersions.settingsHistory, featureVersionMax])(
 
 describe("a log with a gap", () => {
   it.each([1, 3])(
-    "accepts no write if %i entries are missing, even if the Lease is deleted",
+    "accepts no write if the gap has length %i, even if the Lease is deleted",
     async (count) => {
       const [leader] = await start();
       for (const name of ["a", "b", "c", "d"]) await write(leader, name);
@@ -463,7 +463,7 @@ describe("a deleted Lease", () => {
 });
 
 describe("a new cluster", () => {
-  it.each([1, 2, 3])("does not hang on a leftover placeholder at position %i", async (position) => {
+  it.each([1, 2, 3])("can form despite an old empty log entry at position %i", async (position) => {
     await start();
     for (const at of masters.places) await masters.stop(at);
     deleteObjects(masters.environment.server, "quidditchlogs", "quidditchsnapshots");

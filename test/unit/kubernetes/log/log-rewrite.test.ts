@@ -42,9 +42,9 @@ afterEach(async () => {
 
 describe("a damaged log", () => {
   it.each([
-    ["before it has wrapped around", 64],
-    ["after it has wrapped around", 8],
-  ])("accepts writes on all masters after a rewrite, if it was deleted %s", async (_, ringSize) => {
+    ["before any of its objects was reused", 64],
+    ["after its objects were reused", 8],
+  ])("is repaired by a rewrite if it was deleted %s", async (_, ringSize) => {
     const masters = await start(ringSize);
     for (let no = 0; no < 20; no += 1) await create(masters, no % 3, `before-${String(no)}`);
     await masters.untilAgreed();
@@ -84,7 +84,7 @@ describe("a damaged log", () => {
     await masters.untilAgreed();
   });
 
-  it("is not rewritten by a lagging master, and an intact log is not rewritten", async () => {
+  it("can be rewritten by an up-to-date master, but not by a lagging master", async () => {
     const masters = await start(64);
     await create(masters, 0, "one");
     await masters.untilAgreed();
@@ -146,7 +146,7 @@ describe("a damaged log", () => {
     expect(masters.events.map(({ event }) => event)).not.toContain("log-rewritten");
   });
 
-  it("is rewritten only once despite further requests, and later writes are kept", async () => {
+  it("is rewritten only once if several masters are requested to rewrite it", async () => {
     const masters = await start(64);
     await create(masters, 0, "before");
     await masters.untilAgreed();
@@ -245,7 +245,7 @@ describe("a snapshot that was deleted", () => {
     expect(masters.plane(await masters.leader([0])).local().state.indices.size).toBe(25);
   });
 
-  it("is reported as deleted if no running master has the state to write it again", async () => {
+  it("is reported as deleted if no running master can recreate it", async () => {
     const masters = await start(8);
     for (let no = 0; no < 25; no += 1) await create(masters, 0, `i-${String(no)}`);
     for (const at of masters.places) masters.kill(at);

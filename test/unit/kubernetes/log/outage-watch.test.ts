@@ -41,14 +41,14 @@ async function isOutage(fault: Fault, gapMs: number, hasWatch: boolean): Promise
 }
 
 it.each([
-  [2900, "is no outage while the watch is open", "nothing", true, false],
-  [3100, "is an outage even while the watch is open", "nothing", true, true],
-  [1400, "is no outage even if the watch breaks", "watch ends", true, false],
+  [2900, "is not an outage while a watch is open", "nothing", true, false],
+  [3100, "is an outage even while a watch is open", "nothing", true, true],
+  [1400, "is not an outage even if the watch breaks", "watch ends", true, false],
   [1600, "is an outage if the watch breaks", "watch ends", true, true],
-  [2900, "is no outage if the watch gets 429", "watch gets 429", true, false],
-  [1600, "is an outage after a refused connection with no watch open", "refused", false, true],
-  [2900, "is no outage after a 503 while the watch is open", "503", true, false],
-  [1600, "is an outage after a 503 with no watch open", "503", false, true],
+  [2900, "is not an outage if the watch gets HTTP 429", "watch gets 429", true, false],
+  [1600, "is an outage after a refused connection if no watch is open", "refused", false, true],
+  [2900, "is not an outage after HTTP 503 while a watch is open", "503", true, false],
+  [1600, "is an outage after HTTP 503 if no watch is open", "503", false, true],
 ] as const)("a gap of %i ms between API responses %s", async (...row) => {
   const [gapMs, , fault, hasWatch, expected] = row;
   expect(await isOutage(fault, gapMs, hasWatch)).toBe(expected);

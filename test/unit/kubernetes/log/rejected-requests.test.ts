@@ -60,7 +60,7 @@ async function rejecting(
 
 describe("the leader", () => {
   it.each(["PUT leases", "PUT quidditchmasters", "GET quidditchlogs", "POST quidditchlogs"])(
-    "keeps its Lease and delays only that request if %s gets Retry-After: 5",
+    "keeps its Lease and delays no other request if '%s' gets Retry-After: 5",
     async (kind) => {
       let rejected: Request | undefined;
       const { cluster, requests } = await rejecting(1, (request) => {
@@ -100,7 +100,7 @@ describe("a master whose requests are rejected", () => {
   ];
 
   it.each(kinds.flatMap((kind) => answers.map((answer) => [kind, answer] as const)))(
-    "retries %s at most once per second if the response is always %j",
+    "retries '%s' at most once per second if the response is always %j",
     async (rejectedKind, answer) => {
       const { cluster, requests } = await rejecting(1, ({ kind }) =>
         kind === rejectedKind ? answer : undefined,
@@ -124,7 +124,7 @@ describe("a master whose requests are rejected", () => {
 });
 
 describe("a master whose connections are refused", () => {
-  it("sends at most 45 requests in 10 s, and leads once the API server is back", async () => {
+  it("sends at most 45 requests in 10 s, and becomes leader once the server is back", async () => {
     const { cluster } = await rejecting(1, () => undefined);
     const { server, clients } = cluster.environment;
     let attempts = 0;

@@ -94,7 +94,7 @@ describe("a log rewrite without --accept-data-loss", () => {
   );
 
   it.each(cases)(
-    "fails and names unreachable masters $afterMs ms after a restore (in the backup: $isListed)",
+    "names unreachable masters $afterMs ms after an etcd restore (backup lists them: $isListed)",
     async ({ afterMs, isListed }) => {
       await loseTwoWrites({ isListed });
       for (const at of witnesses) masters.cut(at);
@@ -106,7 +106,7 @@ describe("a log rewrite without --accept-data-loss", () => {
     },
   );
 
-  it.each([450, 700])("does not overlook newer masters with %i ms latency", async (delayMs) => {
+  it.each([450, 700])("fails if masters with newer state have %i ms latency", async (delayMs) => {
     await loseTwoWrites();
     const slow = masters.environment.clients.slice(0, lagging);
     for (const { faults } of slow) faults.latencyMinMs = delayMs;
@@ -118,7 +118,7 @@ describe("a log rewrite without --accept-data-loss", () => {
   });
 
   it.each([5000, 30_000, 3_600_000])(
-    "is rejected while masters are unreachable, even if the server's clock went back %i ms",
+    "is rejected while masters are unreachable, even if the API server's clock went back %i ms",
     async (backMs) => {
       await loseTwoWrites();
       const { server } = masters.environment;
@@ -151,7 +151,7 @@ describe("a log rewrite without --accept-data-loss", () => {
     expect(await rewrite(0, true)).toBe("done");
   });
 
-  it.each(["stopped", "killed"])("ignores a master %s long before a restore", async (how) => {
+  it.each(["stopped", "killed"])("ignores a master %s long before an etcd restore", async (how) => {
     await start();
     const backup = masters.environment.server.backup();
     await create(0, "one");
@@ -163,7 +163,7 @@ describe("a log rewrite without --accept-data-loss", () => {
     expect(await rewrite(0)).toBe("done");
   });
 
-  it("ignores a master that crashed in an earlier outage that lost no entries", async () => {
+  it("ignores a master that crashed during an earlier API outage without data loss", async () => {
     await start();
     await create(0, "one");
     masters.kill(1);
@@ -176,7 +176,7 @@ describe("a log rewrite without --accept-data-loss", () => {
 });
 
 it.each([true, false])(
-  "a long Retry-After does not let a lagging master fork a restored log (watch ended: %s)",
+  "a lagging master rejects writes after an etcd restore if a peer is throttled (watch ended: %s)",
   async (hasEnded) => {
     await start();
     masters.kill(0);

@@ -54,7 +54,7 @@ describe("a snapshot", () => {
     expect(await writerOf("2").newest()).toEqual({ position: 7, base: 5 });
   });
 
-  it("is replaced only by a later snapshot, and saving deletes obsolete chunks", async () => {
+  it("is replaced only by a newer snapshot, which also deletes the obsolete chunks", async () => {
     const { server, writerOf } = setUp();
     const leftover = {
       apiVersion: "quidditch.io/v1",
@@ -77,7 +77,7 @@ describe("a snapshot", () => {
   it.each([
     ["a chunk was deleted", undefined, /a part of it was deleted/],
     ["a chunk was changed", "AAAA", /cannot be decompressed/],
-  ])("fails to load as corrupt if %s", async (_, data, message) => {
+  ])("is rejected as corrupt if %s", async (_, data, message) => {
     const { server, writerOf } = setUp();
     await writerOf("1").save({ position: 7, base: 0, state: stateOf(10) });
     const chunk = "quidditch-7-1-0";

@@ -57,7 +57,7 @@ it("a move to Raft starts only once the new Raft master is ready", async () => {
   expect((await requestMove()).isDone).toBe(true);
 });
 
-it("a move to Raft does not start if the new master has lost the API server", async () => {
+it("a move to Raft does not start if the new master cannot reach the API server", async () => {
   await startReady();
   homes.interfere = () => "fail";
   await homes.pass(takeoverNoticeMs + 2000);

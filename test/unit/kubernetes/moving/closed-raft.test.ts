@@ -28,7 +28,7 @@ async function founded(featureVersion: number): Promise<number> {
 }
 
 describe("a move from Raft to Kubernetes", () => {
-  it("leaves the Raft masters with no leader and only local reads until a move back", async () => {
+  it("makes the Raft masters serve only local reads until the cluster moves back", async () => {
     const leader = await founded(featureVersionMax);
     const seen: (string | undefined)[] = [];
     members.plane(leader).onLeaderChange(({ isSelf, movedTo }) => {

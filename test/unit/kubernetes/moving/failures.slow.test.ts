@@ -93,9 +93,9 @@ async function moveBack(): Promise<void> {
 
 describe("an outage of the API server", () => {
   it.each([
-    ["begins while the state is copied", false],
-    ["begins after Raft has stopped accepting writes", true],
-  ])("only delays a move to Kubernetes if it %s", async (_, isClosed) => {
+    ["while the state is copied", false],
+    ["after Raft has stopped accepting writes", true],
+  ])("does not abort a move to Kubernetes if the server goes down %s", async (_, isClosed) => {
     const isCopying = copyBegins();
     const moving = homes.moveToKubernetes();
     const isThere = (): boolean =>
@@ -113,7 +113,7 @@ describe("an outage of the API server", () => {
   it.each([
     ["3 s", 3000],
     ["12 s", 12_000],
-  ])("loses no write during a move to Raft if it lasts %s", async (_, lostMs) => {
+  ])("loses no write if the server is down for %s during a move to Raft", async (_, lostMs) => {
     await homes.moveToKubernetes();
     await startNewcomer();
     const moving = moveBack();
@@ -171,7 +171,7 @@ describe("a Raft master that copies the state from Kubernetes", () => {
     return (at) => assertDefined(steps[at], "the entry was recorded");
   }
 
-  it("completes the takeover even if it must restart the copy at any moment", async () => {
+  it("completes the takeover if the copy is restarted, whenever that happens", async () => {
     await homes.moveToKubernetes();
     const step = await recordSteps();
     await homes.stopWriters(writers);
@@ -211,11 +211,11 @@ describe("a Raft leader that is deposed during a move", () => {
   });
 });
 
-describe("a move whose source has stopped accepting writes", () => {
+describe("cancelling a move right after its source stops accepting writes", () => {
   const orRefused = (call: Promise<unknown>): Promise<unknown> =>
     homes.raft.settle(call).catch((thrown: unknown) => MasterError.from(thrown).code);
 
-  it.each([0, 10])("has one leader if cancelled %i ms later (to Kubernetes)", async (delayMs) => {
+  it.each([0, 10])("leaves one leader (move to Kubernetes, %i ms later)", async (delayMs) => {
     const moving = orRefused(homes.moveToKubernetes());
     await homes.until("the masters are closed", () =>
       homes.raft.members.some((at) => homes.raft.plane(at).leader().movedTo !== undefined),
@@ -228,7 +228,7 @@ describe("a move whose source has stopped accepting writes", () => {
     await moving;
   });
 
-  it.each([0, 10])("has one leader if cancelled %i ms later (to Raft)", async (delayMs) => {
+  it.each([0, 10])("leaves one leader (move to Raft, %i ms later)", async (delayMs) => {
     await homes.moveToKubernetes();
     await startNewcomer();
     const { move } = homes.kubernetes.member(await homes.kubernetes.leader());

@@ -132,10 +132,10 @@ describe("a finished move to Raft", () => {
     outcomeOf(assertDefined(homes.moves[4], "the master runs").move("kubernetes"));
 
   it.each([
-    ["cluster revive", () => revive(4)],
-    ["a request to move back", requestMove],
+    ["`cluster revive`", () => revive(4)],
+    ["a request to move back to Kubernetes", requestMove],
     [
-      "a rejected move back",
+      "a rejected move back to Kubernetes",
       async () => {
         const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
         homes.server.respond("DELETE", `${logs}/${homes.kubernetes.name}-0001`);
@@ -144,7 +144,7 @@ describe("a finished move to Raft", () => {
         expect(await requestMove()).toContain("discard the log");
       },
     ],
-  ])("survives an etcd restore that follows %s and a restart", async (_, disturb) => {
+  ])("is not undone by %s, then a restart, then an etcd restore", async (_, disturb) => {
     const { kubernetes, raft } = homes;
     const backup = await moveToRaft();
     await disturb();
@@ -157,7 +157,7 @@ describe("a finished move to Raft", () => {
   });
 });
 
-describe("Raft masters whose move to Kubernetes an etcd restore has erased", () => {
+describe("Raft masters after an etcd restore has erased their move to Kubernetes", () => {
   beforeEach(async () => {
     const { kubernetes, raft } = homes;
     const backup = await moveToRaft();
@@ -177,7 +177,7 @@ describe("Raft masters whose move to Kubernetes an etcd restore has erased", () 
     await homes.pass(35_000);
   });
 
-  it("complete a cancellation of the move that a restart has interrupted", async () => {
+  it("finish cancelling the move if a restart interrupts the cancellation", async () => {
     const { kubernetes, raft } = homes;
     let failuresCount = 0;
     homes.interfere = (method, path) => {
@@ -222,7 +222,7 @@ describe("a move directly after a restore of etcd", () => {
 });
 
 describe("a fallback to the old Raft masters after a move to Kubernetes", () => {
-  it("needs cluster revive if the log is lost and the cluster has data nodes", async () => {
+  it("needs `cluster revive` if the Kubernetes log is lost and there are data nodes", async () => {
     const { kubernetes, raft, server } = homes;
     await homes.commit(await homes.raftPlane(), nodeRegister("n1"));
     await homes.moveToKubernetes();
@@ -237,7 +237,7 @@ describe("a fallback to the old Raft masters after a move to Kubernetes", () => 
     expect(raft.plane(0).leader().epoch).toBeGreaterThan(lostEpoch);
   });
 
-  it("is rejected without a hint to cluster revive if the Kubernetes log is intact", async () => {
+  it("is rejected without suggesting `cluster revive` if the Kubernetes log exists", async () => {
     await homes.commit(await homes.raftPlane(), nodeRegister("n1"));
     await homes.moveToKubernetes();
     const message = await cancel(true);
@@ -245,7 +245,7 @@ describe("a fallback to the old Raft masters after a move to Kubernetes", () => 
     expect(message).not.toContain("revive");
   });
 
-  it("is not triggered by cluster revive if the Kubernetes log is intact", async () => {
+  it("is not triggered by `cluster revive` if the Kubernetes log is intact", async () => {
     await homes.moveToKubernetes();
     await stopRaft([1, 2]);
     await revive(0);
@@ -255,7 +255,7 @@ describe("a fallback to the old Raft masters after a move to Kubernetes", () => 
   });
 });
 
-describe("cancelling a move with --accept-data-loss after a rewritten log is lost", () => {
+describe("a move cancelled with --accept-data-loss after the loss of a rewritten log", () => {
   /** Returns a backup of that log, and its last version. */
   async function loseRewrittenLog(): Promise<{ backup: Backup; version: number }> {
     const { kubernetes, server } = homes;
@@ -280,7 +280,7 @@ describe("cancelling a move with --accept-data-loss after a rewritten log is los
     expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
   });
 
-  it("sends a full snapshot to a watcher that resumes from a lost version", async () => {
+  it("causes a full snapshot for a watcher that resumes from a lost version", async () => {
     const { version } = await loseRewrittenLog();
     const sink = {
       onDelta: vi.fn<() => void>(),
@@ -314,7 +314,7 @@ describe.each(["restored", "deleted"])("old Raft masters with a %s Kubernetes lo
   });
 
   it.each([false, true])(
-    "reject writes while newer Raft masters run (--accept-data-loss: %s)",
+    "cannot take the cluster back from newer Raft masters (--accept-data-loss: %s)",
     async (loses) => {
       expect(await cancel(loses)).toContain("first remove their mark");
       await homes.pass(30_000);
@@ -323,7 +323,7 @@ describe.each(["restored", "deleted"])("old Raft masters with a %s Kubernetes lo
     },
   );
 
-  it("can resume once the operator removes the newer masters' Lease annotation", async () => {
+  it("accept writes once an operator removes newer Raft masters' Lease annotation", async () => {
     await stopRaft([4]);
     const patch = { metadata: { annotations: { "quidditch.io/on-raft": null } } };
     homes.server.respond("PATCH", leaseName(), JSON.stringify(patch));
@@ -374,8 +374,8 @@ describe("an obsolete Kubernetes log of a cluster that runs on Raft", () => {
   });
 });
 
-describe("the on-raft annotation of the Lease", () => {
-  it("keeps the state version below the wall clock after repeated disaster recovery", async () => {
+describe("the Lease annotation that marks a cluster as running on Raft", () => {
+  it("keeps state versions below the time in microseconds over repeated recoveries", async () => {
     const { kubernetes, raft, server } = homes;
     await stopRaft([1, 2]);
     await revive(0);
@@ -395,7 +395,7 @@ describe("the on-raft annotation of the Lease", () => {
   });
 
   it.each([401, 403, 429, 503])(
-    "is back in time to prevent split brain after an etcd restore, despite initial status %i",
+    "prevents split brain after an etcd restore, even if requests first get HTTP %i",
     async (status) => {
       let untilMs = 0;
       const openLog = homes.openLog.bind(homes);
@@ -415,7 +415,7 @@ describe("the on-raft annotation of the Lease", () => {
     },
   );
 
-  it("holds the entries of two clusters without repeated writes", async () => {
+  it("can list two clusters without being rewritten repeatedly", async () => {
     await moveToRaft();
     await homes.raft.settle(homes.openLog(3).keepMark({ clusterUuid: "other", version: 7 }));
     const before = lease().body;
@@ -442,7 +442,7 @@ describe("the on-raft annotation of the Lease", () => {
     expect(await acknowledges(homes, homes.kubernetes.plane(0), "moved")).toBe(true);
   });
 
-  it("costs one request per second if there is no Lease and the log is forbidden", async () => {
+  it("is polled once per second if the Lease is missing and log requests get 403", async () => {
     const { kubernetes, server, raft } = homes;
     for (const at of kubernetes.places) await kubernetes.stop(at);
     server.respond("DELETE", leaseName());

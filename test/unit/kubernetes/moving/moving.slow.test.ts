@@ -51,7 +51,7 @@ describe("a cluster on Raft masters", () => {
     expect(plane.leader().movedTo).toBe("kubernetes");
   });
 
-  it("loses no acknowledged write when it moves to the API and back", async () => {
+  it("loses no acknowledged write when it moves to Kubernetes and back", async () => {
     const writers = homes.startWriters(2);
     await homes.pass(500);
     await homes.moveToKubernetes();
@@ -94,7 +94,7 @@ describe("a cluster on Raft masters", () => {
     expect(lease.body.spec).toMatchObject({ holderIdentity: "" });
   });
 
-  it("rejects writes for under 3 s in a move, even if a stopped master has the Lease", async () => {
+  it("moves with less than 3 s of downtime, even if the Lease holder has stopped", async () => {
     const { kubernetes, raft } = homes;
     const killed = await kubernetes.leader();
     await kubernetes.stop(killed);
@@ -113,7 +113,7 @@ describe("a cluster on Raft masters", () => {
     await homes.commit(await kubernetesPlane(), indexCreate("logs"));
   });
 
-  it("does not replace another cluster when its move is cancelled", async () => {
+  it("does not overwrite another cluster's data on Kubernetes when cancelling a move", async () => {
     await homes.commit(await kubernetesPlane(), nodeRegister("n1"));
     await homes.commit(await homes.raftPlane(), { kind: "cluster.move", to: "kubernetes" });
     const move = assertDefined(homes.moves[homes.raftLeader()], "somebody leads the masters");
@@ -124,7 +124,7 @@ describe("a cluster on Raft masters", () => {
   });
 
   // 520 writes go once around the ring.
-  it.each([1, 520])("fails to move over %i concurrent writes on Kubernetes", async (count) => {
+  it.each([1, 520])("aborts a move if Kubernetes gets %i write(s) meanwhile", async (count) => {
     const [log, there] = [homes.openLog(0), await kubernetesPlane()];
     await homes.pass(500);
     const before = await homes.raft.settle(log.read());

@@ -57,9 +57,9 @@ async function failedStart(at: number): Promise<string> {
   return outcome;
 }
 
-describe("a second master with --from-kubernetes", () => {
+describe("a second Raft master that starts with --from-kubernetes", () => {
   // The log is read in batches of growing size, which must also end between the two entries.
-  it.each([0, 1, 2, 3, 4])("exits and suggests --join (%i extra log entries)", async (count) => {
+  it.each([0, 1, 2, 3, 4])("exits and suggests --join (%i earlier writes)", async (count) => {
     for (let n = 0; n < count; n += 1)
       await homes.commit(homes.kubernetes.plane(0), indexCreate(`i-${String(n)}`));
     await moveTo(first);
@@ -110,7 +110,7 @@ describe("a master that restarts with --from-kubernetes after its takeover", () 
     );
   });
 
-  it("exits and keeps its log if the file that records its cluster is lost", async () => {
+  it("exits and keeps its log if its cluster formation file is missing", async () => {
     await moveTo(first);
     await homes.raft.stop(first);
     const { formation, wal } = homes.raft.paths(first);
@@ -157,7 +157,7 @@ describe("a move to Raft while no Raft master runs", () => {
     await homes.commit(kubernetes.plane(1), indexCreate("after"));
   });
 
-  it("cannot be cancelled if the log was deleted, and suggests cluster rewrite", async () => {
+  it("cannot be cancelled if the log was deleted, and suggests `cluster rewrite`", async () => {
     await requestMove();
     deleteObjects(homes.server, "quidditchlogs");
     await homes.pass(12_000);
@@ -170,7 +170,7 @@ describe("a move to Raft while no Raft master runs", () => {
     expect(homes.kubernetes.events.map(({ event }) => event)).not.toContain("move-waits");
   });
 
-  it("expires even if all masters restart", async () => {
+  it("times out even if all Kubernetes-mode masters restart", async () => {
     const { kubernetes } = homes;
     await requestMove();
     for (const at of kubernetes.places) kubernetes.kill(at);

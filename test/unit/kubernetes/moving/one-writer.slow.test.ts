@@ -58,7 +58,7 @@ describe("cancelling a move after Raft has stopped accepting writes", () => {
   });
 
   it.each([0, 1, 2, 3])(
-    "leaves exactly one backend writable if the followers stall for 7 s at API write %i",
+    "leaves exactly one backend writable if the followers pause for 7 s after %i API write(s)",
     async (nth) => {
       homes = await TwoBackends.start();
       await closeWithoutLeader(homes);
@@ -121,7 +121,7 @@ describe("cancelling a move while Raft still accepts writes", () => {
 });
 
 describe("a move to Kubernetes", () => {
-  it("continues after a new leader and a restart of all masters", async () => {
+  it("continues after a leader change and a restart of all masters", async () => {
     homes = await TwoBackends.start();
     await stopPods();
     await (await leaderMoveCommands(homes)).move("kubernetes");
@@ -196,7 +196,7 @@ describe("a move to Kubernetes", () => {
     },
   );
 
-  it("succeeds if the Lease still records a high position of a deleted log", async () => {
+  it("succeeds if the Lease records a high log position from an earlier, deleted log", async () => {
     homes = await TwoBackends.start();
     const plane = homes.kubernetes.plane(await homes.kubernetes.leader());
     // The copy of a move into an empty log would start at 513.
@@ -221,7 +221,7 @@ describe("a move to Kubernetes", () => {
   it.each<[string, readonly Command[]]>([
     ["a token", [tokenSet("ci", "a")]],
     ["a template", [template]],
-  ])("does not replace a cluster that has only %s", async (_, commands) => {
+  ])("does not overwrite another cluster, even one that stores only %s", async (_, commands) => {
     homes = await TwoBackends.start();
     const plane = homes.kubernetes.plane(await homes.kubernetes.leader());
     const init = {
@@ -236,9 +236,9 @@ describe("a move to Kubernetes", () => {
   });
 });
 
-describe("a move that another cluster's data blocks", () => {
+describe("a move to a Kubernetes log that holds another cluster's data", () => {
   it.each([true, false])(
-    "reports the cause, and succeeds once that data is deleted (polled by move ID: %s)",
+    "reports the conflict, and succeeds once that data is deleted (polled by move ID: %s)",
     async (hasId) => {
       homes = await TwoBackends.start();
       await homes.commit(
@@ -260,8 +260,8 @@ describe("a move that another cluster's data blocks", () => {
   );
 });
 
-describe("old Raft masters after a move, if the Kubernetes log is deleted", () => {
-  it("do not copy their old state after the move has finished", async () => {
+describe("Raft masters whose cluster moved to a Kubernetes log that is then deleted", () => {
+  it("do not copy their outdated state to Kubernetes a second time", async () => {
     homes = await TwoBackends.start();
     await homes.moveToKubernetes();
     await stopPods();
@@ -286,7 +286,7 @@ describe("old Raft masters after a move, if the Kubernetes log is deleted", () =
     expect(await writableBackends(homes)).toEqual(["raft"]);
   });
 
-  it("reject writes until --accept-data-loss if the outcome of the move is unknown", async () => {
+  it("need --accept-data-loss to cancel the move if its outcome is unknown", async () => {
     homes = await TwoBackends.start();
     await closeWithoutLeader(homes);
     deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
@@ -311,7 +311,7 @@ describe("a cluster with feature version 10", () => {
     await homes.commit(await homes.raftPlane(), { kind: "cluster.move", to: "kubernetes" });
   }
 
-  it("rejects a new move, and names the command that enables it", async () => {
+  it("rejects a new move, and suggests `upgrade finish`", async () => {
     homes = await TwoBackends.start(10);
     await expect(homes.moveToKubernetes()).rejects.toThrow(
       /needs feature version 11.*upgrade finish/,

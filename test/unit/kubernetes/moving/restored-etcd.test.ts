@@ -129,7 +129,7 @@ describe("a new Raft master that was paused during an etcd restore", () => {
 });
 
 describe("cancelling a move to Kubernetes", () => {
-  it("fails if an etcd restore undoes its first write and Kubernetes mode resumes", async () => {
+  it("fails if etcd is restored midway and a Kubernetes-mode master becomes leader", async () => {
     const { server, raft } = homes;
     await closeWithoutLeader(homes);
     await homes.pass(4000);
@@ -191,7 +191,7 @@ describe("cancelling a move to Kubernetes", () => {
     expect(await acknowledges(homes, raft.plane(0), "fork")).toBe(false);
   });
 
-  it("succeeds if a list request is slow, which does not count as an outage", async () => {
+  it("does not mistake a slow list request for an outage, and succeeds", async () => {
     await closeWithoutLeader(homes);
     homes.interfere = (_, path) =>
       path.includes("continue=") ? pause(homes.clock, outageMs + 500) : undefined;

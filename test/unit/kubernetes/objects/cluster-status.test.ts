@@ -65,7 +65,7 @@ it("the cluster's Ready condition is Unknown only while no leader updates it", a
 
 it.each([
   ["Unknown", "the leader stops without a successor", ["me", ""], 0],
-  ["Unknown", "the leader stops and cannot resign", ["me"], 0],
+  ["Unknown", "the leader stops without releasing leadership", ["me"], 0],
   ["Unknown", "a new leader stops before its first status update", ["m1", "me", ""], 1],
   ["True", "the leader stops and has a successor", ["me", "", "m2"], 0],
   ["True", "a partitioned former leader stops", ["me", ""], -1],
@@ -132,7 +132,7 @@ it.each([
   expect(await why({ clusterUuid: "earlier" })).toBeUndefined();
 });
 
-it.each([403, 429, 500])("no second cluster forms if a recheck gets HTTP %i", async (failure) => {
+it.each([403, 429, 500])("a master forms no second cluster after HTTP %i", async (failure) => {
   const items = [{ metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } }];
   const responses = [{ status: 503 }, { status: 200, body: { items } }, { status: failure }];
   const call = (): Promise<KubeResponse> =>
@@ -154,7 +154,7 @@ it.each([403, 429, 500])("no second cluster forms if a recheck gets HTTP %i", as
 it.each([
   ["starts", "its own cluster", "quidditch-0001", false],
   ["refuses to start", "another cluster", "quidditch-test-0001", true],
-])("a master %s if it finds only the log of %s", async (_verb, _owner, name, isStopped) => {
+])("a master %s if the only log belongs to %s", async (_verb, _owner, name, isStopped) => {
   const cluster = { metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } };
   const call = (_: string, path: string): Promise<KubeResponse> => {
     const items = [path.endsWith("logs") ? { metadata: { name } } : cluster];

@@ -62,7 +62,7 @@ it("masters remove their own finalizer, and no other, in a terminating namespace
 
 it.each([
   ["the leader", "m1", []],
-  ["a master without a leader", "", []],
+  ["a master that knows of no leader", "", []],
   ["no follower", "m2", names],
 ])("%s removes the finalizers within 3 s of a namespace deletion", async (_who, leaderId, left) => {
   masterWith(leaderId);
@@ -72,7 +72,7 @@ it.each([
   expect(protectedNames()).toEqual(left);
 });
 
-it("finalizers are also removed from objects being deleted or changed concurrently", async () => {
+it("a master removes finalizers even from objects that are being deleted or changed", async () => {
   kubectl.leader.plane.setLeading(false);
   kubectl.server.terminatingNamespaces.add("search");
   kubectl.delete("books-1");
@@ -91,7 +91,7 @@ it.each([
   [403, "create not allowed while custom resource definition is terminating"],
   [404, "404 page not found"],
   [503, "the server is terminating"],
-])("finalizers stay if the namespace termination check gets %i %j", async (status, message) => {
+])("a master keeps finalizers if its namespace check gets HTTP %i %j", async (status, message) => {
   kubectl.leader.plane.setLeading(false);
   const master = masterWith("", (method, path, options) =>
     method === "POST" ? response(status, message) : kubectl.client.call(method, path, options),
@@ -101,7 +101,7 @@ it.each([
   expect(protectedNames()).toEqual(names);
 });
 
-it.each([403, 409])("a master can stop even if each finalizer removal gets %i", async (status) => {
+it.each([403, 409])("a master can stop if finalizer removals get HTTP %i", async (status) => {
   kubectl.server.terminatingNamespaces.add("search");
   const master = masterWith("m2", (method, path, options) =>
     method === "PATCH" ? response(status, "") : kubectl.client.call(method, path, options),

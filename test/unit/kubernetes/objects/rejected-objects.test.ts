@@ -38,7 +38,7 @@ interface Case {
 describe("a rejected QuidditchIndex", () => {
   it.each<Case>([
     {
-      event: "an alias with its name is removed",
+      event: "a conflicting alias is removed",
       reason: /is an alias of index \[logs\]/,
       before: [upgrade, indexCreate("logs", {}, { aliases: { products: "" } })],
       remedy: {
@@ -47,13 +47,13 @@ describe("a rejected QuidditchIndex", () => {
       },
     },
     {
-      event: "a template for data streams is deleted",
+      event: "a conflicting data stream template is deleted",
       reason: /data streams only/,
       before: [upgrade, template],
       remedy: { kind: "template.delete", template: "index", names: ["events"] },
     },
     {
-      event: "the upgrade of the cluster is finished",
+      event: "`upgrade finish` enables a setting that it uses",
       reason: /run `quidditch-admin upgrade finish`/,
       remedy: upgrade,
       spec: { settings: { "index.routing.allocation.exclude._host_ip": "10.9.9.9" } },

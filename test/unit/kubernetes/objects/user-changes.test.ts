@@ -48,7 +48,7 @@ describe("a new QuidditchIndex", () => {
     ]);
   });
 
-  it("is refused while the masters have no memory for it, and created later", async () => {
+  it("is rejected while the masters lack memory for the index, and is applied later", async () => {
     kubectl.capacityBytes = 100;
     kubectl.create("products", { shards: 1 });
     await kubectl.pass(3_000);
@@ -60,7 +60,7 @@ describe("a new QuidditchIndex", () => {
     expect(hasIndex("products")).toBe(true);
   });
 
-  it("keeps its spec unchanged if its settings are changed through another API", async () => {
+  it("keeps its spec if the index's settings are changed through another API", async () => {
     kubectl.create("products", { shards: 1 });
     const { spec } = kubectl.index("products");
     await kubectl.pass(3_000);
@@ -237,7 +237,7 @@ describe("an index that a QuidditchIndex manages", () => {
 });
 
 describe("an index whose QuidditchIndex is deleted", () => {
-  it("is deleted first, and then the object is removed", async () => {
+  it("is deleted before the QuidditchIndex disappears", async () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     kubectl.delete("products");
@@ -248,7 +248,7 @@ describe("an index whose QuidditchIndex is deleted", () => {
     expect(kubectl.events("products").at(-1)).toBe("Normal Deleted: the index was deleted");
   });
 
-  it("is kept with deletionPolicy Retain, and gets a new object", async () => {
+  it("is kept with deletionPolicy Retain, and gets a new QuidditchIndex", async () => {
     kubectl.create("products", { shards: 2, deletionPolicy: "Retain" });
     await kubectl.pass(3_000);
     const { uid } = kubectl.index("products").metadata;
@@ -280,7 +280,7 @@ describe("an index whose QuidditchIndex is deleted", () => {
     expect(hasIndex("products")).toBe(false);
   });
 
-  it("is kept if it was deleted and created again through another API", async () => {
+  it("is kept if the index has meanwhile been recreated through another API", async () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     await kubectl.leader.propose({ kind: "index.delete", name: "products" });
@@ -328,7 +328,7 @@ describe("an index whose QuidditchIndex is deleted", () => {
   });
 });
 
-describe("a new leader", () => {
+describe("a new leader whose predecessor was interrupted", () => {
   /** Allows the leader this many writes, then blocks it. Another leader continues. */
   async function interruptAfter(writes: number, act: () => void): Promise<void> {
     let left = writes;
@@ -346,13 +346,13 @@ describe("a new leader", () => {
     await kubectl.pass(3_000);
   }
 
-  it.each([0, 1, 2, 3, 4])("resumes an index creation after %i API writes", async (writes) => {
+  it.each([0, 1, 2, 3, 4])("finishes creating an index after %i API writes", async (writes) => {
     await interruptAfter(writes, () => kubectl.create("products", { shards: 2 }));
     expect(proposedAbout("products")).toEqual(["index.create"]);
     expect(kubectl.status("products")).toMatchObject({ state: "ACTIVE", health: "green" });
   });
 
-  it.each([0, 1, 2, 3])("resumes an index deletion after %i API writes", async (writes) => {
+  it.each([0, 1, 2, 3])("finishes deleting an index after %i API writes", async (writes) => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     await interruptAfter(writes, () => kubectl.delete("products"));
@@ -360,7 +360,7 @@ describe("a new leader", () => {
     expect(kubectl.names()).toEqual([]);
   });
 
-  it("leaves no index if the QuidditchIndex was deleted in an interrupted creation", async () => {
+  it("leaves no index behind if the QuidditchIndex was deleted during the creation", async () => {
     await interruptAfter(2, () => {
       kubectl.create("products", { shards: 2 });
       kubectl.leader.clock.after(400, () => kubectl.delete("products"));

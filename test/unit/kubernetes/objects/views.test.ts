@@ -63,14 +63,14 @@ describe("an auto-generated QuidditchIndex", () => {
     expect(kubectl.status(odd[1] ?? "")).toMatchObject({ index: "my_logs", state: "ACTIVE" });
   });
 
-  it("gets another name while a user's object has the name of its index", async () => {
+  it("gets a name suffix if a user's QuidditchIndex already has the index's name", async () => {
     kubectl.create("logs", { index: "products", shards: 1 });
     await kubectl.leader.createIndex("logs", {});
     await kubectl.pass(3_000);
     expect(kubectl.names()).toEqual(["logs", expect.stringMatching(/^logs-[0-9a-f]{8}$/)]);
   });
 
-  it("is recreated when a user deletes it, and says how to delete the index", async () => {
+  it("is recreated if a user deletes it, with an Event on how to delete the index", async () => {
     await kubectl.leader.createIndex("logs", {});
     await kubectl.pass(3_000);
     kubectl.delete("logs");
@@ -220,7 +220,7 @@ describe("the leader's writes of custom resources", () => {
     expect(writesPerSec()).toBe(limits.writesPerSecCount);
   });
 
-  it("are only periodic status reports while idle, even after a leader change", async () => {
+  it("are only periodic status updates in an idle cluster, even with a new leader", async () => {
     await kubectl.leader.createIndex("logs", { numberOfShards: 2 });
     kubectl.create("products", { shards: 1 });
     await kubectl.pass(10_000);
@@ -237,7 +237,7 @@ describe("the leader's writes of custom resources", () => {
     ]);
   });
 
-  it("are repeated after the Retry-After time, and delay no other write", async () => {
+  it("are retried after the Retry-After time if throttled, without delaying others", async () => {
     await kubectl.pass(5_000);
     kubectl.writes.length = 0;
     kubectl.server.throttledCount = 1;
@@ -316,13 +316,13 @@ describe("a cluster with more indices than shownIndicesCountMax", () => {
   });
 });
 
-describe("the object cache", () => {
+describe("the leader's cache of custom resources", () => {
   it.each([
     ["the written version", "2", ["2"]],
     ["a later version", "2", ["3"]],
     ["a later deletion", "2", []],
     ["the requested deletion", deleted, []],
-  ])("is up to date if a relist shows %s before the write returns", async (_, written, listed) => {
+  ])("is current after a write if a concurrent relist shows %s", async (_, written, listed) => {
     let versions = ["1"];
     let sink: KubeWatchSink | undefined;
     const kube: KubeApi = {
