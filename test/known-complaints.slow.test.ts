@@ -53,7 +53,7 @@ const gibibyte = 2 ** 30;
 const patient = { timeout: minuteMs };
 
 describe("shard placement", patient, () => {
-  it("an empty node gets no extra shards (es#17213, es#45851, es#38629, es#90118)", async () => {
+  it("new shards do not pile on a new node (es#17213, es#45851, es#38629, es#90118)", async () => {
     const harness = await withDocs(4, 60);
     harness.recoveryMs = hourMs;
     await harness.join(harness.addNode("n5", true));
@@ -165,7 +165,7 @@ describe("node maintenance", patient, () => {
     expect(progressOf(harness)).toMatchObject({ isEmpty: true, fractionDone: 1 });
   });
 
-  it("the advice of explain works as predicted (es#83983, es#56010, es#127060)", async () => {
+  it("applying explain's advice assigns the copy (es#83983, es#56010, es#127060)", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     const changes = { "cluster.routing.allocation.exclude._name": "n3" };
     await harness.propose({ kind: "cluster.settings", changes });
@@ -390,7 +390,7 @@ describe("the masters", patient, () => {
     expect(Math.min(...cpuMicros)).toBeLessThan(150_000);
   });
 
-  it("do not split the cluster if peers is empty (es#10935, es#18573, es#108920)", async () => {
+  it("do not split if restarted with peers: [] (es#10935, es#18573, es#108920)", async () => {
     members = await SimCluster.formed({ size: 3 });
     const call = { origin: "test", budgetMs: 5_000 };
     await members.settle(members.plane(0).propose(indexCreate("before"), call));
@@ -420,7 +420,7 @@ describe("a large cluster state", patient, () => {
     expect(large.cpuMicros).toBeLessThan(20 * small.cpuMicros);
   });
 
-  it("does not let monitors overload the master (os#494, es#9375, es#50241)", async () => {
+  it("can be polled without overloading the master (os#494, es#9375, es#50241)", async () => {
     const clock = new VirtualClock();
     const plane = new FakeControlPlane(clock);
     plane.state = largeState({ indices: 3_000, shardsPerIndex: 50, nodes: 100 });

@@ -38,8 +38,8 @@ const texts = [
   ...["Dockerfile", "oxlint.config.ts", ".dependency-cruiser.cjs", "package.json"],
 ].filter((file) => existsSync(join(root, file)));
 
-describe("names of numbers", () => {
-  it("include the unit in each numeric setting", () => {
+describe("names of numeric values", () => {
+  it("include the unit for every setting", () => {
     const file = "src/config/model.ts";
     const source = ts.createSourceFile(file, read(file), ts.ScriptTarget.Latest);
     const numeric: string[] = [];
@@ -55,7 +55,7 @@ describe("names of numbers", () => {
     expect(numeric.filter((name) => !unit.test(name))).toEqual([]);
   });
 
-  it("include the unit in each constant of a limits.ts", () => {
+  it("include the unit for every constant in a limits.ts file", () => {
     // A plural is a unit: messages, entries, bytes, ms, heartbeatsForwarded.
     const unit =
       /(s([A-Z][a-z]+ed)?|Count|Percent|Length|Id)(Per[A-Z]\w+?)?(Max|Min|Target|Default)?$/;
@@ -78,17 +78,17 @@ describe("source files", () => {
   /** Written in pieces, so that this file does not contain them. */
   const sieve = [
     {
-      what: "unfinished work",
+      what: "a marker for unfinished work",
       pattern: new RegExp(`\\b(${["TO", "DO"].join("")}|${["FIX", "ME"].join("")})\\b`),
     },
     { what: "a skipped test", pattern: /\b(describe|it|test)\.(only|skip|todo|fails)\b/ },
     // CI accepts a skip without a reason as a slow scenario, so other tests call `context.skip`.
     // The API server is an exception, because CI fails already when it cannot install it.
     {
-      what: "a skip without a reason",
+      what: "a conditional test skip without a reason",
       pattern: /\.(skipIf\((?!apiServerSkipReason )|runIf\((?!runsSlowScenarios\)))/,
     },
-    { what: "a silenced compiler", pattern: /@ts-(ignore|nocheck|expect-error)/ },
+    { what: "a comment that suppresses type errors", pattern: /@ts-(ignore|nocheck|expect-error)/ },
   ];
   it.each(sieve)("do not contain $what", ({ pattern }) => {
     expect(texts.length).toBeGreaterThan(20);
@@ -96,7 +96,7 @@ describe("source files", () => {
     expect(found).toEqual([]);
   });
 
-  it("use counted() for a number before a plural noun, unless the number is a limit", () => {
+  it("pluralize nouns after numbers with counted(), unless the number is a limit", () => {
     const nouns =
       "aliases|copies|documents|entries|indices|items|keys|lines|masters|members|names|nodes|" +
       "problems|records|replicas|settings|shards|steps|templates|times|tokens|versions|voters|watches";

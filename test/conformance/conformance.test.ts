@@ -46,15 +46,15 @@ describe("the parser of conformance files", () => {
     expect(parsed[1]).toMatchObject({ input: [], expected: [] });
   });
 
-  it("allows blank lines between doubled separators", () => {
+  it("allows blank lines in expected output that is enclosed in double ---- lines", () => {
     const [directive] = parseDirectives("verb\n----\n----\none\n\ntwo\n----\n----\n");
     expect(directive?.expected).toEqual(["one", "", "two"]);
   });
 
   it.each([
-    ["a directive without a separator", "verb\nno separator\n\nnext\n----\nok\n", "line 1"],
+    ["a directive without a ---- line", "verb\nno separator\n\nnext\n----\nok\n", "line 1"],
     ["an unclosed argument list", "a\n----\nok\n\nverb x=(1\n----\nok\n", "not an argument"],
-    ["expected output without an end", "verb\n----\n----\none\n", "no end"],
+    ["expected output without its closing ---- lines", "verb\n----\n----\none\n", "no end"],
   ])("rejects %s", (_, wrong, message) => {
     expect(() => {
       parseDirectives(wrong);
@@ -97,8 +97,8 @@ describe("conformance files for quorums", () => {
       "index 0 for a voter that has reported no index",
       [...chart.slice(0, 2), "      0    (id=2)", ">     3    (id=5)", "3"],
     ],
-    ["a chart that lacks one voter", [...chart.slice(0, 3), "3"]],
-    ["a cross-check with a different result", [...chart, "4 <-- via symmetry", "3"]],
+    ["a chart of log indexes that lacks one voter", [...chart.slice(0, 3), "3"]],
+    ["a mismatch reported by the symmetry check", [...chart, "4 <-- via symmetry", "3"]],
     ["empty output", []],
   ])("fail if they expect %s", (_, expected) => {
     const lines = ["committed cfg=(1,2,5) idx=(4,_,3)", "----", ...expected];
@@ -113,7 +113,7 @@ describe("conformance files for quorums", () => {
 
 describe("conformance files for membership changes", () => {
   const first = ["simple", "v1", "----", "voters=(1)", "1: StateProbe match=0 next=1"];
-  it("keep one configuration across directives", () => {
+  it("apply each directive to the configuration that the previous one produced", () => {
     const report = run(
       membershipSuite,
       first,
@@ -238,7 +238,7 @@ describe("conformance files for Raft interactions", () => {
     ['1/5 EntryNormal ""', '1/5 EntryNormal "x"'],
     ["> 1 handling Ready", "> 1 receiving messages"],
     ["Lead:1 State:StateLeader", "Lead:0 State:StateLeader"],
-  ])("fail if %j is changed to %j in the expected output of one member", (was, is) => {
+  ])("fail if %j is changed to %j in a passing one-member file", (was, is) => {
     const blocks = alone.map((lines) => lines.map((line) => line.replace(was, is)));
     expect(run(interactionSuite, ...blocks).failures.length).toBeGreaterThan(0);
   });
@@ -251,7 +251,7 @@ describe("conformance files for Raft interactions", () => {
     ["inflight=1", "inflight=2"],
     ["StateProbe match=4 next=5", "StateProbe match=4 next=6"],
     ["no messages", "ok"],
-  ])("fail if %j is changed to %j in the expected output of two members", (was, is) => {
+  ])("fail if %j is changed to %j in a passing two-member file", (was, is) => {
     const blocks = two.map((lines) => lines.map((line) => line.replace(was, is)));
     expect(run(interactionSuite, ...blocks).failures.length).toBeGreaterThan(0);
   });
@@ -286,7 +286,7 @@ describe("conformance files for Raft interactions", () => {
     ]);
   });
 
-  it("compare a dropped proposal's error even with log-level none", () => {
+  it("fail if they expect ok for a dropped proposal, even with log-level none", () => {
     const report = run(
       interactionSuite,
       ["log-level none", "----", "ok"],

@@ -272,7 +272,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     expect(seen).toEqual([]);
   });
 
-  it("a proposal for a given leader epoch fails with not_leader on any other member", async () => {
+  it("a proposal with an epoch fails with not_leader except on that epoch's leader", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     const plane = planeOf(fixture, leader);
@@ -345,7 +345,7 @@ function describeFailures(start: () => Promise<ControlPlaneFixture>): void {
     expect(view.state.indices.get("after")).toBeDefined();
   });
 
-  it("a write on an isolated follower fails with leader_lost, later with no_leader", async () => {
+  it("an isolated follower fails writes first with leader_lost, then with no_leader", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     await write(fixture, leader, "before");

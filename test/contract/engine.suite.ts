@@ -119,7 +119,7 @@ export function engineSuite(name: string, createEngine: () => Engine | Promise<E
     return { store, reopen, documentOf };
   }
 
-  describe(`${name} as a storage engine`, () => {
+  describe(`storage engine contract: ${name}`, () => {
     it("creates an empty store", async () => {
       const { store } = await setUp();
       expect(store.sizes.documentsCount).toBe(0);
@@ -217,7 +217,7 @@ export function engineSuite(name: string, createEngine: () => Engine | Promise<E
       expect(reopened.sizes.documentsCount).toBe(1);
     });
 
-    it.each([1, 2, 3])("agrees with a model after random batches (seed %i)", async (seed) => {
+    it.each([1, 2, 3])("matches a reference model after random writes (seed %i)", async (seed) => {
       const { store: first, reopen, documentOf } = await setUp();
       const random = createRandom(seed);
       const model = new Model();

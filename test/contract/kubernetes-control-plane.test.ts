@@ -32,7 +32,7 @@ async function fixtureOf(
 
 controlPlaneContract("kubernetes", (size) => fixtureOf(new ModelEnvironment(), { size }));
 // With so few slots, the log fills up in each test, and slow members need snapshots.
-controlPlaneContract("kubernetes (log of 8 slots)", (size) =>
+controlPlaneContract("kubernetes (log limited to 8 objects)", (size) =>
   fixtureOf(new ModelEnvironment(), { size, ringSize: 8 }),
 );
 

@@ -40,7 +40,7 @@ export function memberAdminContract(name: string, open: () => Promise<MemberAdmi
     await fixture?.close();
     fixture = undefined;
   });
-  describe(`${name}: the administration of members`, () => {
+  describe(`${name}: member administration`, () => {
     describeLooks(start);
     describeChanges(start);
     describeRefusals(start);
@@ -101,7 +101,7 @@ function describeChanges(start: () => Promise<MemberAdminFixture>): void {
     expect(await cluster.settle(codeOf(promoting))).toBe("node_not_found");
   });
 
-  it("a replacement adds the new member, and the old member remains a voter for now", async () => {
+  it("starts a replacement by adding the new member, while the old one stays a voter", async () => {
     const cluster = await start();
     const follower = (await look(cluster, 0)).members.find((one) => !one.isLeader)?.memberId ?? 0;
     const peerAddress = await cluster.newcomer();
@@ -111,7 +111,7 @@ function describeChanges(start: () => Promise<MemberAdminFixture>): void {
     expect(memberIn(after, follower)?.suffrage).toBe("voter");
   });
 
-  it("transfers leadership to the named member, or to any other", async () => {
+  it("transfers leadership to the named member, or to any follower if none is named", async () => {
     const cluster = await start();
     const follower = (await look(cluster, 0)).members.find((one) => !one.isLeader)?.memberId ?? 0;
     for (const at of [0, 1]) {

@@ -37,7 +37,7 @@ it(
   },
 );
 
-it("a rebuilt state store does not count as the repair of a damaged log", () => {
+it("the damage checker does not count a state store rebuild as the repair of a log", () => {
   const event = "state-rebuild";
   const said = [{ event, reason: "state store: it is not known how the last run ended" }];
   expect(judgeRunning(said, logFlip)).toBeUndefined();
@@ -45,7 +45,7 @@ it("a rebuilt state store does not count as the repair of a damaged log", () => 
   expect(judgeRunning([{ event: "reborn" }], logFlip)).toEqual({ outcome: "healed" });
 });
 
-it("a refusal to start passes only if it names the damaged file and a remedy", () => {
+it("the damage checker accepts a refusal to start only if it names the file and a remedy", () => {
   const flip: Flip = { ...aFlip, kind: "small file", file: "formation" };
   const outcomeOf = (text: string): string => judgeExit(79, text, flip).outcome;
   expect(outcomeOf("file /data/formation is damaged: restore it from a copy")).toBe("refused");
@@ -57,7 +57,7 @@ it.each([
   ["log", "wal"],
   ["snapshot", "snapshots"],
   ["state store", "state/gen-2"],
-] as const)("undetected damage in the newest file of a %s is a failure", async (kind, folder) => {
+] as const)("the damage checker fails on unnoticed damage to a %s", async (kind, folder) => {
   const dataDir = join(base.folder, "m1");
   const names = readdirSync(join(dataDir, folder)).filter((name) => /\.(wal|snap|log)$/.test(name));
   const file = join(folder, names.sort().at(-1) ?? "");

@@ -96,7 +96,7 @@ it("the top bar fits a 360 px screen, even with a long status message", async (c
   await page.close();
 });
 
-it("after a failed request, the page fetches the overview without a long poll", async (context) => {
+it("after a failed long poll, the page retries with an ordinary request", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const page = await browser.newPage();
   const isLongPoll: boolean[] = [];

@@ -104,7 +104,7 @@ const others: readonly State[] = [
     },
   },
   {
-    name: "an old restart intent",
+    name: "a long-announced node restart",
     heading: "attention",
     change: ({ scene }) => {
       const words = { owner: "ann", reason: "", replacementId: "", expiresAtMs: 0 };
@@ -112,7 +112,7 @@ const others: readonly State[] = [
     },
   },
   {
-    name: "a restored backup that lacks an index and a master",
+    name: "a dangling index and a missing master after a restore",
     heading: "attention",
     change: ({ harness, scene, masters }) => {
       masters.edit(103, { memberId: 2 ** 48 + 1, lastContactMs: undefined });
@@ -132,7 +132,7 @@ const rows = copies.flatMap((copy, row) =>
     const states = [other, copy, leaders[(row + column) % leaders.length] ?? nothing];
     const rank = Math.max(...states.map(({ heading }) => ranks.indexOf(heading)));
     const names = states.map(({ name }) => name).filter((name) => name !== "");
-    const name = names.length === 0 ? "a healthy cluster" : names.join(" plus ");
+    const name = names.length === 0 ? "a healthy cluster" : names.join(" + ");
     return { name, states, heading: ranks[rank] ?? "ok" };
   }),
 );
@@ -189,7 +189,7 @@ async function headingOfMetric(httpPort: number): Promise<string> {
   return countOf("warning") > 0 ? "attention" : "ok";
 }
 
-it.for(titledRows)("status, metrics and dashboard agree on %s", async ([, row], context) => {
+it.for(titledRows)("CLI, metrics and UI agree on health with %s", async ([, row], context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const { states, heading } = row;
   const { port, httpPort } = await arrange(states);

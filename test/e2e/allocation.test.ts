@@ -238,7 +238,7 @@ async function sampleDrain(
 
 // Faster: unit/placement/explain/drain-progress, dashboard/dashboard, e2e/cli
 describe.runIf(runsSlowScenarios)("a drain", () => {
-  it("moves unreplicated shards first, reports progress, and outlives its watcher", async () => {
+  it("moves unreplicated shards first, and continues after its watcher exits", async () => {
     const args = ["--recovery-ms", "1200", "--copy-bytes", "1mb"];
     const started = await start(Array.from({ length: 6 }, () => args));
     const { asked, admin } = started;

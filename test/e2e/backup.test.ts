@@ -215,7 +215,7 @@ describe(page, { timeout: 120_000 }, () => {
     }
   });
 
-  it("makes a late node's dangling copy the primary, and discards its other copy", async () => {
+  it("promotes or discards the dangling copies of a node that joins after a restore", async () => {
     const late = join(cluster.directory, "data-3");
     cpSync(join(cluster.directory, "n1"), late, { recursive: true });
     for (const folder of readdirSync(join(late, "shards"))) {

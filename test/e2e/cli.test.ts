@@ -140,7 +140,7 @@ describe("each quidditch-admin command", () => {
     }
   });
 
-  it("supports -o name, yaml, wide and json, as member list shows", async () => {
+  it("supports -o name, yaml, wide and json (checked with 'member list')", async () => {
     expect((await run("member list", ["-o", "name"])).stdout).toMatch(/^(m\d\n){4}m\d$/);
     expect((await run("member list", ["-o", "yaml"])).stdout).toMatch(/^---\nmembers:/);
     expect((await run("member list", ["-o", "wide"])).stdout).toMatch(/^MEMBER_ID +NODE_ID/);
@@ -269,7 +269,7 @@ async function atTerminal(line: string, variables: Record<string, string> = {}):
 }
 
 describe("error handling of quidditch-admin", () => {
-  it.each(unknownNames)("reports the unknown name in '%s'", async (line, says) => {
+  it.each(unknownNames)("refuses the command '%s' and prints the reason", async (line, says) => {
     const { exit, text } = await run(line);
     expect({ exit, text }).toEqual({
       exit: refusedExit,
@@ -362,7 +362,7 @@ describe("error handling of quidditch-admin", () => {
   );
 
   it(
-    "cluster revive recovers from the loss of most masters' data, as in docs/members.md",
+    "'cluster revive' from docs/members.md recovers after most masters lose their data",
     { timeout: patienceMs },
     async () => {
       const { stdout } = await runBlock("docs/members.md", "cluster revive", {

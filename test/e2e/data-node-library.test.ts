@@ -131,7 +131,7 @@ it("a node stores 4 MiB documents, and notices a closed, deleted or recreated in
   expect(await documents.write("books", creations(0, 1))).toMatchObject([{ version: 1 }]);
 }, 90_000);
 
-it("the manual's example runs with the built package, whose types catch a bad call", async () => {
+it("the manual's example runs on the built package, and a wrong call is a type error", async () => {
   const cluster = await startMasters(1);
   const cwd = createExampleProject();
   onTestFinished(() => {
@@ -156,7 +156,7 @@ it("the manual's example runs with the built package, whose types catch a bad ca
   expect(stdout).toContain("engine");
 }, 90_000);
 
-it("a stopping node unregisters first, and keeps its port open for the linger period", async () => {
+it("a stopping node unregisters before it closes its port", async () => {
   const cluster = await startMasters(1);
   const masters = [cluster.grpcAddress(0)];
   const dataDir = join(cluster.directory, "n1");

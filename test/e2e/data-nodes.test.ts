@@ -179,7 +179,7 @@ describe("reference data nodes", () => {
   }, 120_000);
 });
 
-describe("nodes like the existing Go data node", () => {
+describe("nodes that imitate the Go data node (--mode go)", () => {
   it("make the cluster RED when a node is killed, and GREEN when it returns", async () => {
     const made = await start(4, ["--mode", "go"]);
     const { asked } = made;

@@ -280,7 +280,7 @@ describe.runIf(runsSlowScenarios)("a cluster in which most logs have a damaged t
 });
 
 describe("a data directory", () => {
-  it("causes exit status 79 and one line if a byte in the middle of the log is flipped", async () => {
+  it("causes exit status 79 and one fatal message if its log is corrupt mid-file", async () => {
     const { made } = await withIndices(20);
     await made.master(0).kill();
     const { file, end } = logEnd(dataPaths(made.config(0).dataDir));

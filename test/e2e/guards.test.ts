@@ -151,7 +151,7 @@ it("a master reveals no secret for any request", async () => {
 }, 120_000);
 
 it.each(["optional", "required"] as const)(
-  "a master with expired certificates accepts commands on its local socket, with TLS %s",
+  "a master with expired certificates accepts commands on its local socket (TLS mode %s)",
   async (mode) => {
     const directory = join(scratchDirectory(), "tls");
     const dayMs = 86_400_000;

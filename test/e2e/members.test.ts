@@ -224,7 +224,7 @@ describe("quidditch-admin member", () => {
 });
 
 describe("a master that waits to be added", () => {
-  it("reports 'attention' and the cluster's leader in quidditch-admin status", async () => {
+  it("shows the health 'attention' and the leader's name in quidditch-admin status", async () => {
     const { made, leader } = await started();
     const place = await newcomer(made, "m4");
     const shown = await eventually("it has reached the leader", async () => {
@@ -277,7 +277,7 @@ function fileIn(folder: string, suffix: string): string {
   return join(folder, name);
 }
 
-describe("the admin program", () => {
+describe("quidditch-admin", () => {
   it("explains usage errors and an unreachable master, and prints its version", async () => {
     expect(await runAdmin()).toMatchObject({ code: exitCode.usage, stdout: "" });
     const wrong = await runAdmin("member", "remove");

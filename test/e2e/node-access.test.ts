@@ -131,7 +131,7 @@ describe("data nodes with TLS", () => {
     }
   });
 
-  it("requests are forwarded with the client's rights, but not for masters or nodes", async () => {
+  it("requests are forwarded with the caller's role, unless it is a master or node", async () => {
     const master = secured.cluster.master();
     for (const client of clients) {
       const isPassedOn = !client.hasCertificate || !["master", "node"].includes(client.role ?? "");
@@ -252,7 +252,7 @@ describe("data nodes without TLS", () => {
   const remoteHeaders = [{ "x-forwarded-for": "192.0.2.1" }, { host: "search.example.org" }];
 
   it.each(remoteHeaders)(
-    "a client with the headers %o gets 403 for creating an index, also through a node",
+    "a client that appears remote (headers %o) cannot create an index via a master or node",
     async (headers) => {
       const client = { agent: undefined, headers };
       expect((await sendAs(client, secured.cluster.master(), "PUT /remote")).status).toBe(403);

@@ -116,7 +116,7 @@ async function crashDuring(node: StartedNode, step: number, work: Promise<unknow
 
 describe("kill -9 during index creation, writes, recovery or deletion", patience, () => {
   it.each(isLongRun ? [1, 2, 3, 4, 5, 6, 7, 8] : [2])(
-    "loses no document if the node is killed at its file change number %i",
+    "loses no document if the node is killed after %i change(s) to its files",
     async (step) => {
       const index = `crash-${step}`;
       const [steady, crashing] = [cluster.node(0), cluster.node(1)];
@@ -147,8 +147,8 @@ describe("kill -9 during index creation, writes, recovery or deletion", patience
   );
 });
 
-describe("a flipped bit", patience, () => {
-  it("is repaired from the other copy if it is in a write-ahead log or in shard.json", async () => {
+describe("bit flips in a data node's files", patience, () => {
+  it("a damaged write-ahead log or shard.json is repaired from the other copy", async () => {
     for (const index of ["wal", "record"]) await create(index, 1).then(() => fill(index));
     const node = await holderOf(cluster, "wal", "p");
     // Without a master, the copies keep their roles and stay in-sync.
@@ -165,7 +165,7 @@ describe("a flipped bit", patience, () => {
     }
   });
 
-  it("is reported, not served, if it is in the WAL of the last in-sync copy", async () => {
+  it("a damaged WAL of the last in-sync copy is reported, and is not served", async () => {
     await create("last", 1).then(() => fill("last"));
     const damaged = await holderOf(cluster, "last", "r");
     const intact = await holderOf(cluster, "last", "p");
@@ -182,7 +182,7 @@ describe("a flipped bit", patience, () => {
     await requireAll("last");
   });
 
-  it("is repaired if it is in a database with a replica, and reported otherwise", async () => {
+  it("a damaged database is repaired if a replica exists, and reported otherwise", async () => {
     await create("lone", 0).then(() => fill("lone"));
     await create("paired", 1).then(() => fill("paired"));
     const node = await holderOf(cluster, "lone", "p");
@@ -210,7 +210,7 @@ describe("a flipped bit", patience, () => {
     await send(cluster.master(), "DELETE /lone");
   });
 
-  it("makes the node exit and name the file if it is in data-node.json or fence.json", async () => {
+  it("a damaged data-node.json or fence.json makes the node exit and name the file", async () => {
     const { process, dataDir } = cluster.node(1);
     await process.stop();
     for (const name of ["data-node.json", "fence.json"]) {

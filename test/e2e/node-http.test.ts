@@ -87,7 +87,7 @@ describe("a bulk request", () => {
     ["deflate", deflateSync(text)],
   ];
 
-  it.each(forms)("works with %s", async (form, bytes) => {
+  it.each(forms)("is accepted if its body uses %s", async (form, bytes) => {
     const headers = ["gzip", "deflate"].includes(form) ? { "content-encoding": form } : {};
     const { body } = await send(cluster.node(), "POST /forms/_bulk", bytes, headers);
     expect(body).toMatchObject({ errors: false, items: [{ index: {} }, { create: {} }] });
@@ -145,7 +145,7 @@ describe("a search", () => {
     expect(await idsOf("GET /small,numbers-odd/_search?sort=n")).toEqual("0 1 2 3 5 7".split(" "));
   });
 
-  it("matches hidden alias and index names to a wildcard only with expand_wildcards", async () => {
+  it("includes hidden aliases and indices in a wildcard only with expand_wildcards", async () => {
     const aliases = {
       logs: { filter: { term: { n: 1 } } },
       "logs-secret": { filter: { term: { n: 2 } }, is_hidden: true },
@@ -170,7 +170,7 @@ describe("an unsupported feature", () => {
     ["DELETE /_search/scroll/x", undefined, 501, "search_after"],
   ];
 
-  it.each(requests)("is named in the response to %s", async (line, body, status, words) => {
+  it.each(requests)("causes an explanatory error for %s", async (line, body, status, words) => {
     const response = await send(cluster.node(), line, body);
     expect([response.status, JSON.stringify(response.body)]).toEqual([
       status,
@@ -190,7 +190,7 @@ describe("an unsupported feature", () => {
     "index.default_pipeline": { settings: { default_pipeline: "p" } },
   };
 
-  it.each(Object.entries(indices))("causes status 400 if an index has %s", async (key, body) => {
+  it.each(Object.entries(indices))("causes status 400 if an index uses %s", async (key, body) => {
     const name = `has${key}`;
     await cluster.createIndex(name, body);
     const written = await send(cluster.node(), `PUT /${name}/_doc/1`, { t: "word" });

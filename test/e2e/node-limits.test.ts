@@ -47,7 +47,7 @@ describe("an unsupported or oversized request", () => {
     ],
   ];
 
-  it.each(requests)("gets status 400 with a reason that contains %j", async (words, line, body) => {
+  it.each(requests)("gets status 400 and an error that mentions %j", async (words, line, body) => {
     const response = await send(cluster.node(), line, body);
     expect([response.status, JSON.stringify(response.body)]).toEqual([
       400,

@@ -16,7 +16,7 @@ beforeAll(async () => {
 afterAll(() => cluster.close());
 
 it.each(recordedParts)(
-  "quidditch-node returns the same responses as OpenSearch did in recording '%s'",
+  "quidditch-node returns the recorded OpenSearch responses (request sequence: %s)",
   async (part) => {
     const expected = readFileSync(recordingUrl(part), "utf8").trimEnd().split("\n");
     const exchanges = await transcriptOf(

@@ -87,7 +87,7 @@ async function recoverWithCrash(
 
 // The full sizes mostly wait for the log to be trimmed.
 describe("a shard", { concurrent: isLongRun, timeout: patienceMs }, () => {
-  it("sends a returning replica little more than the 100 missed writes", async (context) => {
+  it("recovers a replica that missed 100 writes without sending all documents", async (context) => {
     const count = casesCount({ all: 10_000, long: 1_000_000 });
     const cluster = await startCluster(context, 2);
     await createBooks(cluster, 1);
@@ -125,7 +125,7 @@ describe("a shard", { concurrent: isLongRun, timeout: patienceMs }, () => {
     await recoverWithCrash(context, cluster, { count, bytesPerSec });
   });
 
-  it("works within 256 MiB of memory, and is not fully read at a restart", async (context) => {
+  it("works within 256 MiB of memory, and restarts without reading all data", async (context) => {
     if (process.getuid?.() !== 0) return skipOptional(context, "needs root for a cgroup");
     const limitMib = 256;
     const count = casesCount({ all: 24, long: 10 * limitMib }) * 4;

@@ -34,7 +34,7 @@ afterAll(async () => {
 });
 
 describe("docs/rest.md", () => {
-  it("has curl commands for changes that are all acknowledged", async () => {
+  it("has curl commands that change the cluster, and all of them succeed", async () => {
     const { stdout } = await runBlock("docs/rest.md", "curl -X PUT localhost:9400/logs ", curl);
     expect(stdout.match(/"acknowledged":true/g)).toHaveLength(4);
     expect(stdout).not.toContain('"error"');

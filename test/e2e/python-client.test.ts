@@ -28,7 +28,7 @@ afterEach(async () => {
 });
 
 describe("a Python client", () => {
-  it("can register a node, create an index, watch and reflect via a follower", async (context) => {
+  it("can write, watch and use gRPC reflection via a follower", async (context) => {
     await skipWithoutPythonGrpc(context);
     const made = await ProcessCluster.create();
     cluster = made;

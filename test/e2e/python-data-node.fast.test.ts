@@ -117,7 +117,7 @@ async function contents({ copy, node }: Place): Promise<string> {
 }
 
 describe("a data node written from the documentation", () => {
-  it("keeps documents after kill -9, and rejects an order from an old epoch", async (context) => {
+  it("keeps documents after kill -9, and rejects a stale leader's request", async (context) => {
     await skipWithoutPythonGrpc(context);
     cluster = await ProcessCluster.create(1);
     const stubs = await makePythonStubs(cluster.directory, ["data.proto", "master.proto"]);

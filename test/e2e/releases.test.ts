@@ -33,7 +33,7 @@ beforeAll(async () => {
 afterAll(() => build.close());
 
 it.each(readdirSync(folder))(
-  "all routes, fields, metrics, flags and JSON keys of the release recorded in %s still exist",
+  "keeps all routes, fields, metrics, flags and JSON keys of an earlier release (%s)",
   async (file) => {
     const lines = readFileSync(new URL(file, folder), "utf8").trimEnd().split("\n");
     expect(lines.length).toBeGreaterThan(20);

@@ -33,7 +33,7 @@ async function indicesOf({ grpcPort }: MasterProcessConfig): Promise<Set<string>
   }
 }
 
-it("a cluster survives losing three of five masters in turn, and they rejoin empty", async () => {
+it("a five-master cluster survives three successive losses, and wiped masters rejoin", async () => {
   masters = await LostMasters.create();
   const running = masters;
   await running.start();

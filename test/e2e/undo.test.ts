@@ -125,7 +125,7 @@ describe("a deleted index", () => {
 
 // Faster: unit/data-nodes/expiry
 describe.runIf(runsSlowScenarios)("a setting", () => {
-  it("expires even if the leader is killed, and settings revert undoes a change", async () => {
+  it("expires even if the leader is killed, and can be undone with 'settings revert'", async () => {
     const { cluster } = await start();
     const enable = "cluster.routing.allocation.enable";
     await admin(cluster, `settings set ${enable}=primaries`);

@@ -81,7 +81,7 @@ describe("authorization of composite requests", () => {
   });
 
   it.each(callsOfCalls)(
-    "%s needs the permissions of the calls that it can replace: %s",
+    "%s requires the permissions of the calls whose effect it can have (%s)",
     (call, calls) => {
       expect(widened(permissionOf(call), calls)).toEqual([]);
     },
@@ -150,7 +150,7 @@ describe("authorization of composite HTTP requests", () => {
     ["PUT /made?wait_for_active_shards=0", parts, singles],
     ["PUT /_index_template/t", { index_patterns: ["t*"], template: parts }, singles],
     ["PUT /_component_template/c", { template: parts }, singles],
-  ])("%s with %j requires the same permissions as %j", async (request, body, alone) => {
+  ])("%s with body %j needs the same permissions as %j", async (request, body, alone) => {
     for (const role of accessRoles) {
       const taken = await Promise.all(alone.map((one) => isTaken(role, one, {})));
       expect([role, await isTaken(role, request, body)]).toEqual([role, !taken.includes(false)]);

@@ -123,7 +123,7 @@ describe.each(kinds)("TLS on the %s port", (kind) => {
 
 describe("the Raft port", () => {
   it.each(["client", "node"] as const)(
-    "rejects a %s certificate, even with a TLS session from the gRPC port",
+    "rejects a %s certificate, even if the caller tries to resume a TLS session of the gRPC port",
     async (holder) => {
       const api = await listener("gRPC");
       const allowed = await open(api, holder);

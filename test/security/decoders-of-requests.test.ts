@@ -66,7 +66,7 @@ describe("REST request parsers", () => {
     ["application/cbor", encodedWhole(index, "cbor", false)],
     ["application/smile", encodedWhole(index, "smile", false)],
     [undefined, text],
-  ])("accept or cleanly reject fuzzed bytes with the content type %s", async (type, sample) => {
+  ])("accept or cleanly reject fuzzed bytes (Content-Type: %s)", async (type, sample) => {
     await fuzzDecoder({
       inputs: corrupted(fc.constant(sample)),
       read: (bytes) => runToEnd(bodySteps(bytes, type)),

@@ -110,7 +110,7 @@ it.each([
   [["--long", "forecast"], "long run --testTimeout=30000 forecast"],
   [["--all", "--reporter=dot"], "all run --testTimeout=30000 --reporter=dot"],
   [["test/e2e/masters.test.ts"], "named run --testTimeout=30000 test/e2e/masters.test.ts"],
-])("npm test with the arguments %j selects the suite and flags '%s'", (args, expected) => {
+])("npm test maps the arguments %j to the suite and vitest arguments '%s'", (args, expected) => {
   const command = [join(folder, "src/bootstrap.mjs"), "test", ...args];
   expect(execFileSync(process.execPath, command, { encoding: "utf8" }).trim()).toBe(expected);
 });

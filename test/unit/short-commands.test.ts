@@ -20,7 +20,7 @@ it.each([
   ["src/cli/main.ts", "--help", 50],
   // It reads its configuration first, with the help of yaml.
   ["src/main.ts", "--version", 50],
-])("%s %s loads few files", async (program, words, countMax) => {
+])("'%s %s' loads fewer than %i of the project's modules", async (program, words, countMax) => {
   const loaded = await loadedBy(program, words.split(" "));
   const packages = loaded.filter((url) => url.includes("/node_modules/"));
   expect(packages.filter((url) => !url.includes("/node_modules/yaml/"))).toEqual([]);

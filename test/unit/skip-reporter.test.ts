@@ -44,7 +44,7 @@ it("lists skipped tests, except for optional ones and slow scenarios", () => {
   expect(reportedSkips("all")).toEqual(always);
 });
 
-it("lists slow scenarios too in a long run", () => {
+it("also lists skipped slow scenarios if TEST_PART is 'long'", () => {
   const slow = ["is slow: no reason given", "a slow group > has a test: no reason given"];
   expect(reportedSkips("long")).toEqual([...always, ...slow]);
 });

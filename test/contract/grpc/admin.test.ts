@@ -187,7 +187,7 @@ describe("membership changes", () => {
     ],
     ["TransferLeadership", { member_id: 103 }, { kind: "transfer", memberId: 103 }, 103],
     ["TransferLeadership", {}, { kind: "transfer", memberId: 0 }, 102],
-  ] as const)("%s with %j is executed and logged", async (method, request, expected, id) => {
+  ] as const)("%s executes and logs the request %j", async (method, request, expected, id) => {
     const response = await call(method, request);
     expect(admin.operations).toEqual([expected]);
     expect(response.member_id).toBe(id);
@@ -240,7 +240,7 @@ describe("membership changes", () => {
     ["leader_lost", status.UNAVAILABLE],
     ["deadline", status.DEADLINE_EXCEEDED],
     ["overloaded", status.RESOURCE_EXHAUSTED],
-  ] as const)("RemoveMember returns and logs the control plane's error %s", async (code, grpc) => {
+  ] as const)("RemoveMember logs the error %s and returns it to the caller", async (code, grpc) => {
     const text = "removing m3 leaves the voters m1, m2: 2 of 2 are required, only m1 is reachable";
     admin.failures.push(new MasterError(code, text));
     expect(await refused("RemoveMember", { member_id: 103 })).toEqual({

@@ -174,7 +174,7 @@ describe("ExplainShard", () => {
     expect(answer.advice?.kind).toBe("KIND_WILL_BE_ASSIGNED");
   });
 
-  it("suggests the command node include if an exclusion blocks a replica", async () => {
+  it("suggests the command 'node include' if a node exclusion blocks a replica", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     const exclude = { node_id: "n2", kind: "NODE_INTENT_KIND_EXCLUDE", owner: "eve" } as const;
@@ -237,7 +237,7 @@ describe("SafeToRestart", () => {
   });
 });
 
-describe("the owner name of a shard move", () => {
+describe("the owner field", () => {
   async function planDrain(): Promise<string> {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
@@ -254,12 +254,12 @@ describe("the owner name of a shard move", () => {
   it.each([
     ["letters", "e".repeat(128), "e".repeat(119)],
     ["surrogate pairs", "🦉".repeat(64), "🦉".repeat(59)],
-  ])("is truncated in the history if ApplyPlan gets many %s", async (_, owner, shown) => {
+  ])("is truncated in ListMoves if ApplyPlan sets it to many %s", async (_, owner, shown) => {
     await client.ok("ApplyPlan", { plan_id: await planDrain(), owner });
     expect(await lastOrigin()).toBe(`operator ${shown}`);
   });
 
-  it("is truncated in the history if Reroute gets a long name", async () => {
+  it("is truncated in ListMoves if Reroute sets it to a long name", async () => {
     await planDrain();
     const move = { index_name: "logs", shard_id: 0, from_node: "n1", to_node: "n2" };
     await client.ok("Reroute", { commands: [{ move }], owner: "e".repeat(1_024) });
@@ -302,7 +302,7 @@ describe("an allocation plan", () => {
     expect(again.text).toContain("[logs][0]");
   });
 
-  it("sets its hypothetical cluster settings when it is applied", async () => {
+  it("changes the cluster settings that it assumes only when it is applied", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     const key = "cluster.routing.allocation.enable";

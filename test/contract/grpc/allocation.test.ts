@@ -66,7 +66,7 @@ describe("node intents", () => {
     expect((await client.ok("ListNodeIntents", { node_id: "n1" })).intents).toEqual([]);
   });
 
-  it("are kept if ClearNodeIntent names another kind", async () => {
+  it("are not removed by a ClearNodeIntent call for a different kind of intent", async () => {
     for (const kind of ["NODE_INTENT_KIND_DRAIN", "NODE_INTENT_KIND_EXCLUDE"] as const) {
       await client.ok("SetNodeIntent", { node_id: "n1", kind, owner: "eve", reason: "old" });
     }
@@ -119,7 +119,7 @@ describe("cluster settings", () => {
     ]);
   });
 
-  it("return to their defaults if no value is given", async () => {
+  it("are reset to their defaults by an update without a value", async () => {
     const key = "cluster.routing.allocation.enable";
     await client.ok("UpdateClusterSettings", { changes: [{ key, value: "none" }] });
     const { settings } = await client.ok("UpdateClusterSettings", { changes: [{ key }] });
@@ -290,7 +290,7 @@ describe("data nodes", () => {
 });
 
 describe("RemoveNode", () => {
-  it("removes an offline node, unless it responds or has the only copy of a shard", async () => {
+  it("removes only an offline node that does not hold the only copy of a shard", async () => {
     scene.registerNodes("n1", "n2", "n3");
     scene.createStartedIndex("logs", ["n1", "n2"]);
     scene.createStartedIndex("books", ["n1"]);

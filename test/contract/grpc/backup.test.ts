@@ -54,7 +54,7 @@ async function started(backups: CountedBackups): Promise<InstanceType<typeof wir
 }
 
 describe("ReadBackup", () => {
-  it("sends all pieces in order, with the metadata in the first", async () => {
+  it("sends all chunks in order, with the metadata in the first chunk", async () => {
     const backups = new CountedBackups();
     const stream = (await started(backups)).ReadBackup({});
     const seen: number[] = [];
@@ -69,7 +69,7 @@ describe("ReadBackup", () => {
     expect(backups.heldCount).toBe(0);
   });
 
-  it("limits concurrent backups, and pauses and then drops callers that do not read", async () => {
+  it("limits concurrent backups, and cancels a backup whose caller stops reading", async () => {
     const backups = new CountedBackups();
     const asked = await started(backups);
     const streams = Array.from({ length: backupsMax }, () => asked.ReadBackup({}));

@@ -92,14 +92,14 @@ describe("AdoptIndex", () => {
     expect(scene.copiesOf("books")).toEqual(["primary UNASSIGNED n2", "replica UNASSIGNED "]);
   });
 
-  it.each([0, 2])("accepts one node ID per shard if number_of_shards is %i", async (count) => {
+  it.each([0, 2])("accepts two node_ids for two shards with number_of_shards=%i", async (count) => {
     show("n1", { "books/0": copy(), "books/1": copy() });
     const settings = { number_of_shards: count };
     const request = { index_name: "books", node_ids: ["n1", "n1"], settings };
     expect((await client.ok("AdoptIndex", request)).shards).toHaveLength(2);
   });
 
-  it("finds shards that did not fit into a node's dangling list in the cluster state", async () => {
+  it("finds dangling shards that the size-limited list in the cluster state omits", async () => {
     scene.commit(nodeRegister("g1", { capabilities: [] }));
     const nameless = copy({ indexUuid: "", allocationId: "", primaryTerm: 0 });
     show("g1", { "books/0": nameless, "books/2": nameless }, fullList);
@@ -120,9 +120,9 @@ describe("AdoptIndex", () => {
   });
 
   it.each([
-    ["one shard", ""],
-    ["all shards", "disk broke"],
-  ])("reports the cause if the only copy of %s has failed", async (_which, failure) => {
+    ["one shard has", ""],
+    ["every shard has", "disk broke"],
+  ])("reports the cause if %s only a failed copy", async (_which, failure) => {
     show("n1", { "books/0": copy({ failure: "disk broke" }), "books/1": copy({ failure }) });
     const request = { index_name: "books", settings: { number_of_shards: 2 } };
     const { text } = await client.refused("AdoptIndex", request);

@@ -48,7 +48,7 @@ describe("docs/data-nodes.md", () => {
     expect(answer).toMatchObject({ ok: true, value: { nodeId: "mine" } });
   });
 
-  it("recommends dns:///, and a client with two addresses survives a master's stop", async () => {
+  it("is right that a client with two addresses fails over when a master stops", async () => {
     expect(page).toContain("dns:///");
     const first = new GrpcHarness();
     await first.start();
@@ -70,7 +70,7 @@ describe("docs/data-nodes.md", () => {
     expect(answers[1]).toBe(true);
   });
 
-  it("names CreateShard, UpdateShard and DeleteShard, and the number of attempts", () => {
+  it("names the three shard methods, and how often CreateShard is tried", () => {
     const orders = Object.keys(wire.DataService.service).filter((name) =>
       /^(Create|Update|Delete)Shard$/.test(name),
     );

@@ -46,7 +46,7 @@ afterEach(async () => {
 const exclusion = { node_id: "n1", kind: "NODE_INTENT_KIND_EXCLUDE", owner: "eve" } as const;
 
 describe("a member that is not the leader", () => {
-  it("returns the leader's response", async () => {
+  it("forwards a call to the leader, and returns the leader's response", async () => {
     const { nodes } = await client.ok("ListDataNodes", {});
     expect(nodes.map((one) => one.node_id)).toEqual(["n1"]);
     const { intent } = await client.ok("SetNodeIntent", exclusion);
@@ -164,7 +164,7 @@ describe("a member that is not the leader", () => {
     expect(refused.text).toContain("it runs an older release");
   });
 
-  it("forwards nothing while it stops", async () => {
+  it("forwards no calls during its shutdown", async () => {
     await follower.server.stop(0);
     const refused = await client.refused("ListDataNodes", {}, { deadlineMs: 2_000 });
     expect(refused.code).not.toBe(status.INTERNAL);
@@ -172,7 +172,7 @@ describe("a member that is not the leader", () => {
   });
 });
 
-describe("a member whose disk accepts no more entries", () => {
+describe("a follower that cannot append log entries to its disk", () => {
   const node = { node_id: "n2", node_type: "NODE_TYPE_DATA", grpc_port: 9303 } as const;
 
   beforeEach(() => {
@@ -223,7 +223,7 @@ describe("a member whose disk accepts no more entries", () => {
 });
 
 describe("the leader", () => {
-  it("retries a query until its leader services have started after an election", async () => {
+  it("retries a query after an election until its leader-only services have started", async () => {
     leader.deps.leaderQueries.missingViewsCount = 2;
     const { nodes } = await client.ok("ListDataNodes", {});
     expect(nodes).toHaveLength(1);
@@ -242,7 +242,7 @@ describe("the leader", () => {
     expect([status.DEADLINE_EXCEEDED, status.FAILED_PRECONDITION]).toContain((await answer).code);
   });
 
-  it("returns leader_lost from a Reroute proposal to the caller, without a retry", async () => {
+  it("does not retry a Reroute proposal that fails with leader_lost", async () => {
     const text = "another leader, outcome unknown";
     leader.controlPlane.failures.push(new MasterError("leader_lost", text));
     leader.controlPlane.accept(nodeRegister("n2", { bindAddr: "10.0.0.2" }));

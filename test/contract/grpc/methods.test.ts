@@ -41,7 +41,7 @@ async function startedIndex(name: string, shards = 1): Promise<void> {
 }
 
 describe("CreateIndex", () => {
-  it("uses number_of_replicas (0 if omitted), or 1 if default_replicas is set", async () => {
+  it("uses 1 replica if default_replicas is set, and number_of_replicas otherwise", async () => {
     const requests = [
       { settings: {} },
       { settings: { number_of_replicas: 2 } },
@@ -81,7 +81,7 @@ describe("CreateIndex", () => {
     expect(settings).toMatchObject({ numberOfShards: 1, numberOfReplicas: 0 });
   });
 
-  it("does not wait when no node could take the shards", async () => {
+  it("returns at once if no node can hold the shards", async () => {
     const response = await harness.ok("CreateIndex", { index_name: "logs", settings: {} });
     expect(response).toMatchObject({ acknowledged: true, shards_acknowledged: false });
   });
@@ -124,7 +124,7 @@ describe("CreateIndex", () => {
     ["cluster.routing.allocation.enable", "none", 1],
     ["cluster.routing.allocation.enable", "new_primaries", 2],
     ["index.routing.allocation.enable", "none", 1],
-  ])("does not wait if %s=%s blocks wait_for_active_shards=%i", async (key, value, copies) => {
+  ])("returns at once if %s=%s prevents %i active shard copies", async (key, value, copies) => {
     harness.controlPlane.accept(nodeRegister("n1"));
     const isOfIndex = key.startsWith("index.");
     if (!isOfIndex) {
@@ -297,7 +297,7 @@ describe("AllocateShard", () => {
     expect(await refused({})).toMatchObject({ code: status.ABORTED });
   });
 
-  it("retries if the shard changed meanwhile", async () => {
+  it("retries after a version conflict on the shard", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     harness.controlPlane.accept(indexCreate("logs"));
     harness.controlPlane.failures.push(new MasterError("version_conflict", "the shard changed"));
@@ -423,7 +423,7 @@ describe("RegisterNode", () => {
     ]);
   });
 
-  it("rejects an id that is alive elsewhere, an empty id and an invalid port", async () => {
+  it("rejects a node ID that a live node uses, an empty ID and an invalid port", async () => {
     const capabilities: string[] = [];
     const refused = (more: object): Promise<{ code: number }> =>
       harness.refused("RegisterNode", { ...request, capabilities, ...more });
@@ -441,7 +441,7 @@ describe("RegisterNode", () => {
     ["[::1]:9303", "has a port"],
     ["10.0.0", "neither an IP address nor the name of a host"],
     ["::1::", "neither an IP address nor the name of a host"],
-  ])("rejects the address %s, which cannot be dialled", async (bind_addr, text) => {
+  ])("rejects bind_addr=%s, which is not a plain host name or IP", async (bind_addr, text) => {
     const refused = await harness.refused("RegisterNode", {
       ...request,
       capabilities: [],
@@ -481,7 +481,7 @@ describe("RegisterNode", () => {
     expect(harness.controlPlane.state.nodes.get("n1")?.capabilities).toEqual(["tls"]);
   });
 
-  it("waits without a time limit, and retries after an unknown outcome", async () => {
+  it("proposes the registration without a deadline, and retries after leader_lost", async () => {
     harness.controlPlane.failures.push(new MasterError("leader_lost", "who knows"));
     const registered = harness.call("RegisterNode", { ...request, capabilities: [] });
     const retried = new Promise<void>((resolve) => {
@@ -519,7 +519,7 @@ describe("UnregisterNode", () => {
 });
 
 describe("NodeHeartbeat", () => {
-  it("updates the leader's liveness data and does not change the version", async () => {
+  it("records the heartbeat on the leader without changing the cluster state version", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     const { version } = harness.controlPlane.state;
     const stats = { total_shards: 3, cpu_usage_percent: Number.NaN };

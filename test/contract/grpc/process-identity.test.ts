@@ -42,7 +42,7 @@ describe("a data node process", () => {
     expect(nodes).toMatchObject([{ engine_kind: "a-1", grpc_port: 9303 }]);
   });
 
-  it("is asked to register again when an upgrade enables one of its capabilities", async () => {
+  it("must register again after a cluster upgrade enables one of its capabilities", async () => {
     const able = { ...registration, capabilities: ["empty_replicas", "fencing", "index_uuids"] };
     const capabilities = (): unknown => harness.controlPlane.state.nodes.get("n1")?.capabilities;
     const heartbeat = { node_id: "n1", process_uuid: "first" };
@@ -83,7 +83,7 @@ describe("a data node process", () => {
     expect(heartbeats[0]?.stats.disk).toEqual({ totalBytes: 100, usedBytes: 40 });
   });
 
-  it("cannot set its disk usage with invalid or incomplete values", async () => {
+  it("has its reported disk usage ignored if the values are invalid or incomplete", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     for (const stats of [
       { disk_total_bytes: 0, disk_used_bytes: 0 },

@@ -215,7 +215,7 @@ describe("read consistency", () => {
     expect(harness.controlPlane.waitingCount).toBe(0);
   });
 
-  it("waits only 100 ms after a stale read, and 2 s again once a leader was seen", async () => {
+  it("shortens the wait for a leader from 2 s to 100 ms until a leader is back", async () => {
     harness.controlPlane.hasLeader = false;
     const first = harness.call("GetIndexMetadata", { index_name: "logs" });
     await harness.controlPlane.untilCallWaits();

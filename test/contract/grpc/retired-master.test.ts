@@ -134,7 +134,7 @@ describe.each(["raft", "kubernetes"] as const)("migration to the %s control plan
     expect(metadata?.index_name).toBe("newer");
   });
 
-  it("a retired master logs one warning", () => {
+  it("a master logs only one warning about its retirement", () => {
     const subscription = logRetirement(old.deps);
     move(to, "finished");
     passChecks((3 * retirementWarningMs) / retirementCheckMs);
@@ -165,7 +165,7 @@ it("a retired master sends GOAWAY on an idle connection", async () => {
   expect(code).toBe(0);
 });
 
-it("quidditch-admin polls a retired master for progress, but sends changes elsewhere", async () => {
+it("quidditch-admin reads progress from a retired master, but writes to the new one", async () => {
   const successor = await startSuccessor();
   const endpoints = [old, successor].map(({ port }) => `127.0.0.1:${String(port)}`);
   const client = new MasterClient(endpoints, systemClock);
@@ -178,7 +178,7 @@ it("quidditch-admin polls a retired master for progress, but sends changes elsew
   expect(successor.controlPlane.state.indices.has("books")).toBe(true);
 });
 
-it("quidditch-admin status reports the migration, even if its last call fails", async () => {
+it("quidditch-admin status reports a migration even if a later call times out", async () => {
   move("kubernetes", "finished");
   const reports = [await old.deps.findings(false)];
   Object.assign(old.deps, {

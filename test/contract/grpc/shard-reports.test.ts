@@ -72,14 +72,14 @@ function report(
 
 describe("ReportShardStarted", () => {
   it.each(["n1", "n2"])(
-    "is accepted from node %s, which has the copy or its primary",
+    "is accepted from node %s for a replica on n2 whose primary is on n1",
     async (nodeId) => {
       await harness.ok("ReportShardStarted", report(nodeId, 1));
       expect(copy(1).state).toBe("STARTED");
     },
   );
 
-  it("is rejected from any other node", async () => {
+  it("is rejected from a node that has neither the replica nor its primary", async () => {
     const other = await harness.refused("ReportShardStarted", report("n3", 1));
     expect(other).toMatchObject({ code: status.ABORTED });
     expect(other.text).toContain("only node [n2] or [n1] may");
@@ -104,7 +104,7 @@ describe("ReportShardFailed", () => {
     expect(copy(1)).toMatchObject({ reason: "allocation_failed", failedAttempts: 1 });
   });
 
-  it("about a replica is accepted from the primary only with primary_allocation_id", async () => {
+  it("requires primary_allocation_id if the primary reports a failed replica", async () => {
     const byPrimary = { primary_allocation_id: "copy-0", primary_term: 1 };
     for (const wrong of [report("n1", 1), { ...report("n3", 1), ...byPrimary }]) {
       expect(await harness.refused("ReportShardFailed", wrong)).toMatchObject({

@@ -18,7 +18,7 @@ describe("performance targets", () => {
       ours: standing(1.5, 2500),
       met: [true, true, true],
     },
-    { name: "fail on single-client latency", ours: standing(1.51, 2500), met: [false, true, true] },
+    { name: "fail if latency is too high", ours: standing(1.51, 2500), met: [false, true, true] },
     { name: "fail below etcd's throughput", ours: standing(1.5, 2499), met: [true, false, true] },
     { name: "fail below 1000 writes/s", ours: standing(1.5, 999), met: [true, false, false] },
   ])("write targets $name", ({ ours, met }) => {
@@ -28,7 +28,7 @@ describe("performance targets", () => {
 
   it.each([
     { name: "are all met exactly at the limits", ours: standing(0.7, 5200), met: [true, true] },
-    { name: "fail on single-client latency", ours: standing(0.71, 5200), met: [false, true] },
+    { name: "fail if latency is too high", ours: standing(0.71, 5200), met: [false, true] },
     { name: "fail below etcd's throughput", ours: standing(0.7, 5199), met: [true, false] },
   ])("read targets $name", ({ ours, met }) => {
     const verdicts = judgeReads(ours, standing(0.7, 5200));

@@ -12,7 +12,7 @@ function requestOf(title: string): Request | undefined {
   return inputs.find((input) => titleOf(input) === title)?.requests()[0];
 }
 
-describe("inputs of the stalls benchmark", () => {
+describe("generated requests of the event loop stall benchmark", () => {
   it("cover each route and each gRPC method", () => {
     expect(targets).toEqual(expect.arrayContaining(["PUT /:index", "GET /_dashboard", "Reroute"]));
     expect(targetsWithoutInput(inputs)).toEqual([]);
@@ -25,7 +25,7 @@ describe("inputs of the stalls benchmark", () => {
     expect(named.filter((target) => !targets.includes(target))).toEqual([]);
   });
 
-  it("include the path, the parameters and the body of a new route", () => {
+  it("automatically cover the path, parameters and body of a newly added route", () => {
     const schema = { type: "object", properties: { tags: { type: "array" } } };
     const body = { schema, required: true };
     const route = { paths: ["/_new/:id"], parameters: ["owner"], body };
@@ -37,7 +37,7 @@ describe("inputs of the stalls benchmark", () => {
     );
   });
 
-  it("fill a body up to its limit", () => {
+  it("fill an HTTP body up to the size limit", () => {
     const request = requestOf("PUT /:index (body.settings: many keys)");
     const body = request !== undefined && "body" in request ? request.body : undefined;
     const length = body instanceof EncodedBody ? body.bytes.length : 0;
@@ -46,7 +46,7 @@ describe("inputs of the stalls benchmark", () => {
   });
 
   it.each(["settings.custom: many keys", "mappings.value.properties.value: deep nesting"])(
-    "fill a gRPC request up to its limit with %s",
+    "fill a gRPC message up to the size limit (%s)",
     (name) => {
       const request = requestOf(`CreateIndex (${name})`);
       const length = request !== undefined && "message" in request ? request.message.length : 0;

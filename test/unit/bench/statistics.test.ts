@@ -20,7 +20,7 @@ describe("percentile", () => {
     { values: oneToHundred, percent: 99, expected: 99 },
     { values: oneToHundred, percent: 99.5, expected: 100 },
     { values: [10, 9, 100], percent: 100, expected: 100 },
-  ])("p$percent of $values.length values is $expected", ({ values, percent, expected }) => {
+  ])("p$percent of $values.length value(s) is $expected", ({ values, percent, expected }) => {
     expect(percentile(values, percent)).toBe(expected);
   });
 

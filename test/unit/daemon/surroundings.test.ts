@@ -71,7 +71,7 @@ describe("mode detection", () => {
     [403, "refused", "kubectl apply -n search"],
     [401, "refused", "kubectl create token -n search"],
     [503, "kubernetes", "kubernetes_server is set"],
-  ])("maps status %i of the Kubernetes API to the result '%s'", async (status, mode, why) => {
+  ])("on HTTP %i from the Kubernetes API, returns the mode '%s'", async (status, mode, why) => {
     const asked: string[] = [];
     const address = await answering(status, asked);
     const choice = await detectMode(
@@ -138,7 +138,7 @@ describe("the location of the Kubernetes API", () => {
   });
 });
 
-describe("a member that needs its peers to be configured", () => {
+describe("the startup check of the peers setting", () => {
   const refusal = (yaml: string): string => {
     try {
       refuseUnnamedPeers(configured(yaml));
@@ -149,7 +149,7 @@ describe("a member that needs its peers to be configured", () => {
     }
   };
 
-  it("is refused if peers is not set, and the error names both remedies", () => {
+  it("fails if peers is not set, and suggests a list of masters or an empty list", () => {
     const why = refusal(`data_dir: ${scratchDirectory()}`);
     expect(why).toContain("m.yml: peers is not set");
     expect(why).toContain("peers: [master-1:9300, ");
@@ -157,13 +157,13 @@ describe("a member that needs its peers to be configured", () => {
   });
 
   it.each(["peers: []", "peers: [host-a:9300]", "cluster.from_kubernetes: true"])(
-    "starts with %s",
+    "passes if the configuration has '%s'",
     (line) => {
       expect(refusal(`data_dir: ${scratchDirectory()}\n${line}`)).toBe("");
     },
   );
 
-  it("starts without peers if its data directory already belongs to a cluster", () => {
+  it("passes without peers if the data directory already belongs to a cluster", () => {
     const dataDir = scratchDirectory();
     writeFileSync(join(dataDir, "formation"), "");
     expect(refusal(`data_dir: ${dataDir}`)).toBe("");

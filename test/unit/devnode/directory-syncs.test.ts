@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from "vitest";
 
 import { syncDirectory } from "../../../src/node-library/files.js";
 
-it("requests to sync a directory share one sync only if it has not started yet", async () => {
+it("syncDirectory joins a queued sync of the same directory, but not a running one", async () => {
   const directory = mkdtempSync(join(tmpdir(), "directory-syncs-"));
   onTestFinished(() => {
     rmSync(directory, { recursive: true });

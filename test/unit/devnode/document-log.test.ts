@@ -79,14 +79,14 @@ describe("a document file", () => {
     }
   });
 
-  it("counts as torn if only zeros follow the last batch, and as damaged otherwise", () => {
+  it("counts as torn if zeros follow the last batch, and as damaged if other bytes do", () => {
     expect(decodeFile(Buffer.concat([whole, Buffer.alloc(100)])).rest).toBe("torn");
     const strange = Buffer.concat([whole, Buffer.alloc(100), Buffer.from([1])]);
     expect(decodeFile(strange).rest).toBe("damaged");
   });
 });
 
-describe("a last batch whose sectors did not all reach the disk", () => {
+describe("a batch with unwritten disk sectors", () => {
   const sectorBytes = 512;
 
   /** Two batches, the second beginning `before` bytes ahead of a sector's end. */
@@ -99,7 +99,7 @@ describe("a last batch whose sectors did not all reach the disk", () => {
   }
 
   it.each([1, 2, 3, 4, 5, 7, 8, 9, 30, 400])(
-    "counts as torn for any missing sectors if it starts %i bytes before a sector's end",
+    "counts as a torn write at the end of the file (starts %i B before a sector boundary)",
     (before) => {
       const { bytes, secondAt } = file(before);
       expect(decodeFile(bytes)).toMatchObject({ rest: "none", soundBytes: bytes.length });
@@ -116,7 +116,7 @@ describe("a last batch whose sectors did not all reach the disk", () => {
     },
   );
 
-  it("counts as damage if another batch follows it", () => {
+  it("counts as corruption if another batch follows it", () => {
     const { bytes, secondAt } = file(100);
     bytes.fill(0, secondAt, sectorBytes);
     const more = Buffer.concat([bytes, encodeBatch([documentOf("c", 3)])]);
@@ -188,7 +188,7 @@ describe("DocumentLog", () => {
     expect(readFileSync(path)).toEqual(bytes);
   });
 
-  it("durably drops documents that are not retained, and accepts writes meanwhile", async () => {
+  it("durably drops documents not passed to retain(), and keeps concurrent writes", async () => {
     const log = await DocumentLog.open(diskFiles, path);
     await Promise.all(["a", "b", "c"].map((id, index) => log.put(documentOf(id, index))));
     await Promise.all([log.retain(new Set(["b"])), log.put(documentOf("d", 9))]);

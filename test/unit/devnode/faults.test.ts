@@ -46,7 +46,7 @@ describe("injected failures of CreateShard", () => {
   });
 });
 
-describe("denied_shards", () => {
+describe("the injected fault denied_shards", () => {
   it("hides a copy from reports, although its documents can still be read", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     await client.update(updateRequest("a1", 1, []));
@@ -62,20 +62,20 @@ describe("denied_shards", () => {
   });
 });
 
-describe("a crash injected with crash_at", () => {
-  it("must name a step that exists", async () => {
+describe("the injected fault crash_at", () => {
+  it("is rejected if the crash point is unknown", async () => {
     await expect(client.setFaults({ crash_at: "someday" })).rejects.toMatchObject({
       code: status.INVALID_ARGUMENT,
       details: expect.stringContaining("create-ordered") as string,
     });
   });
 
-  it("happens immediately with 'now'", async () => {
+  it("crashes the node immediately if its value is 'now'", async () => {
     await client.setFaults({ crash_at: "now" }).catch(() => undefined);
     await expect(client.stats()).rejects.toMatchObject(gone);
   });
 
-  it("leaves no copy, but keeps the leader's epoch, at the step create-ordered", async () => {
+  it("a crash at 'create-ordered' leaves no copy, but the leader's epoch is stored", async () => {
     await client.setFaults({ crash_at: "create-ordered" });
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject(gone);
     await expect(client.stats()).rejects.toMatchObject(gone);
@@ -84,14 +84,14 @@ describe("a crash injected with crash_at", () => {
     expect(await client.stats()).toMatchObject({ total_shards: 0, epoch: 1 });
   });
 
-  it("fails the call, but keeps the copy, at the step create-done", async () => {
+  it("a crash at 'create-done' fails CreateShard, but leaves the copy", async () => {
     await client.setFaults({ crash_at: "create-done" });
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject(gone);
     await restart();
     expect(await client.shard()).toMatchObject({ allocation_id: "a1" });
   });
 
-  it("keeps the copy until DeleteShard is repeated, at the step delete-ordered", async () => {
+  it("a crash at 'delete-ordered' leaves the copy until DeleteShard is repeated", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     await client.setFaults({ crash_at: "delete-ordered" });
     const request = { index_name: "books", shard_id: 0, order: shardOrder("a1") };
@@ -106,7 +106,7 @@ describe("a crash injected with crash_at", () => {
     ["recovery-filled", "SHARD_STATE_INITIALIZING", 0],
     ["recovery-recorded", "SHARD_STATE_STARTED", 0],
     ["recovery-reported", "SHARD_STATE_STARTED", 1],
-  ])("leaves a resumable recovery at the step %s", async (step, state, reportsCount) => {
+  ])("a recovery resumes after a crash at '%s'", async (step, state, reportsCount) => {
     await client.create(emptyPrimaryRequest("a1"));
     await client.update(updateRequest("a1", 1, []));
     await client.put("d1", "x");

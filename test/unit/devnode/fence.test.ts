@@ -20,7 +20,7 @@ afterEach(() => {
 });
 
 describe("Fence (rejects requests of stale leaders)", () => {
-  it("accepts the cluster of the first request, and then equal or higher epochs", async () => {
+  it("adopts the first request's cluster UUID, and accepts equal or higher epochs", async () => {
     const fence = await Fence.open(diskFiles, directory);
     await fence.admit({ clusterUuid: "one", epoch: 3 });
     await fence.admit({ clusterUuid: "one", epoch: 3 });
@@ -40,7 +40,7 @@ describe("Fence (rejects requests of stale leaders)", () => {
   });
 
   it.each(["{", "[]", '{"clusterUuid":"one"}'])(
-    "rejects a fence.json that contains '%s'",
+    "fails to open if fence.json has the invalid content '%s'",
     async (text) => {
       writeFileSync(join(directory, "fence.json"), text);
       await expect(Fence.open(diskFiles, directory)).rejects.toMatchObject({

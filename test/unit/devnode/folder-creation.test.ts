@@ -53,7 +53,7 @@ async function withNewCopies(): Promise<Fixture> {
   return { node, clock, foldersCount };
 }
 
-it("empty copies get their folders folderDelayMs after their creation", async () => {
+it("the folder of an empty shard copy is created after a delay (folderDelayMs)", async () => {
   const { node, clock, foldersCount } = await withNewCopies();
   expect(foldersCount()).toBe(0);
   await clock.advance(folderDelayMs + 1);
@@ -62,7 +62,7 @@ it("empty copies get their folders folderDelayMs after their creation", async ()
   expect(node.heldShards()).toHaveLength(copiesCount);
 });
 
-it("empty copies get their folders when the node stops", async () => {
+it("a stopping node creates the pending folders of its empty copies", async () => {
   const { node, clock, foldersCount } = await withNewCopies();
   const stopped = node.stop();
   await clock.advance(5_000);
@@ -70,7 +70,7 @@ it("empty copies get their folders when the node stops", async () => {
   expect(foldersCount()).toBe(copiesCount);
 });
 
-it("empty copies still get their folders if the node crashes during the delay", async () => {
+it("a node creates the pending folders of its empty copies after a crash", async () => {
   const { node, clock, foldersCount } = await withNewCopies();
   await node.restart("power");
   expect(foldersCount()).toBe(0);
@@ -78,7 +78,7 @@ it("empty copies still get their folders if the node crashes during the delay", 
   expect(foldersCount()).toBe(copiesCount);
 });
 
-it("documents written before and after the folder delay survive a power failure", async () => {
+it("writes before and after the creation of a copy's folder survive a power failure", async () => {
   const { node, clock } = await withNewCopies();
   await node.handle("UpdateShard", updateRequest("a1", 1, []));
   const write = (id: string): Promise<object> =>

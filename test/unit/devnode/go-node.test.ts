@@ -31,7 +31,7 @@ afterEach(() => harness.close());
 
 const books = { index_name: "books", shard_id: 0 };
 
-describe("a Go-mode node", () => {
+describe("a node that imitates the Go data node (--mode go)", () => {
   it("creates a shard in a folder of the index's name", async () => {
     const answer = await client.create({ ...books, is_primary: true });
     expect(answer).toEqual({ acknowledged: true, shard_key: "books:0" });

@@ -96,8 +96,8 @@ async function propose(command: Command): Promise<void> {
   expect(result).toMatchObject({ ok: true });
 }
 
-describe("a node that returns after other primaries were chosen", () => {
-  it("shares no term with the new primary, and index.discard deletes its copy", async () => {
+describe("a node with an old primary that returns after a backup was restored", () => {
+  it("is never primary in the new primary's term, and its copy can be discarded", async () => {
     const late = await restoreWithout("cut");
     expect(cluster.node(late).heldShards()).toMatchObject([{ role: "primary" }]);
     expect(cluster.duplicatePrimaries()).toEqual([]);
@@ -117,7 +117,7 @@ describe("a node that returns after other primaries were chosen", () => {
     expect(cluster.isComplete(index)).toBe(true);
   });
 
-  it("keeps its copy, which an operator can force to replace the active primary", async () => {
+  it("keeps its copy, and an operator can force that copy to become the primary", async () => {
     const late = await restoreWithout("stopped");
     await start(late);
     expect(primaryNode()).not.toBe(late);

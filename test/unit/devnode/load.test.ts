@@ -11,7 +11,7 @@ import {
 import { MemoryFiles } from "../../support/devnode/memory-files.js";
 import { DevNodeCluster } from "../../support/devnode/dev-node-cluster.js";
 
-describe("a meter of busy time", () => {
+describe("TimeMeter (busy time per second)", () => {
   it("shows a steady load correctly from the start, and decays when the load ends", () => {
     const meter = new TimeMeter();
     for (let ms = 100; ms <= 300_000; ms += 100) {
@@ -21,7 +21,7 @@ describe("a meter of busy time", () => {
     expect(meter.msPerSec(600_000)).toBeLessThan(2);
   });
 
-  it("counts overlapping times once", () => {
+  it("counts overlapping intervals only once", () => {
     const meter = new TimeMeter();
     meter.note(10, 20);
     meter.note(12, 20);
@@ -30,8 +30,8 @@ describe("a meter of busy time", () => {
   });
 });
 
-describe("reference nodes", () => {
-  it("report searches and writes of a copy if the leader asks for its load", async () => {
+describe("reference data nodes", () => {
+  it("report the search and write load of each copy if include_load is set", async () => {
     const harness = await LocalDevNodes.open();
     onTestFinished(() => harness.close());
     const client = harness.client(await harness.node("n1"));

@@ -20,7 +20,7 @@ async function reopened(): Promise<Record<string, unknown>> {
   return Object.fromEntries((await NewCopies.open(files, path)).all());
 }
 
-it("a flipped bit loses only the affected lines, and never yields a wrong record", async () => {
+it("a flipped bit in new-copies.log loses only the affected lines, and alters none", async () => {
   const list = await NewCopies.open(files, path);
   const records = { a: { term: 1 }, b: { term: 2 }, c: { term: 3 } };
   for (const [name, record] of Object.entries(records)) await list.put(name, record);
@@ -38,7 +38,7 @@ it("a flipped bit loses only the affected lines, and never yields a wrong record
   }
 });
 
-it("the list accepts records after a failed write, and omits the failed records", async () => {
+it("new-copies.log accepts records after a failed write, and omits the failed ones", async () => {
   let isFull = false;
   const list = await NewCopies.open(
     {

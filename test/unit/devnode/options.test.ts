@@ -73,7 +73,7 @@ describe("the command line of a data node", () => {
     });
   });
 
-  it("describes a fleet with --count and --zones", () => {
+  it("configures a fleet of nodes with --count and --zones", () => {
     expect(parseCommandLine([...minimal, "--count", "300", "--zones", "a,b,c"])).toMatchObject({
       kind: "fleet",
       fleet: { count: 300, zones: ["a", "b", "c"] },
@@ -119,7 +119,7 @@ describe("the command line of a data node", () => {
     [[...minimal, "--master", "a:0"], exitCode.config, "--master 'a:0'"],
     [[...minimal, "--bind-addr", "a b"], exitCode.config, "--bind-addr 'a b'"],
     [[...minimal, "--node-id", "../n"], exitCode.config, "--node-id '../n'"],
-  ])("rejects the arguments %j with status %i and names %s", (args, exit, text) => {
+  ])("rejects %j with exit status %i and an error that mentions %s", (args, exit, text) => {
     const refused = exitOf(args);
     expect(refused.exit).toBe(exit);
     expect(refused.text).toContain(text);

@@ -23,8 +23,8 @@ async function doneAt(clock: VirtualClock, work: Promise<void>): Promise<number 
   return done ?? "never";
 }
 
-describe("the pace of a recovery", () => {
-  it("takes no time unless a duration is configured", async () => {
+describe("the simulated speed of a recovery", () => {
+  it("adds no delay by default", async () => {
     const { clock, pace } = paceOf({});
     expect(await doneAt(clock, pace.advance(5, 10, signal))).toBe(0);
     expect(await doneAt(clock, pace.finish(signal))).toBe(0);
@@ -41,18 +41,18 @@ describe("the pace of a recovery", () => {
     expect(pace.share).toBe(1);
   });
 
-  it("takes the minimum time even if there is nothing to copy", async () => {
+  it("makes a recovery last minMs even if there is nothing to copy", async () => {
     const { clock, pace } = paceOf({ minMs: 700, bytesPerSec: 1_000_000 });
     expect(await doneAt(clock, pace.finish(signal))).toBe(700);
   });
 
-  it("adds no delay to a recovery that already took longer", async () => {
+  it("adds no delay to a recovery that has already lasted longer than minMs", async () => {
     const { clock, pace } = paceOf({ minMs: 500 });
     await clock.advance(2_000);
     expect(await doneAt(clock, pace.advance(1, 1, signal))).toBe(2_000);
   });
 
-  it("fails at the configured point and not before", async () => {
+  it("fails the recovery at failPercent, and not before", async () => {
     const { clock, pace } = paceOf({ minMs: 1_000, failPercent: 40 });
     expect(await doneAt(clock, pace.advance(30, 100, signal))).toBe(300);
     expect(await doneAt(clock, pace.advance(30, 100, signal))).toContain("at 40 %");
@@ -75,7 +75,7 @@ describe("the pace of a recovery", () => {
   });
 });
 
-describe("a rate", () => {
+describe("RateMeter", () => {
   it("converges to the events per second, and decays without events", () => {
     const meter = new RateMeter();
     for (let nowMs = 0; nowMs < 100_000; nowMs += 20) meter.note(nowMs);
@@ -84,7 +84,7 @@ describe("a rate", () => {
     expect(meter.perSecond(400_000)).toBeLessThan(1e-9);
   });
 
-  it("is 0 before anything happened", () => {
+  it("returns 0 before the first event", () => {
     expect(new RateMeter().perSecond(12_345)).toBe(0);
   });
 });

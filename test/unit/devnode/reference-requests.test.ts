@@ -32,8 +32,8 @@ async function restart(): Promise<void> {
   client = harness.client(node);
 }
 
-describe("a leader that queries the node's copies", () => {
-  it("makes the node reject lower leader epochs, and the epoch survives a restart", async () => {
+describe("GetNodeStats with a leader epoch", () => {
+  it("makes the node reject lower epochs, and stores the epoch durably", async () => {
     const { cluster_uuid = "" } = shardOrder("a1");
     expect(await client.stats({ cluster_uuid, epoch: 7 })).toMatchObject({ epoch: 7, shards: [] });
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject({
@@ -43,7 +43,7 @@ describe("a leader that queries the node's copies", () => {
     expect(await client.stats()).toMatchObject({ epoch: 7, shards: [] });
   });
 
-  it("gets an answer but changes no epoch if it is outdated or of another cluster", async () => {
+  it("succeeds, but does not store an outdated epoch or that of another cluster", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     const { cluster_uuid = "", epoch } = shardOrder("a1");
     for (const leader of [
@@ -56,7 +56,7 @@ describe("a leader that queries the node's copies", () => {
 });
 
 describe("CreateShard for an empty copy", () => {
-  it("makes a started copy that takes no writes until its start is committed", async () => {
+  it("creates a copy that rejects writes until UpdateShard confirms its start", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     expect(await client.shard()).toMatchObject({ state: "SHARD_STATE_STARTED" });
     await expect(client.put("d1", "x")).rejects.toMatchObject({ code: status.UNAVAILABLE });
@@ -200,7 +200,7 @@ describe("DeleteShard", () => {
   });
 });
 
-describe("a restart", () => {
+describe("a restarted node", () => {
   it("keeps documents and identity, and takes no writes until a leader confirms the role", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     await client.update(updateRequest("a1", 3, []));
@@ -241,7 +241,7 @@ describe("a restart", () => {
 });
 
 describe("injected faults", () => {
-  it("failCreate and refuse make calls fail until the faults are cleared", async () => {
+  it("make calls fail until they are cleared (failCreate, refuse)", async () => {
     node.setFaults({ failCreate: true });
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject({
       code: status.INTERNAL,

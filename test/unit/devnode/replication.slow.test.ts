@@ -43,7 +43,7 @@ const names = (prefix: string, count: number): string[] =>
   Array.from({ length: count }, (_, index) => `${prefix}${String(index).padStart(3, "0")}`);
 
 describe("a recovery from the primary", () => {
-  it("copies all documents, including concurrent writes, and is reported once", async () => {
+  it("copies all documents and concurrent writes, then reports the start once", async () => {
     const before = names("before", 200);
     await Promise.all(before.map((id) => primary.put(id, "x".repeat(4000))));
     await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
@@ -71,7 +71,7 @@ describe("a recovery from the primary", () => {
     expect(harness.master.failed).toEqual([]);
   });
 
-  it("waits until the primary knows the copy", async () => {
+  it("waits until UpdateShard has added the new replica on the primary", async () => {
     await primary.put("d1", "one");
     await replica.create(replicaRequest("b1", first));
     expect(await replica.shard()).toMatchObject({ state: "SHARD_STATE_INITIALIZING" });
@@ -80,7 +80,7 @@ describe("a recovery from the primary", () => {
     expect(await replica.get("d1")).toBe("one");
   });
 
-  it("is reported repeatedly until a master commits it, and shows as started", async () => {
+  it("repeats ReportShardStarted until a master commits the start", async () => {
     harness.master.responses.started = status.UNAVAILABLE;
     await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
     await replica.create(replicaRequest("b1", first));
@@ -92,7 +92,7 @@ describe("a recovery from the primary", () => {
     expect(harness.master.failed).toEqual([]);
   });
 
-  it("is reported again, and not failed, if the masters reject the first report", async () => {
+  it("repeats ReportShardStarted, and does not fail, if the first report is rejected", async () => {
     harness.master.responses.started = status.ABORTED;
     await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
     await replica.create(replicaRequest("b1", first));
@@ -152,7 +152,7 @@ describe("a write", () => {
     expect(await harness.client(second).list()).toEqual(names("d", 50));
   });
 
-  it("succeeds after the primary has reported a dead replica as failed, once", async () => {
+  it("succeeds despite a dead replica, which the primary reports as failed only once", async () => {
     await addReplica();
     await second.kill();
     const removal = harness.master.until(() => harness.master.failed.length > 0);
@@ -170,7 +170,7 @@ describe("a write", () => {
   });
 
   it.each([status.ABORTED, status.NOT_FOUND])(
-    "fails, and the primary stops, if its report of a dead replica gets gRPC status %i",
+    "fails, as do later writes, if ReportShardFailed for a dead replica gets gRPC status %i",
     async (code) => {
       await addReplica();
       await second.kill();
@@ -194,7 +194,7 @@ describe("a write", () => {
     expect(harness.master.failed).toEqual([]);
   });
 
-  it("wins over an unreplicated write of the old primary after a promotion", async () => {
+  it("overrides an unreplicated write of the old primary after a failover", async () => {
     await addReplica();
     await primary.put("d1", "first");
     await replica.update(updateRequest("b1", 4, [], { primary_term: 2 }));
@@ -208,7 +208,7 @@ describe("a write", () => {
     expect(await primary.get("d1")).toBe("second");
   });
 
-  it("reaches a replica that does not exist yet through its later recovery", async () => {
+  it("reaches a replica that is created later, through that replica's recovery", async () => {
     await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
     await primary.put("early", "x");
     expect(harness.master.failed).toEqual([]);
@@ -217,7 +217,7 @@ describe("a write", () => {
     expect(await replica.list()).toEqual(["early"]);
   });
 
-  it("is not accepted for a copy that was deleted meanwhile", async () => {
+  it("fails with NOT_FOUND if the copy was deleted", async () => {
     await primary.remove({ index_name: "books", shard_id: 0, order: shardOrder("a1") });
     await expect(primary.put("d1", "x")).rejects.toMatchObject({ code: status.NOT_FOUND });
   });

@@ -88,7 +88,7 @@ function expectOneTruth(ids: readonly string[]): void {
   }
 }
 
-describe("a stale primary that an operator forces", () => {
+describe("a stale copy that an operator forces to be primary", () => {
   it("serves its documents, rebuilds replicas, and replaces the old primary's copy", async () => {
     const { complete, stale } = await lose();
     await force("stalePrimary", stale.nodeId);
@@ -101,7 +101,7 @@ describe("a stale primary that an operator forces", () => {
     expectOneTruth(["early", "after"]);
   });
 
-  it("fails if there are no files, and the complete copy can still return", async () => {
+  it("fails on a node without shard files, and the in-sync copy can still return", async () => {
     const { complete, third } = await lose();
     await force("stalePrimary", third);
     await cluster.clock.advance(10_000);
@@ -115,7 +115,7 @@ describe("a stale primary that an operator forces", () => {
     expect(cluster.writesLostOnCopies(index)).toEqual([]);
   });
 
-  it("leaves its files dangling if its node crashes before reporting it", async () => {
+  it("becomes a dangling copy if its node crashes before it reports the start", async () => {
     const { complete, stale } = await lose();
     cluster.node(stale.nodeId).setFaults({ crashAt: "create-done" });
     await force("stalePrimary", stale.nodeId);
@@ -128,7 +128,7 @@ describe("a stale primary that an operator forces", () => {
     expect(cluster.plane.fixture.state.nodes.get(stale.nodeId)?.dangling).toHaveLength(1);
   });
 
-  it("ends with identical copies if its node crashes unnoticed by the leader", async () => {
+  it("leads to identical copies even if its node restarts unnoticed by the leader", async () => {
     const { complete, stale } = await lose();
     const node = cluster.node(stale.nodeId);
     node.setFaults({ crashAt: "create-done" });
@@ -157,7 +157,7 @@ describe("a stale primary that an operator forces", () => {
 
 describe("an empty primary that an operator forces", () => {
   it.each(["stale", "third"] as const)(
-    "replaces all old copies when placed on the %s node",
+    "replaces all old copies (placed on the %s node; 'stale' has an old copy, 'third' has none)",
     async (which) => {
       const lost = await lose();
       const nodeId = which === "third" ? lost.third : lost.stale.nodeId;

@@ -53,7 +53,7 @@ describe("the disk of a node", () => {
     expect(stats.disk_used_bytes).toBeLessThanOrEqual(stats.disk_total_bytes ?? 0);
   });
 
-  it("reports ballast, copies and documents as used space", async () => {
+  it("counts ballastBytes, shard copies and documents as used space", async () => {
     const equipment = { diskBytes: 100_000, ballastBytes: 10_000, copyBytes: 5_000 };
     const { client } = await withPrimary({ equipment });
     const empty = await client.stats();
@@ -102,7 +102,7 @@ describe("the disk of a node", () => {
     expect((await client.stats()).total_shards).toBe(0);
   });
 
-  it("fails a recovery that does not fit, once", async () => {
+  it("fails a recovery that does not fit, and the failure is reported only once", async () => {
     const from = await withPrimary();
     await from.client.put("d1", "x".repeat(4_000));
     const replica = await replicate(from, { equipment: { diskBytes: 3_000 } });
@@ -115,7 +115,7 @@ describe("the disk of a node", () => {
     });
   });
 
-  it("makes the primary report a replica as failed if a write does not fit", async () => {
+  it("fails a replica if a write does not fit, and the primary reports the failure", async () => {
     const from = await withPrimary();
     const replica = await replicate(from, { equipment: { diskBytes: 10_000 } });
     await replica.setFaults({ ballast_bytes: 9_900 });
@@ -166,7 +166,7 @@ describe("a slowed recovery", () => {
     expect(harness.master.failed).toEqual([]);
   });
 
-  it("receives the primary's writes in the meantime", async () => {
+  it("receives the writes that the primary accepts during the recovery", async () => {
     const from = await withPrimary();
     const to = await harness.node("n2", { equipment: { recoveryMs: 300 } });
     const replica = harness.client(to);

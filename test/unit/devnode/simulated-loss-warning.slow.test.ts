@@ -58,8 +58,8 @@ async function unassignedAfterLoss(cluster: DevNodeCluster): Promise<number | un
   return cluster.controller.leader().view()?.unassigned.size;
 }
 
-describe("the zone loss warning, with reference nodes", () => {
-  it("names the first day on which a real loss leaves copies unassigned", async () => {
+describe("the warning that the cluster could not absorb the loss of a zone", () => {
+  it("predicts the first day on which losing a zone leaves copies unassigned", async () => {
     const cluster = await zonedCluster();
     // An hour of the checks passes whenever the nodes have reported their sizes.
     const watch = new LossCheckFixture(cluster.controller.leader());

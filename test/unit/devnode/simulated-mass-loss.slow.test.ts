@@ -86,9 +86,9 @@ async function writeAll(cluster: DevNodeCluster, id: string): Promise<void> {
   expect(new Set(await Promise.all(writes))).toEqual(new Set([true]));
 }
 
-describe("a mass loss with reference nodes", () => {
+describe("mass_loss_delay (postpones recovery when many nodes are lost)", () => {
   it(
-    "copies nothing while 14 of 42 nodes are cut off for four minutes",
+    "prevents all recoveries while 14 of 42 nodes are unreachable for four minutes",
     async () => {
       const cluster = await zonedCluster(42);
       const { clock, plane } = cluster;
@@ -123,7 +123,7 @@ describe("a mass loss with reference nodes", () => {
   );
 
   it(
-    "starts to copy when the operator ends the delay",
+    "ends, and recoveries start, when an operator sets it to 0",
     async () => {
       const cluster = await zonedCluster(6);
       const copiedCount = watchCopying(cluster);
@@ -141,7 +141,7 @@ describe("a mass loss with reference nodes", () => {
   );
 
   it(
-    "ends the delay on time after a change of the leader",
+    "ends on time even if the leader changes",
     async () => {
       const cluster = await zonedCluster(6);
       const { clock, plane } = cluster;
@@ -160,7 +160,7 @@ describe("a mass loss with reference nodes", () => {
   );
 
   it.each([4, 42])(
-    "replaces a single lost node of %i after the delay of the index",
+    "does not apply if only one of %i nodes is lost",
     async (nodesCount) => {
       const cluster = await zonedCluster(nodesCount);
       const { clock } = cluster;

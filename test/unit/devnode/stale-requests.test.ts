@@ -57,7 +57,7 @@ describe("CreateShard that opens a stale copy as primary", () => {
     expect(await client.list()).toEqual(["d1", "d2"]);
   });
 
-  it("makes later requests for the previous allocation ID ineffective", async () => {
+  it("protects the copy from later requests that use its previous allocation ID", async () => {
     await client.create(stalePrimaryRequest("a2", { primary_term: 2 }));
     await expect(client.update(updateRequest("a1", 8, []))).rejects.toMatchObject({
       code: status.NOT_FOUND,
@@ -237,7 +237,7 @@ describe("a write block", () => {
 });
 
 describe("a copy that is recovered again", () => {
-  it("takes the primary's version of a document even if its own is newer", async () => {
+  it("replaces a document with the primary's version, even if the local one is newer", async () => {
     const second = await harness.node("n2");
     const other = harness.client(second);
     await other.create(emptyPrimaryRequest("b1"));
@@ -281,7 +281,7 @@ describe("a delayed CreateShard for a copy that was already replaced", () => {
     },
   );
 
-  it("is rejected if the same leader has deleted the copy instead", async () => {
+  it("is also rejected if the same leader has deleted the copy", async () => {
     const other = await nodeWithSecondCopy();
     await other.remove({ index_name: "books", shard_id: 0, order: shardOrder("b2") });
     await expect(other.create(replicaRequest("b2", node))).rejects.toMatchObject({

@@ -13,7 +13,7 @@ afterEach(() => {
   for (const end of ends.splice(0).reverse()) end();
 });
 
-it("a starting node returns UNAVAILABLE, later UNIMPLEMENTED for unknown methods", async () => {
+it("an unknown method gets UNAVAILABLE during startup, and UNIMPLEMENTED afterwards", async () => {
   const log = new FakeLog();
   const server = createNodeServer(log);
   const place = { bindAddr: "127.0.0.1", grpcPort: 0 };

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { loadConfig } from "../../../src/config/load.js";
 import { runBlock } from "../../support/page-commands.js";
 
-it("the example starts three masters with the same peers and distinct IDs", async () => {
+it("docs/members.md starts three masters with the same peers and distinct IDs", async () => {
   const { stdout } = await runBlock("docs/members.md", "--bind-addr 127.0.0.$n", {
     before: 'quidditch-master() { echo "$*"; }',
     replaced: { " 2> /tmp/m$n.log &": "" },

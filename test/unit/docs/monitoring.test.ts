@@ -19,7 +19,7 @@ const groups = [
 const hasPromtool = spawnSync("promtool", ["--version"]).status === 0;
 
 describe("config/monitoring", () => {
-  it.each(["alerts.yml", "grafana-dashboard.json"])("names only existing metrics: %s", (file) => {
+  it.each(["alerts.yml", "grafana-dashboard.json"])("%s uses only existing metrics", (file) => {
     const text = readFileSync(join(folder, file), "utf8");
     const names = new Set(text.match(/\bquidditch_[a-z_]+/g));
     expect(names.size).toBeGreaterThan(2);

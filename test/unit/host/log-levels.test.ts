@@ -5,7 +5,7 @@ import type { LogLevel } from "../../../src/config/model.js";
 import { LogLevels } from "../../../src/host/logger.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-it("a temporary log level replaces the previous one, and reverts to the configured level", () => {
+it("a temporary log level replaces an earlier one, and expires to the configured level", () => {
   const clock = new VirtualClock();
   const set: LogLevel[] = [];
   const log = { setLevel: (level: LogLevel) => void set.push(level), info: () => undefined };

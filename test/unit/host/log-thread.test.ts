@@ -35,14 +35,14 @@ it("writes all lines, in order, before flush returns", () => {
   expect(log.droppedCount).toBe(0);
 });
 
-it("counts lines that a full device rejects", () => {
+it("counts lines as dropped if the disk is full", () => {
   const log = new LogThread(() => undefined, opened("/dev/full", "w"));
   for (let i = 0; i < 3; i += 1) log.write("lost\n", false);
   expect(log.flush()).toBe(true);
   expect(log.droppedCount).toBe(3);
 });
 
-it("counts lines that a pipe without a reader rejects", () => {
+it("counts lines as dropped if the pipe has no reader", () => {
   const path = pipePath();
   const reader = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   const writer = opened(path, "w");
@@ -53,7 +53,7 @@ it("counts lines that a pipe without a reader rejects", () => {
   expect(log.droppedCount).toBe(1);
 });
 
-it("queues lines for an unread pipe, drops the excess, and reports that later", async () => {
+it("drops lines if a blocked pipe fills the queue, and later reports their number", async () => {
   const path = pipePath();
   // A pipe opened for reading and writing has a reader: this test, which reads when it needs to.
   const pipe = opened(path, "r+");

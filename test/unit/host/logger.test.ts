@@ -37,13 +37,13 @@ describe("a log line", () => {
     expect(JSON.parse(line)).toMatchObject(said);
   });
 
-  it("has the trace of an error", () => {
+  it("includes the stack trace of an error", () => {
     const { log, lines } = logger();
     log.error({ event: "failed", error: new TypeError("broken") }, "text");
     expect(lines[0]).toContain('"error":"TypeError: broken\\n    at ');
   });
 
-  it("is urgent at level fatal, but not at level error", () => {
+  it("may exceed the queue limit at level fatal, but not at level error", () => {
     const { log, urgent } = logger();
     log.error({ event: "one" }, "text");
     log.fatal({ event: "fatal" }, "text");
@@ -62,7 +62,7 @@ describe("a log line", () => {
   });
 });
 
-describe("the journal's priority", () => {
+describe("the journald priority prefix", () => {
   const withJournal = (identity: (dev: number, ino: number) => string): string[] => {
     const file = openSync("/dev/null", "r");
     try {

@@ -10,7 +10,7 @@ import {
 } from "../../../src/host/signals.js";
 
 describe("stop signals", () => {
-  it.each(["SIGTERM", "SIGINT", "SIGQUIT"])("%s requests only one stop", (signal) => {
+  it.each(["SIGTERM", "SIGINT", "SIGQUIT"])("a repeated %s stops only once", (signal) => {
     const source = new EventEmitter();
     const stops: string[] = [];
     listenForStop((received) => stops.push(received), source);
@@ -40,7 +40,7 @@ describe("other signals", () => {
     expect(heard).toEqual(["reload", "reload"]);
   });
 
-  it.each(["SIGUSR1", "SIGUSR2", "SIGALRM"])("%s is reported to the callback", (signal) => {
+  it.each(["SIGUSR1", "SIGUSR2", "SIGALRM"])("%s only calls the given callback", (signal) => {
     const source = new EventEmitter();
     const heard: string[] = [];
     ignoreSignals((received) => heard.push(received), source);
@@ -49,7 +49,7 @@ describe("other signals", () => {
   });
 });
 
-describe("warnings of the runtime", () => {
+describe("Node.js process warnings", () => {
   it("go to the callback instead of the default listener that prints them", () => {
     const source = new EventEmitter();
     const heard: string[] = [];

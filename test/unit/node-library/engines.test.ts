@@ -19,11 +19,11 @@ afterAll(() => {
   rmSync(project, { recursive: true });
 });
 
-engineSuite("the engine of the simulator", () =>
+engineSuite("the simulator's in-memory engine", () =>
   createMemoryEngine({ files: diskFiles, stores: [] }),
 );
 
-engineSuite("the engine in the manual", () => {
+engineSuite("the manual's example engine", () => {
   const load = createRequire(join(project, "node.mjs"));
   return (load("./engine.mjs") as { readonly engine: Engine }).engine;
 });

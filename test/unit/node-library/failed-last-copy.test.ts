@@ -17,7 +17,7 @@ const cases: readonly (readonly [readonly Event[], boolean])[] = [
   [["is erased", "crashes"], true],
 ];
 
-it.each(cases)("after the last copy %j, the drain reports is_empty=%s", async (events, isEmpty) => {
+it.each(cases)("if a drained node's only copy %j, is_empty is %s", async (events, isEmpty) => {
   const shard = await ScriptedShard.open(1);
   const { cluster, primary } = shard;
   const call = (method: string, request: object): Promise<object> => {

@@ -28,7 +28,7 @@ function olderMaster(): MasterLink {
   };
 }
 
-it("a node with an engine is rejected by an older master, and tries the next one", async () => {
+it("a node tries the next master if one is too old to support storage engines", async () => {
   const clock = VirtualClock.repeatable(1_000_000);
   const links = [olderMaster(), olderMaster()];
   const masters = new Masters(links, clock);

@@ -33,7 +33,7 @@ it("sends a returning copy only the writes that it has missed", async () => {
   expect(await shard.contentOn(replica)).toEqual(await shard.contentOn(shard.primary));
 });
 
-it("obeys the speed limit of a snapshot, and resumes it after power failures", async () => {
+it("throttles a snapshot transfer, and resumes the transfer after power failures", async () => {
   const { shard, replica } = await startSnapshot();
   const { clock } = shard.cluster;
   await clock.advance(5000);
@@ -106,7 +106,7 @@ it("trims the log and the markers of deleted documents after the minimum age", a
 });
 
 it.each([50, 200])(
-  "a recovery finishes under constant writes if the replica's disk takes up to %i ms",
+  "a recovery finishes under constant writes with up to %i ms of disk latency on the replica",
   async (diskMsMax) => {
     const shard = await ScriptedShard.open(2, { batchBytesTarget: 500 });
     const { replica, primary, documents } = shard;
@@ -127,7 +127,7 @@ it.each([50, 200])(
   },
 );
 
-it("reports a copy as recovered only if a crash cannot undo that", async () => {
+it("reports a copy as recovered only after that state is durable", async () => {
   const shard = await ScriptedShard.open(2);
   const { replica } = shard;
   replica.crash("power");
@@ -140,7 +140,7 @@ it("reports a copy as recovered only if a crash cannot undo that", async () => {
   expect(replica.copies[0]?.isFilled).toBe(true);
 });
 
-it("replaces a primary whose full disk cannot store its record", async () => {
+it("promotes the replica if the primary cannot save its metadata on a full disk", async () => {
   const shard = await ScriptedShard.open(2);
   const { primary } = shard;
   await shard.until(() => primary.copies[0]?.authority !== undefined);
@@ -149,7 +149,7 @@ it("replaces a primary whose full disk cannot store its record", async () => {
   expect(shard.primary).not.toBe(primary);
 });
 
-it("recovers a replica whose attempts failed on a full disk once its node restarts", async () => {
+it("after a node restart, retries a replica recovery that had failed on a full disk", async () => {
   const shard = await ScriptedShard.open(2);
   const { replica, cluster } = shard;
   replica.isDiskFull = true;

@@ -12,9 +12,9 @@ const read = (log: ShardLog): Promise<unknown> => log.use((store) => store.read(
 
 it.each([
   ["a search on an open copy", "INVALID_ARGUMENT", search, false],
-  ["a search whose copy closes meanwhile", "INTERNAL", search, true],
-  ["a read whose copy closes meanwhile", "INTERNAL", read, true],
-] as const)("reports a storage error during %s as %s", async (_, code, call, closes) => {
+  ["a search on a closing copy", "INTERNAL", search, true],
+  ["a read on a closing copy", "INTERNAL", read, true],
+] as const)("a storage error in %s has the status %s", async (_, code, call, closes) => {
   const fail = async (): Promise<never> => {
     if (closes) await log.close();
     throw new Error("the store has failed");

@@ -42,7 +42,7 @@ it.each(["fence.json", "shards", "wal", "books"])(
   },
 );
 
-it("accepts a new directory, but not a second process, another engine or bad JSON", async () => {
+it("refuses a data directory that is in use, from another engine or has invalid JSON", async () => {
   const path = newDirectory();
   mkdirSync(join(path, "lost+found"));
   const node = await start(path);
@@ -54,7 +54,7 @@ it("accepts a new directory, but not a second process, another engine or bad JSO
   await expect(start(path)).rejects.toThrow("data-node.json is damaged");
 });
 
-it("reports a read as unavailable, not missing, before any master has responded", async () => {
+it("a read returns 'unavailable', not 'missing', before any master has responded", async () => {
   const node = await start(newDirectory());
   onTestFinished(() => node.stop());
   expect(await node.documents.read("books", ["a"])).toMatchObject([{ result: "unavailable" }]);

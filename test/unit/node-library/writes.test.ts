@@ -38,7 +38,7 @@ it("rejects invalid documents, and applies the others of the request", async () 
   ]);
 });
 
-it("counts versions across a deletion, and numbers the operations without gaps", async () => {
+it("continues a document's version after a deletion, and skips no sequence number", async () => {
   const shard = await ScriptedShard.open(2);
   const actions = ["create", "create", "delete", "update", "upsert"] as const;
   expect(await shard.write(actions.map((action) => ({ action, id: "a", source })))).toMatchObject([
@@ -56,7 +56,7 @@ it.each([
   [70, 1],
   [1, 127],
   [1, 200],
-])("deduplicates a retry after %i other requests of size %i", async (count, length) => {
+])("deduplicates a retry after %i other requests of %i writes each", async (count, length) => {
   const shard = await ScriptedShard.open(1);
   await shard.write([{ action: "index", id: "earlier", source }]);
   const { primary } = shard;
@@ -95,7 +95,7 @@ it("returns the error of an invalid query at once", async () => {
   expect(shard.cluster.clock.monotonicMs() - startMs).toBeLessThan(100);
 });
 
-it("counts the errors of a request in the size of its log entry", async () => {
+it("includes the errors of rejected operations in the size of a request's log entry", async () => {
   const shard = await ScriptedShard.open(1, { batchBytesTarget: 2000 });
   const empty = Array.from({ length: 25 }, () => ({ action: "index", id: "a" }) as const);
   await shard.write([{ action: "index", id: "a", source }, ...empty]);

@@ -37,7 +37,7 @@ it("a revoked token works for at most 10 s", async () => {
   await expect(access.callerOf(token)).rejects.toMatchObject({ code: "unauthenticated" });
 });
 
-it("without masters, a known token works for 10 minutes, and an anonymous client forever", async () => {
+it("with all masters down, cached tokens last 10 min, and anonymous access continues", async () => {
   const { master, access } = setUp();
   await Promise.all([access.callerOf(token), access.callerOf(anonymous)]);
   master.isDown = true;

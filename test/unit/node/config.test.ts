@@ -12,7 +12,7 @@ function load(flags: string, file?: string, env = {}): LoadedConfig {
   ) as LoadedConfig;
 }
 
-it("prefers flags to variables, and variables to the file", () => {
+it("flags override environment variables, which override the configuration file", () => {
   const file = "masters: [m1, m2:1]\nzone: a\ntier: a\nlabels: [rack=r1]\nnode_id: a\n";
   const env = { QUIDDITCH_NODE_TIER: "b", QUIDDITCH_NODE_ID: "b", QUIDDITCH_DATA_DIR: "/master" };
   expect(load("--node-id c", file, env).config.node).toMatchObject({
@@ -37,7 +37,7 @@ it.each([
   ["--master m --http-port 70000", 78, "--http-port: http_port"],
   ["--master m --plain-text-roles admin", 78, "one of coordination, node"],
   ["--mastre m", 64, "did you mean --master?; see 'quidditch-node --help'"],
-])("exits for the flags '%s' with status %d", (flags, exit, words) => {
+])("rejects the command line '%s' with exit status %d", (flags, exit, words) => {
   expect(() => load(flags)).toThrow(
     expect.objectContaining({ exit, message: expect.stringContaining(words) as unknown }),
   );

@@ -148,8 +148,8 @@ describe("a damaged store", () => {
     ["a snapshot", (shard: TestShard) => shard.store.scan("id7", 1e9)],
     ["a deletion", (shard: TestShard) => shard.put({ id9: undefined })],
     ["a repair", ({ store }: TestShard) => store.apply({ ...emptyBatch, removedIds: ["id9"] })],
-    ["the check", (shard: TestShard) => shard.store.check()],
-  ])("fails %s if a corrupt index page hides the last ID", async (_, call) => {
+    ["the integrity check", (shard: TestShard) => shard.store.check()],
+  ])("fails %s if a corrupt SQLite index has lost its last entry", async (_, call) => {
     const { folder, path } = await filledStore();
     const database = new DatabaseSync(path);
     const select = "SELECT rootpage FROM sqlite_schema WHERE name = 'documents_by_id'";
@@ -163,7 +163,7 @@ describe("a damaged store", () => {
     await expect(call(await TestShard.open(engine, folder))).rejects.toThrow(DamagedStoreError);
   });
 
-  it("is checked in several steps per index if it has many documents", async () => {
+  it("is searched for damage in several steps per SQLite index if it is large", async () => {
     const folder = testFolder();
     const shard = await TestShard.open(engine, folder);
     await shard.put(Object.fromEntries(Array.from({ length: 4500 }, (_, n) => [`d${n}`, { n }])));
@@ -222,7 +222,7 @@ describe("the files of a store", () => {
     }
   });
 
-  it("stay small under replacements with new words and fields, and shrink after deletions", async () => {
+  it("stay small if documents are rewritten with new terms, and shrink on deletion", async () => {
     const folder = testFolder();
     const sizeAfter = async (
       rounds: number,

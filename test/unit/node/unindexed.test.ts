@@ -24,7 +24,7 @@ async function shardWithReader(): Promise<{ shard: TestShard; reader: Connection
   return { shard, reader };
 }
 
-describe("documents that a batch leaves unindexed", () => {
+describe("documents whose indexing is deferred", () => {
   it("are found by the next search, also after a restart", async () => {
     const folder = testFolder();
     const first = await TestShard.open(engine, folder);
@@ -57,7 +57,7 @@ describe("documents that a batch leaves unindexed", () => {
     expect(readState(reader).unindexedCount).toBe(0);
   });
 
-  it("are found without a commit, which a full disk would reject", async () => {
+  it("can be searched without a disk write, which would fail on a full disk", async () => {
     const { shard, reader } = await shardWithReader();
     await shard.put({ a: { color: "red" }, b: { color: "red" } });
     for (const query of [red, { match_all: {} }, { term: { "color.keyword": "red" } }]) {

@@ -4,7 +4,7 @@ import { messages } from "../../../src/net/protocol/load.js";
 import { ClusterView } from "../../../src/node-library/routing/cluster-view.js";
 import { Mappings } from "../../../src/sqlite-node/cluster/mappings.js";
 
-it("refetches a used mapping when it changes, so it survives a master outage", async () => {
+it("refetches a cached mapping when it changes, and serves it while masters are down", async () => {
   const view = new ClusterView();
   const fetched: string[] = [];
   let version = 0;

@@ -25,15 +25,15 @@ function copiesIn(scene: Scene): ReturnedCopies {
 }
 
 it.each<[string, Scene]>([
-  ["is started", { activeIds: ["n1"] }],
+  ["is already active", { activeIds: ["n1"] }],
   ["was rebuilt elsewhere", { activeIds: ["n2", "n3"] }],
   ["has no active copy to recover from", { activeIds: [] }],
-  ["belongs to an earlier index", { activeIds: ["n2"], uuid: "later" }],
-])("a restarted node does not wait for a copy that %s", async (_title, scene) => {
+  ["belongs to a deleted index of the same name", { activeIds: ["n2"], uuid: "later" }],
+])("readiness after a restart does not wait for a copy that %s", async (_title, scene) => {
   expect(await copiesIn(scene).whyNotBack()).toBeUndefined();
 });
 
-it("a restarted node waits only once, until it is healthy and its copy is active", async () => {
+it("a restarted node is ready once it is healthy with active copies, and stays ready", async () => {
   const scene: Scene = { activeIds: ["n1", "n2"], isHealthy: false };
   const copies = copiesIn(scene);
   expect(await copies.whyNotBack()).toContain("healthy");

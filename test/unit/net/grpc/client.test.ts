@@ -204,8 +204,8 @@ describe("large messages", () => {
   });
 });
 
-describe("a server that limits concurrent streams", () => {
-  it("receives the next request only after it has answered the previous one", async () => {
+describe("the server's limit on concurrent streams", () => {
+  it("makes the client queue further calls until a stream is free", async () => {
     server.greeting = settingsFrame([[settingId.streamsCountMax, 1]]);
     server.reply = echoed;
     expect(await ask("first")).toBe("first");
@@ -219,9 +219,9 @@ describe("a server that limits concurrent streams", () => {
   });
 
   it.each([
-    { name: "gets all calls if it sets no limit", settings: [[], []], expected: 300 },
-    { name: "can set a limit later", settings: [[], [250]], expected: 250 },
-    { name: "keeps its limit if SETTINGS omit it", settings: [[150], []], expected: 150 },
+    { name: "does not apply unless SETTINGS set it", settings: [[], []], expected: 300 },
+    { name: "can be set by later SETTINGS", settings: [[], [250]], expected: 250 },
+    { name: "is kept if later SETTINGS omit it", settings: [[150], []], expected: 150 },
   ])("$name", async ({ settings: [first, later], expected }) => {
     const settingsOf = (limits: readonly number[] = []): Buffer =>
       settingsFrame(limits.map((limit) => [settingId.streamsCountMax, limit]));
@@ -238,7 +238,7 @@ describe("a server that limits concurrent streams", () => {
     await Promise.all(asked);
   });
 
-  it("receives a refused request once more, and a second refusal fails the call", async () => {
+  it("causes one retry after REFUSED_STREAM, and a second refusal fails the call", async () => {
     const refused = (id: number): Buffer => resetFrame(id, errorCode.refusedStream);
     server.reply = (id) => (id === 1 ? refused(id) : echoed(id));
     expect(await ask("taken")).toBe("taken");
@@ -292,7 +292,7 @@ describe("a server that shuts down", () => {
 });
 
 describe("after a call times out", () => {
-  it("a connection that once worked is replaced", async () => {
+  it("the client replaces a connection that worked before but is now silent", async () => {
     server.reply = echoed;
     expect(await ask("a")).toBe("a");
     server.reply = () => undefined;
@@ -305,7 +305,7 @@ describe("after a call times out", () => {
     expect(server.connections.map(({ socket }) => socket.destroyed)).toEqual([true, false]);
   });
 
-  it("a connection that received any data is kept, because only the call hangs", async () => {
+  it("the client keeps a connection that received any data during the call", async () => {
     server.reply = echoed;
     expect(await ask("a")).toBe("a");
     server.reply = () => pingFrame(Buffer.alloc(8), false);

@@ -98,9 +98,9 @@ it("runs the handler again for a later call", async () => {
 });
 
 it.each<readonly [string, Buffer]>([
-  ["another request", call(3, "b")],
-  ["other metadata", call(3, "a", [["x-name", "value"]])],
-  ["another method", call(3, "a", [], "One")],
+  ["a different request", call(3, "b")],
+  ["different metadata", call(3, "a", [["x-name", "value"]])],
+  ["a different method", call(3, "a", [], "One")],
   ["a deadline", call(3, "a", [["grpc-timeout", "5S"]])],
 ])("does not merge two calls if the second has %s", async (_what, other) => {
   client.send(call(1, "a"), other);

@@ -161,7 +161,7 @@ describe("a header block that differs from the cached one in one value", () => {
   });
 });
 
-describe("Node's HTTP/2", () => {
+describe("HPACK compatibility with node:http2", () => {
   const name = fc.stringMatching(/^x-[a-z0-9-]{1,20}$/);
   const value = fc.stringMatching(/^[!-~]([ -~]{0,200}[!-~])?$/);
   const blocks = fc.array(fc.array(fc.tuple(name, value), { maxLength: 8 }), {
@@ -193,7 +193,7 @@ describe("Node's HTTP/2", () => {
     node.close();
   });
 
-  it("sends random headers that HeaderDecoder decodes correctly", async () => {
+  it("HeaderDecoder decodes random headers that Node.js encoded", async () => {
     await fc.assert(
       fc.asyncProperty(blocks, async (requests) => {
         seen.length = 0;
@@ -212,7 +212,7 @@ describe("Node's HTTP/2", () => {
     );
   });
 
-  it("correctly decodes random headers from encodeHeaders", async () => {
+  it("Node.js decodes random headers that encodeHeaders encoded", async () => {
     await fc.assert(
       fc.asyncProperty(blocks, async (requests) => {
         received.length = 0;

@@ -40,7 +40,7 @@ describe("the codec of Raft messages", () => {
     );
   });
 
-  it("decodes a vote rejection without a commit index if that is absent or 0", () => {
+  it("omits the commit index of a vote rejection if the index is absent or 0", () => {
     const refusal: Message = { from: 1, to: 2, term: 3, kind: "voteResponse", reject: true };
     expect(messagesThroughWire([refusal])).toEqual([refusal]);
     const nothing: Message = { ...refusal, commit: 0, commitTerm: 0 };
@@ -127,7 +127,7 @@ describe("forwarded proposals", () => {
   });
 
   it.each(["from", "epoch", "tag_member", "tag_boot", "tag_sequence"] as const)(
-    "are rejected if %s is negative or not a safe integer",
+    "are rejected if the field '%s' is negative or not a safe integer",
     (field) => {
       expect(refusedField(() => decodeForward({ ...request, [field]: 2 ** 60 }))).toBe(field);
       expect(refusedField(() => decodeForward({ ...request, [field]: -1 }))).toBe(field);

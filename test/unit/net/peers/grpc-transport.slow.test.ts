@@ -97,7 +97,7 @@ describe("a probe of a port that is not a Raft port", () => {
     ],
     ["recognizes the gRPC port of a master", "the gRPC port of a master or data node", apiPort],
     ["recognizes an HTTP port", "an HTTP port", httpPort],
-    ["names no service at an unused port", undefined, unusedPort],
+    ["reports no service if nothing listens on the port", undefined, unusedPort],
   ])("%s", async (_name, service, open) => {
     const { one } = await members.connectedPair();
     const port = await open();
@@ -153,7 +153,7 @@ describe("a member that restarts at new addresses", () => {
     expect(one.logged.filter((event) => event === "peer-connected")).toHaveLength(3);
   });
 
-  it("is dialed only at its recorded and its last address", async () => {
+  it("is dialed only at its address in the configuration and at its latest address", async () => {
     const { one, dialed, round } = await afterRestarts(reconnectBackoffMaxMs);
     dialed.length = 0;
     await eventually("it is dialed for several rounds", () => {
@@ -165,7 +165,7 @@ describe("a member that restarts at new addresses", () => {
     expect(new Set(dialed)).toEqual(new Set(round));
   });
 
-  it("gets a longer timeout only after both addresses were tried", async () => {
+  it("is dialed with a longer timeout only after each known address was tried", async () => {
     const { one } = await afterRestarts(reconnectBackoffMaxMs);
     one.logged.length = 0;
     const twoRoundsMs = (1 + 1 + 2 + 2) * openingPatienceMinMs + reconnectBackoffMaxMs * 2;
@@ -303,7 +303,7 @@ describe.each([
     expect(two.received).toEqual([]);
   });
 
-  it("forward proposals, and report acceptance, rejection, bad values or no response", async () => {
+  it("forward a proposal, and return its acceptance, rejection or error", async () => {
     const { one, two } = await pair();
     const tag = { member: 1, boot: 1, sequence: 1 };
     const request = { from: 1, epoch: 7, command: snapshotChunk, tag, origin: "o" };
@@ -390,7 +390,7 @@ describe.each([
     );
   });
 
-  it("deliver state reports, and notify and then ignore a removed member", async () => {
+  it("deliver state reports, and ignore a member after notifying it of its removal", async () => {
     const { one, two, clusterPeers } = await pair();
     const report = {
       term: 1,
@@ -441,7 +441,7 @@ describe.each([
     await eventually("it arrives", () => (again.received.length > 0 ? true : undefined));
   });
 
-  it("dial a member's last working address if its recorded and announced ones fail", async () => {
+  it("fall back to a member's last working address if its other addresses fail", async () => {
     const cluster = await clusterPeersOf(4);
     const [first, second] = cluster.members;
     if (first === undefined || second === undefined) throw new Error("there are four");

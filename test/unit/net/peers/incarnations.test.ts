@@ -11,7 +11,7 @@ const lineage = { incarnationId: 2 ** 47, firstTerm: 1.8e15, logTerm: 1.8e15 + 1
 const newer = { ...lineage, clusterUuid: "c", memberId: 9, nodeId: "m9", address: "m9:9300" };
 const original = { incarnationId: 0, firstTerm: 0, logTerm: 3 };
 
-it("a revived master rejects an old master's handshake, and names the newer master", async () => {
+it("after 'cluster revive', an old master is rejected and learns of the new master", async () => {
   const formation = await clusterPeersOf(2);
   const met: Introduction[] = [];
   const learned: Introduction[] = [];
@@ -33,7 +33,7 @@ it("a revived master rejects an old master's handshake, and names the newer mast
   expect(met).toMatchObject([{ ...original, memberId: 1, address: addressOf(formation, 0) }]);
 });
 
-it("handshakes carry the log position; probes name the sender and the newer master", async () => {
+it("a handshake has the log position, and a probe has its sender and any successor", async () => {
   const formation = await clusterPeersOf(2);
   const startPosition = { term: 5, vote: 4, logIndex: 30, logTerm: 3, commitLogIndex: 20 };
   const seen: unknown[] = [];
@@ -54,7 +54,7 @@ it("handshakes carry the log position; probes name the sender and the newer mast
   expect(seen).toMatchObject([sender, newer, { startPosition }]);
 });
 
-it("a restored master contacts a removed master, and rejects it as removed", async () => {
+it("a master restored from a backup notifies a removed master of its removal", async () => {
   const formation = await clusterPeersOf(2);
   const address = addressOf(formation, 0);
   const old = await listen(1, address);

@@ -42,7 +42,7 @@ function isLetIn(localAddress: string): Promise<boolean> {
   });
 }
 
-it("limits connections per host and in total, and accepts others once they close", async () => {
+it("limits connections per host and in total, and accepts more when some close", async () => {
   expect(await isLetIn("127.0.0.1")).toBe(true);
   expect(await isLetIn("127.0.0.1")).toBe(true);
   expect(await isLetIn("127.0.0.1")).toBe(false);

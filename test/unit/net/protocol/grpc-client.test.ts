@@ -118,7 +118,7 @@ describe.each([
   ["FreshConnection", libraryAsker, 2 + 3],
   // The first, its replacement, and another one: the greeting of each was a sign of life.
   ["the client of data nodes", dataNodeAsker, 3],
-] as const)("with %s, a silent connection", (_name, askerOf, countWhenHung) => {
+] as const)("%s: a silent connection", (_name, askerOf, countWhenHung) => {
   let asker: Asker;
   beforeEach(() => {
     asker = askerOf();
@@ -143,7 +143,7 @@ describe.each([
     expect(passing).toHaveLength(countWhenHung);
   });
 
-  it("gives a timeout, but a refused connection gives unreachable", async () => {
+  it("is reported as 'timeout', and a refused connection as 'unreachable'", async () => {
     expect(await asker.ask(5_000)).toBe("n1");
     swallow(passing[0]);
     expect(await asker.ask(50)).toBe("timeout");

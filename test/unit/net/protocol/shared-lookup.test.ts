@@ -15,14 +15,14 @@ function ask(name: string, all: boolean): Promise<Answer> {
   });
 }
 
-it("answers each caller as requested: with all addresses or with the first", async () => {
+it("a shared DNS lookup gives each caller all addresses or the first, as requested", async () => {
   const [everything, first] = await Promise.all([ask("localhost", true), ask("localhost", false)]);
   const [, addresses] = everything;
   expect(addresses).toContainEqual({ address: first[1], family: first[2] });
   expect(isIP(first[1] as string)).toBe(first[2]);
 });
 
-it("reports an unknown name to all callers, and resolves it again for the next", async () => {
+it("a failed DNS lookup fails all concurrent callers, and is not cached", async () => {
   for (let time = 0; time < 2; time += 1) {
     const answers = await Promise.all([ask("no..host", true), ask("no..host", false)]);
     const syscalls = answers.map(([error]) => error?.syscall);

@@ -19,7 +19,7 @@ function clusterWith(
   return cluster;
 }
 
-it("a secret identifies the caller of its token until the token expires", () => {
+it("a token's secret authenticates the caller until the token expires", () => {
   const secret = newSecret();
   const { state } = clusterWith("ci", secret);
   const caller = { name: "ci", via: "token", roles: ["reader"] };
@@ -88,7 +88,7 @@ describe("a jump of the wall clock", () => {
     expect(reader.tokenOf(cluster.state, other).kind).toBe("caller");
   });
 
-  it("counts as a suspended process if it exceeds a day, so tokens expire", () => {
+  it("expires tokens if it exceeds a day, because the process may have been suspended", () => {
     const secret = newSecret();
     const clock = new VirtualClock();
     const cluster = new StateFixture();

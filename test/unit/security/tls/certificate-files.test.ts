@@ -61,7 +61,7 @@ async function open(port: number): Promise<TLSSocket> {
   return socket;
 }
 
-it("uses a renewed certificate for new connections, and keeps old ones open", async () => {
+it("uses a renewed certificate for new connections, and keeps open connections", async () => {
   const tls = await opened();
   const harness = new GrpcHarness({ security: tls.of("grpc") });
   await harness.start();
@@ -202,7 +202,7 @@ it("checkTlsFiles reports a missing file only once, although three listeners use
   expect(mistakes).toEqual([expect.stringMatching(/^\/none\/ca\.crt: there is no such file/)]);
 });
 
-it("the CA can issue and revoke certificates after the folder of one was deleted", () => {
+it("the CA can issue and revoke certificates after a certificate's folder was deleted", () => {
   const gone = dirname(certificates.path("m2", "key"));
   rmSync(gone, { recursive: true });
   certificates.issue("node");

@@ -5,7 +5,7 @@ import { certificateFindings } from "../../../../src/security/tls/certificate-fi
 it.each([
   ["certificate_expires_soon", "After that, other masters, data nodes and clients reject this"],
   ["certificate_expired", "Other masters, data nodes and clients reject this"],
-] as const)("explains the consequence of %s", (kind, consequence) => {
+] as const)("the finding %s says that peers and clients reject the master", (kind, consequence) => {
   const problem = {
     kind,
     reason: "the certificate ends",

@@ -101,7 +101,7 @@ const masters: readonly (readonly [string, IssuedCertificate, chain: string, rea
 ];
 
 it.each(masters)(
-  "a master with a certificate %s logs that a client sends no intermediate certificate",
+  "a master (certificate %s) logs the reason if a client omits its intermediate certificate",
   async (_, own, chain, reason) => {
     const log = new FakeLog();
     const tls = await openMaster(filesWith(rootCa.cert, own, chain), log);

@@ -61,7 +61,7 @@ describe.each(["members", "gRPC", "HTTP"] as const)("the %s port", (kind) => {
     ],
     ["required", kind === "members" ? ["m2"] : ["no certificate", ...everybody]],
   ];
-  it.each(rows)("in TLS mode %s, serves only the callers %j", async (mode, served) => {
+  it.each(rows)("in TLS mode %s accepts only these credentials: %j", async (mode, served) => {
     const { port, protocol } = await started(kind, await daemon(mode));
     const outcomes = await Promise.all(
       callers.map(async (caller) => [caller, await tryConnect(port, protocol, shownBy(caller))]),
@@ -130,7 +130,7 @@ describe("TLS between members", () => {
     ["required", "required", "TLS"],
     ["off", "required", "no connection"],
   ];
-  it.each(rows)("the modes %s and %s result in %s", async (mode, other, how) => {
+  it.each(rows)("two members with the TLS modes '%s' and '%s' use %s", async (mode, other, how) => {
     const logs = [new FakeLog(), new FakeLog()] as const;
     const one = await certificates.openDaemonTls(mode, { clock: systemClock, log: logs[0] });
     const two = await certificates.openDaemonTls(other, { clock: systemClock, log: logs[1] }, "m2");
@@ -204,7 +204,7 @@ describe("TLS between members", () => {
     ["required", "another CA"],
     ["required", "no TLS"],
     ["optional", "no TLS"],
-  ] as const)("mode %s logs nothing if a peer's former address has %s", async (mode, other) => {
+  ] as const)("mode %s logs nothing if a peer's old address now has %s", async (mode, other) => {
     const strangers = new Certificates();
     ends.push(() => {
       strangers.remove();

@@ -357,7 +357,7 @@ describe("unusable TLS files", () => {
   });
 
   it.each(unusable)(
-    "a running master keeps its old files if it reloads %s",
+    "a running master keeps its current TLS files instead of loading %s",
     async (_, changed, reason, help) => {
       const tls = await renewed(changed);
       expect(usesGoodFiles(tls)).toBe(true);
@@ -429,7 +429,7 @@ describe("the certificate in use", () => {
     [365, 30],
   ];
   it.each(lifetimes)(
-    "causes an expiry warning in time (lifetime: %d days, notice: %d days)",
+    "with a lifetime of %d day(s) causes a warning %d days before it expires",
     async (days, notice) => {
       write(filesOf(issued({ fromDays: 0, toDays: days })));
       const tls = await open();
@@ -444,13 +444,13 @@ describe("the certificate in use", () => {
   );
 });
 
-it("a revocation takes effect while another file is rejected", async () => {
+it("a reloaded revocation list takes effect even if the new cert_file is invalid", async () => {
   const tls = await renewed({ cert: "", revoked: new X509Certificate(good.cert).serialNumber });
   const kinds = tls.findings().map(({ kind }) => kind);
   expect(kinds).toEqual(["certificate_rejected", "certificate_distrusted"]);
 });
 
-it("the HTTP port requires only the extended key usage serverAuth, from any CA", async () => {
+it("the HTTP certificate may be from any CA, and needs only the key usage serverAuth", async () => {
   const http = new MasterFiles();
   onTestFinished(() => {
     http.remove();

@@ -104,7 +104,7 @@ describe("the screen", () => {
 });
 
 describe("renderChanges", () => {
-  it("reports everything at first, and nothing if nothing changed", () => {
+  it("reports the whole state on the first call, and nothing for an unchanged state", () => {
     const first = renderChanges(undefined, { ...green, shards: [started(0)] });
     expect(first).toEqual([
       "m1 leads in term 4",

@@ -40,7 +40,7 @@ describe("the ports of a demo", () => {
     ]);
   });
 
-  it("are replaced if one is in use", async () => {
+  it("are replaced by free ports where the defaults are in use", async () => {
     const plan = await makePlan(counts, portsWith([9301, 9323, 9202]));
     expect(plan.masters[0]).toEqual({ id: "m1", raftPort: 9300, grpcPort: 40_000, httpPort: 9400 });
     expect(plan.nodes[2]).toEqual({ id: "n3", grpcPort: 40_001, httpPort: 40_002 });
@@ -72,7 +72,7 @@ describe("the folder of a demo", () => {
     expect(placed).toEqual({ directory: "/d/demo", plan, reused: true });
   });
 
-  it("is a new one if the old one has another plan, other files or busy ports", async () => {
+  it("is not reused if it has a different plan, unrelated files or ports in use", async () => {
     const plan = await makePlan(counts, portsWith([]));
     const smaller = await makePlan({ ...counts, masters: 1 }, portsWith([]));
     const other = await makePlan({ ...counts, mode: "kubernetes" }, portsWith([]));
@@ -84,7 +84,7 @@ describe("the folder of a demo", () => {
     expect(await place({ "/d/demo": { kind: "plan", plan } }, [9201])).toMatchObject(fresh);
   });
 
-  it("counts as another program's if it cannot be listed, or has files but no plan", async () => {
+  it("counts as foreign if it cannot be listed, or has files but no saved plan", async () => {
     const directory = mkdtempSync(join(tmpdir(), "quidditch-demo-"));
     onTestFinished(() => {
       rmSync(directory, { recursive: true });

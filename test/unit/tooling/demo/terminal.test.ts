@@ -25,7 +25,7 @@ function capture(
   return { isTTY, ...size, written, write: (text) => written.push(text) };
 }
 
-describe("a terminal", () => {
+describe("the demo's display on a terminal", () => {
   it("redraws over its previous output, and never exceeds its width", () => {
     const output = capture(true);
     const terminal = createTerminal(output);
@@ -41,7 +41,7 @@ describe("a terminal", () => {
   });
 });
 
-describe("a terminal with few lines", () => {
+describe("the demo's display on a short terminal", () => {
   /** The lines of the last drawing, without cursor and clear sequences. */
   const lastDrawn = (written: readonly string[]): string[] => {
     const lines = (written.at(-1) ?? "").split("\u001b[K\n").slice(0, -1);
@@ -68,8 +68,8 @@ describe("a terminal with few lines", () => {
   });
 });
 
-describe("an output that is no terminal", () => {
-  it("gets a line for each change, and none when nothing changes", () => {
+describe("the demo's output to a pipe or file", () => {
+  it("has one line for each change, and none when nothing changes", () => {
     const output = capture(false);
     const terminal = createTerminal(output);
     terminal.show(view, undefined);

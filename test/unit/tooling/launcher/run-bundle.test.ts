@@ -38,7 +38,7 @@ it.each([
   ["storage/wal/worker", "quidditch-master"],
   ["cli/main", "quidditch-admin"],
   ["devnode/main", "quidditch-devnode"],
-])("V8 accepts the code cache of %s, with the flags of %s", (name, program) => {
+])("V8 accepts the code cache of the bundle %s under the flags of %s", (name, program) => {
   const path = `dist/${name}.bundle.js`;
   const look = `
     const bundle = require("node:fs").readFileSync("${path}");
@@ -57,7 +57,7 @@ it.each([
 });
 
 it.each(["quidditch-master", "quidditch-admin", "quidditch-devnode"])(
-  "the kernel shows %s by its name, up to the length limit",
+  "%s sets its process name, truncated to the kernel's limit",
   (name) => {
     const folder = mkdtempSync(join(tmpdir(), "quidditch-name-"));
     cpSync(join(root, "dist/run-bundle.js"), join(folder, "run-bundle.js"));

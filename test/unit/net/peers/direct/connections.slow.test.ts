@@ -367,7 +367,7 @@ describe("a direct TCP connection", () => {
       process.nextTick(resolve);
     });
 
-  it("sends all messages of one callback in a single write on the next tick", async () => {
+  it("combines all messages of one tick into a single socket write", async () => {
     const { connection, writes } = counted();
     for (let commit = 0; commit < 50; commit += 1) connection.send(heartbeat(commit));
     expect(writes).toHaveLength(0);
@@ -375,7 +375,7 @@ describe("a direct TCP connection", () => {
     expect(writes).toHaveLength(1);
   });
 
-  it("batches proposals of several callbacks, and flushes them with a Raft message", async () => {
+  it("batches proposals across ticks, and sends them early with a Raft message", async () => {
     const { connection, writes } = counted();
     for (let id = 1; id <= 3; id += 1) {
       connection.sendWithOthers({ kind: "forward", id, request });

@@ -155,7 +155,7 @@ describe("the codec of direct TCP connections", () => {
   });
 });
 
-describe("the limits of a direct TCP connection", () => {
+describe("a direct TCP connection", () => {
   const heartbeat: DirectRecord = {
     kind: "heartbeat",
     ...ends,
@@ -174,7 +174,7 @@ describe("the limits of a direct TCP connection", () => {
     entries: Array.from({ length: count }, (_, at) => ({ ...empty, logIndex: at + 1 })),
   });
 
-  it("reject a frame that is empty or too long", () => {
+  it("rejects a frame that is empty or too long", () => {
     const head = Buffer.alloc(frameHeadBytes);
     head.writeUInt32LE(directFrameBytesMax + 1);
     expect(refusedField(() => receive([head, Buffer.from([1])]))).toBe("frame length");
@@ -182,7 +182,7 @@ describe("the limits of a direct TCP connection", () => {
     expect(refusedField(() => receive([head, Buffer.from([1])]))).toBe("frame length");
   });
 
-  it("reject too many records in a frame, and too many entries in an append", () => {
+  it("rejects too many records in a frame, and too many entries in an append", () => {
     const full = Array.from({ length: frameMessagesMax }, () => heartbeat);
     expect(receive([frameOf(full)])).toHaveLength(frameMessagesMax);
     expect(refusedField(() => receive([frameOf([...full, heartbeat])]))).toBe("records");
@@ -192,7 +192,7 @@ describe("the limits of a direct TCP connection", () => {
     expect(isDirectMessage(tooMany as Message, ends.from)).toBe(false);
   });
 
-  it("reject a log position that is not a safe integer", () => {
+  it("rejects a log position that is not a safe integer", () => {
     const frame = frameOf([heartbeat]);
     const body = Buffer.from(frame.subarray(frameHeadBytes));
     body.fill(0xff, 2, 10);
@@ -201,7 +201,7 @@ describe("the limits of a direct TCP connection", () => {
     expect(refusedField(() => receive([frameOf([last])]))).toBe("log_index");
   });
 
-  it("leave snapshots and messages from another sender to gRPC", () => {
+  it("does not carry snapshots or relayed messages, which use gRPC", () => {
     const transfer: Message = { kind: "transferLeader", from: 3, to: 2, term: 0 };
     expect(isDirectMessage(transfer, 1)).toBe(false);
     expect(isDirectMessage({ ...transfer, from: 1 }, 1)).toBe(true);
