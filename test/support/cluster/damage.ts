@@ -26,7 +26,7 @@ import { loadItems } from "../storage/load-items.js";
 import { encodeAppend } from "../../../src/storage/wal/record.js";
 import { openBlockingLog } from "../storage/wal-fixtures.js";
 
-/** Writes 100 bytes of garbage after the last batch of the log. A power loss cannot cause this. */
+/** Writes garbage into the sector after the last log batch. A power loss cannot cause this. */
 export function damageTail(paths: DataPaths): void {
   const { file, end } = logEnd(paths);
   const bytes = readFileSync(file);
@@ -41,10 +41,7 @@ export function damageLastBatch(paths: DataPaths): void {
   flipBit(file, end - 1);
 }
 
-/**
- * Appends a batch with one missing sector, as after a power loss. Such a batch was never synced,
- * and therefore never acknowledged.
- */
+/** Appends a batch with a zeroed sector, as if power was lost before the batch was synced. */
 export function tearTail(paths: DataPaths): void {
   const disk = createDisk();
   const { directory, wal } = paths;
@@ -94,11 +91,11 @@ export function flipBit(path: string, offset: number): void {
 /** Makes the state store look as if the machine had crashed and rebooted. */
 export function simulateUncleanReboot(paths: DataPaths): void {
   const disk = createDisk();
-  const kind = { name: "state session", version: 1, remedy: "none" };
+  const fileKind = { name: "state session", version: 1, remedy: "none" };
   const path = join(paths.state, "session");
-  const session = readSmallFile(disk, path, kind);
+  const session = readSmallFile(disk, path, fileKind);
   assert(isRecord(session), "a store that was closed has a session");
-  writeSmallFile(disk, path, kind, { ...session, bootId: "another", clean: false });
+  writeSmallFile(disk, path, fileKind, { ...session, bootId: "another", clean: false });
 }
 
 /** Copies a directory, and returns a function that restores the copy. */
@@ -112,7 +109,7 @@ export function copyDirectory(directory: string): () => void {
   };
 }
 
-/** Applies a command to the stored state without a log entry. The store stays consistent. */
+/** Applies a command to the state store only, not to the log. Updates the stored hash to match. */
 export async function alterStoredState(paths: DataPaths, command: Command): Promise<void> {
   const disk = createDisk();
   const bootId = readBootId(disk);
@@ -125,17 +122,15 @@ export async function alterStoredState(paths: DataPaths, command: Command): Prom
   const loaded = await loadItems(store, (items) => hashItems(items, hashText));
   assert(loaded.kind === "loaded", "the store of a stopped member is intact");
   const meta = assertDefined(decodeMeta(loaded.applied.meta, []), "the metadata is intact");
-  const machine = buildMachineState(
-    loaded.applied,
-    meta,
-    await collectState({ pages: () => [[...loaded.items]] }, () => Promise.resolve()),
-  );
+  const noPause = (): Promise<void> => Promise.resolve();
+  const collected = await collectState({ pages: () => [[...loaded.items]] }, noPause);
+  const machine = buildMachineState(loaded.applied, meta, collected);
   assert(typeof machine !== "string", "the items form a valid state");
   const context = { nowMs: machine.timeMs, uuid: "a".repeat(22), epoch: machine.leader.epoch };
   const { state, result } = apply(machine.cluster, command, context);
   assert(result.ok, "the command applies");
   const hash = hashItems(itemsOf(state), hashText);
-  const altered = encodeMeta({ ...meta, hash, version: state.version });
-  await store.replaceAll(itemsOf(state), { ...loaded.applied, hash, meta: altered });
+  const alteredMeta = encodeMeta({ ...meta, hash, version: state.version });
+  await store.replaceAll(itemsOf(state), { ...loaded.applied, hash, meta: alteredMeta });
   await store.close();
 }

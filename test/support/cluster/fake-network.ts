@@ -1,7 +1,7 @@
 /**
- * The network between masters in one process. `FakeTransport` implements the peer protocol on it.
- * A subclass decides when a frame arrives, and which faults occur: `MemoryNetwork` follows the
- * script of a test, and `SimNetwork` follows a seed.
+ * The network between masters in one process. Each master uses it through a `FakeTransport`. A
+ * subclass decides when a frame (a unit of transmission) arrives, and which faults occur. In
+ * `MemoryNetwork` the test injects faults, and in `SimNetwork` a seed selects them.
  */
 import type { Clock } from "../../../src/base/clock.js";
 import type { MasterError } from "../../../src/base/errors.js";
@@ -28,7 +28,7 @@ export interface PeerCall<Peer, T> {
 export interface NetworkOptions {
   /** True if members connect as soon as they know each other, not with their first message. */
   readonly connectsEagerly: boolean;
-  /** True if reports, probes and admin calls go through their real encoding. */
+  /** True if reports, probes and admin calls are encoded and decoded as on a real network. */
   readonly encodesCalls: boolean;
 }
 
@@ -39,15 +39,15 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
   readonly #transports = new Map<string, Peer>();
   /** Called when a member joins its cluster. */
   onJoined: (cluster: ClusterPeers) => void = () => undefined;
-  /** Called when a hello (the first message on a connection), a probe or its response arrives. */
+  /** Called when a probe, its response, or a hello (first message of a connection) arrives. */
   onContact: (receiver: Peer, sender: Peer) => void = () => undefined;
-  /** Called when the process on the machine `place` detects that the process of `member` ended. */
-  onGone: (place: number, member: MemberId) => void = () => undefined;
+  /** Called when the master on machine `observerIndex` notices that `member` has ended. */
+  onGone: (observerIndex: number, member: MemberId) => void = () => undefined;
   /** Called when the transfer of a snapshot begins. */
   onSnapshotOpened: () => void = () => undefined;
-  /** Called when a forwarded proposal arrives. If true, the call fails instead of responding. */
+  /** Returns true if the response to this forwarded proposal is replaced by an error. */
   breaksForward: (request: ForwardRequest, receiver: Peer) => boolean = () => false;
-  /** If false, all members count as connected, so none searches for the new address of a peer. */
+  /** If false, every peer counts as connected, so no member searches for a peer's new address. */
   tracksConnections = true;
 
   constructor(options: NetworkOptions) {
@@ -65,10 +65,10 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
 
   abstract onForward(request: ForwardRequest): void;
 
-  /** Called for a frame to a member that does not listen. Returns true if the sender notices. */
+  /** Returns true if a frame to a member that is down fails visibly, false if it is just lost. */
   abstract refusesFrame(): boolean;
 
-  /** Called for a call to an address without a listener. If false, the call times out. */
+  /** Returns true if a call to an address without a listener is refused, false if it times out. */
   protected abstract refusesCall(): boolean;
 
   /** Calls `onReset` later in the process of `peer`, unless the connection reset is lost. */
@@ -83,7 +83,7 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
     this.#transports.set(transport.options.peerAddress, transport);
   }
 
-  /** With `resetsConnections`, the peers notice it. A power loss resets no connection. */
+  /** Removes a transport. Peers notice only if `resetsConnections` is true (not on power loss). */
   remove(transport: Peer, resetsConnections: boolean): void {
     const address = transport.options.peerAddress;
     if (this.#transports.get(address) !== transport) return;

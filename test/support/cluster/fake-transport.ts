@@ -61,13 +61,13 @@ export class FakeTransport implements Transport {
   /** Index of the simulated machine that runs this process. */
   readonly place: number;
   readonly #network: FakeNetwork<FakeTransport>;
-  /** Peers whose hello was accepted. */
+  /** Peers whose hello (the first message on a connection) this transport has accepted. */
   readonly #acceptedPeers = new Set<FakeTransport>();
-  /** Addresses of connected peers that the membership does not list. */
+  /** Addresses of guests: connected peers that are not in the membership. */
   readonly #guests = new Map<MemberId, string>();
-  /** Addresses at which members were last seen. They can differ from the recorded ones. */
+  /** Addresses at which members were last seen. They can differ from those in the membership. */
   readonly #seenAddresses = new Map<MemberId, string>();
-  /** Peers that rejected the hello because they know a newer incarnation of this member. */
+  /** Peers that rejected this member's hello as `superseded` by a newer incarnation. */
   readonly #rejectedBy = new WeakSet<FakeTransport>();
   #cluster: ClusterPeers | undefined;
   #droppedCount = 0;
@@ -116,21 +116,21 @@ export class FakeTransport implements Transport {
   send(outgoing: readonly Message[]): void {
     const messages = this.#network.onSend(this, outgoing);
     // Consecutive messages to one receiver form one frame.
-    for (let from = 0; from < messages.length;) {
-      const to = assertDefined(messages[from], "a message").to;
-      let end = from + 1;
+    for (let start = 0; start < messages.length;) {
+      const to = assertDefined(messages[start], "a message").to;
+      let end = start + 1;
       while (messages[end]?.to === to) end += 1;
-      const frame = messages.slice(from, end);
+      const frame = messages.slice(start, end);
       this.#sendToPeer(to, (other) => {
         other.handlers.onMessages(this.#network.onReceive(this, other, frame));
       });
-      from = end;
+      start = end;
     }
   }
 
   sendReport(report: StateReport): void {
     for (const memberId of this.#peerIds) {
-      const received = this.#recode(report, reportThroughWire);
+      const received = this.#encodeAndDecode(report, reportThroughWire);
       this.#sendToPeer(memberId, (other) => {
         other.handlers.onReport(this.options.memberId, received);
       });
@@ -138,19 +138,20 @@ export class FakeTransport implements Transport {
   }
 
   async forward(to: MemberId, request: ForwardRequest, timeoutMs: number): Promise<ForwardResult> {
-    const lost = (): MasterError => new MasterError("leader_lost", "the leader did not answer");
+    const leaderLost = (): MasterError =>
+      new MasterError("leader_lost", "the leader did not answer");
     const address = this.#addressOf(to);
-    if (address === undefined) throw lost();
+    if (address === undefined) throw leaderLost();
     this.#network.onForward(request);
     return this.#network.call(this, {
       kind: "forward",
       address,
       timeoutMs,
-      noResponseError: lost,
+      noResponseError: leaderLost,
       serve: (other) => {
         const response = respondToForward(this.#clusterUuid, request, other.#receiver);
         if (!this.#network.breaksForward(request, other)) return response;
-        return response.then(() => Promise.reject(lost()));
+        return response.then(() => Promise.reject(leaderLost()));
       },
     });
   }
@@ -161,9 +162,10 @@ export class FakeTransport implements Transport {
       address,
       timeoutMs: call.budgetMs + administerGraceMs,
       noResponseError: () => new MasterError("leader_lost", `no answer from ${address}`),
-      serve: (other) => respondToAdminister(this.#recode(call, callThroughWire), other.#receiver),
+      serve: (other) =>
+        respondToAdminister(this.#encodeAndDecode(call, callThroughWire), other.#receiver),
     });
-    return this.#recode(result, resultThroughWire);
+    return this.#encodeAndDecode(result, resultThroughWire);
   }
 
   async probe(
@@ -183,7 +185,7 @@ export class FakeTransport implements Transport {
     });
     if (notice.sender !== undefined && response.members.length > 0)
       this.#network.onContact(this, peer);
-    return this.#recode(response, probeThroughWire);
+    return this.#encodeAndDecode(response, probeThroughWire);
   }
 
   async *fetchSnapshot(from: MemberId, snapshot: SnapshotId): AsyncIterable<Uint8Array> {
@@ -232,7 +234,7 @@ export class FakeTransport implements Transport {
     this.#seenAddresses.set(memberId, address);
     if (isRemoved) return;
     if (this.#addressOf(memberId) === undefined) this.#guests.set(memberId, address);
-    // A real link connects at once, so an idle member also finds out that it was removed.
+    // Connects at once, like the real transport. If this member was removed, the hello fails.
     this.#sendToPeer(memberId, () => undefined);
   }
 
@@ -245,7 +247,7 @@ export class FakeTransport implements Transport {
     return Promise.resolve();
   }
 
-  /** The process of `other` ended: its connections were reset. */
+  /** Called when the connection to `other` is reset because its process has ended. */
   onGone(other: FakeTransport): void {
     const { memberId } = other.options;
     const isKnown = this.#addressOf(memberId) !== undefined;
@@ -286,6 +288,7 @@ export class FakeTransport implements Transport {
     return refusal === undefined;
   }
 
+  /** Sends a refusal to `other`. `senderId` is the member that `other` tried to reach. */
   #refuse(
     other: FakeTransport,
     refusal: Pick<Refusal, "code" | "newer">,
@@ -300,7 +303,7 @@ export class FakeTransport implements Transport {
     });
   }
 
-  #recode<T>(value: T, throughWire: (value: T) => T): T {
+  #encodeAndDecode<T>(value: T, throughWire: (value: T) => T): T {
     return this.#network.options.encodesCalls ? throughWire(value) : value;
   }
 
@@ -336,6 +339,7 @@ export class FakeTransport implements Transport {
     return undefined;
   }
 
+  /** Prefers the address where the member was last seen, if it still listens there. */
   #addressOf(member: MemberId): string | undefined {
     const known = this.#cluster?.members.find((other) => other.memberId === member);
     if (known === undefined) return this.#guests.get(member);

@@ -6,7 +6,6 @@ import type { SimCluster } from "./sim-cluster.js";
 
 const callOptions = { origin: "test", budgetMs: 8000 } as const;
 
-/** Creates an index through the member. */
 export async function createIndexAt(cluster: SimCluster, at: number, name: string): Promise<void> {
   const { result } = await cluster.settle(
     cluster.plane(at).propose(indexCreate(name), callOptions),
@@ -14,7 +13,7 @@ export async function createIndexAt(cluster: SimCluster, at: number, name: strin
   expect(result.ok).toBe(true);
 }
 
-/** Initializes the cluster at feature version 1, at which its members reject an empty disk. */
+/** Initializes the cluster at feature version 1, which has no spares and rejects empty disks. */
 export async function initWithoutSpares(cluster: SimCluster): Promise<void> {
   const { clusterUuid } = cluster.member(0);
   const command = { kind: "cluster.init", clusterName: "test", clusterUuid } as const;
@@ -23,10 +22,10 @@ export async function initWithoutSpares(cluster: SimCluster): Promise<void> {
   await cluster.waitForAgreement();
 }
 
-/** IDs of the voters in the member's view of the membership. */
+/** Returns the member IDs of the voters, according to member `at`. */
 export function votersAt(cluster: SimCluster, at: number): readonly number[] {
-  const known = cluster.transport(at).handlers.describe().members;
-  return known.filter((member) => member.suffrage === "voter").map((member) => member.memberId);
+  const members = cluster.transport(at).handlers.describe().members;
+  return members.filter(({ suffrage }) => suffrage === "voter").map(({ memberId }) => memberId);
 }
 
 export function indexNamesAt(cluster: SimCluster, at: number): string[] {

@@ -5,8 +5,9 @@ export interface MemberSummary {
   readonly machine: number;
   readonly isVoter: boolean;
   readonly isAway: boolean;
-  /** True if the machine had another member ID before. */
+  /** True if the machine was reinstalled, and so has a new member ID. */
   readonly isNew: boolean;
+  /** True for a standby learner. If `promotes` is also true, it is a demoted voter. */
   readonly spare?: boolean | undefined;
   /** True if the member becomes a voter once it has caught up. */
   readonly promotes: boolean;
@@ -14,7 +15,7 @@ export interface MemberSummary {
 
 /**
  * Lists the voters, then `|` and the learners. For example, `124 | 3x d5 6'` has the voters 1, 2
- * and 4. Learner 3 is unreachable (x), 5 was demoted from voter (d), and 6 has a new ID (').
+ * and 4, and three learners: 3 is away (x), 5 is a demoted voter (d), and 6 has a new ID (').
  */
 export function membersText(members: readonly MemberSummary[]): string {
   const label = ({ machine, spare, promotes, isNew, isAway }: MemberSummary): string =>

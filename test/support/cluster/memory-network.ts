@@ -11,7 +11,7 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
   readonly #isolated = new Set<FakeTransport>();
   /** Returns true for a message that is lost. */
   drops: ((message: Message) => boolean) | undefined;
-  /** Returns the fault of the next forwarded proposal. */
+  /** Returns the fault to inject when a follower next forwards a proposal to the leader. */
   forwardFault: (() => "none" | "loseRequest" | "loseAnswer" | "repeat") | undefined;
   /** Called for each chunk of a snapshot. Returns true if the connection breaks there. */
   breaksSnapshot: (() => boolean) | undefined;

@@ -3,7 +3,7 @@ import { rejectHello } from "../../../src/net/peers/greeting.js";
 import type { PeerAddress, RefusalCode } from "../../../src/net/peers/types.js";
 import type { SimCluster } from "./sim-cluster.js";
 
-/** Sends a hello to the member with the index `at`. Returns the refusal code, if any. */
+/** Returns the code with which member `at` refuses such a hello, or undefined if it accepts. */
 export function greetAsOlderRelease(
   cluster: SimCluster,
   at: number,

@@ -25,7 +25,7 @@ export class ProcessLoop {
     return this.#state === "ended";
   }
 
-  /** Runs the callback now, or after a pause. Drops it if the process has ended. */
+  /** Runs the callback now or, if paused, on `resume`. Drops it if the process has ended. */
   run(callback: () => void): void {
     if (this.#state === "running") callback();
     else if (this.#state === "paused") this.#delayed.push(callback);

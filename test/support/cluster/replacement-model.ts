@@ -45,35 +45,36 @@ export interface ModelOptions {
   readonly zones?: Readonly<Record<number, string>>;
 }
 
-/** After a reinstallation, the member ID of a machine is its number plus this offset. */
+/** A machine's member ID is its number. After a reinstallation, it is the number plus this. */
 const newIdOffset = 10;
 
 export class ReplacementModel {
+  /** The membership, with a record for each member. */
   directory: Directory;
   /** Automatic changes so far. `rule` is the number of the rule in `nextChange` that decided. */
   readonly changes: { readonly atSecond: number; readonly rule: number }[] = [];
-  /** Release by member ID. The default is "1". */
+  /** Software release of each member, by member ID. The default is "1". */
   readonly release: Map<number, string> = new Map<number, string>();
   readonly diskLow: Set<number> = new Set<number>();
-  /** Members that respond, but write nothing. */
+  /** Members that respond, but append no entries to their logs. */
   readonly stuck: Set<number> = new Set<number>();
-  /** Members that write everything, but always two entries late. */
+  /** Members whose logs are always two entries behind the leader's. */
   readonly slow: Set<number> = new Set<number>();
   /** Results of `decideBootstrap` on reinstalled machines, oldest first. */
   readonly bootstrapSteps: BootstrapStep[] = [];
+  /** Latest result of `nextChange`. */
   decision: Decision = { kind: "none" };
   featureVersion = 9;
   isBusy = false;
   lostAfterChecks: number;
   #second = 0;
   readonly #stopped = new Set<number>();
-  /** Last log position of each member. */
-  readonly #match = new Map<number, number>();
+  readonly #matchIndexes = new Map<number, number>();
   #leader: number | undefined;
   #watch = new MemberWatch();
   readonly #bootstrapRecord: BootstrapRecord;
-  /** Processes with empty disks that are not members yet. */
-  readonly #waiting = new Set<PeerAddress>();
+  /** Reinstalled machines that are not members again yet. */
+  readonly #applicants = new Set<PeerAddress>();
 
   constructor({ voters, spares = [], lostAfterChecks = 3, zones = {} }: ModelOptions) {
     this.lostAfterChecks = lostAfterChecks;
@@ -96,7 +97,7 @@ export class ReplacementModel {
     return this.#leader;
   }
 
-  /** In the notation of {@link membersText}. */
+  /** The current members, in the notation of {@link membersText}. */
   get text(): string {
     const { members, membership } = this.directory;
     return membersText(
@@ -122,15 +123,15 @@ export class ReplacementModel {
     for (const member of members) this.#stopped.delete(member);
   }
 
-  /** Founders restart with empty disks and their old configuration. */
+  /** Restarts founding members with empty disks, new member IDs and their old configuration. */
   reinstall(...machines: readonly number[]): void {
     this.stop(...machines);
     for (const machine of machines) {
-      this.#waiting.add({ ...peer(machine), memberId: machine + newIdOffset });
+      this.#applicants.add({ ...peer(machine), memberId: machine + newIdOffset });
     }
   }
 
-  /** Applies a membership change, and leaves a joint configuration at once. */
+  /** Applies a membership change. If that enters joint consensus, also completes the transition. */
   commit(change: MembershipChange): void {
     const next = applyMembershipEntry(this.directory, encodeMembershipChange(change));
     if (typeof next === "string") throw new Error(next);
@@ -153,13 +154,10 @@ export class ReplacementModel {
     this.#elect();
     if (this.#leader === undefined) return;
     this.#changeAutomatically(this.#observe(this.#leader));
-    for (const applicant of this.#waiting) this.#tryRejoin(applicant, this.#leader);
+    for (const applicant of this.#applicants) this.#tryRejoin(applicant, this.#leader);
   }
 
-  /**
-   * A reinstalled machine probes its peers. If the rules permit it, the machine replaces its
-   * previous identity.
-   */
+  /** Lets a reinstalled machine probe its peers, and replace its old member if the rules allow. */
   #tryRejoin(applicant: PeerAddress, leader: number): void {
     const { memberId: newMemberId, nodeId, address } = applicant;
     const probe = (member: PeerAddress): ProbedAddress => ({
@@ -193,18 +191,19 @@ export class ReplacementModel {
     if (emptyDiskProblem(view, request, absence) !== undefined) return;
     const newcomer = assertDefined(this.#probe(address), "the process responds");
     this.run(planRejoin(view, newcomer, request, !this.isAway(memberId)));
-    this.#waiting.delete(applicant);
+    this.#applicants.delete(applicant);
   }
 
+  /** Returns the probe response of the process at `address`, or undefined if none runs there. */
   #probe(address: string): PeerProbeResponse | undefined {
     const { members, membership, removed } = this.directory;
-    const waiting = [...this.#waiting].find((member) => member.address === address);
+    const applicant = [...this.#applicants].find((member) => member.address === address);
     const running =
-      waiting ??
+      applicant ??
       members.find((member) => member.address === address && !this.isAway(member.memberId));
     if (running === undefined) return undefined;
     const { memberId, nodeId } = running;
-    const empty = {
+    const emptyDiskResponse = {
       nonce: memberId,
       memberId,
       nodeId,
@@ -219,13 +218,13 @@ export class ReplacementModel {
       featureVersion: this.featureVersion,
       peers: this.#bootstrapRecord.members.map((member) => member.address),
     };
-    if (waiting !== undefined) return empty;
+    if (applicant !== undefined) return emptyDiskResponse;
     const current = members.map((member) => {
       const suffrage = membership.voters.includes(member.memberId) ? "voter" : "learner";
       return { ...member, suffrage } as const;
     });
     const cluster = { bootstrapRecord: this.#bootstrapRecord, members: current, removed };
-    return { ...empty, ...cluster, takesEmptyDisks: true };
+    return { ...emptyDiskResponse, ...cluster, takesEmptyDisks: true };
   }
 
   #viewOf(selfId: number): PlanView {
@@ -248,10 +247,7 @@ export class ReplacementModel {
     this.run(this.decision.plan);
   }
 
-  /**
-   * Without a reachable majority, there is no leader. Otherwise a reachable leader stays, or the
-   * first reachable voter is elected.
-   */
+  /** Keeps a reachable leader, or elects the first reachable voter. Both need a majority. */
   #elect(): void {
     const { voters } = this.directory.membership;
     const reachable = voters.filter((voter) => !this.#stopped.has(voter));
@@ -262,17 +258,18 @@ export class ReplacementModel {
     this.#watch = new MemberWatch();
   }
 
+  /** Replicates the log, and returns what the leader `selfId` then knows about the members. */
   #observe(selfId: number): ReplacementInput {
     const { members: records, membership } = this.directory;
     const lastLogIndex = this.#second;
     for (const { memberId: id } of records) {
       if (this.#stopped.has(id) || this.stuck.has(id)) continue;
-      this.#match.set(id, this.slow.has(id) ? lastLogIndex - 2 : lastLogIndex);
+      this.#matchIndexes.set(id, this.slow.has(id) ? lastLogIndex - 2 : lastLogIndex);
     }
     const observed = records.map(({ memberId, promotes, spare }) => ({
       memberId,
       isReachable: !this.#stopped.has(memberId),
-      lagEntriesCount: lastLogIndex - (this.#match.get(memberId) ?? 0),
+      lagEntriesCount: lastLogIndex - (this.#matchIndexes.get(memberId) ?? 0),
       isJoining: promotes && spare !== true,
     }));
     const { voters } = membership;

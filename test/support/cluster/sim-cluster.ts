@@ -38,9 +38,9 @@ export interface SimClusterOptions {
   readonly seed?: number;
   readonly snapshot?: SnapshotPolicy;
   readonly walSegmentBytes?: number;
-  /** If true, the list of peers has host names, while each member knows its own IP address. */
+  /** If true, `peers` lists host names, while each member advertises its IP address. */
   readonly named?: boolean;
-  /** A folder with initial data directories. See {@link SimCluster.copyDataTo}. */
+  /** A folder from {@link SimCluster.copyDataTo}. The members start with a copy of its data. */
   readonly from?: string;
 }
 
@@ -49,12 +49,12 @@ interface RunningMember {
   readonly loop: ProcessLoop;
   /** Replaced when the member gets a new identity. */
   transport: FakeTransport;
-  /** Result of joining the cluster. */
+  /** Settles when the member has joined the cluster, or has failed to. */
   readonly joined: Promise<void>;
 }
 
 const rareSnapshots: SnapshotPolicy = { entriesCount: 1_000_000, logBytes: 2 ** 40 };
-/** Maximum virtual time that passes at once, even after this thread was blocked for long. */
+/** Limit of `#creditMs`, so that virtual time does not race after this thread was blocked. */
 const creditMsMax = 50;
 /** Virtual time after which a wait counts as failed. */
 const waitTimeoutMs = 60_000;
@@ -73,10 +73,10 @@ export class SimCluster {
   readonly #random: Random;
   readonly #running: (RunningMember | undefined)[] = [];
   #joiningCount = 0;
-  /** Queue of restarts. A member restarts with new peers when other masters invite it. */
+  /** Queue of restarts. A member that is invited to found a cluster restarts with new peers. */
   #invitedRestarts: Promise<void> = Promise.resolve();
   #lastStepRealMs = performance.now();
-  /** Virtual time that may still pass before more real time must pass. */
+  /** Virtual time that `#step` may still advance. It grows as real time passes. */
   #creditMs = 0;
 
   private constructor(options: SimClusterOptions) {
@@ -149,12 +149,11 @@ export class SimCluster {
     return [...this.#running.keys()].filter((at) => this.#running[at] !== undefined);
   }
 
-  /** Returns the peer address of a member. */
   addressOf(at: number): string {
     return `10.0.0.${String(at + 1)}:9300`;
   }
 
-  /** Like {@link addressOf}, but with a host name. */
+  /** Returns the peer address with a host name instead of the IP address. */
   nameOf(at: number): string {
     return `master-${String(at + 1)}:9300`;
   }
@@ -253,7 +252,7 @@ export class SimCluster {
     this.#running[at] = undefined;
   }
 
-  /** Kills a member. Its remaining work has no effect on the others. */
+  /** Kills a member. Work that it has already begun cannot reach the other members. */
   kill(at: number): void {
     const { loop, transport } = this.#runningAt(at);
     this.network.isolate(transport);
@@ -261,7 +260,7 @@ export class SimCluster {
     this.#running[at] = undefined;
   }
 
-  /** Starts a member on its data directory. */
+  /** Starts a member, for the first time or again. Does not wait until it has joined. */
   async restart(
     at: number,
     overrides: Partial<MemberOptions> = {},
@@ -300,8 +299,8 @@ export class SimCluster {
             }),
           ),
         createTransport: (options, handlers) => {
-          const deps = { network: this.network, loop: loop, place: at };
-          transport = new FakeTransport(options, handlers, deps);
+          const transportDeps = { network: this.network, loop, place: at };
+          transport = new FakeTransport(options, handlers, transportDeps);
           const running = this.#running[at];
           if (running?.loop === loop) running.transport = transport;
           return transport;
@@ -316,7 +315,7 @@ export class SimCluster {
     const onJoinSettled = (): void => {
       this.#joiningCount -= 1;
     };
-    // Some tests await this. Others stop members that never joined.
+    // Also handles a rejection, because some tests stop a member before it has joined.
     joined.then(onJoinSettled, onJoinSettled);
     this.#running[at] = {
       member,
@@ -342,14 +341,14 @@ export class SimCluster {
   }
 
   /**
-   * The disk is real, and a busy disk must not cause timeouts. Virtual time is therefore limited to
-   * a multiple of real time, and runs slower while members open their files.
+   * Advances virtual time by up to 1 ms. It runs at most `speedupMax` times as fast as real time,
+   * so that the real disk causes no timeouts. The limit is lower while members join.
    */
   async #step(): Promise<void> {
     const speedupMax = this.#joiningCount > 0 ? 10 : 100;
     const realMs = performance.now();
-    const passedMs = (realMs - this.#lastStepRealMs) * speedupMax;
-    this.#creditMs = Math.min(this.#creditMs + passedMs, creditMsMax);
+    const earnedMs = (realMs - this.#lastStepRealMs) * speedupMax;
+    this.#creditMs = Math.min(this.#creditMs + earnedMs, creditMsMax);
     this.#lastStepRealMs = realMs;
     if (this.#creditMs >= 1) {
       this.#creditMs -= 1;

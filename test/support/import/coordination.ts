@@ -1,7 +1,7 @@
 /**
- * Starts a coordination node (the REST front end of the Go system) that uses our masters, for the
- * import test. It is the real Go program or a stub. The stub counts documents like the real one: it
- * reads the routing table and searches each shard.
+ * Starts a coordination node for the import test, connected to our masters. This node is the REST
+ * front end of the older Go implementation: either the real program or a stub. The stub counts
+ * documents like the real program: it reads the routing table and searches each shard.
  */
 import { createServer, type Server } from "node:http";
 
@@ -16,7 +16,7 @@ export interface Coordination {
   close(): Promise<void>;
 }
 
-/** Starts the real program if `goFolder` is given, and otherwise the stub. */
+/** Starts the real program from `goFolder`, or the stub if that is undefined. */
 export async function startCoordination(
   folder: string,
   goFolder: string | undefined,

@@ -1,4 +1,4 @@
-/** Creates shards and documents on a Go data node or its imitation, for the import test. */
+/** Client of a Go data node, or of our reference node in Go mode, for the import test. */
 import { credentials } from "@grpc/grpc-js";
 
 import type { CreateShardResponse__Output } from "../../../src/generated/quidditch/data/CreateShardResponse.js";
@@ -17,6 +17,7 @@ export class GoDataNodeClient {
     this.#documents = new DocumentClient(port);
   }
 
+  /** Creates a shard. Returns true, so that `eventually` can retry the call until it succeeds. */
   async create(indexName: string, shard: number): Promise<true> {
     const request = { index_name: indexName, shard_id: shard };
     await unary<CreateShardResponse__Output>((deadline, callback) => {

@@ -1,7 +1,7 @@
 /**
- * Starts a cluster with a Go master, for tests of the import. It uses either the real programs from
- * a folder, or our reference data nodes, which imitate the Go ones, and a stub master that serves
- * a recorded cluster state. Both have the same indices:
+ * Starts a cluster of the older Go implementation, for tests that import it. There are two kinds.
+ * The real one runs the Go programs. The recorded one has a stub master that serves a recorded
+ * cluster state, and our reference data nodes in Go mode. Both have the same indices:
  *
  * - `books` and `films`, with documents;
  * - `again`, which was deleted and recreated, so old files may remain;
@@ -20,7 +20,7 @@ import { MasterClient } from "../master-client.js";
 import { devnodeProgram, eventually, freePorts, ManagedProcess } from "../processes.js";
 import { GoDataNodeClient } from "./go-data-node-client.js";
 
-/** State of a real Go master. A run against it rewrites this file if RECORD_GO_MASTER is set. */
+/** Recorded state of a real Go master. With RECORD_GO_MASTER set, `startReal` rewrites it. */
 const recording = new URL("go-master.json", import.meta.url);
 const nodeIds = ["data-1", "data-2", "data-3"] as const;
 const timeoutMs = 60_000;
@@ -34,7 +34,6 @@ export interface OldCluster {
   /** Ends a data node as `kill -9` does. */
   kill(nodeId: string): Promise<void>;
   start(nodeId: string): void;
-  /** The data directory of a node. */
   folderOf(nodeId: string): string;
   createLateIndex(): Promise<void>;
   stopMaster(): Promise<void>;
@@ -50,8 +49,8 @@ export function goProgram(
   const directory = join(folder, name);
   mkdirSync(directory, { recursive: true });
   const file = join(folder, `${name}.yaml`);
-  const all = { node_id: name, bind_addr: "127.0.0.1", data_dir: directory, ...config };
-  writeFileSync(file, JSON.stringify(all));
+  const fullConfig = { node_id: name, bind_addr: "127.0.0.1", data_dir: directory, ...config };
+  writeFileSync(file, JSON.stringify(fullConfig));
   const command = { program: join(goFolder, program), args: ["--config", file] };
   return new ManagedProcess(name, command, join(folder, `${name}.log`));
 }
@@ -66,7 +65,6 @@ export async function startOldCluster(
 
 type Nodes = ReadonlyMap<string, ManagedProcess>;
 
-/** Implements the part that both kinds of cluster share. */
 function nodeControls(
   folder: string,
   processes: Nodes,
@@ -112,9 +110,9 @@ async function startReal(folder: string, goFolder: string): Promise<OldCluster> 
     );
     processes.get(name)?.start();
   }
-  const hasAll = async (): Promise<true | undefined> =>
+  const hasAllNodes = async (): Promise<true | undefined> =>
     (await client.state()).nodes.length === nodeIds.length || undefined;
-  await eventually("the data nodes are there", hasAll, timeoutMs);
+  await eventually("the data nodes are there", hasAllNodes, timeoutMs);
   const [rest_port, grpc_port, metrics_port] = [portAt(8), portAt(9), portAt(10)];
   const rest = { rest_port, grpc_port, metrics_port, master_addr: master, python_enabled: false };
   const coordination = goProgram(folder, goFolder, {
@@ -123,7 +121,7 @@ async function startReal(folder: string, goFolder: string): Promise<OldCluster> 
     config: rest,
   });
   coordination.start();
-  const call = async (method: string, path: string, body?: object): Promise<boolean> => {
+  const callRest = async (method: string, path: string, body?: object): Promise<boolean> => {
     const headers = { "content-type": "application/json" };
     const sent = body === undefined ? {} : { body: JSON.stringify(body), headers };
     const response = await fetch(`http://127.0.0.1:${String(rest_port)}${path}`, {
@@ -133,17 +131,17 @@ async function startReal(folder: string, goFolder: string): Promise<OldCluster> 
     await response.arrayBuffer();
     return response.ok;
   };
-  const isUp = async (): Promise<true | undefined> => (await call("GET", "/")) || undefined;
+  const isUp = async (): Promise<true | undefined> => (await callRest("GET", "/")) || undefined;
   await eventually("the coordination node answers", isUp, timeoutMs);
   const createIndex = async (name: string, shards: number, replicas = 0): Promise<void> => {
     const index = { number_of_shards: shards, number_of_replicas: replicas };
-    if (!(await call("PUT", `/${name}`, { settings: { index } }))) throw new Error(name);
+    if (!(await callRest("PUT", `/${name}`, { settings: { index } }))) throw new Error(name);
   };
   const put = (name: string, id: number): Promise<void> =>
-    // The Go master creates shards after it has responded.
+    // Retries, because the Go master acknowledges a new index before its shards exist.
     eventually(
       `a document in ${name}`,
-      async () => (await call("PUT", `/${name}/_doc/d${String(id)}`, { id })) || undefined,
+      async () => (await callRest("PUT", `/${name}/_doc/d${String(id)}`, { id })) || undefined,
       timeoutMs,
     ).then(() => undefined);
   await createIndex("books", 3);
@@ -152,7 +150,7 @@ async function startReal(folder: string, goFolder: string): Promise<OldCluster> 
   for (const [name, count] of Object.entries({ ...documentCounts, again: 5 })) {
     for (let id = 0; id < count; id += 1) await put(name, id);
   }
-  await call("DELETE", "/again");
+  await callRest("DELETE", "/again");
   await createIndex("again", 1);
   await put("again", 7);
   await createIndex("copies", 1, 1);
@@ -213,19 +211,19 @@ async function startRecorded(folder: string): Promise<OldCluster> {
     }),
   );
   for (const node of processes.values()) node.start();
-  const fill = async (name: string): Promise<void> => {
+  const fillIndex = async (name: string): Promise<void> => {
     const table = state.routing_table?.indices[name]?.shards ?? {};
     const shards = Object.values(table);
     for (const [at, { shard_id: shard, allocation }] of shards.entries()) {
       const client = new GoDataNodeClient(portOf.get(allocation?.node_id ?? "") ?? 0);
       await eventually("a data node answers", () => client.create(name, shard), timeoutMs);
-      const all = documentCounts[name] ?? 1;
-      for (let id = at; id < all; id += shards.length)
+      const documentCount = documentCounts[name] ?? 1;
+      for (let id = at; id < documentCount; id += shards.length)
         await client.put(name, shard, `d${String(id)}`);
       client.close();
     }
   };
-  for (const { index_name: name } of state.indices) if (name !== "copies") await fill(name);
+  for (const { index_name: name } of state.indices) if (name !== "copies") await fillIndex(name);
   await fillCopies(state, portOf);
   return {
     ...nodeControls(folder, processes),
@@ -233,7 +231,7 @@ async function startRecorded(folder: string): Promise<OldCluster> {
     state: () => Promise.resolve(state),
     createLateIndex: async () => {
       state = withLateIndex(state);
-      await fill("late");
+      await fillIndex("late");
     },
     stopMaster: () => {
       server.forceShutdown();
@@ -246,7 +244,7 @@ async function startRecorded(folder: string): Promise<OldCluster> {
   };
 }
 
-/** Creates two copies of a shard. Only the one that the routing table omits gets the document. */
+/** Creates the shard of `copies` on two nodes. The copy in the routing table stays empty. */
 async function fillCopies(
   state: ClusterStateResponse__Output,
   portOf: ReadonlyMap<string, number>,
@@ -261,7 +259,7 @@ async function fillCopies(
   }
 }
 
-/** Returns the state after the index `late` was created. */
+/** Adds the index `late` to the state, as a copy of the first index that has one shard. */
 function withLateIndex(state: ClusterStateResponse__Output): ClusterStateResponse__Output {
   const [index] = state.indices.filter(({ settings }) => settings?.number_of_shards === 1);
   const table = state.routing_table;

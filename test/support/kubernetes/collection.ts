@@ -39,7 +39,6 @@ export class Collection {
   readonly path: string;
   readonly namespace: string;
   readonly objects: Map<string, StoredObject> = new Map<string, StoredObject>();
-  /** Each object before its last change. */
   readonly #previous = new Map<string, StoredObject>();
   /** Keyed by `continue` token. */
   readonly #remainders = new Map<string, Remainder>();
@@ -60,7 +59,7 @@ export class Collection {
     this.#events.push(event);
   }
 
-  /** Returns the object as in a cache that is one change behind. */
+  /** Returns the object before its last change, as a stale cache would. */
   previousVersion(name: string): StoredObject | undefined {
     return this.#previous.get(name);
   }
@@ -73,7 +72,7 @@ export class Collection {
     this.#events = [];
   }
 
-  /** Replaces all objects without notifying watchers. */
+  /** Replaces all objects, and discards their history. Creates no events. */
   replace(objects: ReadonlyMap<string, StoredObject>): void {
     this.objects.clear();
     for (const [name, object] of objects) this.objects.set(name, object);
@@ -82,7 +81,7 @@ export class Collection {
     this.#events = [];
   }
 
-  /** Returns the first page, which has the version of the whole list. */
+  /** Returns the first page of a list. All of its pages report `version` as their version. */
   list(query: URLSearchParams, version: number): KubeBody {
     const items = [...this.objects.values()]
       .filter((object) => isSelected(object, query))

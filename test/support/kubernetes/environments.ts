@@ -27,9 +27,8 @@ export interface ApiConnection {
 export interface KubernetesEnvironment {
   readonly clock: Clock;
   connect(loop: ProcessLoop): Promise<ApiConnection>;
-  /** Lets time pass until `probe` is true. */
-  until(description: string, probe: () => boolean): Promise<void>;
-  /** Lets this much time pass. */
+  /** Lets time pass until `condition` is true. */
+  until(description: string, condition: () => boolean): Promise<void>;
   pass(ms: number): Promise<void>;
 }
 
@@ -42,7 +41,6 @@ export async function settle<T>(environment: KubernetesEnvironment, call: Promis
 /** Timeout of `until`, in virtual time. */
 const untilTimeoutMs = 120_000;
 
-/** Uses the model of the API server. */
 export class ModelEnvironment implements KubernetesEnvironment {
   readonly clock: VirtualClock = VirtualClock.repeatable();
   readonly server: ModelServer = new ModelServer(() => this.clock.wallMs());
@@ -62,8 +60,8 @@ export class ModelEnvironment implements KubernetesEnvironment {
     return Promise.resolve(client);
   }
 
-  async until(description: string, probe: () => boolean): Promise<void> {
-    if (!(await this.clock.advanceUntil(probe, untilTimeoutMs)))
+  async until(description: string, condition: () => boolean): Promise<void> {
+    if (!(await this.clock.advanceUntil(condition, untilTimeoutMs)))
       throw new Error(`never: ${description}`);
   }
 
@@ -91,8 +89,8 @@ export class RealEnvironment implements KubernetesEnvironment {
     return { api, cut: proxy.cut.bind(proxy), heal: proxy.heal.bind(proxy) };
   }
 
-  until(description: string, probe: () => boolean): Promise<void> {
-    return realUntil(description, probe);
+  until(description: string, condition: () => boolean): Promise<void> {
+    return realUntil(description, condition);
   }
 
   pass(ms: number): Promise<void> {

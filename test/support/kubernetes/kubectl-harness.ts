@@ -1,6 +1,7 @@
 /**
- * Fixture for tests of custom resources. A leader reconciles them on `ModelServer`, and methods
- * imitate kubectl. Time passes only when a test calls a method.
+ * Fixture for tests of custom resources. A leading master reconciles the objects on a
+ * `ModelServer`, and the methods imitate kubectl. Time is virtual, and advances only in the async
+ * methods.
  */
 import type { Capacity } from "../../../src/api/deps.js";
 import { MemoryGuard } from "../../../src/api/memory-guard.js";
@@ -27,7 +28,7 @@ export class KubectlHarness {
   readonly leader: LeaderFixture;
   readonly server: ModelServer;
   readonly client: ModelClient;
-  /** Every write of the masters, as `PATCH quidditchindices/logs/status`, with its time. */
+  /** Writes of the master to the API, such as `PATCH quidditchindices/logs/status`. */
   readonly writes: { readonly what: string; readonly atMs: number }[] = [];
   /** If this returns a response, the master receives it instead of the server's. */
   responseFor: (method: KubeMethod, path: string) => KubeResponse | undefined = () => undefined;
@@ -51,7 +52,7 @@ export class KubectlHarness {
     return harness;
   }
 
-  /** Starts a new leader, which has only the state and the objects. */
+  /** Simulates a new leader: the reconciler restarts, and loses everything it had in memory. */
   async changeLeader(): Promise<void> {
     this.leader.plane.setLeading(false);
     this.#reconciler.close();
@@ -64,7 +65,7 @@ export class KubectlHarness {
     await this.leader.clock.advance(ms);
   }
 
-  /** `kubectl create`. */
+  /** Creates a QuidditchIndex, like `kubectl create`. */
   create(name: string, spec: object): KubeResponse {
     const body = {
       apiVersion: "quidditch.io/v1",

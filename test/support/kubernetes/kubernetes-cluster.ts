@@ -1,7 +1,7 @@
 /**
  * Runs real masters in Kubernetes mode in the test's process, and injects faults. A
- * `KubernetesEnvironment` provides the API server and the clock. A master is identified by its
- * place: 0, 1, 2, and so on.
+ * `KubernetesEnvironment` provides the API server and the clock. Methods identify a master by its
+ * zero-based index `at`.
  */
 import { randomBytes } from "node:crypto";
 import { assertDefined } from "../../../src/base/assert.js";
@@ -22,7 +22,7 @@ import { settle, type KubernetesEnvironment, type ApiConnection } from "./enviro
 
 export interface KubernetesClusterOptions {
   readonly size: number;
-  /** Number of slots in the log. A small number causes frequent snapshots. */
+  /** Number of objects that store the log as a ring. A small ring causes frequent snapshots. */
   readonly ringSize?: number;
 }
 
@@ -30,20 +30,19 @@ interface MasterProcess {
   readonly member: KubernetesMember;
   readonly loop: ProcessLoop;
   readonly connection: ApiConnection;
-  /** Called when the process is killed. */
   readonly onKilled: Set<() => void>;
 }
 
 /** Timeout of a proposal. */
 const budgetMs = 8000;
 
-export class KubernetesCluster<W extends KubernetesEnvironment = KubernetesEnvironment> {
-  readonly environment: W;
+export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnvironment> {
+  readonly environment: Env;
   /** Errors that would have ended a master's process. */
   readonly fatal: unknown[] = [];
-  /** Fields of all log lines, with the place of the master that wrote them, oldest first. */
+  /** Fields of all log lines, oldest first. The field `at` is the index of the master. */
   readonly events: LogFields[] = [];
-  /** Offset of each master's wall clock, by place. */
+  /** Offset of each master's wall clock, by index. */
   readonly wallOffsetMs: Map<number, number> = new Map<number, number>();
   /** Prefix of the cluster's object names. Random, because clusters may share a real server. */
   readonly name: string = `t${randomBytes(4).toString("hex")}`;
@@ -51,61 +50,61 @@ export class KubernetesCluster<W extends KubernetesEnvironment = KubernetesEnvir
   readonly #random: Random = createRandom(1);
   readonly #running: (MasterProcess | undefined)[] = [];
 
-  private constructor(world: W, options: KubernetesClusterOptions) {
-    this.environment = world;
+  private constructor(environment: Env, options: KubernetesClusterOptions) {
+    this.environment = environment;
     this.#options = options;
   }
 
   /** Starts all members without waiting for a leader. */
-  static async start<W extends KubernetesEnvironment>(
-    world: W,
+  static async start<Env extends KubernetesEnvironment>(
+    environment: Env,
     options: KubernetesClusterOptions,
-  ): Promise<KubernetesCluster<W>> {
-    const cluster = new KubernetesCluster(world, options);
-    for (const place of cluster.places) await cluster.restart(place);
+  ): Promise<KubernetesCluster<Env>> {
+    const cluster = new KubernetesCluster(environment, options);
+    for (const at of cluster.places) await cluster.restart(at);
     return cluster;
   }
 
+  /** Indexes of all masters. */
   get places(): number[] {
-    return Array.from({ length: this.#options.size }, (_, place) => place);
+    return Array.from({ length: this.#options.size }, (_, at) => at);
   }
 
-  isRunning(place: number): boolean {
-    return this.#running[place] !== undefined;
+  isRunning(at: number): boolean {
+    return this.#running[at] !== undefined;
   }
 
-  member(place: number): KubernetesMember {
-    return this.#process(place).member;
+  member(at: number): KubernetesMember {
+    return this.#process(at).member;
   }
 
-  plane(place: number): PlaneWithTimeouts {
-    return planeWithTimeouts(this.member(place).controlPlane, this.environment.clock);
+  plane(at: number): PlaneWithTimeouts {
+    return planeWithTimeouts(this.member(at).controlPlane, this.environment.clock);
   }
 
-  status(place: number): KubernetesStatus {
-    return assertDefined(this.member(place).status(), "the member has joined");
+  status(at: number): KubernetesStatus {
+    return assertDefined(this.member(at).status(), "the member has joined");
   }
 
-  /** Waits for a leader among `candidates` and returns its place. */
+  /** Waits until one of `candidates` is the leader, and returns its index. */
   async leader(candidates: readonly number[] = this.places): Promise<number> {
-    const isLeader = (place: number): boolean =>
-      this.#running[place]?.member.controlPlane.leader().isSelf === true;
+    const isLeader = (at: number): boolean =>
+      this.#running[at]?.member.controlPlane.leader().isSelf === true;
     await this.environment.until("there is a leader", () => candidates.some(isLeader));
     return candidates.find(isLeader) ?? -1;
   }
 
-  others(place: number): number[] {
-    return this.places.filter((other) => other !== place);
+  others(at: number): number[] {
+    return this.places.filter((other) => other !== at);
   }
 
-  /** Lets time pass until `call` is settled. */
   settle<T>(call: Promise<T>): Promise<T> {
     return settle(this.environment, call);
   }
 
   /** Cuts a master off from the API server. */
-  cut(place: number): void {
-    this.#process(place).connection.cut();
+  cut(at: number): void {
+    this.#process(at).connection.cut();
   }
 
   heal(): void {
@@ -113,29 +112,29 @@ export class KubernetesCluster<W extends KubernetesEnvironment = KubernetesEnvir
   }
 
   /** Pauses the whole process. */
-  pause(place: number): void {
-    this.#process(place).loop.pause();
+  pause(at: number): void {
+    this.#process(at).loop.pause();
   }
 
-  resume(place: number): void {
-    this.#process(place).loop.resume();
+  resume(at: number): void {
+    this.#process(at).loop.resume();
   }
 
   /** Kills the process. Requests that it has sent may still arrive. */
-  kill(place: number): void {
-    const { loop, connection, onKilled } = this.#process(place);
+  kill(at: number): void {
+    const { loop, connection, onKilled } = this.#process(at);
     loop.end();
     connection.api.close();
-    this.#running[place] = undefined;
+    this.#running[at] = undefined;
     for (const listener of onKilled) listener();
   }
 
   /** Runs a call on a master. Returns undefined if the master is killed before it responds. */
   async #callUnlessKilled<T>(
-    place: number,
+    at: number,
     call: (plane: PlaneWithTimeouts) => Promise<T>,
   ): Promise<T | undefined> {
-    const { onKilled } = this.#process(place);
+    const { onKilled } = this.#process(at);
     let listener = (): void => undefined;
     const killed = new Promise<undefined>((resolve) => {
       listener = () => {
@@ -144,17 +143,17 @@ export class KubernetesCluster<W extends KubernetesEnvironment = KubernetesEnvir
     });
     onKilled.add(listener);
     try {
-      return await Promise.race([call(this.plane(place)), killed]);
+      return await Promise.race([call(this.plane(at)), killed]);
     } finally {
       onKilled.delete(listener);
     }
   }
 
   /**
-   * Proposes on a master, and forwards to the leader if necessary, as the API does. Returns
-   * undefined if the master is killed before it responds.
+   * Proposes on a master. If that master reports a busy log (`falling_behind`), retries on the
+   * leader, like the master's API. Returns undefined if the master is killed before it responds.
    */
-  async propose(place: number, command: Command): Promise<Proposed | undefined> {
+  async propose(at: number, command: Command): Promise<Proposed | undefined> {
     const deadlineMs = this.environment.clock.monotonicMs() + budgetMs;
     const proposeOn = (target: number): Promise<Proposed | undefined> => {
       const options = {
@@ -164,9 +163,9 @@ export class KubernetesCluster<W extends KubernetesEnvironment = KubernetesEnvir
       return this.#callUnlessKilled(target, (plane) => plane.propose(command, options));
     };
     try {
-      return await proposeOn(place);
+      return await proposeOn(at);
     } catch (thrown) {
-      const { nodeId } = this.member(place).controlPlane.leader();
+      const { nodeId } = this.member(at).controlPlane.leader();
       const leader = this.places.find((other) => nodeIdOf(other) === nodeId);
       const mustForward = MasterError.from(thrown).code === "falling_behind";
       if (!mustForward || leader === undefined || !this.isRunning(leader)) throw thrown;
@@ -175,16 +174,16 @@ export class KubernetesCluster<W extends KubernetesEnvironment = KubernetesEnvir
   }
 
   /** Stops a master gracefully. */
-  async stop(place: number): Promise<void> {
-    const { member } = this.#process(place);
+  async stop(at: number): Promise<void> {
+    const { member } = this.#process(at);
     await this.settle(member.close());
-    this.#running[place] = undefined;
+    this.#running[at] = undefined;
   }
 
-  /** Starts a master's process, with only the data on the API server. */
-  async restart(place: number): Promise<void> {
+  /** Starts a master, for the first time or again. All its data comes from the API server. */
+  async restart(at: number): Promise<void> {
     const { clock } = this.environment;
-    const offsetMs = (): number => this.wallOffsetMs.get(place) ?? 0;
+    const offsetMs = (): number => this.wallOffsetMs.get(at) ?? 0;
     const loop = new ProcessLoop({
       wallMs: () => Math.floor(clock.wallMs()) + offsetMs(),
       monotonicMs: () => clock.monotonicMs(),
@@ -195,18 +194,18 @@ export class KubernetesCluster<W extends KubernetesEnvironment = KubernetesEnvir
       {
         namespace: "default",
         cluster: this.name,
-        nodeId: nodeIdOf(place),
+        nodeId: nodeIdOf(at),
         release: "test",
-        grpcAddress: `10.0.0.${String(place + 1)}:9301`,
+        grpcAddress: `10.0.0.${String(at + 1)}:9301`,
         clusterUuid: undefined,
-        httpAddress: `10.0.0.${String(place + 1)}:9302`,
+        httpAddress: `10.0.0.${String(at + 1)}:9302`,
         ...(this.#options.ringSize !== undefined && { ringSize: this.#options.ringSize }),
       },
       {
         kube: connection.api,
         clock: loop.clock,
         random: this.#random,
-        logger: recordingLogger((fields) => this.events.push({ ...fields, at: place })),
+        logger: recordingLogger((fields) => this.events.push({ ...fields, at })),
         soon: (callback) => {
           loop.clock.after(0, callback);
         },
@@ -219,18 +218,18 @@ export class KubernetesCluster<W extends KubernetesEnvironment = KubernetesEnvir
         },
       },
     );
-    this.#running[place] = { member, loop, connection, onKilled: new Set() };
+    this.#running[at] = { member, loop, connection, onKilled: new Set() };
     await member.listen();
     member.join().catch((thrown: unknown) => {
-      if (this.#running[place]?.member === member) this.fatal.push(thrown);
+      if (this.#running[at]?.member === member) this.fatal.push(thrown);
     });
   }
 
-  /** Waits until all running masters have applied the same log position, and compares hashes. */
+  /** Waits until the running masters have applied the same entries. Throws if hashes differ. */
   async untilAgreed(): Promise<void> {
-    const running = this.places.filter((place) => this.isRunning(place));
+    const running = this.places.filter((at) => this.isRunning(at));
     const statuses = (): (KubernetesStatus | undefined)[] =>
-      running.map((place) => this.member(place).status());
+      running.map((at) => this.member(at).status());
     await this.environment.until("all have applied the same", () => {
       const positions = statuses().map((status) => status?.position);
       return !positions.includes(undefined) && new Set(positions).size === 1;
@@ -241,21 +240,21 @@ export class KubernetesCluster<W extends KubernetesEnvironment = KubernetesEnvir
 
   async close(): Promise<void> {
     this.heal();
-    for (const place of this.places) {
-      if (!this.isRunning(place)) continue;
-      this.resume(place);
-      await this.stop(place);
+    for (const at of this.places) {
+      if (!this.isRunning(at)) continue;
+      this.resume(at);
+      await this.stop(at);
     }
     if (this.fatal.length > 0) {
       throw new Error("a master's process would have ended", { cause: this.fatal[0] });
     }
   }
 
-  #process(place: number): MasterProcess {
-    return assertDefined(this.#running[place], "the member runs");
+  #process(at: number): MasterProcess {
+    return assertDefined(this.#running[at], "the member runs");
   }
 }
 
-function nodeIdOf(place: number): string {
-  return `m${String(place)}`;
+function nodeIdOf(at: number): string {
+  return `m${String(at)}`;
 }

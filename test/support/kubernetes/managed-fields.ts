@@ -6,7 +6,7 @@ export interface FieldManager {
   readonly fieldsV1: Readonly<Record<string, object>>;
 }
 
-/** Returns the managers after a change of the spec. The request's query names the new manager. */
+/** Returns the list `before`, with the `fieldManager` of the query added or moved to the end. */
 export function withManager(before: unknown, query: URLSearchParams): readonly FieldManager[] {
   const manager = query.get("fieldManager") ?? "somebody";
   const others = ((before ?? []) as readonly FieldManager[]).filter(

@@ -26,7 +26,7 @@ export interface ConnectionFaults {
   requestLossRate: number;
   /** Responses that never arrive. */
   answerLossRate: number;
-  /** Requests that arrive up to `lateMaxMs` later. */
+  /** Requests that are delayed by a random time of up to `lateMaxMs`. */
   lateRate: number;
   lateMaxMs: number;
   /** Requests that arrive twice, as if a proxy repeated them. The client gets either response. */
@@ -55,7 +55,7 @@ export interface ModelClientDeps {
   readonly random: Random;
   /** Delivers responses and events to the client's process, which may be paused or killed. */
   readonly run?: (callback: () => void) => void;
-  /** Clock of the network. Faults of the client do not affect it. */
+  /** Clock of the network. It keeps running while the client's process is paused or killed. */
   readonly networkClock?: Pick<Clock, "after" | "monotonicMs">;
   /** Called for each injected fault. */
   readonly onFault?: (faultName: string) => void;
@@ -70,7 +70,7 @@ interface OpenWatch {
 }
 
 export class ModelClient implements KubeApi {
-  /** Lets the client serve as an `ApiConnection`, together with `cut` and `heal`. */
+  /** The client itself. With `cut` and `heal`, this field makes it an `ApiConnection`. */
   readonly api: KubeApi = this;
   readonly faults: ConnectionFaults = { ...noFaults };
   readonly #server: ModelServer;
@@ -84,8 +84,8 @@ export class ModelClient implements KubeApi {
   readonly #watches = new Set<OpenWatch>();
   readonly #unsubscribe: () => void;
   /** Deliveries that a cut has delayed. Undefined while the connection works. */
-  #held: (() => void)[] | undefined;
-  #lastEventMs = 0;
+  #heldDeliveries: (() => void)[] | undefined;
+  #lastEventArrivalMs = 0;
   #nextFault: RequestFault = {};
 
   constructor({ server, clock, random, run, networkClock = clock, onFault }: ModelClientDeps) {
@@ -167,8 +167,11 @@ export class ModelClient implements KubeApi {
       if (watch.isSilent) return;
       // Events of one watch never overtake each other.
       const nowMs = this.#networkClock.monotonicMs();
-      this.#lastEventMs = Math.max(this.#lastEventMs + 0.001, nowMs + this.#latencyMs());
-      this.#networkClock.after(this.#lastEventMs - nowMs, () => {
+      this.#lastEventArrivalMs = Math.max(
+        this.#lastEventArrivalMs + 0.001,
+        nowMs + this.#latencyMs(),
+      );
+      this.#networkClock.after(this.#lastEventArrivalMs - nowMs, () => {
         this.#deliverOrHold(() => {
           this.#run(() => {
             if (this.#watches.has(watch) && !watch.isSilent) callback();
@@ -210,12 +213,12 @@ export class ModelClient implements KubeApi {
 
   /** Silently stops all traffic. The delayed data arrives when the connection is healed. */
   cut(): void {
-    this.#held ??= [];
+    this.#heldDeliveries ??= [];
   }
 
   heal(): void {
-    const held = this.#held ?? [];
-    this.#held = undefined;
+    const held = this.#heldDeliveries ?? [];
+    this.#heldDeliveries = undefined;
     for (const arrive of held) arrive();
   }
 
@@ -230,7 +233,7 @@ export class ModelClient implements KubeApi {
     for (const watch of this.#watches) watch.isSilent = true;
   }
 
-  /** A request arrives once, twice or never. The client gets at most one of the responses. */
+  /** Calls `arrive` once, twice (repeated) or never (lost). Only one call sends a response. */
   #send(delayMs: number, arrive: (sendsResponse: boolean) => void): void {
     const { lateMaxMs } = this.faults;
     if (this.#drawFault("requestLossRate", "request lost")) return;
@@ -257,8 +260,8 @@ export class ModelClient implements KubeApi {
   }
 
   #deliverOrHold(arrive: () => void): void {
-    if (this.#held === undefined) arrive();
-    else this.#held.push(arrive);
+    if (this.#heldDeliveries === undefined) arrive();
+    else this.#heldDeliveries.push(arrive);
   }
 
   #latencyMs(): number {

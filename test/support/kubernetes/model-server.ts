@@ -17,7 +17,6 @@ import { validationError, prune } from "./schema.js";
 
 /** Larger requests are refused before they are read. */
 const requestBytesMax = 3 * 1024 * 1024;
-/** Maximum size of a request to etcd. */
 const etcdBytesMax = 1.5 * 1024 * 1024;
 
 /** Number of watches that a server rejects after its start, while it fills its cache. */
@@ -64,6 +63,7 @@ export class ModelServer {
   /** Requests that wait for etcd. Undefined while etcd responds. */
   #stalledRequests: (() => void)[] | undefined;
   #isDown = false;
+  /** Number of `holdDown` calls that still keep the server stopped. */
   #holdsCount = 0;
   /** Number of upcoming watches that get status 429. */
   #watchesToRejectCount = 0;
@@ -72,13 +72,13 @@ export class ModelServer {
   #uidsCount = 0;
   /** Number of upcoming requests that get status 429. */
   throttledCount = 0;
-  /** Requests that create a QuidditchLog are lost if they were sent up to this network time. */
+  /** `ModelClient` drops requests to create a QuidditchLog that it sent at or before this time. */
   losesCreatesBeforeMs: number = Number.NEGATIVE_INFINITY;
   /** Retry delay in responses with status 429. */
   retryAfterMs = 1000;
   /** True while etcd has reached its quota and rejects writes. */
   isFull = false;
-  /** Time at which a client sent the current request. */
+  /** Time at which the current request was sent, by the network clock. `ModelClient` sets it. */
   sentMs: number = Number.POSITIVE_INFINITY;
   /** Called whenever an object is written or deleted. */
   onStored: (event: ObjectEvent) => void = () => undefined;
@@ -120,7 +120,7 @@ export class ModelServer {
     this.#watchesToRejectCount = watchesRejectedAtStartCount;
   }
 
-  /** Stops the server. Only the returned function can restart it; `start` has no effect. */
+  /** Stops the server, and returns a function that restarts it. Until then, `start` is ignored. */
   holdDown(): () => void {
     this.stop();
     this.#holdsCount += 1;
@@ -130,12 +130,11 @@ export class ModelServer {
     };
   }
 
-  /** Pauses etcd, so that requests wait. */
+  /** Pauses etcd, so that requests wait until `resume`. */
   stall(): void {
     this.#stalledRequests ??= [];
   }
 
-  /** Resumes etcd and the waiting requests. */
   resume(): void {
     const waiting = this.#stalledRequests ?? [];
     this.#stalledRequests = undefined;
@@ -148,7 +147,7 @@ export class ModelServer {
     else this.#stalledRequests.push(request);
   }
 
-  /** Returns the response to a request with the body `text`. */
+  /** Handles a request at once. `text` is its body as JSON. */
   respond(method: KubeMethod, path: string, text?: string): KubeResponse {
     // The Date header has whole seconds.
     const dateMs = Math.floor(this.#wallMs() / 1000) * 1000;
@@ -165,7 +164,7 @@ export class ModelServer {
     }
   }
 
-  /** Sends all past and future changes after `from`. Returns a function that ends the watch. */
+  /** Sends all changes after the resource version `from`. Returns a function to end the watch. */
   watch(path: string, from: string, watcher: ServerWatcher): () => void {
     const { collection } = this.#parsePath(path);
     const version = Number(from);
@@ -185,13 +184,13 @@ export class ModelServer {
     };
   }
 
-  /** Discards the history. Watches and lists that began in it cannot continue. */
+  /** Discards the history. Watches and paged lists of older versions then get status 410. */
   compact(): void {
     this.#compactedVersion = this.#version;
     for (const collection of this.#collections.values()) collection.forgetEvents();
   }
 
-  /** Writes every object back unchanged, with a new version, as a new encryption key requires. */
+  /** Rewrites every object unchanged with a new version, as after an encryption key rotation. */
   rewriteObjects(): void {
     for (const collection of this.#collections.values()) {
       for (const object of [...collection.objects.values()]) {
@@ -207,13 +206,13 @@ export class ModelServer {
     for (const watcher of watchers) watcher.onEnd(why);
   }
 
-  /** `kubectl delete crd`, which also deletes all objects of that kind. */
+  /** Acts like `kubectl delete crd`, which also deletes all objects of that kind. */
   removeDefinition(plural: string): void {
     this.#removeAll((key) => key.endsWith(`/${plural}`));
     this.#removedPlurals.add(plural);
   }
 
-  /** `kubectl delete namespace`. */
+  /** Acts like `kubectl delete namespace`, which also deletes all objects in it. */
   removeNamespace(namespace: string): void {
     this.#removeAll((key) => key.includes(`/namespaces/${namespace}/`));
     this.#removedNamespaces.add(namespace);
@@ -254,16 +253,16 @@ export class ModelServer {
     if (text !== undefined && Buffer.byteLength(text) > requestBytesMax) {
       throw new StatusError(413, `Request entity too large: limit is ${String(requestBytesMax)}`);
     }
-    const sent = (text === undefined ? {} : JSON.parse(text)) as RequestBody;
+    const body = (text === undefined ? {} : JSON.parse(text)) as RequestBody;
     switch (method) {
       case "POST":
-        return { status: 201, body: this.#create(target, sent) };
+        return { status: 201, body: this.#create(target, body) };
       case "PUT":
-        return this.#put(target, sent);
+        return this.#put(target, body);
       case "PATCH":
-        return { status: 200, body: this.#patch(target, sent) };
+        return { status: 200, body: this.#patch(target, body) };
       case "DELETE":
-        return { status: 200, body: this.#delete(target, sent) };
+        return { status: 200, body: this.#delete(target, body) };
     }
   }
 
@@ -292,8 +291,8 @@ export class ModelServer {
   }
 
   #list({ collection, query }: Target): KubeBody {
-    const page = query.get("continue") ?? "";
-    if (page !== "") return collection.nextPage(page, this.#compactedVersion);
+    const token = query.get("continue") ?? "";
+    if (token !== "") return collection.nextPage(token, this.#compactedVersion);
     return collection.list(query, this.#version);
   }
 
@@ -307,9 +306,9 @@ export class ModelServer {
     }
   }
 
-  #create({ resource, collection, query }: Target, sent: RequestBody): StoredObject {
-    const { generateName, name: requestedName } = (sent.metadata ?? {}) as Record<string, string>;
-    const { resourceVersion = "" } = sent.metadata ?? {};
+  #create({ resource, collection, query }: Target, body: RequestBody): StoredObject {
+    const { generateName, name: requestedName } = (body.metadata ?? {}) as Record<string, string>;
+    const { resourceVersion = "" } = body.metadata ?? {};
     this.#uidsCount += 1;
     const name =
       requestedName ?? `${generateName ?? ""}${this.#uidsCount.toString(36).padStart(5, "0")}`;
@@ -320,12 +319,12 @@ export class ModelServer {
     if (!/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/.test(name) || name.length > 253) {
       throw invalid(resource, name, `metadata.name: Invalid value: "${name}"`);
     }
-    const namedBody = { ...sent, metadata: { ...sent.metadata, name } };
+    const namedBody = { ...body, metadata: { ...body.metadata, name } };
     const fields = validatedFields(resource, namedBody);
     if (collection.objects.has(name)) {
       throw new StatusError(409, `${resource.plural} "${name}" already exists`);
     }
-    const { labels, annotations, finalizers } = sent.metadata ?? {};
+    const { labels, annotations, finalizers } = body.metadata ?? {};
     const uid = `00000000-0000-4000-8000-${this.#uidsCount.toString(16).padStart(12, "0")}`;
     const metadata = {
       name,
@@ -341,39 +340,39 @@ export class ModelServer {
     return this.#store(collection, "ADDED", { ...fields, metadata });
   }
 
-  #put(target: Target, sent: RequestBody): StatusAndBody {
+  #put(target: Target, body: RequestBody): StatusAndBody {
     const { resource, collection, name } = target;
-    const { resourceVersion = "", name: inBody = name } = sent.metadata ?? {};
-    if (inBody !== name) {
-      const text = `the name of the object (${inBody}) does not match`;
+    const { resourceVersion = "", name: nameInBody = name } = body.metadata ?? {};
+    if (nameInBody !== name) {
+      const text = `the name of the object (${nameInBody}) does not match`;
       throw new StatusError(400, `${text} the name on the URL (${name})`);
     }
     // Like a real server, this creates a missing Lease regardless of the requested version.
     if (resource.plural === "leases" && !collection.objects.has(name)) {
-      const metadata = { ...sent.metadata, name, resourceVersion: "" };
-      return { status: 201, body: this.#create(target, { ...sent, metadata }) };
+      const metadata = { ...body.metadata, name, resourceVersion: "" };
+      return { status: 201, body: this.#create(target, { ...body, metadata }) };
     }
     const old = existingObject(target);
     if (resourceVersion === "") {
       throw invalid(resource, name, "metadata.resourceVersion: must be specified for an update");
     }
-    return { status: 200, body: this.#update(target, old, sent) };
+    return { status: 200, body: this.#update(target, old, body) };
   }
 
-  #patch(target: Target, sent: RequestBody): StoredObject {
+  #patch(target: Target, body: RequestBody): StoredObject {
     const old = existingObject(target);
-    return this.#update(target, old, mergePatch(old, sent) as RequestBody);
+    return this.#update(target, old, mergePatch(old, body) as RequestBody);
   }
 
-  #update(target: Target, old: StoredObject, sent: RequestBody): StoredObject {
+  #update(target: Target, old: StoredObject, body: RequestBody): StoredObject {
     const { resource, collection, isStatus, query } = target;
-    checkVersion(resource, old, sent);
-    const { status } = sent;
+    checkVersion(resource, old, body);
+    const { status } = body;
     const requested = isStatus
       ? { ...old, ...withoutUndefined({ status }) }
-      : { ...sent, ...(resource.hasStatus && { status: old.status }) };
+      : { ...body, ...(resource.hasStatus && { status: old.status }) };
     const fields = validatedFields(resource, requested, old);
-    const metadata = isStatus ? old.metadata : changedMetadata(resource, old.metadata, sent);
+    const metadata = isStatus ? old.metadata : changedMetadata(resource, old.metadata, body);
     const isSameContent = isSame(contentOf(fields, resource), contentOf(old, resource));
     const isNewSpec = !isSameContent && !isStatus;
     const generation = (old.metadata.generation ?? 0) + (isNewSpec ? 1 : 0);
@@ -387,6 +386,7 @@ export class ModelServer {
           resource.hasStatus && { managedFields: withManager(managedFields, query) }),
       },
     } as StoredObject;
+    // Removing the last finalizer completes a pending deletion.
     if (old.metadata.deletionTimestamp !== undefined && (metadata.finalizers ?? []).length === 0) {
       this.#commit(collection, "DELETED", old);
       return changed;
@@ -396,10 +396,10 @@ export class ModelServer {
     return this.#store(collection, "MODIFIED", changed);
   }
 
-  #delete(target: Target, sent: RequestBody): KubeBody {
+  #delete(target: Target, body: RequestBody): KubeBody {
     const { resource, collection } = target;
     const old = existingObject(target);
-    const { uid, resourceVersion } = (sent["preconditions"] ?? {}) as KubeMetadata;
+    const { uid, resourceVersion } = (body["preconditions"] ?? {}) as KubeMetadata;
     const meetsPreconditions =
       (uid ?? old.metadata.uid) === old.metadata.uid &&
       (resourceVersion ?? old.metadata.resourceVersion) === old.metadata.resourceVersion;
@@ -444,16 +444,15 @@ export class ModelServer {
   }
 }
 
-/** Returns the stored object, or throws status 404. */
 function existingObject({ resource, collection, name }: Target): StoredObject {
   const object = collection.objects.get(name);
   if (object === undefined) throw new StatusError(404, `${resource.plural} "${name}" not found`);
   return object;
 }
 
-/** A write must name the version that it replaces. */
-function checkVersion({ plural }: Resource, { metadata }: StoredObject, sent: RequestBody): void {
-  const { uid = metadata.uid, resourceVersion } = sent.metadata ?? {};
+/** Throws status 409 if the request is for another version or UID than the stored object has. */
+function checkVersion({ plural }: Resource, { metadata }: StoredObject, body: RequestBody): void {
+  const { uid = metadata.uid, resourceVersion } = body.metadata ?? {};
   if (resourceVersion === metadata.resourceVersion && uid === metadata.uid) return;
   const text = `Operation cannot be fulfilled on ${plural} "${metadata.name}": `;
   throw new StatusError(409, `${text}the object has been modified`);
@@ -462,10 +461,10 @@ function checkVersion({ plural }: Resource, { metadata }: StoredObject, sent: Re
 /** Validates an object, and returns the fields to store, without the metadata. */
 function validatedFields(
   resource: Resource,
-  sent: RequestBody,
+  body: RequestBody,
   old?: unknown,
 ): Record<string, unknown> {
-  const { metadata, ...fields } = sent;
+  const { metadata, ...fields } = body;
   if (resource.schema === undefined) return fields;
   const { apiVersion, kind } = fields;
   const [, group = "", version = ""] = resource.group.split("/");
@@ -481,9 +480,9 @@ function validatedFields(
 function changedMetadata(
   resource: Resource,
   old: StoredMetadata,
-  sent: RequestBody,
+  body: RequestBody,
 ): StoredMetadata {
-  const { labels, annotations, finalizers } = sent.metadata ?? {};
+  const { labels, annotations, finalizers } = body.metadata ?? {};
   const isNew = (finalizer: string): boolean => !(old.finalizers ?? []).includes(finalizer);
   if (old.deletionTimestamp !== undefined && (finalizers ?? []).some(isNew)) {
     const text = "metadata.finalizers: Forbidden: no new finalizers can be added";

@@ -1,7 +1,7 @@
 /**
- * Runs a real Kubernetes API server and its etcd with apiserver.sh in a separate folder, and
- * injects faults. QUIDDITCH_API_SERVER must name the program, as in .ci/run. Without it, the tests
- * that need the server are skipped with a reason.
+ * Runs a real Kubernetes API server and its etcd through apiserver.sh, and injects faults. The
+ * environment variable QUIDDITCH_API_SERVER must name the server's executable, as in .ci/run.
+ * Without it, the tests that need the server are skipped.
  */
 import { execFile } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -58,7 +58,6 @@ export class RealServer {
     };
   }
 
-  /** Path of a configuration file for kubectl. */
   get kubeconfig(): string {
     return join(this.#folder, "kubeconfig");
   }
@@ -109,8 +108,9 @@ export class RealServer {
     process.kill(this.pid(part), "SIGCONT");
   }
 
-  /** Discards all versions in etcd except the last one. */
+  /** Compacts etcd up to its current revision. */
   async compact(): Promise<void> {
+    // Reads an arbitrary key, because every response has the current revision.
     const key = Buffer.from("none").toString("base64");
     const { header } = await this.#callEtcd("kv/range", { key });
     await this.#callEtcd("kv/compaction", { revision: header.revision, physical: true });
@@ -170,7 +170,7 @@ export class RealServer {
     cpSync(join(this.#folder, from), join(this.#folder, to), { recursive: true });
   }
 
-  /** Returns the process ID since the last start. */
+  /** Returns the ID of the most recently started process of `part`. */
   pid(part: ServerProcess): number {
     return Number(readFileSync(join(this.#folder, `${part}.pid`), "utf8"));
   }

@@ -43,7 +43,7 @@ export class RejectingProxy {
     return `http://127.0.0.1:${String(port)}`;
   }
 
-  /** Opens a connection for one master. */
+  /** Returns a client that sends its requests through this proxy. */
   connect(clock: Clock): KubeClient {
     return new KubeClient({ server: this.url, caFile: "", tokenFile: "" }, clock);
   }

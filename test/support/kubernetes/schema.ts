@@ -33,7 +33,7 @@ const limitChecks: Readonly<Record<string, Check>> = {
   pattern: (limit, value) => new RegExp(limit as string, "u").test(value as string),
 };
 
-/** The CEL transition rules of the project's CRDs, each with its equivalent in TypeScript. */
+/** TypeScript versions of the CEL transition rules in the project's CRDs, by the rule's text. */
 const transitionRules: Readonly<Record<string, (self: JsonObject, old: JsonObject) => boolean>> = {
   "self == oldSelf || self.position > oldSelf.position || (self.position == oldSelf.position && self.data == '')":
     (self, old) =>
@@ -49,7 +49,7 @@ const transitionRules: Readonly<Record<string, (self: JsonObject, old: JsonObjec
   ) => self["index"] === old["index"],
 };
 
-/** Keywords that are no limits. They are handled separately, or have no effect. */
+/** Keywords without an entry in `limitChecks`. They are handled separately, or have no effect. */
 const otherKeywords: ReadonlySet<string> = new Set([
   "type",
   "properties",
@@ -78,12 +78,13 @@ export function prune(schema: Schema, value: unknown): unknown {
   const { properties = {}, additionalProperties } = schema;
   const kept: Record<string, unknown> = {};
   for (const [name, field] of Object.entries(value)) {
-    const inner = properties[name] ?? additionalProperties;
-    if (typeof inner === "object") kept[name] = prune(inner, field);
-    else if (inner === true) kept[name] = field;
+    const fieldSchema = properties[name] ?? additionalProperties;
+    if (typeof fieldSchema === "object") kept[name] = prune(fieldSchema, field);
+    else if (fieldSchema === true) kept[name] = field;
   }
-  for (const [name, inner] of Object.entries(properties)) {
-    if (inner.default !== undefined && kept[name] === undefined) kept[name] = inner.default;
+  for (const [name, fieldSchema] of Object.entries(properties)) {
+    if (fieldSchema.default !== undefined && kept[name] === undefined)
+      kept[name] = fieldSchema.default;
   }
   return kept;
 }
@@ -105,13 +106,13 @@ export function validationError(
       throw new Error(`the model of the API server does not know ${keyword}`);
     if (!check(limit, value)) return `${path}: Invalid value: ${path} in body: ${keyword}`;
   }
-  const inner = Array.isArray(value)
-    ? problemOfItems(schema, value, path)
-    : problemOfFields(schema, value, old, path);
-  return inner ?? brokenRule(schema, value, old, path);
+  const nestedError = Array.isArray(value)
+    ? errorInItems(schema, value, path)
+    : errorInFields(schema, value, old, path);
+  return nestedError ?? transitionRuleError(schema, value, old, path);
 }
 
-function problemOfItems(
+function errorInItems(
   { items }: Schema,
   value: readonly unknown[],
   path: string,
@@ -122,7 +123,7 @@ function problemOfItems(
     .find((problem) => problem !== undefined);
 }
 
-function problemOfFields(
+function errorInFields(
   { required = [], properties = {} }: Schema,
   value: unknown,
   old: unknown,
@@ -132,16 +133,16 @@ function problemOfFields(
   const prefix = path === "" ? "" : `${path}.`;
   const missing = required.find((name) => value[name] === undefined);
   if (missing !== undefined) return `${prefix}${missing}: Required value`;
-  for (const [name, inner] of Object.entries(properties)) {
+  for (const [name, fieldSchema] of Object.entries(properties)) {
     if (value[name] === undefined) continue;
     const before = isJsonObject(old) ? old[name] : undefined;
-    const problem = validationError(inner, value[name], before, prefix + name);
+    const problem = validationError(fieldSchema, value[name], before, prefix + name);
     if (problem !== undefined) return problem;
   }
   return undefined;
 }
 
-function brokenRule(
+function transitionRuleError(
   schema: Schema,
   value: unknown,
   old: unknown,

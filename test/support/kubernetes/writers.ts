@@ -1,7 +1,7 @@
 /**
- * Clients that create and delete indices on every master while a test injects faults. A final check
- * requires that acknowledged writes are present and rejected ones are absent. No deleted index may
- * reappear, which would happen if a creation were written twice.
+ * Clients that create and delete indices on every master while a test injects faults. `finish`
+ * checks that acknowledged writes took effect and rejected ones did not. It also detects a creation
+ * that was written to the log twice, because a deleted index then reappears.
  */
 import { MasterError, type ErrorCode } from "../../../src/base/errors.js";
 import { pause } from "../../../src/host/pause.js";
@@ -31,8 +31,8 @@ export class Writers {
   private constructor(cluster: KubernetesCluster) {
     this.#cluster = cluster;
     this.#lastAcknowledgedMs = cluster.environment.clock.monotonicMs();
-    this.#clients = cluster.places.flatMap((place) =>
-      Array.from({ length: clientsPerMasterCount }, (_, client) => this.#write(place, client)),
+    this.#clients = cluster.places.flatMap((at) =>
+      Array.from({ length: clientsPerMasterCount }, (_, client) => this.#runClient(at, client)),
     );
   }
 
@@ -47,7 +47,7 @@ export class Writers {
     await this.stop();
     const cluster = this.#cluster;
     await cluster.untilAgreed();
-    const first = cluster.places.find((place) => cluster.isRunning(place)) ?? 0;
+    const first = cluster.places.find((at) => cluster.isRunning(at)) ?? 0;
     const read = cluster.plane(first).read("linearizable", { budgetMs: timeoutMs });
     const { indices } = (await cluster.settle(read)).state;
     const wrong = [...this.#expected].filter(
@@ -69,24 +69,24 @@ export class Writers {
     return this.counts.get("done") ?? 0;
   }
 
-  async #write(place: number, client: number): Promise<void> {
+  async #runClient(at: number, client: number): Promise<void> {
     for (let sequence = 0; !this.#isStopped; sequence += 1) {
-      const name = `i-${String(place)}-${String(client)}-${String(sequence)}`;
-      const created = await this.#propose(place, name, "present");
-      if (created && sequence % 3 === 0) await this.#propose(place, name, "absent");
+      const name = `i-${String(at)}-${String(client)}-${String(sequence)}`;
+      const created = await this.#propose(at, name, "present");
+      if (created && sequence % 3 === 0) await this.#propose(at, name, "absent");
       await pause(this.#cluster.environment.clock, pauseMs);
     }
   }
 
   /** Returns true if the proposal was acknowledged. */
-  async #propose(place: number, name: string, goal: "present" | "absent"): Promise<boolean> {
-    if (!this.#cluster.isRunning(place)) return false;
+  async #propose(at: number, name: string, goal: "present" | "absent"): Promise<boolean> {
+    if (!this.#cluster.isRunning(at)) return false;
     const before = this.#expected.get(name) ?? "absent";
     this.#expected.set(name, "unknown");
     const command =
       goal === "present" ? indexCreate(name) : ({ kind: "index.delete", name } as const);
     try {
-      const proposed = await this.#cluster.propose(place, command);
+      const proposed = await this.#cluster.propose(at, command);
       if (proposed === undefined) return false;
       const { result } = proposed;
       if (!result.ok) throw new Error(`${command.kind} ${name}: ${result.code}`);

@@ -1,7 +1,7 @@
 /** Loads all keys and values of a state store without decoding them, for tests that inspect it. */
 import type { LoadedState, StateStore } from "../../../src/storage/state-store.js";
 
-/** Content of a store, with its items if they can be trusted. */
+/** Result of `StateStore.load`, plus the items unless the store must be rebuilt. */
 export type LoadedItems =
   | (Extract<LoadedState, { kind: "loaded" }> & { readonly items: Map<string, string> })
   | Extract<LoadedState, { kind: "rebuild" }>;

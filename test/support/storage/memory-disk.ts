@@ -16,16 +16,16 @@ import type {
 } from "../../../src/storage/disk.js";
 import { sectorBytes, Sectors } from "./sectors.js";
 
-/** Thrown by every call from the scheduled crash on. */
+/** Thrown by every mutating call once `crashAt` is reached. */
 export class DiskCrash extends Error {
   override readonly name = "DiskCrash";
 }
 
-/** Calls that change something or make it durable. */
+/** The mutating calls: those that change something or make it durable. */
 export type DiskCall =
   "create" | "write" | "sync" | "syncDirectory" | "rename" | "unlink" | "remove";
 
-/** A scheduled failure: the n-th mutating call fails once, and the data it would sync is lost. */
+/** Makes mutating call number `mutation` fail. If that call is a sync, its data is lost. */
 export interface DiskFailure {
   readonly mutation: number;
   readonly code: "EIO" | "ENOSPC" | "EMFILE";
@@ -52,7 +52,7 @@ interface Inode {
 interface OpenFile {
   readonly path: string;
   readonly inode: Inode;
-  /** Each write is synced before it returns. */
+  /** True if each write is synced before it returns. */
   readonly isDurable: boolean;
 }
 
@@ -71,12 +71,12 @@ interface Tree {
 export class MemoryDisk implements Disk {
   /** The asynchronous interface. All its calls except `pread` take effect one microtask later. */
   readonly background: BackgroundDisk;
-  /** Number of calls so far that changed something or made it durable. */
+  /** Number of mutating calls so far. */
   mutations = 0;
-  /** The call with this number, and all later ones, crash without an effect. */
+  /** From the mutating call with this number on, all throw `DiskCrash` and have no effect. */
   crashAt: number | undefined;
   failure: DiskFailure | undefined;
-  /** If true, the next sync of a file fails and discards the written bytes, as kernels do. */
+  /** If true, the next file sync fails. As in Linux, later syncs do not retry its sectors. */
   failNextSync = false;
   /** Maximum total size of all files. */
   capacityBytes: number = 2 ** 40;
@@ -88,7 +88,7 @@ export class MemoryDisk implements Disk {
   #durable: Tree = { files: new Map(), directories: new Set(["/"]) };
   #unsyncedChanges: DirectoryChange[] = [];
   readonly #openFiles = new Map<FileId, OpenFile>();
-  #nextFile = 3;
+  #nextFileId = 3;
 
   constructor() {
     this.background = {
@@ -138,7 +138,7 @@ export class MemoryDisk implements Disk {
       this.#change({ kind: "link", path, inode });
     }
     if (inode === undefined) throw systemError("ENOENT", path);
-    const file = this.#nextFile++;
+    const file = this.#nextFileId++;
     this.#openFiles.set(file, { path, inode, isDurable: mode === "durable" });
     return file;
   }
@@ -165,7 +165,7 @@ export class MemoryDisk implements Disk {
     try {
       this.#beginMutation("write", path);
     } catch (error) {
-      // A write that fails may have reached the disk in part, though never in a part of a sector.
+      // A failed write still writes its first half, rounded down to whole sectors.
       if (!(error instanceof DiskCrash)) {
         const half = Math.floor(source.byteLength / 2);
         writeUnsynced(inode, source.subarray(0, half - (half % sectorBytes)), position);
@@ -223,8 +223,8 @@ export class MemoryDisk implements Disk {
     const { files, directories } = this.#current;
     if (!directories.has(path)) throw systemError("ENOENT", path);
     const names = [...files.keys(), ...directories]
-      .filter((known) => known !== path && dirname(known) === path)
-      .map((known) => known.slice(path.length + (path === "/" ? 0 : 1)));
+      .filter((entry) => entry !== path && dirname(entry) === path)
+      .map((entry) => entry.slice(path.length + (path === "/" ? 0 : 1)));
     return names.sort();
   }
 
@@ -238,11 +238,11 @@ export class MemoryDisk implements Disk {
   remove(path: string): void {
     this.#beginMutation("remove", path);
     const { files, directories } = this.#current;
-    const inside = [...files.keys(), ...directories].filter((known) =>
-      known.startsWith(`${path}/`),
+    const removed = [...files.keys(), ...directories].filter((entry) =>
+      entry.startsWith(`${path}/`),
     );
-    if (files.has(path) || directories.has(path)) inside.push(path);
-    for (const known of inside) this.#change({ kind: "unlink", path: known });
+    if (files.has(path) || directories.has(path)) removed.push(path);
+    for (const entry of removed) this.#change({ kind: "unlink", path: entry });
   }
 
   stat(path: string): FileStat | undefined {
@@ -271,23 +271,23 @@ export class MemoryDisk implements Disk {
     return after;
   }
 
-  /** Simulates a process crash. All written data remains, but is not yet durable. */
+  /** Simulates a process crash. Returns a copy of the disk with all data, synced or not. */
   restart(): MemoryDisk {
     const after = new MemoryDisk();
     after.capacityBytes = this.capacityBytes;
     const copies = new Map<Inode, Inode>();
-    const copied = (inode: Inode): Inode => {
-      const known = copies.get(inode);
-      if (known !== undefined) return known;
+    const copyInode = (inode: Inode): Inode => {
+      const existing = copies.get(inode);
+      if (existing !== undefined) return existing;
       const { current, durable, dirty } = inode;
       const copy = { current: current.copy(), durable: durable.copy(), dirty: new Set(dirty) };
       copies.set(inode, copy);
       return copy;
     };
-    after.#current = copyOf(this.#current, copied);
-    after.#durable = copyOf(this.#durable, copied);
+    after.#current = copyOf(this.#current, copyInode);
+    after.#durable = copyOf(this.#durable, copyInode);
     after.#unsyncedChanges = this.#unsyncedChanges.map((change) =>
-      change.kind === "link" ? { ...change, inode: copied(change.inode) } : change,
+      change.kind === "link" ? { ...change, inode: copyInode(change.inode) } : change,
     );
     return after;
   }
@@ -301,12 +301,12 @@ export class MemoryDisk implements Disk {
     return assertDefined(this.#current.files.get(path), `${path} exists`).current.bytes();
   }
 
-  /** Replaces a file's bytes durably, outside the `Disk` interface. */
+  /** Replaces a file's bytes durably. This is not a mutating call, so it cannot fail or crash. */
   damage(path: string, change: (bytes: Uint8Array) => Uint8Array): void {
     this.putFile(path, change(this.bytesOf(path)));
   }
 
-  /** Creates a file durably, outside the `Disk` interface. */
+  /** Creates a file durably. This is not a mutating call. */
   putFile(path: string, bytes: Uint8Array): void {
     this.#putSectors(path, Sectors.of(bytes));
   }
@@ -318,7 +318,7 @@ export class MemoryDisk implements Disk {
     this.#durable.files.set(path, inode);
   }
 
-  /** Removes a file durably, outside the `Disk` interface. */
+  /** Removes a file durably. This is not a mutating call. */
   deleteFile(path: string): void {
     this.#current.files.delete(path);
     this.#durable.files.delete(path);
@@ -354,9 +354,9 @@ function writeUnsynced(inode: Inode, source: Uint8Array, position: number): void
   }
 }
 
-function copyOf(tree: Tree, copied: (inode: Inode) => Inode = (inode) => inode): Tree {
+function copyOf(tree: Tree, copyInode: (inode: Inode) => Inode = (inode) => inode): Tree {
   const files = new Map<string, Inode>();
-  for (const [path, inode] of tree.files) files.set(path, copied(inode));
+  for (const [path, inode] of tree.files) files.set(path, copyInode(inode));
   return { files, directories: new Set(tree.directories) };
 }
 
@@ -373,11 +373,11 @@ function applyChange({ files, directories }: Tree, change: DirectoryChange): voi
       directories.delete(change.path);
       return;
     case "rename":
-      moveName({ files, directories }, change.from, change.to);
+      renameInTree({ files, directories }, change.from, change.to);
   }
 }
 
-function moveName({ files, directories }: Tree, from: string, to: string): void {
+function renameInTree({ files, directories }: Tree, from: string, to: string): void {
   const inode = files.get(from);
   if (inode !== undefined) {
     files.delete(from);
@@ -385,10 +385,10 @@ function moveName({ files, directories }: Tree, from: string, to: string): void 
     return;
   }
   const moved = (path: string): string => to + path.slice(from.length);
-  for (const [path, inside] of [...files]) {
+  for (const [path, child] of [...files]) {
     if (!path.startsWith(`${from}/`)) continue;
     files.delete(path);
-    files.set(moved(path), inside);
+    files.set(moved(path), child);
   }
   for (const path of [...directories]) {
     if (path !== from && !path.startsWith(`${from}/`)) continue;
@@ -402,7 +402,7 @@ function survivingChangesCount(count: number, random: Random, style: CrashStyle)
   return style === "kept" ? count : random.below(count + 1);
 }
 
-/** The length survives if any sector does. Lost sectors read as their old content, or as zeros. */
+/** If any sector survives, so does the new file length. Lost sectors keep their old content. */
 function contentAfterCrash(inode: Inode, random: Random, style: CrashStyle): Sectors {
   const dirty = [...inode.dirty].sort((a, b) => a - b);
   const kept = keptSectors(dirty, random, style);

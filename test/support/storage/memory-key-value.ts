@@ -1,9 +1,8 @@
 /**
- * A replacement for LevelDB that runs on a `MemoryDisk`. All data is in memory. Each batch is
- * appended to one file, which is synced only on request. After a crash, batches with a missing
- * sector are silently skipped, and later ones are kept. There are no checksums: a flipped bit in a
- * value changes the value, and one elsewhere loses the batch. It thus guarantees no more than the
- * real store.
+ * A replacement for LevelDB on a `MemoryDisk`, with guarantees that are no stronger than LevelDB's.
+ * Reads come from memory. Each batch is appended to one file, which is synced only on request.
+ * After a crash, batches with a missing sector are silently skipped, and later ones are kept. There
+ * are no checksums: a flipped bit in a value changes the value, and one elsewhere loses the batch.
  */
 import { join } from "node:path";
 import { assert, assertDefined } from "../../../src/base/assert.js";
@@ -18,15 +17,15 @@ import {
 } from "../../../src/storage/key-value.js";
 import { sectorBytes } from "./sectors.js";
 
-/** Size of the header of a sector: magic number, position, sector count, batch number, length. */
+/** Header: magic number, index in the batch, and the batch's sector count, number and length. */
 const sectorHeaderBytes = 16;
-const contentBytes: number = sectorBytes - sectorHeaderBytes;
+const sectorContentBytes: number = sectorBytes - sectorHeaderBytes;
 const magic = 0x4b56;
 const changeKinds = { put: 1, delete: 2 } as const;
 const batchSectorsMax = 65_535;
-/** Size of the header of a change: its kind, key length and total length. */
+/** Header of a put or delete: its kind, the key length, and the length of key plus value. */
 const changeHeaderBytes = 9;
-/** A file of this size is rewritten if it is several times larger than its live data. */
+/** The file is compacted when it exceeds both this and `compactionFactor` times the live data. */
 const compactionBytes: number = 256 * 1024;
 const compactionFactor = 4;
 
@@ -34,7 +33,7 @@ const compactionFactor = 4;
 export function memoryKeyValue(disk: Disk): OpenKeyValue {
   const openPaths = new Set<string>();
   return (path, mode) =>
-    // An error must become a rejection.
+    // Turns a synchronous exception into a rejection.
     Promise.resolve().then(() => {
       if (openPaths.has(path)) throw new KeyValueLocked(`${path} is in use`);
       const store = new MemoryKeyValue(disk, path, () => openPaths.delete(path));
@@ -47,17 +46,17 @@ export function memoryKeyValue(disk: Disk): OpenKeyValue {
 class MemoryKeyValue implements KeyValueStore {
   readonly #disk: Disk;
   readonly #path: string;
-  readonly #release: () => void;
+  readonly #unlock: () => void;
   readonly #pairs = new Map<string, string>();
   #file: FileId | undefined;
-  #end = 0;
+  #endOffset = 0;
   #nextBatchNo = 1;
   #liveBytes = 0;
 
-  constructor(disk: Disk, path: string, release: () => void) {
+  constructor(disk: Disk, path: string, unlock: () => void) {
     this.#disk = disk;
     this.#path = path;
-    this.#release = release;
+    this.#unlock = unlock;
   }
 
   open(mode: KeyValueMode): void {
@@ -93,20 +92,21 @@ class MemoryKeyValue implements KeyValueStore {
     const changes = { puts: [...input.puts], deletes: input.deletes };
     const bytes = encodeBatch(changes, this.#nextBatchNo);
     const file = this.#openFile();
-    this.#disk.pwrite(file, bytes, this.#end);
+    this.#disk.pwrite(file, bytes, this.#endOffset);
     if (sync) this.#disk.fdatasync(file);
-    this.#end += bytes.byteLength;
+    this.#endOffset += bytes.byteLength;
     this.#nextBatchNo += 1;
     this.#apply(changes);
-    const isLong = this.#end > compactionBytes && this.#end > compactionFactor * this.#liveBytes;
-    if (isLong) this.#compact();
+    const mustCompact =
+      this.#endOffset > compactionBytes && this.#endOffset > compactionFactor * this.#liveBytes;
+    if (mustCompact) this.#compact();
   }
 
   close(): Promise<void> {
     if (this.#file === undefined) return Promise.resolve();
     this.#disk.close(this.#file);
     this.#file = undefined;
-    this.#release();
+    this.#unlock();
     return Promise.resolve();
   }
 
@@ -143,7 +143,7 @@ class MemoryKeyValue implements KeyValueStore {
       this.#nextBatchNo = batch.batchNo + 1;
       at += batch.byteLength;
     }
-    this.#end = bytes.byteLength - (bytes.byteLength % sectorBytes);
+    this.#endOffset = bytes.byteLength - (bytes.byteLength % sectorBytes);
   }
 
   /** Replaces the file with a new one that has only the live data. */
@@ -158,32 +158,31 @@ class MemoryKeyValue implements KeyValueStore {
     this.#disk.syncDirectory(this.#path);
     this.#disk.close(this.#openFile());
     this.#file = file;
-    this.#end = bytes.byteLength;
+    this.#endOffset = bytes.byteLength;
     this.#nextBatchNo += 1;
   }
 }
 
-/** Each sector has its batch number and its position in the batch. */
+/** Splits a batch into sectors. Each has a header, so that a missing sector can be detected. */
 function encodeBatch({ puts, deletes }: KeyValueChanges, batchNo: number): Uint8Array {
   const content = encodeChanges(puts, deletes);
-  const count = Math.max(1, Math.ceil(content.byteLength / contentBytes));
+  const count = Math.max(1, Math.ceil(content.byteLength / sectorContentBytes));
   assert(count <= batchSectorsMax, "a batch has a bounded number of sectors");
   const bytes = new Uint8Array(count * sectorBytes);
   const view = new DataView(bytes.buffer);
-  for (let ordinal = 0; ordinal < count; ordinal += 1) {
-    const at = ordinal * sectorBytes;
+  for (let index = 0; index < count; index += 1) {
+    const at = index * sectorBytes;
     view.setUint16(at, magic, true);
-    view.setUint16(at + 2, ordinal, true);
+    view.setUint16(at + 2, index, true);
     view.setUint16(at + 4, count, true);
     view.setUint32(at + 6, batchNo, true);
     view.setUint32(at + 10, content.byteLength, true);
-    const from = ordinal * contentBytes;
-    bytes.set(content.subarray(from, from + contentBytes), at + sectorHeaderBytes);
+    const from = index * sectorContentBytes;
+    bytes.set(content.subarray(from, from + sectorContentBytes), at + sectorHeaderBytes);
   }
   return bytes;
 }
 
-/** Encodes each change as a kind, two lengths, a key and a value. */
 function encodeChanges(puts: Iterable<KeyValuePair>, deletes: readonly string[]): Uint8Array {
   // A UTF-16 code unit needs at most 3 bytes in UTF-8.
   let bytesMax = 0;
@@ -210,7 +209,7 @@ interface DecodedBatch {
   readonly byteLength: number;
 }
 
-/** Decodes the batch at the start of `bytes`, unless it is incomplete or obsolete. */
+/** Decodes the first batch in `bytes`. Undefined if it is incomplete or below `batchNoMin`. */
 function decodeBatch(bytes: Uint8Array, batchNoMin: number): DecodedBatch | undefined {
   const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (view.readUInt16LE(0) !== magic) return undefined;
@@ -218,19 +217,19 @@ function decodeBatch(bytes: Uint8Array, batchNoMin: number): DecodedBatch | unde
   const batchNo = view.readUInt32LE(6);
   const length = view.readUInt32LE(10);
   const byteLength = count * sectorBytes;
-  if (batchNo < batchNoMin || byteLength > view.byteLength || length > count * contentBytes) {
+  if (batchNo < batchNoMin || byteLength > view.byteLength || length > count * sectorContentBytes) {
     return undefined;
   }
-  const content = Buffer.alloc(count * contentBytes);
-  for (let ordinal = 0; ordinal < count; ordinal += 1) {
-    const at = ordinal * sectorBytes;
-    const isPart =
+  const content = Buffer.alloc(count * sectorContentBytes);
+  for (let index = 0; index < count; index += 1) {
+    const at = index * sectorBytes;
+    const belongsToBatch =
       view.readUInt16LE(at) === magic &&
-      view.readUInt16LE(at + 2) === ordinal &&
+      view.readUInt16LE(at + 2) === index &&
       view.readUInt16LE(at + 4) === count &&
       view.readUInt32LE(at + 6) === batchNo;
-    if (!isPart) return undefined;
-    view.copy(content, ordinal * contentBytes, at + sectorHeaderBytes, at + sectorBytes);
+    if (!belongsToBatch) return undefined;
+    view.copy(content, index * sectorContentBytes, at + sectorHeaderBytes, at + sectorBytes);
   }
   const changes = decodeChanges(content.subarray(0, length));
   return count === 0 || changes === undefined ? undefined : { changes, batchNo, byteLength };

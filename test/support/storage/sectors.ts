@@ -1,7 +1,6 @@
 /**
- * The content of a file on a `MemoryDisk`, as immutable sectors. A write replaces sectors, so a
- * copy of the content costs only a list. The current, durable and post-crash contents share their
- * common sectors.
+ * The content of a file on a `MemoryDisk`, as a list of immutable sectors. A write replaces
+ * sectors, so copies of a file can share the unchanged ones, and `copy` only duplicates the list.
  */
 import { isZero } from "../../../src/storage/bytes.js";
 
@@ -9,14 +8,14 @@ import { isZero } from "../../../src/storage/bytes.js";
 export const sectorBytes = 512;
 
 /**
- * Bytes as characters. Strings are small heap objects, while buffers use external memory. With many
- * simulated disks, that memory would trigger garbage collections.
+ * One latin1 character per byte. Buffers would use memory outside the heap, which triggers frequent
+ * garbage collections when there are many simulated disks.
  */
 type Sector = string;
 
 export class Sectors {
   #byteLength = 0;
-  /** Each has 512 bytes, padded with zeros after the content. Missing sectors are all zero. */
+  /** Each sector has 512 bytes, padded with zeros. Undefined stands for a sector of zeros. */
   #sectors: (Sector | undefined)[] = [];
 
   static of(bytes: Uint8Array): Sectors {
@@ -62,8 +61,8 @@ export class Sectors {
     for (let at = 0; at < source.byteLength;) {
       const start = (position + at) % sectorBytes;
       const part = source.subarray(at, at + sectorBytes - start);
-      const ordinal = (position + at - start) / sectorBytes;
-      this.#sectors[ordinal] = patchSector(this.#sectors[ordinal], part, start);
+      const sectorIndex = (position + at - start) / sectorBytes;
+      this.#sectors[sectorIndex] = patchSector(this.#sectors[sectorIndex], part, start);
       at += part.byteLength;
     }
   }
@@ -73,7 +72,7 @@ export class Sectors {
     this.#byteLength = Math.max(this.#byteLength, byteLength);
   }
 
-  /** Copies the sector at `offset` from another content. */
+  /** Copies one sector from another file. `offset` is in bytes. */
   copySector(offset: number, from: Sectors): void {
     this.#sectors[offset / sectorBytes] = from.#sectors[offset / sectorBytes];
   }

@@ -1,7 +1,7 @@
 /**
- * Uses a member's storage in the same order as a real member, but without consensus, for crash
- * tests: identity and bootstrap record, lock, log, snapshots, state store. The committed history is
- * fixed, so the expected state at every position is known without the disk.
+ * The storage of a member without Raft, for crash tests. It opens the parts in the same order as a
+ * real member: lock, identity, bootstrap record, state store, snapshots, log. The committed entries
+ * are fixed, so the expected state at every log index is known in advance.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import type { FatalError } from "../../../src/base/errors.js";
@@ -29,13 +29,13 @@ const dataDirectory = "/data";
 const clusterUuid = "8f0d3c62-1a3b-4c57-9d55-0a52b7a7d0f1";
 const memberId = 77_000_001;
 
-/** The committed entry at a position. Its payload is `key=value`, with 11 keys in rotation. */
+/** The committed entry at a log index. Its payload is `key=value`, with 11 keys in rotation. */
 export function committedEntry(logIndex: number): Entry {
   const data = Buffer.from(`k${logIndex % 11}=${"v".repeat(logIndex % 90)}${logIndex}`);
   return { logIndex, term: termAt(logIndex), kind: "normal", data: Uint8Array.from(data) };
 }
 
-/** Term of the committed entry at a position. */
+/** Term of the committed entry at a log index. */
 export function termAt(logIndex: number): number {
   return logIndex <= 3 ? 1 : 2 + Math.floor(logIndex / 30);
 }
@@ -47,7 +47,7 @@ export function stateAt(logIndex: number): Map<string, string> {
   return items;
 }
 
-/** Returns the key that the entry sets. */
+/** Applies the entry to `items`, and returns the key that it has set. */
 function applyEntry(items: Map<string, string>, entry: Entry): string {
   const [key = "", value = ""] = Buffer.from(entry.data).toString("utf8").split("=");
   items.set(key, value);
@@ -63,7 +63,7 @@ function appliedAt(logIndex: number, items: ReadonlyMap<string, string>): Applie
   return { logIndex, term, hash: hashOf(items), meta: `at ${logIndex}` };
 }
 
-/** A snapshot file of another member, to be received. */
+/** Returns the bytes of a snapshot file, as another member would send them. */
 export async function peerSnapshot(disk: Disk, logIndex: number): Promise<Uint8Array> {
   const store = new SnapshotStore({ disk, directory: "/peer", clusterUuid });
   await writeSnapshot(store, logIndex);
@@ -108,16 +108,16 @@ interface OpenedStorage {
 export class StorageMember {
   /** Content of the log when it was opened. */
   readonly recovered: RecoveredLog;
-  /** Position of the newest snapshot that could be read at open. */
+  /** Log index of the newest snapshot that was readable when the storage was opened, or 0. */
   readonly newestSnapshot: number;
   readonly #storage: OpenedStorage;
   #items: Map<string, string>;
-  #applied: number;
-  #commit: number;
+  #appliedLogIndex: number;
+  #commitLogIndex: number;
   readonly #entries: Map<number, Entry>;
   #seq = 0;
   #failure: FatalError | undefined;
-  /** Appends that the log reported durable. */
+  /** Number of appends that the log has reported as durable. */
   acknowledgedCount = 0;
 
   private constructor(
@@ -128,8 +128,8 @@ export class StorageMember {
     this.recovered = storage.recovered;
     this.newestSnapshot = storage.newestSnapshot;
     this.#items = base.items;
-    this.#applied = base.logIndex;
-    this.#commit = Math.max(storage.recovered.hardState.commit, base.logIndex);
+    this.#appliedLogIndex = base.logIndex;
+    this.#commitLogIndex = Math.max(storage.recovered.hardState.commit, base.logIndex);
     this.#entries = new Map(storage.recovered.entries.map((entry) => [entry.logIndex, entry]));
     storage.wal.onDurable((seq) => {
       assert(seq === this.#seq, "appends become durable one by one");
@@ -146,9 +146,9 @@ export class StorageMember {
     prepareDataDirectory(disk, dataDirectory);
     const lock = await acquireProcessLock(paths.lock, openKeyValue);
     const identity = { memberId, nodeId: "m1", createdMs: 1 };
-    const known = readIdentity(disk, dataDirectory);
-    if (known === undefined) writeIdentity(disk, dataDirectory, identity);
-    else assert(known.memberId === memberId, "an identity never changes");
+    const storedIdentity = readIdentity(disk, dataDirectory);
+    if (storedIdentity === undefined) writeIdentity(disk, dataDirectory, identity);
+    else assert(storedIdentity.memberId === memberId, "an identity never changes");
     const founders = [{ memberId, nodeId: "m1", address: "10.0.0.1:9300" }];
     const bootstrapRecord = readBootstrapRecord(disk, dataDirectory);
     if (bootstrapRecord === undefined)
@@ -158,7 +158,7 @@ export class StorageMember {
     const store = await openStateStore({ disk, directory: paths.state, bootId, openKeyValue });
     const snapshots = new SnapshotStore({ disk, directory: paths.snapshots, clusterUuid });
     const stored = await loadItems(store, hashOf);
-    const snapshot = await newestReadable(snapshots);
+    const snapshot = await newestReadableSnapshot(snapshots);
     const storedLogIndex = stored.kind === "loaded" ? stored.applied.logIndex : 0;
     const { wal, recovered } = openInlineWal({
       disk,
@@ -186,11 +186,11 @@ export class StorageMember {
   }
 
   get appliedLogIndex(): number {
-    return this.#applied;
+    return this.#appliedLogIndex;
   }
 
   get commitLogIndex(): number {
-    return this.#commit;
+    return this.#commitLogIndex;
   }
 
   /** Appends one batch and waits for it. Throws if the log fails. */
@@ -203,25 +203,29 @@ export class StorageMember {
       if (first !== undefined && logIndex >= first) this.#entries.delete(logIndex);
     }
     for (const entry of batch.entries) this.#entries.set(entry.logIndex, entry);
-    if (batch.snapshot === undefined) this.#commit = batch.hardState?.commit ?? this.#commit;
-    else this.#commit = batch.snapshot.logIndex;
+    if (batch.snapshot === undefined)
+      this.#commitLogIndex = batch.hardState?.commit ?? this.#commitLogIndex;
+    else this.#commitLogIndex = batch.snapshot.logIndex;
   }
 
-  /** Applies what is committed and writes it to the store. */
+  /** Applies the committed entries, and writes the changed items to the state store. */
   async apply({ sync }: { readonly sync: boolean }): Promise<void> {
-    const before = this.#applied;
+    const before = this.#appliedLogIndex;
     const puts = this.catchUp();
-    if (before === this.#applied && !sync) return;
-    const applied = appliedAt(this.#applied, this.#items);
+    if (before === this.#appliedLogIndex && !sync) return;
+    const applied = appliedAt(this.#appliedLogIndex, this.#items);
     await this.#storage.store.write({ puts, deletes: [], applied }, { sync });
   }
 
   /** Applies the committed entries in memory only. Returns the changed items. */
   catchUp(): Map<string, string> {
     const puts = new Map<string, string>();
-    while (this.#applied < this.#commit) {
-      this.#applied += 1;
-      const entry = assertDefined(this.#entries.get(this.#applied), "committed entries are held");
+    while (this.#appliedLogIndex < this.#commitLogIndex) {
+      this.#appliedLogIndex += 1;
+      const entry = assertDefined(
+        this.#entries.get(this.#appliedLogIndex),
+        "committed entries are held",
+      );
       const key = applyEntry(this.#items, entry);
       puts.set(key, this.#items.get(key) ?? "");
     }
@@ -229,7 +233,7 @@ export class StorageMember {
   }
 
   takeSnapshot(): Promise<void> {
-    return writeSnapshot(this.#storage.snapshots, this.#applied);
+    return writeSnapshot(this.#storage.snapshots, this.#appliedLogIndex);
   }
 
   truncatePrefix(logIndex: number): void {
@@ -253,11 +257,10 @@ export class StorageMember {
     const snapshot: LogMarker = { logIndex, term: termAt(logIndex) };
     this.append({ entries: [], snapshot });
     this.#items = stateAt(logIndex);
-    this.#applied = logIndex;
+    this.#appliedLogIndex = logIndex;
     await this.#storage.store.replaceAll(this.#items, appliedAt(logIndex, this.#items));
   }
 
-  /** Closes the storage gracefully. */
   async close(): Promise<void> {
     await this.#storage.wal.close();
     this.#throwFailure();
@@ -270,7 +273,7 @@ export class StorageMember {
   }
 }
 
-async function newestReadable(
+async function newestReadableSnapshot(
   snapshots: SnapshotStore,
 ): Promise<{ items: Map<string, string>; logIndex: number; term: number }> {
   for (const { id, logIndex, term } of snapshots.list()) {

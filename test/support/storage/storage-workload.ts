@@ -13,12 +13,11 @@ import { entryText, type LogContent, expectedContents } from "./wal-fixtures.js"
 
 const bootIdPath = "/proc/sys/kernel/random/boot_id";
 
-/** Gives the machine of `disk` a new boot ID. */
+/** Sets the Linux boot ID on `disk`. The state store detects a reboot by a change of this ID. */
 export function setBootId(disk: MemoryDisk, name: string): void {
   disk.putFile(bootIdPath, Buffer.from(`${name}\n`));
 }
 
-/** Returns a disk with a boot ID. */
 export function bootedDisk(): MemoryDisk {
   const disk = new MemoryDisk();
   setBootId(disk, "boot-0");
@@ -32,19 +31,19 @@ export function openMember(disk: MemoryDisk): Promise<StorageMember> {
 
 /** The data that recovery must find after a crash at some moment. */
 export interface DurableData {
-  /** Permitted contents of the log: the last durable one, or one that was being written. */
+  /** Contents that the log may have: the last durable one, or one that was being written. */
   readonly contents: readonly LogContent[];
-  /** A snapshot at this position or above must exist. */
+  /** A snapshot at this log index or above must exist. */
   readonly snapshotLogIndex: number;
 }
 
-/** Records the data that was reported durable. */
+/** Tracks which writes were reported durable, and must therefore survive a crash. */
 export class DurabilityRecord {
   /** Content of the log after each append, in order. The last may not be durable yet. */
   readonly contents: LogContent[] = [...expectedContents([])];
-  /** Number of durable contents, including the empty log. */
+  /** Number of leading elements of `contents` that are durable. The first is the empty log. */
   durableCount = 1;
-  /** Position of the newest snapshot that was reported complete. */
+  /** Log index of the newest snapshot that was reported complete. */
   snapshotLogIndex = 0;
 
   get last(): LogContent {
@@ -52,8 +51,8 @@ export class DurabilityRecord {
   }
 
   get durableData(): DurableData {
-    const pictures = this.contents.slice(this.durableCount - 1);
-    return { contents: pictures, snapshotLogIndex: this.snapshotLogIndex };
+    const permitted = this.contents.slice(this.durableCount - 1);
+    return { contents: permitted, snapshotLogIndex: this.snapshotLogIndex };
   }
 
   beginWrite(content: LogContent): void {
@@ -99,35 +98,35 @@ export class StorageWorkload {
     await this.#start();
     this.#append({ hardState: { term: 1, vote: 5, commit: 0 } });
     this.#append({ entries: [1, 2, 3].map(committedEntry) });
-    this.#append({ entries: [conflicting(4), conflicting(5), conflicting(6)] });
+    this.#append({ entries: [uncommittedEntry(4), uncommittedEntry(5), uncommittedEntry(6)] });
     this.#append({ hardState: { term: 2, vote: 0, commit: 2 } });
-    this.#append({ entries: committed(4, 5) });
+    this.#append({ entries: committedEntries(4, 5) });
     await this.#commitTo(5, { sync: false });
-    this.#append({ entries: committed(6, 20) });
+    this.#append({ entries: committedEntries(6, 20) });
     await this.#commitTo(20, { sync: true });
-    await this.#snapshot();
+    await this.#takeSnapshot();
     this.#truncatePrefix(15);
-    this.#append({ entries: committed(21, 40) });
+    this.#append({ entries: committedEntries(21, 40) });
     await this.#commitTo(40, { sync: false });
     await this.#restart();
     await this.#commitTo(40, { sync: true });
-    await this.#snapshot();
+    await this.#takeSnapshot();
     this.#truncatePrefix(36);
-    this.#append({ entries: committed(41, 50) });
+    this.#append({ entries: committedEntries(41, 50) });
     await this.#commitTo(50, { sync: true });
-    await this.#snapshot();
-    this.#append({ entries: [conflicting(51), conflicting(52)] });
-    await this.#receive(80);
+    await this.#takeSnapshot();
+    this.#append({ entries: [uncommittedEntry(51), uncommittedEntry(52)] });
+    await this.#receiveSnapshot(80);
     await this.member.install(80);
     this.durability.markDurable();
-    this.#append({ entries: committed(81, 88) });
+    this.#append({ entries: committedEntries(81, 88) });
     await this.#commitTo(88, { sync: true });
-    await this.#snapshot();
+    await this.#takeSnapshot();
     this.#truncatePrefix(88);
-    await this.#receive(120);
+    await this.#receiveSnapshot(120);
     await this.#restart();
     this.durability.markDurable();
-    this.#append({ entries: committed(121, 125) });
+    this.#append({ entries: committedEntries(121, 125) });
     await this.#commitTo(125, { sync: false });
     await this.#stop();
   }
@@ -170,7 +169,7 @@ export class StorageWorkload {
     await this.member.apply(options);
   }
 
-  async #snapshot(): Promise<void> {
+  async #takeSnapshot(): Promise<void> {
     await this.member.takeSnapshot();
     this.durability.snapshotLogIndex = this.member.appliedLogIndex;
   }
@@ -182,8 +181,8 @@ export class StorageWorkload {
     this.durability.markDurable();
   }
 
-  /** Receives a snapshot. Once it is complete, a restart discards the log and continues from it. */
-  async #receive(logIndex: number): Promise<void> {
+  /** Receives a snapshot. A restart would install it, so an empty log is permitted from now on. */
+  async #receiveSnapshot(logIndex: number): Promise<void> {
     const { last } = this.durability;
     this.durability.beginWrite({ ...last, marker: logIndex, floor: logIndex, entries: [] });
     await this.member.receive(
@@ -194,12 +193,12 @@ export class StorageWorkload {
   }
 }
 
-function committed(first: number, last: number): Entry[] {
+function committedEntries(first: number, last: number): Entry[] {
   return Array.from({ length: last - first + 1 }, (_, n) => committedEntry(first + n));
 }
 
-/** An entry that a leader wrote but that was never committed. */
-function conflicting(logIndex: number): Entry {
+/** An entry of an old leader, which a committed entry or a snapshot later replaces. */
+function uncommittedEntry(logIndex: number): Entry {
   const data = Uint8Array.from(Buffer.from(`lost=${"x".repeat(300)}${logIndex}`));
   return { logIndex, term: termAt(logIndex - 1), kind: "normal", data };
 }

@@ -27,7 +27,7 @@ export const directory = "/data/wal";
 /** Two sectors of header, and space for a few batches. */
 export const smallSegmentBytes: number = 8 * 512;
 
-/** Opens a log with small segments. `witnesses` are positions that other files prove to exist. */
+/** Opens a log with small segments. The log must reach the index of each of `witnesses`. */
 export function openSmallLog(
   disk: Disk,
   witnesses: readonly LogWitness[] = [],
@@ -43,7 +43,6 @@ export interface BlockingLog {
   readonly recovered: RecoveredLog;
 }
 
-/** Opens a log with a writer that performs each step synchronously. */
 export function openBlockingLog(options: OpenLogOptions): BlockingLog {
   const { position, recovered } = openLog(options);
   return { writer: new BlockingWriter(new WalWriter(options, position), options.disk), recovered };
@@ -80,7 +79,7 @@ class BlockingWriter {
   }
 }
 
-/** `count` entries from `firstLogIndex`; payloads of `bytes` bytes differ by position and term. */
+/** Returns `count` consecutive entries. Each payload depends on the log index and the term. */
 export function entriesOf(
   firstLogIndex: number,
   count: number,
@@ -99,13 +98,13 @@ export function appendAll(writer: BlockingWriter, batches: readonly WalBatch[]):
   for (const batch of batches) writer.append(encodeAppend(batch));
 }
 
-/** Discards a prefix of the log, and deletes the obsolete segments. */
+/** Discards the entries up to and including `logIndex`, and deletes the obsolete segments. */
 export function truncatePrefix(writer: BlockingWriter, logIndex: number): void {
   writer.append([encodeFloor(logIndex)]);
   writer.deleteUnneededSegments();
 }
 
-/** The comparable content of a log. */
+/** The content of a log, in a form that tests can compare. `entries` are from `entryText`. */
 export interface LogContent {
   readonly term: number;
   readonly vote: number;
@@ -152,7 +151,7 @@ export function entryText({ logIndex, term, kind, data }: Entry): string {
   return `${logIndex}/${term}/${kind}/${Buffer.from(data).toString("hex")}`;
 }
 
-/** A history with a vote, entries, a truncated suffix, a large batch and an installed snapshot. */
+/** Sample appends: a vote, entries, an overwritten suffix, large batches and a snapshot. */
 export function sampleBatches(): WalBatch[] {
   return [
     { seq: 1, hardState: { term: 1, vote: 5, commit: 0 }, entries: [] },

@@ -16,10 +16,12 @@ import type { MemoryDisk } from "./memory-disk.js";
 import { sectorBytes } from "./sectors.js";
 import { appendAll, directory, entriesOf, openSmallLog } from "./wal-fixtures.js";
 
-/** Byte offsets in a segment header and in a record. */
+/** Byte offsets of fields in a segment header (`header…`) and in a record (`record…`). */
 const headerVersionOffset = 8;
 const headerCrcOffset = 508;
 const recordCrcOffset = 76;
+/** Kinds that this release does not know. The kind is the first field of a record or batch. */
+const unknownKinds = { record: 7, batch: 9 } as const;
 
 /** Returns `count` appends, each of which is valid after the previous ones. */
 function randomBatches(random: Random, count: number): WalBatch[] {
@@ -31,10 +33,10 @@ function randomBatches(random: Random, count: number): WalBatch[] {
     if (random.below(4) === 0) term += 1;
     const overwrittenCount = random.below(5) === 0 ? random.below(4) : 0;
     const first = Math.max(commit + 1, last + 1 - overwrittenCount);
-    const size = random.below(6);
+    const entriesCount = random.below(6);
     const bytes = 20 + random.below(400);
-    const entries = size === 0 ? [] : entriesOf(first, size, { term, bytes });
-    if (size > 0) last = first + size - 1;
+    const entries = entriesCount === 0 ? [] : entriesOf(first, entriesCount, { term, bytes });
+    if (entriesCount > 0) last = first + entriesCount - 1;
     const vote = random.below(3);
     const hasHardState = entries.length === 0 || random.below(3) === 0;
     if (hasHardState) commit = Math.min(last, commit + random.below(4));
@@ -55,7 +57,6 @@ export function writeRandomLog(disk: MemoryDisk, random: Random): readonly WalBa
   return batches;
 }
 
-/** Paths of the segments in order. */
 export function segmentPaths(disk: MemoryDisk): string[] {
   return disk
     .list(directory)
@@ -67,14 +68,14 @@ export function lastSegment(disk: MemoryDisk): string {
   return assertDefined(segmentPaths(disk).at(-1), "a log has segments");
 }
 
-/** Returns the end of the last non-zero byte, rounded to a sector boundary. */
+/** Returns the offset after the last non-zero byte, rounded up to a sector boundary. */
 export function writtenEnd(bytes: Uint8Array): number {
   let end = bytes.byteLength;
   while (end > 0 && bytes[end - 1] === 0) end -= 1;
   return Math.ceil(end / sectorBytes) * sectorBytes;
 }
 
-/** Starts a segment that ends with a batch of several sectors. Returns the offset of that batch. */
+/** Adds a segment whose last batch spans several sectors. Returns the offset of that batch. */
 export function appendWideBatch(disk: MemoryDisk): number {
   const { writer, recovered } = openSmallLog(disk);
   writer.rotate();
@@ -100,7 +101,7 @@ export function raiseHeaderVersion(disk: MemoryDisk, path: string): void {
   });
 }
 
-/** Appends a batch whose header, or whose record, is in a format of a future release. */
+/** Appends a batch as a future release might: the batch or its record has an unknown kind. */
 export function appendNewer(disk: MemoryDisk, part: "batch" | "record"): void {
   const scan = scanLog({ disk, directory, identity: undefined, witnesses: [] });
   const segment = assertDefined(scan.segments.at(-1), "a log has segments");
@@ -111,7 +112,7 @@ export function appendNewer(disk: MemoryDisk, part: "batch" | "record"): void {
   });
   if (part === "record") {
     const view = new DataView(record.buffer);
-    view.setUint16(0, 7, true);
+    view.setUint16(0, unknownKinds.record, true);
     const headerCrc = checksum(record.subarray(0, recordCrcOffset), 0);
     view.setUint32(recordCrcOffset, checksum(record.subarray(recordHeaderBytes), headerCrc), true);
   }
@@ -121,7 +122,7 @@ export function appendNewer(disk: MemoryDisk, part: "batch" | "record"): void {
     lastLogIndex: scan.state.lastLogIndex,
     records: [record],
   });
-  if (part === "batch") new DataView(content.buffer).setUint16(0, 9, true);
+  if (part === "batch") new DataView(content.buffer).setUint16(0, unknownKinds.batch, true);
   const target = new Uint8Array(sectorsFor(content.byteLength) * sectorBytes);
   const { sequence } = segment.header;
   writeSectors(target, content, scan.nextBatchNo, { sequence, offset: segment.end });
@@ -133,21 +134,21 @@ export function appendNewer(disk: MemoryDisk, part: "batch" | "record"): void {
 
 export type Damage = (disk: MemoryDisk, random: Random) => void;
 
-function anySegment(disk: MemoryDisk, random: Random): string {
+function randomSegment(disk: MemoryDisk, random: Random): string {
   const paths = segmentPaths(disk);
   return assertDefined(paths[random.below(paths.length)], "a log has segments");
 }
 
-function anySector(disk: MemoryDisk, path: string, random: Random): number {
+function randomSectorOffset(disk: MemoryDisk, path: string, random: Random): number {
   const end = Math.max(sectorBytes, writtenEnd(disk.bytesOf(path)));
   return random.below(end / sectorBytes + 1) * sectorBytes;
 }
 
-/** Each function damages a random position. */
+/** Kinds of damage by name. Each damages the log on the disk at a random location. */
 export const damages: Readonly<Record<string, Damage>> = {
   none: () => undefined,
   flippedBit: (disk, random) => {
-    const path = anySegment(disk, random);
+    const path = randomSegment(disk, random);
     disk.damage(path, (bytes) => {
       const at = random.below(Math.max(1, writtenEnd(bytes)));
       bytes[at] = (bytes[at] ?? 0) ^ (1 << random.below(8));
@@ -155,8 +156,8 @@ export const damages: Readonly<Record<string, Damage>> = {
     });
   },
   zeroedSectors: (disk, random) => {
-    const path = anySegment(disk, random);
-    const at = anySector(disk, path, random);
+    const path = randomSegment(disk, random);
+    const at = randomSectorOffset(disk, path, random);
     disk.damage(path, (bytes) => bytes.fill(0, at, at + sectorBytes * (1 + random.below(3))));
   },
   zeroedTail: (disk, random) => {
@@ -167,41 +168,41 @@ export const damages: Readonly<Record<string, Damage>> = {
     });
   },
   foreignSector: (disk, random) => {
-    const path = anySegment(disk, random);
-    const at = anySector(disk, path, random);
+    const path = randomSegment(disk, random);
+    const at = randomSectorOffset(disk, path, random);
     disk.damage(path, (bytes) => bytes.fill(1 + random.below(255), at, at + sectorBytes));
   },
   movedSector: (disk, random) => {
-    const path = anySegment(disk, random);
-    const from = anySector(disk, path, random);
-    const to = anySector(disk, path, random);
+    const path = randomSegment(disk, random);
+    const from = randomSectorOffset(disk, path, random);
+    const to = randomSectorOffset(disk, path, random);
     disk.damage(path, (bytes) => {
       bytes.set(bytes.slice(from, from + sectorBytes).subarray(0, bytes.byteLength - to), to);
       return bytes;
     });
   },
   cutFile: (disk, random) => {
-    disk.damage(anySegment(disk, random), (bytes) =>
+    disk.damage(randomSegment(disk, random), (bytes) =>
       bytes.slice(0, random.below(bytes.byteLength)),
     );
   },
   lostSegment: (disk, random) => {
-    disk.deleteFile(anySegment(disk, random));
+    disk.deleteFile(randomSegment(disk, random));
   },
   repeatedSegment: (disk, random) => {
-    const path = anySegment(disk, random);
+    const path = randomSegment(disk, random);
     const copyPath = path.replace(/-[0-9a-f]{16}\.wal$/, "-00000000000fffff.wal");
     disk.putFile(copyPath, disk.bytesOf(path).slice());
   },
   swappedSegment: (disk, random) => {
-    const bytes = disk.bytesOf(anySegment(disk, random)).slice();
-    disk.damage(anySegment(disk, random), () => bytes);
+    const bytes = disk.bytesOf(randomSegment(disk, random)).slice();
+    disk.damage(randomSegment(disk, random), () => bytes);
   },
   newerSegment: (disk, random) => {
-    raiseHeaderVersion(disk, anySegment(disk, random));
+    raiseHeaderVersion(disk, randomSegment(disk, random));
   },
   unreadableSector: (disk, random) => {
-    const path = anySegment(disk, random);
-    disk.unreadable.set(path, new Set([anySector(disk, path, random)]));
+    const path = randomSegment(disk, random);
+    disk.unreadable.set(path, new Set([randomSectorOffset(disk, path, random)]));
   },
 };

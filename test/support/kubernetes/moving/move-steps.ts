@@ -9,21 +9,22 @@ import type { MoveCommands, TwoBackends } from "./two-backends.js";
 
 export const noDeadline = { deadlineMs: undefined } as const;
 
+/** Waits for a Raft leader, and returns its move commands. */
 export async function leaderMoveCommands(backends: TwoBackends): Promise<MoveCommands> {
   await backends.until("Raft has a leader", () => backends.raftLeader() >= 0);
   return assertDefined(backends.moves[backends.raftLeader()], "each master has its move commands");
 }
 
-/** Returns true if all Raft masters report that the cluster has moved away. */
+/** Returns true if Raft is closed: all its masters report that the cluster has moved away. */
 export function isRaftClosed({ raft }: TwoBackends): boolean {
-  return raft.members.every((place) => raft.plane(place).leader().movedTo !== undefined);
+  return raft.members.every((at) => raft.plane(at).leader().movedTo !== undefined);
 }
 
-/** Closes Raft, and cuts the masters in Kubernetes mode off the API before they can lead. */
+/** Starts a move to Kubernetes, and disconnects the masters there before one of them can lead. */
 export async function closeWithoutLeader(backends: TwoBackends): Promise<void> {
   const { raft, kubernetes } = backends;
   const subscription = raft.plane(await raft.leader()).onLeaderChange(({ movedTo }) => {
-    if (movedTo !== undefined) for (const place of kubernetes.places) kubernetes.cut(place);
+    if (movedTo !== undefined) for (const at of kubernetes.places) kubernetes.cut(at);
   });
   await (await leaderMoveCommands(backends)).move("kubernetes");
   await backends.until("Raft is closed", () => isRaftClosed(backends));
@@ -40,7 +41,7 @@ export async function transferLeadership(backends: TwoBackends): Promise<void> {
   await backends.until("another master leads", () => backends.raftLeader() === to);
 }
 
-/** Returns true if the master acknowledged a new index with this name. */
+/** Tries to create the index `name` through `plane`. Returns true if that is acknowledged. */
 export async function acknowledges(
   backends: TwoBackends,
   plane: PlaneWithTimeouts,

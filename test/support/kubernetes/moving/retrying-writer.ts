@@ -47,7 +47,7 @@ export class RetryingWriter {
   }
 }
 
-/** Returns true if the master has the cluster of `TwoBackends`, and it has not moved away. */
+/** Returns true if the master still serves the cluster of `TwoBackends` (UUID "moving"). */
 function servesCluster(plane: PlaneWithTimeouts): boolean {
   return plane.local().state.clusterUuid === "moving" && plane.leader().movedTo === undefined;
 }

@@ -7,13 +7,13 @@ import type { KubeApi } from "../../../../src/kubernetes/client/types.js";
 import { createDisk, type Disk } from "../../../../src/storage/disk.js";
 import type { SimCluster } from "../../cluster/sim-cluster.js";
 
-/** The state of the takeover at the moment of the crash, in chronological order. */
+/** Moments at which the master can crash, in chronological order. */
 export type TakeoverStep =
-  | "the copy has no snapshot"
-  | "the log is not taken over"
-  | "nobody told it that it has the log"
-  | "the cluster is not recorded"
-  | "it has not led";
+  | "the copy has no snapshot" // Before the snapshot file gets its final name.
+  | "the log is not taken over" // Before the first write to the API server.
+  | "nobody told it that it has the log" // After that write, before its response arrives.
+  | "the cluster is not recorded" // Before the bootstrap record is stored.
+  | "it has not led"; // After the bootstrap record is stored.
 
 export class TakeoverCrash {
   readonly #step: TakeoverStep;
@@ -31,12 +31,12 @@ export class TakeoverCrash {
   }
 
   /** Selects the master to crash. `start` restarts it from the copy of its data directory. */
-  prepare(masters: SimCluster, place: number, start: (dataDir: string) => Promise<void>): void {
-    const { directory } = masters.paths(place);
+  prepare(masters: SimCluster, at: number, start: (dataDir: string) => Promise<void>): void {
+    const { directory } = masters.paths(at);
     this.#crash = () => {
       const copy = `${directory}-image`;
       cpSync(directory, copy, { recursive: true });
-      masters.kill(place);
+      masters.kill(at);
       this.restarted = masters.pass(500).then(() => start(copy));
     };
   }
@@ -57,7 +57,7 @@ export class TakeoverCrash {
     },
   });
 
-  /** A disk with crash points where the snapshot and the bootstrap record get their names. */
+  /** A disk with crash points at the renames of the snapshot and bootstrap record ("formation"). */
   get disk(): Disk {
     const disk = createDisk();
     return {

@@ -27,7 +27,7 @@ import { RetryingWriter } from "./retrying-writer.js";
 
 const ringSize = 512;
 
-/** Returns a promise that delays the request, "fail", or undefined to let the request pass. */
+/** Returns "fail" to fail the request, a promise to delay it, or undefined to let it pass. */
 export type Interference = (
   method: KubeMethod,
   path: string,
@@ -43,16 +43,16 @@ export class TwoBackends implements KubernetesEnvironment {
   readonly server: ModelServer;
   /** Set by `start`. */
   kubernetes!: KubernetesCluster<TwoBackends>;
-  /** Indexed by the place (0, 1, 2, ...) of the Raft master. */
+  /** Move commands of each Raft master, by its zero-based index `at`. */
   readonly moves: MoveCommands[] = [];
   /**
-   * Called before a Raft master writes to the API. If it returns true, the process is killed first,
-   * and restarts a second later. It is not called for the new process.
+   * Called before a Raft master writes to the API. If it returns true, the master stops without
+   * writing, and restarts a second later. This field is then reset to undefined.
    */
-  crashesBeforeWrite: ((place: number) => boolean) | undefined;
+  crashesBeforeWrite: ((at: number) => boolean) | undefined;
   /** Applies to requests of Raft masters. A delayed request arrives even after its timeout. */
   interfere: Interference | undefined;
-  /** Settles when the killed master runs again. */
+  /** Settles when the master that `crashesBeforeWrite` stopped runs again. */
   restarted: Promise<void> = Promise.resolve();
   readonly #random: Random = createRandom(7);
   readonly #writers: RetryingWriter[] = [];
@@ -66,11 +66,11 @@ export class TwoBackends implements KubernetesEnvironment {
     this.server = new ModelServer(() => Math.floor(raft.clock.wallMs()));
   }
 
-  /** Starts a named cluster of Raft masters, and masters in Kubernetes mode without any data. */
+  /** Starts an initialized cluster of 3 Raft masters, and 2 empty masters in Kubernetes mode. */
   static async start(featureVersion: number = featureVersionMax): Promise<TwoBackends> {
     const backends = new TwoBackends(await SimCluster.formed({ size: 3 }));
     backends.kubernetes = await KubernetesCluster.start(backends, { size: 2, ringSize });
-    for (const place of backends.raft.members) backends.openMove(place);
+    for (const at of backends.raft.members) backends.openMove(at);
     const identity = { clusterUuid: "moving", clusterName: "c", featureVersion };
     await backends.commit(await backends.raftPlane(), { kind: "cluster.init", ...identity });
     return backends;
@@ -95,17 +95,17 @@ export class TwoBackends implements KubernetesEnvironment {
     return Promise.resolve(new ModelClient(deps));
   }
 
-  /** Starts the move logic of the Raft master at this place. */
-  openMove(place: number): void {
-    this.moves[place]?.close();
+  /** Starts or restarts the `MoveToKubernetes` of a Raft master, and stores it in `moves`. */
+  openMove(at: number): void {
+    this.moves[at]?.close();
     const move = new MoveToKubernetes({
-      side: raftSideOf(this.raft.member(place)),
-      openLog: () => this.openLog(place),
+      side: raftSideOf(this.raft.member(at)),
+      openLog: () => this.openLog(at),
       clock: this.clock,
       logger: silentLogger,
       onFatal: this.#onFatal,
     });
-    this.moves[place] = {
+    this.moves[at] = {
       move: (to, moveId) => this.raft.settle(move.move(to, { deadlineMs: undefined, moveId })),
       get isMoving() {
         return move.isMoving;
@@ -117,12 +117,12 @@ export class TwoBackends implements KubernetesEnvironment {
   }
 
   /** Opens a Raft master's access to the log in Kubernetes. `wrapApi` can add faults. */
-  openLog(place: number, wrapApi: (api: KubeApi) => KubeApi = (api) => api): ApiLog {
+  openLog(at: number, wrapApi: (api: KubeApi) => KubeApi = (api) => api): ApiLog {
     const { server, clock } = this;
     const client = wrapApi(new ModelClient({ server, clock, random: this.#random }));
     const kube: KubeApi = {
       call: (method, path, options) => {
-        if (method !== "GET" && this.#crashIfRequested(place)) return new Promise(() => undefined);
+        if (method !== "GET" && this.#crashIfRequested(at)) return new Promise(() => undefined);
         const fault = this.interfere?.(method, path);
         if (fault === undefined) return client.call(method, path, options);
         const failure = new MasterError("no_leader", "the API did not respond");
@@ -136,8 +136,8 @@ export class TwoBackends implements KubernetesEnvironment {
       },
     };
     const self = {
-      memberId: place + 1,
-      nodeId: `m${String(place + 1)}`,
+      memberId: at + 1,
+      nodeId: `m${String(at + 1)}`,
       grpcAddress: "",
       httpAddress: "",
       release: "test",
@@ -152,42 +152,40 @@ export class TwoBackends implements KubernetesEnvironment {
     });
   }
 
-  #crashIfRequested(place: number): boolean {
-    if (this.crashesBeforeWrite?.(place) !== true) return false;
+  #crashIfRequested(at: number): boolean {
+    if (this.crashesBeforeWrite?.(at) !== true) return false;
     this.crashesBeforeWrite = undefined;
-    this.moves[place]?.close();
+    this.moves[at]?.close();
     this.restarted = this.raft
-      .stop(place)
+      .stop(at)
       .then(() => this.raft.pass(1000))
-      .then(() => this.raft.restart(place))
+      .then(() => this.raft.restart(at))
       .then(() => {
-        this.openMove(place);
+        this.openMove(at);
       });
     return true;
   }
 
   /**
-   * Starts a Raft master with an empty directory that waits to take over from Kubernetes. With
-   * `crash`, its process crashes once, and restarts from its disk at that moment.
+   * Starts a Raft master with an empty data directory. It waits to take the cluster over from
+   * Kubernetes. With `crash`, it crashes once, and restarts from a copy of its disk.
    */
   async startTakeover(
-    place: number,
+    at: number,
     onWait: (why: string) => void = () => undefined,
     { crash, dataDir }: { readonly crash?: TakeoverCrash; readonly dataDir?: string } = {},
   ): Promise<void> {
-    const log = this.openLog(place, crash?.wrapApi);
+    const log = this.openLog(at, crash?.wrapApi);
     const deps = { log, clock: this.clock, onWait, onFatal: this.#onFatal };
     const newUuid = (): string => "u".repeat(22);
-    crash?.prepare(this.raft, place, (copy) =>
-      this.startTakeover(place, onWait, { dataDir: copy }),
-    );
+    crash?.prepare(this.raft, at, (copy) => this.startTakeover(at, onWait, { dataDir: copy }));
     await this.raft.restart(
-      place,
+      at,
       { peers: [], ...(dataDir !== undefined && { dataDir }) },
       {
         ...(crash !== undefined && { disk: crash.disk }),
         takeOver: (self, waiting) => {
-          const grpcAddress = `10.0.0.${String(place + 1)}:9301`;
+          const grpcAddress = `10.0.0.${String(at + 1)}:9301`;
           return takeOver({ ...self, grpcAddress }, { ...waiting, ...deps, newUuid });
         },
       },
@@ -209,10 +207,10 @@ export class TwoBackends implements KubernetesEnvironment {
   /** Starts clients that write to either backend. */
   startWriters(count: number): RetryingWriter[] {
     const planes = (): PlaneWithTimeouts[] => [
-      ...this.raft.running().map((place) => this.raft.plane(place)),
+      ...this.raft.running().map((at) => this.raft.plane(at)),
       ...this.kubernetes.places
-        .filter((place) => this.kubernetes.isRunning(place))
-        .map((place) => this.kubernetes.plane(place)),
+        .filter((at) => this.kubernetes.isRunning(at))
+        .map((at) => this.kubernetes.plane(at)),
     ];
     const writers = Array.from(
       { length: count },
@@ -228,14 +226,14 @@ export class TwoBackends implements KubernetesEnvironment {
     return writers.flatMap((writer) => writer.acknowledged).sort();
   }
 
-  /** Returns the place of the Raft leader, even after the cluster has moved away, or -1. */
+  /** Returns the index of the Raft leader, or -1. Also works after the cluster has moved away. */
   raftLeader(): number {
-    const leads = (place: number): boolean =>
-      this.raft.member(place).running?.replica.leader().isSelf === true;
+    const leads = (at: number): boolean =>
+      this.raft.member(at).running?.replica.leader().isSelf === true;
     return this.raft.running().find(leads) ?? -1;
   }
 
-  /** Repeats the move request to the current leader until the new backend has a leader. */
+  /** Sends the move request to the current Raft leader until the move is done. */
   async moveToKubernetes(): Promise<void> {
     let view: MoveView | undefined;
     while (view?.isDone !== true) {

@@ -1,6 +1,6 @@
 /**
- * Builds X.509 certificates in DER, for tests that need kinds that `quidditch-admin tls issue`
- * never issues: with missing usages, expired CAs, weak keys and intermediate CAs.
+ * Builds X.509 certificates in DER. Tests use it for cases that `quidditch-admin tls issue` never
+ * produces: missing key usages, expired CAs, weak keys and intermediate CAs.
  */
 import {
   createHash,
@@ -13,6 +13,7 @@ import {
 
 /** Key usages (RFC 5280, 4.2.1.3) as the first byte of the bit string. */
 const keyUsages = { digitalSignature: 0x80, keyCertSign: 0x04, crlSign: 0x02 } as const;
+/** Object identifiers of the extended key usages, as DER in hexadecimal. */
 const extendedUsages = {
   serverAuth: "06082b06010505070301",
   clientAuth: "06082b06010505070302",
@@ -24,7 +25,7 @@ export interface CertificateOptions {
   readonly issuer?: IssuedCertificate | undefined;
   readonly isCa?: boolean;
   readonly keyUsages?: readonly (keyof typeof keyUsages)[];
-  /** Omitted for a certificate without this restriction. */
+  /** If omitted, the certificate has no extKeyUsage extension, and so allows any purpose. */
   readonly extendedUsages?: readonly (keyof typeof extendedUsages)[] | undefined;
   readonly uri?: string | undefined;
   /** Start and end of the validity, in days from now. */
@@ -73,7 +74,7 @@ export function newCertificate(options: CertificateOptions): IssuedCertificate {
 
 function extensions(
   options: CertificateOptions,
-  own: KeyPairKeyObjectResult,
+  subject: KeyPairKeyObjectResult,
   issuer: KeyPairKeyObjectResult,
 ): Buffer[] {
   const { isCa = false, uri } = options;
@@ -91,7 +92,7 @@ function extensions(
     // extKeyUsage:
     ...(extended.length === 0 ? [] : [extension("0603551d25", sequence(...extended))]),
     ...(isCa ? [] : [extension("0603551d11", sequence(...names))]), // subjectAltName
-    extension("0603551d0e", der(0x04, keyId(own.publicKey))), // subjectKeyIdentifier
+    extension("0603551d0e", der(0x04, keyId(subject.publicKey))), // subjectKeyIdentifier
     extension("0603551d23", sequence(der(0x80, keyId(issuer.publicKey)))), // authorityKeyIdentifier
   ];
 }
@@ -122,12 +123,12 @@ export function sequence(...contents: readonly Uint8Array[]): Buffer {
   return der(0x30, ...contents);
 }
 
-/** Encodes an ASN.1 value as tag, length and content. 0x82 announces two bytes of length. */
+/** Encodes an ASN.1 value as tag, length and content. A long length is 0x82 and two bytes. */
 export function der(tag: number, ...contents: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(contents);
   const { length } = content;
-  const size = length < 128 ? [length] : [0x82, length >> 8, length & 0xff];
-  return Buffer.concat([Buffer.from([tag, ...size]), content]);
+  const lengthBytes = length < 128 ? [length] : [0x82, length >> 8, length & 0xff];
+  return Buffer.concat([Buffer.from([tag, ...lengthBytes]), content]);
 }
 
 function hex(digits: string): Buffer {

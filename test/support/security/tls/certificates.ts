@@ -11,17 +11,16 @@ import { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
 import type { Role } from "../../../../src/security/tls/identity.js";
 
 /**
- * Owners of certificates: the masters m1 and m2, one for each other role, and three whose
- * certificates must be rejected. The certificate of `stranger` is from another CA.
+ * Owners of certificates. m1 and m2 are masters, and node, client and reader are named after their
+ * roles. The last three must be rejected. The certificate of `stranger` is from another CA.
  */
 export type Holder =
   "m1" | "m2" | "node" | "client" | "reader" | "expired" | "revoked" | "stranger";
 
-/** Name of the cluster in the certificates. */
 const clusterName = "c";
 
 const dayMs = 86_400_000;
-const rolesOf: Readonly<Record<Holder, Role>> = {
+const roleByHolder: Readonly<Record<Holder, Role>> = {
   m1: "master",
   m2: "master",
   node: "node",
@@ -39,7 +38,7 @@ export class Certificates {
     const now = (): number => Date.now();
     CertificateAuthority.create(join(this.directory, "own"), clusterName, now);
     CertificateAuthority.create(join(this.directory, "other"), clusterName, now);
-    for (const holder of Object.keys(rolesOf) as Holder[]) this.issue(holder);
+    for (const holder of Object.keys(roleByHolder) as Holder[]) this.issue(holder);
     this.revoke("revoked");
   }
 
@@ -47,7 +46,7 @@ export class Certificates {
   issue(holder: Holder): void {
     const issuer = join(this.directory, holder === "stranger" ? "other" : "own");
     const nowMs = holder === "expired" ? Date.now() - 2 * dayMs : Date.now();
-    const request = { role: rolesOf[holder], name: holder, hosts: ["127.0.0.1"] };
+    const request = { role: roleByHolder[holder], name: holder, hosts: ["127.0.0.1"] };
     const authority = CertificateAuthority.open(issuer, () => nowMs);
     authority.issue({ ...request, days: holder === "expired" ? 1 : 40 });
   }
@@ -56,7 +55,7 @@ export class Certificates {
     CertificateAuthority.open(join(this.directory, "own"), () => Date.now()).revoke(holder);
   }
 
-  /** Returns the path of a holder's file. The CA is always that of the cluster. */
+  /** Returns the path of a holder's file. `authority` is the cluster's CA for every holder. */
   path(holder: Holder, file: keyof typeof fileNames): string {
     if (holder !== "stranger") return join(this.directory, "own", holder, fileNames[file]);
     // The stranger trusts the cluster's CA, but has a certificate from another CA.

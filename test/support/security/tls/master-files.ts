@@ -1,4 +1,4 @@
-/** Writes the TLS files of a master to a temporary directory, for tests with arbitrary content. */
+/** Writes the TLS files of a master to a temporary directory. Tests choose their content. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -27,7 +27,7 @@ export const intermediateCa: IssuedCertificate = newCertificate({
   issuer: rootCa,
 });
 
-/** A certificate of the master m1 in the cluster c, from the root CA. */
+/** Returns a certificate for the master "m1" of the cluster "c", issued by `rootCa`. */
 export function masterCertificate(options: Partial<CertificateOptions> = {}): IssuedCertificate {
   return newCertificate({
     name: "m1",

@@ -18,8 +18,8 @@ export interface RunningListener {
 }
 
 /**
- * Registers its cleanup functions with `onEnd`. For the kind `members`, the caller must also call
- * `closeAll` of test/support/net/peers/members.ts.
+ * Starts a listener, and passes its cleanup functions to `onEnd`. For the kind `members`, the
+ * caller must also call `closeAll` of test/support/net/peers/members.ts.
  */
 export async function startTlsListener(
   kind: ListenerKind,

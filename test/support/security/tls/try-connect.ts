@@ -1,4 +1,4 @@
-/** Connects to a listener with given credentials, and reports if it serves the request. */
+/** Tests if a local listener accepts a connection with the given credentials. */
 import { get } from "node:http";
 import { connect } from "node:http2";
 import { get as getHttps } from "node:https";
