@@ -1,7 +1,7 @@
 /**
  * Runs the leader's shard allocation synchronously on a {@link StateFixture}, without nodes or
- * timers. Tests apply commands, run the planner, and complete recoveries. Each decision is recorded
- * in `steps`.
+ * timers. Allocation has two stages: `replan` computes the desired moves, and `plan` decides which
+ * copies to assign or move now. Each applied decision is recorded in `steps`.
  */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
@@ -19,9 +19,10 @@ import type { Command } from "../../../src/state/commands.js";
 import { primaryOf } from "../../../src/state/model/model.js";
 import type { StateFixture } from "../state/state-fixture.js";
 
-/** A proposed decision, with the previous state of its copy. */
+/** An applied decision about one copy. */
 export interface AllocationStep {
   readonly assignment: Assignment;
+  /** ID of the plan that contained the decision. */
   readonly plan: string;
   readonly reason: string;
   /** Previous node of the copy. Empty if it was unassigned. */
@@ -70,7 +71,7 @@ export class AllocationDriver {
     return applied;
   }
 
-  /** Sets the desired moves for the current cluster, without the planner. */
+  /** Sets the desired moves directly, as if the planner had computed them. */
   setDesiredMoves(moves: readonly DesiredMove[], isFinal = true): void {
     this.#planNo += 1;
     const { topologyNo, indicesNo, state } = this.view;
@@ -86,7 +87,7 @@ export class AllocationDriver {
     this.moves.adopt(result, `p1-${String(this.#planNo)}`, { topologyNo, indicesNo });
   }
 
-  /** Runs the balancer to its end, and adopts its result as the desired moves. */
+  /** Runs the planner to completion, and adopts its result as the desired moves. */
   replan(): PlanResult {
     const planner = new Planner();
     const { leaderStats, view } = this;
@@ -113,12 +114,10 @@ export class AllocationDriver {
     });
   }
 
-  /** Plans once, applies the plan, and returns its decisions. */
   planAndApply(): readonly AllocationStep[] {
     return this.applyPlan(this.plan());
   }
 
-  /** Applies a plan, and returns its decisions. */
   applyPlan({ batches }: Plan): readonly AllocationStep[] {
     const steps: AllocationStep[] = [];
     const { topologyNo } = this.view;
@@ -136,7 +135,7 @@ export class AllocationDriver {
     return steps;
   }
 
-  /** Plans and applies until further decisions need a new event. */
+  /** Repeats {@link planAndApply} until nothing is left to decide. Completes no recovery. */
   planAndApplyAll(): readonly AllocationStep[] {
     const all: AllocationStep[] = [];
     for (let round = 0; round < 1_000; round += 1) {
@@ -172,8 +171,8 @@ export class AllocationDriver {
   }
 
   /**
-   * Repeats plans, decisions and recoveries until no plan has a move. Advances the time, because
-   * moves are delayed while a lost node may return.
+   * Alternates {@link settle} and {@link replan} until no copy needs to move. Advances the time,
+   * because moves are delayed while a lost node may return.
    */
   converge(): void {
     for (let round = 0; round < 200; round += 1) {
@@ -186,7 +185,7 @@ export class AllocationDriver {
     throw new Error("plans do not converge");
   }
 
-  /** Repeats decisions and recoveries until no further copy can be placed. */
+  /** Assigns copies and completes their recoveries until no further copy can be assigned. */
   settle(): void {
     for (let round = 0; round < 1_000; round += 1) {
       this.planAndApplyAll();

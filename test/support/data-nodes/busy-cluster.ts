@@ -10,7 +10,7 @@ import { LeaderFixture } from "./leader-fixture.js";
 
 export const minuteMs = 60_000;
 export const hourMs = 3_600_000;
-const meanBytes = 10 * 2 ** 30;
+const meanShardBytes = 10 * 2 ** 30;
 
 export class BusyCluster {
   readonly harness: LeaderFixture;
@@ -24,7 +24,7 @@ export class BusyCluster {
   /** Size of one copy, by shard key. */
   readonly #bytes = new Map<string, number>();
   readonly #nodeIds: string[] = [];
-  /** Moves up to this sequence number are ignored. */
+  /** Sequence number of the last move before `ageTwoHours`. `moves` returns only later ones. */
   #sinceSeq = 0;
 
   private constructor(harness: LeaderFixture, seed: number) {
@@ -41,7 +41,7 @@ export class BusyCluster {
     return cluster;
   }
 
-  /** Adds nodes whose IDs continue n1, n2, ... */
+  /** Adds the next nodes of the series n1, n2, … With `isMeasuring`, they report workloads. */
   async addNodes(
     count: number,
     { isMeasuring = true }: { isMeasuring?: boolean } = {},
@@ -52,7 +52,8 @@ export class BusyCluster {
       this.#nodeIds.push(node.nodeId);
       node.bytesOf = (shard) => this.#bytes.get(keyOf(shard)) ?? 0;
       node.onRecovery = (shard) => {
-        harness.clock.after(Math.ceil((this.recoveryMs * node.bytesOf(shard)) / meanBytes), () => {
+        const durationMs = Math.ceil((this.recoveryMs * node.bytesOf(shard)) / meanShardBytes);
+        harness.clock.after(durationMs, () => {
           node.completeRecovery(keyOf(shard));
         });
       };
@@ -65,17 +66,17 @@ export class BusyCluster {
     await this.advance(200);
   }
 
-  /** Creates an index whose shards have 5 to 15 GiB, or no data. Returns their keys. */
+  /** Creates an index and returns its shard keys. With `hasData`, each shard has 5 to 15 GiB. */
   async createIndex(name: string, shards: number, replicas = 1, hasData = true): Promise<string[]> {
     const keys = Array.from({ length: shards }, (_, shard) => shardKey(name, shard));
     for (const key of hasData ? keys : []) {
-      this.#bytes.set(key, Math.round(this.#randomNear(meanBytes, 0.5)));
+      this.#bytes.set(key, Math.round(this.#randomNear(meanShardBytes, 0.5)));
     }
     await this.harness.createIndex(name, { numberOfShards: shards, numberOfReplicas: replicas });
     return keys;
   }
 
-  /** Lets the first moves end, and makes them and the indices older than an hour. */
+  /** Lets the initial moves finish, and then sets the wall clock two hours ahead. */
   async ageTwoHours(): Promise<void> {
     await this.advance(10_000);
     this.harness.clock.wallOffsetMs += 2 * hourMs;
@@ -129,8 +130,8 @@ export class BusyCluster {
     return this.#sumPerNode((key) => this.#trueWorkload(key));
   }
 
-  copiesPerNode(prefix = ""): number[] {
-    return this.#sumPerNode((key) => Number(key.startsWith(prefix)));
+  copiesPerNode(indexPrefix = ""): number[] {
+    return this.#sumPerNode((key) => Number(key.startsWith(indexPrefix)));
   }
 
   /** Returns the workload of the busiest node, relative to the mean. */
@@ -139,14 +140,14 @@ export class BusyCluster {
     return (Math.max(...sums) * sums.length) / sums.reduce((one, other) => one + other);
   }
 
-  /** Returns the starts of moves since {@link ageTwoHours}, oldest first. */
+  /** Returns a record for each move that began after {@link ageTwoHours}, oldest first. */
   moves(): MoveRecord[] {
     return [...this.harness.plane.fixture.state.moves.values()]
       .filter((move) => move.event === "relocating" && move.seq > this.#sinceSeq)
       .sort((one, other) => one.seq - other.seq);
   }
 
-  /** Returns the keys of shards of which two moves started within an hour. */
+  /** Returns the key of each shard that began a move less than an hour after its previous one. */
   movedTwice(): string[] {
     const lastMs = new Map<string, number>();
     return this.moves().flatMap((move) => {
@@ -157,7 +158,7 @@ export class BusyCluster {
     });
   }
 
-  /** Returns the keys of shards of which a copy left its node within an hour after it arrived. */
+  /** Like {@link movedTwice}, but counts only second moves of the same copy. */
   copiesMovedTwice(): string[] {
     const arrivedMs = new Map<string, number>();
     return this.moves().flatMap((move) => {

@@ -1,7 +1,7 @@
 /**
- * A fake data node without sockets, for tests of the controller. It imitates either the Go data
- * node, which has no capabilities, or a node with all capabilities. Its disk outlives its process.
- * A test can kill, silence, restart and wipe it.
+ * A fake data node without sockets, for tests of the leader's controller. It imitates a node with
+ * all capabilities (optional features, such as fencing and peer recovery), or the data node written
+ * in Go, which has none. A test can kill, silence and restart it, and wipe its disk.
  */
 import type { DiskStats, NodeCpuLoad } from "../../../src/placement/view/leader-stats.js";
 import { shardKey } from "../../../src/placement/view/cluster-view.js";
@@ -36,7 +36,7 @@ export class FakeDataNode {
   responseDelayMs = 0;
   /** Node ID in responses. A test can change it to imitate another node at this address. */
   reportedNodeId: string;
-  /** UUID of the process that responds. `processUuid` is that of the registered process. */
+  /** Process UUID in responses. The node registers with `processUuid`, which can differ. */
   reportedProcessUuid = "";
   processUuid = "";
   engineKind: string | undefined;
@@ -48,7 +48,7 @@ export class FakeDataNode {
   /** Milliseconds per second that a started copy spends on searches. Undefined: not measured. */
   workloadOf: ((shard: ReportedShard) => number) | undefined;
   maxShards = 0;
-  /** Errors for the next shard requests, in order. */
+  /** Error messages. Each shard request takes the first one, and fails with it. */
   readonly failures: string[] = [];
   /** Number of upcoming shard requests that are lost. Their sender waits for its deadline. */
   requestsToLoseCount = 0;
@@ -56,10 +56,10 @@ export class FakeDataNode {
   readonly shardRequests: string[] = [];
   /** The same requests in full. */
   readonly received: (ShardRequest & ShardRequestAuthority)[] = [];
-  /** Cluster and newest leader epoch that the node has accepted. */
+  /** UUID of the cluster and newest leader epoch that the node has accepted. */
   clusterUuid = "";
   epoch = 0;
-  /** Calls of GetNodeStats so far. */
+  /** Number of GetNodeStats calls so far. */
   probesCount = 0;
   /** Callbacks of connected clients, called when the process ends. */
   readonly #onDisconnect = new Set<() => void>();
@@ -85,7 +85,6 @@ export class FakeDataNode {
     return [...this.#loadedShards.keys()].sort();
   }
 
-  /** Reports of the loaded shards. */
   get reportedShards(): readonly ReportedShard[] {
     return [...this.#loadedShards.values()];
   }
@@ -311,7 +310,7 @@ function failure(kind: CallFailure["kind"], code: number, message: string): Fail
   return { ok: false, failure: { kind, code, message } };
 }
 
-/** Returns the report of a shard from a node without allocation IDs. */
+/** Builds a shard report as the Go data node sends it, without an allocation ID or a term. */
 function basicReportOf({
   indexName,
   shard,

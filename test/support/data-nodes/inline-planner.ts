@@ -1,6 +1,6 @@
 /**
- * Runs the planner in the caller's thread, in slices of a few milliseconds. Slices are measured in
- * work, not time, so that simulations are repeatable. The daemon uses a worker thread instead:
+ * Runs the planner in the caller's thread, in short slices. Each slice does a fixed amount of work,
+ * so that simulations are repeatable. The daemon uses a worker thread instead:
  * src/placement/threads/worker-planner.ts.
  */
 import { assert } from "../../../src/base/assert.js";
@@ -16,7 +16,7 @@ import { Packer } from "../../../src/placement/balancer/cells.js";
 import { PlanRunner, type NumberedResult } from "../../../src/placement/balancer/planner.js";
 
 export class InlinePlanner implements PlannerPort {
-  /** Runs the callback soon, after the present work. */
+  /** Schedules a callback, like `setImmediate`. */
   readonly #defer: (callback: () => void) => void;
   readonly #packer = new Packer();
   readonly #runner = new PlanRunner();
@@ -24,8 +24,8 @@ export class InlinePlanner implements PlannerPort {
   #onResult: ((result: PlanResult) => void) | undefined;
   #slicesCount = 0;
   /** Number of slices after which the next interim result is delivered. */
-  #interimAtCount = 0;
-  #isDeferred = false;
+  #nextInterimSlice = 0;
+  #isSliceScheduled = false;
   #isClosed = false;
 
   constructor(defer: (callback: () => void) => void) {
@@ -44,10 +44,10 @@ export class InlinePlanner implements PlannerPort {
     this.#requestNo += 1;
     this.#onResult = onResult;
     this.#slicesCount = 0;
-    this.#interimAtCount = limits.interimAfterSlicesCount;
+    this.#nextInterimSlice = limits.interimAfterSlicesCount;
     const requestNo = this.#requestNo;
     this.#runner.request(requestNo, request);
-    this.#sliceSoon();
+    this.#scheduleSlice();
     return {
       cancel: () => {
         this.#runner.cancel(requestNo);
@@ -60,11 +60,11 @@ export class InlinePlanner implements PlannerPort {
     this.#runner.cancel(this.#requestNo);
   }
 
-  #sliceSoon(): void {
-    if (this.#isDeferred) return;
-    this.#isDeferred = true;
+  #scheduleSlice(): void {
+    if (this.#isSliceScheduled) return;
+    this.#isSliceScheduled = true;
     this.#defer(() => {
-      this.#isDeferred = false;
+      this.#isSliceScheduled = false;
       if (this.#runner.hasWork) this.#slice();
     });
   }
@@ -73,9 +73,9 @@ export class InlinePlanner implements PlannerPort {
     this.#slicesCount += 1;
     let numbered: NumberedResult | undefined = this.#runner.slice(limits.unitsPerSliceCount);
     if (this.#runner.hasWork) {
-      this.#sliceSoon();
-      if (this.#slicesCount < this.#interimAtCount) return;
-      this.#interimAtCount = this.#slicesCount * limits.interimGrowthRatio;
+      this.#scheduleSlice();
+      if (this.#slicesCount < this.#nextInterimSlice) return;
+      this.#nextInterimSlice = this.#slicesCount * limits.interimGrowthRatio;
       numbered = this.#runner.interim();
     }
     if (numbered?.requestNo === this.#requestNo) this.#onResult?.(numbered.result);

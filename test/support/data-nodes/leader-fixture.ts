@@ -32,7 +32,7 @@ export class LeaderFixture {
   readonly plane: FakeControlPlane = FakeControlPlane.withInvariantChecks();
   readonly controller: Controller;
   readonly #nodes = new Map<string, FakeDataNode>();
-  /** Empty replicas that were cancelled because they were late. */
+  /** Number of new, empty replicas that the leader cancelled because they started too late. */
   lateReplicasCount = 0;
   recoveryMs = 50;
   /** If true, the leader postpones its probes, as during a major garbage collection. */
@@ -148,7 +148,6 @@ export class LeaderFixture {
     return result;
   }
 
-  /** Every copy of an index. */
   copies(name: string): ShardCopy[] {
     return this.plane.fixture.index(name).shards.flatMap((shard) => shard.copies);
   }
@@ -165,12 +164,12 @@ export class LeaderFixture {
       .join(", ");
   }
 
-  /** Started copies of the index by node, sorted by node id. */
+  /** Counts the started copies of the index on each node, in the order of the node IDs. */
   perNode(name: string): number[] {
     return this.#countStartedPerNode(this.copies(name));
   }
 
-  /** Started primaries of the index by node, sorted by node id. */
+  /** Like {@link perNode}, but counts only primaries. */
   primariesPerNode(name: string): number[] {
     const shards = this.plane.fixture.index(name).shards;
     return this.#countStartedPerNode(shards.map(primaryOf).filter((copy) => copy !== undefined));

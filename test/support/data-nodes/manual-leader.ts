@@ -1,7 +1,7 @@
 /**
- * The part of a leader that compares the reports of nodes with the state, without timers. Each
- * change marks the shards that it affects for a check. A test decides when reports are requested,
- * when they arrive, and when marked shards are checked.
+ * Runs the leader's reconciliation of node reports with the cluster state, without timers. Each
+ * change marks the affected shards for a check. A test decides when reports are requested, when
+ * they arrive, and when marked shards are checked.
  */
 import { nextDecisions } from "../../../src/placement/assignment/plan.js";
 import { assertDefined } from "../../../src/base/assert.js";
@@ -56,6 +56,7 @@ export class ManualLeader {
     const { signal } = this.#abort;
     const trackers = new Map<string, NodeTracker>();
     const sizes = new ShardSizes(view, trackers);
+    // Marks the open shards (those with unfinished work) for another check.
     const markOpen = (): void => {
       for (const tracker of trackers.values()) tracker.markOpen();
     };
@@ -126,6 +127,7 @@ export class ManualLeader {
     );
     return () => {
       if (!response.ok || trackers.get(nodeId) !== tracker) return;
+      // A report is binding if earlier leaders can no longer change the shards of the node.
       const isBinding = hasCapability(tracker.record, "fencing") && response.value.epoch >= epoch;
       const report = { shards: response.value.shards, requestedAtVersion, isBinding };
       tracker.liveness = { ...tracker.liveness, reachable: true };
@@ -148,7 +150,7 @@ export class ManualLeader {
     throw new Error("checks of shards do not end");
   }
 
-  /** Places unassigned copies. */
+  /** Assigns the unassigned copies to nodes. */
   async place(): Promise<void> {
     const { view, leaderStats, newId, proposer, epoch } = this.#session;
     const stats = leaderStats(this.#deps.clock.nowMs);

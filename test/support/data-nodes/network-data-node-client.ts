@@ -1,6 +1,6 @@
 /**
- * The leader's client of a data node on a simulated network. It uses the controller's real requests
- * and its decoding of responses, without gRPC.
+ * The client with which the leader calls a data node over a simulated network. The real code builds
+ * the requests and decodes the responses. Only gRPC is replaced.
  */
 import type { Clock } from "../../../src/base/clock.js";
 import type {

@@ -9,7 +9,7 @@ import type { IndexSettings } from "../../../src/state/model/model.js";
 import { indexCreate, nodeRegister } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";
 
-/** A cluster of Go data nodes, which have no capabilities: g1, g2, … */
+/** Returns a cluster of the nodes g1, g2, … Like the Go data node, they have no capabilities. */
 export function goCluster(count: number): StateFixture {
   const cluster = new StateFixture();
   for (let n = 1; n <= count; n += 1) {
@@ -18,7 +18,7 @@ export function goCluster(count: number): StateFixture {
   return cluster;
 }
 
-/** Creates an index that may live on any tier. */
+/** Creates an index that is allowed on every storage tier. */
 export function createIndex(
   cluster: StateFixture,
   name: string,
@@ -34,7 +34,7 @@ export function createIndexOn(cluster: StateFixture, name: string, nodeId: strin
   cluster.start(name, 0);
 }
 
-/** Plans on a new view of the cluster at time 0. */
+/** Computes the allocator's next decisions without applying them. */
 export function planOnce(cluster: StateFixture, leaderStats: Partial<LeaderStats> = {}): Plan {
   return nextDecisions(new ClusterView(cluster.state, 0), {
     leaderStats: { ...noLeaderStats, ...leaderStats },
@@ -100,7 +100,7 @@ export function shardReport(
   return { ...emptyReport, indexName, shard, ...overrides };
 }
 
-/** Builds the report of a healthy copy in a slot. */
+/** Builds the report that agrees with the cluster state about the copy in `slot` of shard 0. */
 export function reportedCopy(
   cluster: StateFixture,
   name: string,
@@ -120,7 +120,7 @@ export function reportedCopy(
   });
 }
 
-/** Builds the leader's knowledge of a node from one report of its shards. */
+/** Builds the leader's data about a node that has reported exactly these shards. */
 export function nodeContextOf(
   cluster: StateFixture,
   nodeId: string,

@@ -24,7 +24,7 @@ export async function crashAtCall(
 ): Promise<CrashResult> {
   const crashed = createDeferred<CrashResult>();
   let callsCount = 0;
-  const counted = async <T>(call: () => Promise<T>): Promise<T> => {
+  const countOrCrash = async <T>(call: () => Promise<T>): Promise<T> => {
     callsCount += 1;
     if (callsCount !== at) return call();
     if (isAfter) await call();
@@ -33,22 +33,22 @@ export async function crashAtCall(
     return new Promise<never>(() => undefined);
   };
   const files = disk.mount();
-  const openFile = (file: OpenFile): OpenFile => ({
-    write: (bytes, position) => counted(() => file.write(bytes, position)),
-    truncate: (sizeBytes) => counted(() => file.truncate(sizeBytes)),
-    sync: () => counted(() => file.sync()),
+  const wrapFile = (file: OpenFile): OpenFile => ({
+    write: (bytes, position) => countOrCrash(() => file.write(bytes, position)),
+    truncate: (sizeBytes) => countOrCrash(() => file.truncate(sizeBytes)),
+    sync: () => countOrCrash(() => file.sync()),
     close: () => file.close(),
   });
   const run = work({
-    makeDirectory: (path) => counted(() => files.makeDirectory(path)),
-    makeFolder: (path) => counted(() => files.makeFolder(path)),
+    makeDirectory: (path) => countOrCrash(() => files.makeDirectory(path)),
+    makeFolder: (path) => countOrCrash(() => files.makeFolder(path)),
     list: (path) => files.list(path),
     read: (path) => files.read(path),
     sizeBytes: (path) => files.sizeBytes(path),
-    open: async (path) => openFile(await counted(() => files.open(path))),
-    rename: (from, to) => counted(() => files.rename(from, to)),
-    remove: (path) => counted(() => files.remove(path)),
-    syncDirectory: (path) => counted(() => files.syncDirectory(path)),
+    open: async (path) => wrapFile(await countOrCrash(() => files.open(path))),
+    rename: (from, to) => countOrCrash(() => files.rename(from, to)),
+    remove: (path) => countOrCrash(() => files.remove(path)),
+    syncDirectory: (path) => countOrCrash(() => files.syncDirectory(path)),
   });
   return Promise.race([run.then(() => ({ hasCrashed: false })), crashed.promise]);
 }

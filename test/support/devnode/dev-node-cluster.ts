@@ -1,8 +1,8 @@
 /**
- * Data nodes and their leader in virtual time: real reference nodes (src/devnode), the real
- * controller and the real MasterService. A test controls the delays, losses and partitions of the
- * network. Consensus is replaced by one state in memory, whose leader can change. A client writes
- * documents and records which of them were acknowledged.
+ * Data nodes and their leader in virtual time. The reference data nodes (src/devnode), the leader's
+ * controller and the MasterService are real code. One cluster state in memory replaces consensus.
+ * A test controls leader changes, and the delays, losses and partitions of the network. `write`
+ * acts as a client, and records which documents were acknowledged.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -64,7 +64,7 @@ export interface NetworkConditions {
 
 export const healthyNetwork: NetworkConditions = { delayMsMax: 2, lostOf1000: 0 };
 
-/** Initial counters of a restored cluster. */
+/** Leader epoch and state version with which a restored cluster starts. */
 export interface RestoreCounters {
   readonly epoch: number;
   readonly version: number;
@@ -80,13 +80,13 @@ export class DevNodeCluster {
   readonly otherNodes: ReachableNode[] = [];
   /** The disk of each node, by node ID. */
   readonly files: Map<string, MemoryFiles> = new Map<string, MemoryFiles>();
-  /** Newest acknowledged version of each document, by a key of shard and id. */
+  /** Newest acknowledged write of each document, by `indexUuid/shard/id`. */
   readonly acknowledged: Map<string, AcknowledgedWrite> = new Map<string, AcknowledgedWrite>();
-  /** Bodies written after the acknowledged one, with an unknown outcome. Same keys. */
+  /** Bodies of later writes that were not acknowledged, by the keys of `acknowledged`. */
   readonly #uncertainBodies = new Map<string, Set<string>>();
-  /** Blocked directions, as "from to". The leader's name is "master". */
+  /** Blocked directions: "n1 n2" drops messages from n1 to n2. The leader is named "master". */
   readonly cuts: Set<string> = new Set<string>();
-  /** Reasons for which restores have waited, as `status` shows them. */
+  /** Each reason that {@link restore} has reported for waiting. */
   readonly restoreWaits: string[] = [];
   networkConditions: NetworkConditions = healthyNetwork;
   pendingWritesCount = 0;
@@ -173,7 +173,6 @@ export class DevNodeCluster {
     return assertDefined(this.nodes.get(nodeId), `there is a node ${nodeId}`);
   }
 
-  /** Returns the record of a shard in the cluster state. */
   shard(indexName: string, shard = 0): ShardRecord {
     return this.plane.fixture.shard(indexName, shard);
   }
@@ -189,8 +188,9 @@ export class DevNodeCluster {
     );
   }
 
-  /** Applies an operator's decision to the current version of a shard. */
+  /** Applies an operator's allocation command to a shard. Throws if it is rejected. */
   async decide(indexName: string, decision: PartialAssignment, shard = 0): Promise<void> {
+    // Epoch 0 marks an operator's command, which is valid under any leader.
     const command = { ...this.plane.fixture.assignCommand(indexName, decision, shard), epoch: 0 };
     const { result } = await this.plane.propose(command, { deadlineMs: undefined, origin: "test" });
     const item = result.ok ? result.items[0] : result;
@@ -206,16 +206,16 @@ export class DevNodeCluster {
   }
 
   /**
-   * Loses all masters, and restores one from a backup. Its counters start at `from`. By default,
-   * they are far above all earlier values.
+   * Simulates the loss of all masters, and restores one from a backup. Its epoch and state version
+   * start at `initial`, by default far above all earlier values.
    */
-  async restore(backup: ClusterState, from?: RestoreCounters): Promise<RestoreCounters> {
+  async restore(backup: ClusterState, initial?: RestoreCounters): Promise<RestoreCounters> {
     const { plane, clock } = this;
     plane.loseAllMembers();
     // A restore requires that the old cluster has been silent for this long.
     await pause(clock, revivalPatienceMs);
     const { epoch, state } = plane.fixture;
-    const counters = from ?? { epoch: epoch + 1_000, version: state.version + 1_000_000 };
+    const counters = initial ?? { epoch: epoch + 1_000, version: state.version + 1_000_000 };
     const network = this.networkOf("master");
     const restored = await reconcileRestoredCluster(
       { ...backup, version: counters.version },
@@ -239,14 +239,14 @@ export class DevNodeCluster {
     this.clock.pause(durationMs);
   }
 
-  /** Lists all nodes as having tried to register with the restored master. */
+  /** Returns the nodes that have contacted the restored master. Here, that is every node. */
   #arrivedNodes(): ArrivedNode[] {
     const capabilities = ["fencing", "peer_recovery"] as const;
     return [...this.nodes.values()].map((node) => {
       const { nodeId, address } = node;
       const [bindAddr = "", port] = address.split(":");
-      const place = { bindAddr, grpcPort: Number(port) };
-      return { nodeId, nodeType: "data", ...place, capabilities, ...engineKindField(node) };
+      const endpoint = { bindAddr, grpcPort: Number(port) };
+      return { nodeId, nodeType: "data", ...endpoint, capabilities, ...engineKindField(node) };
     });
   }
 
@@ -256,7 +256,7 @@ export class DevNodeCluster {
     return shards?.every(({ copies }) => copies.every(({ state }) => state === "STARTED")) ?? false;
   }
 
-  /** Lets time pass until every copy of the index is started and its primary takes writes. */
+  /** Waits until all copies are started and all primaries accept writes. False on a timeout. */
   untilComplete(name: string, atMostMs = 60_000): Promise<boolean> {
     return this.clock.advanceUntil(() => {
       if (!this.isComplete(name)) return false;
@@ -264,7 +264,7 @@ export class DevNodeCluster {
     }, atMostMs);
   }
 
-  /** Blocks all messages between the two, in both directions. */
+  /** Blocks all messages between two nodes, or a node and "master", in both directions. */
   cut(one: string, other: string): void {
     this.cuts.add(`${one} ${other}`);
     this.cuts.add(`${other} ${one}`);
@@ -299,13 +299,9 @@ export class DevNodeCluster {
     };
     this.pendingWritesCount += 1;
     try {
-      const call = {
-        to: node.address,
-        method: "PutDocument",
-        request,
-        deadlineMs: writeDeadlineMs,
-      };
-      const limits = { deadlineMs: writeDeadlineMs, signal: new AbortController().signal };
+      const deadlineMs = writeDeadlineMs;
+      const call = { to: node.address, method: "PutDocument", request, deadlineMs };
+      const limits = { deadlineMs, signal: new AbortController().signal };
       await limitedCall(this.clock, limits, (signal) =>
         this.networkOf("client").callNode({ ...call, signal }),
       );
@@ -328,7 +324,7 @@ export class DevNodeCluster {
       for (const copy of index.shards[write.shard]?.copies ?? []) {
         if (!isActive(copy)) continue;
         const body = bodyOn(this.node(copy.nodeId), write);
-        if (this.#isCurrent(key, body)) continue;
+        if (this.#isAcceptableBody(key, body)) continue;
         lost.push(`${copy.nodeId} (${copy.role}) has ${key} as ${String(body)}, not ${write.body}`);
       }
     }
@@ -341,32 +337,31 @@ export class DevNodeCluster {
     const missing: string[] = [];
     for (const [key, write] of this.acknowledged) {
       if (write.indexUuid !== uuid) continue;
-      const isHeld = [...this.nodes.values()].some((node) =>
-        this.#isCurrent(key, bodyOn(node, write)),
-      );
+      const bodies = [...this.nodes.values()].map((node) => bodyOn(node, write));
+      const isHeld = bodies.some((body) => this.#isAcceptableBody(key, body));
       if (!isHeld) missing.push(`no node has ${key} as ${write.body}`);
     }
     return missing;
   }
 
-  /** Returns true if `body` is that of the acknowledged write, or of a later uncertain one. */
-  #isCurrent(key: string, body: string | undefined): boolean {
+  /** Returns true if `body` belongs to the last acknowledged write or to a later attempt. */
+  #isAcceptableBody(key: string, body: string | undefined): boolean {
     if (body === undefined) return false;
     if (body === this.acknowledged.get(key)?.body) return true;
     return this.#uncertainBodies.get(key)?.has(body) === true;
   }
 
-  /** Lists shards with two acting primaries in one term. The list must be empty. */
+  /** Lists the shards in which two copies accept writes as primary in the same term. */
   duplicatePrimaries(): string[] {
-    const acting = new Map<string, string>();
+    const primaryIds = new Map<string, string>();
     const violations: string[] = [];
     for (const node of this.nodes.values()) {
       for (const held of node.heldShards()) {
         if (held.actingTerm === undefined) continue;
         const key = `${held.indexUuid}/${String(held.shard)} in term ${String(held.actingTerm)}`;
-        const other = acting.get(key);
+        const other = primaryIds.get(key);
         if (other !== undefined) violations.push(`${key}: ${other} and ${held.allocationId}`);
-        acting.set(key, held.allocationId);
+        primaryIds.set(key, held.allocationId);
       }
     }
     return violations;

@@ -32,7 +32,7 @@ export class FakeMaster {
   readonly unregistrations: UnregisterNodeRequest__Output[] = [];
   readonly started: ReportShardStartedRequest__Output[] = [];
   readonly failed: ReportShardFailedRequest__Output[] = [];
-  /** Current response of each method. */
+  /** The response that each method sends. Tests change it. */
   responses = {
     register: "ok" as FakeResponse,
     heartbeat: "ok" as FakeResponse,
@@ -43,7 +43,7 @@ export class FakeMaster {
   #server: Server | undefined;
   #port = 0;
 
-  /** Starts on a free loopback port, or again on the one it had. */
+  /** Listens on a free loopback port. After `stop`, listens on the same port again. */
   async start(): Promise<void> {
     const server = new Server();
     server.addService(wire.MasterService.service, this.#handlers());
@@ -101,7 +101,7 @@ export class FakeMaster {
     };
   }
 
-  /** Passes each request to `record`, and sends the response named `key`, or else "ok". */
+  /** Records each request, and replies with `responses[key]`, or "ok" if `key` is undefined. */
   #handler<Request>(
     key: keyof FakeMaster["responses"] | undefined,
     record: (request: Request) => void,

@@ -44,7 +44,6 @@ const testShard = { index_name: "books", shard_id: 0 };
 
 const deadlineMs = 15_000;
 
-/** Typed calls to one node. */
 export class DevNodeClient {
   readonly address: string;
   readonly #data: InstanceType<typeof wire.DataService>;
@@ -76,15 +75,15 @@ export class DevNodeClient {
     return call((options, reply) => this.#data.GetShardInfo(request, options, reply));
   }
 
-  /** Requests the statistics, optionally as a specific leader. */
+  /** Calls GetNodeStats. `overrides` can identify the caller as a leader, or request the load. */
   stats(
-    leader: Pick<GetNodeStatsRequest, "cluster_uuid" | "epoch" | "include_load"> = {},
+    overrides: Pick<GetNodeStatsRequest, "cluster_uuid" | "epoch" | "include_load"> = {},
   ): Promise<DataNodeStats__Output> {
-    const request = { include_shards: true, ...leader };
+    const request = { include_shards: true, ...overrides };
     return call((options, reply) => this.#data.GetNodeStats(request, options, reply));
   }
 
-  /** The report of the only shard of the node. */
+  /** Returns the statistics of the node's only shard. Throws unless it has exactly one. */
   async shard(): Promise<ShardStats__Output> {
     const { shards } = await this.stats();
     if (shards[0] === undefined || shards.length !== 1) throw new Error("not exactly one shard");
@@ -96,7 +95,7 @@ export class DevNodeClient {
     return call((options, reply) => this.#documents.PutDocument(request, options, reply));
   }
 
-  /** The body, or undefined when the document is not there. */
+  /** Returns the body of a document, or undefined if it does not exist. */
   async get(id: string): Promise<string | undefined> {
     const request = { ...testShard, document_id: id };
     const response = await call<GetDocumentResponse__Output>((options, reply) =>
@@ -225,7 +224,7 @@ export function emptyPrimaryRequest(
   };
 }
 
-/** Builds the request for a primary from existing files. */
+/** Builds the request that creates a primary from existing, possibly outdated files. */
 export function stalePrimaryRequest(
   allocationId: string,
   overrides: Partial<ShardOrder> = {},
@@ -248,7 +247,7 @@ export function replicaRequest(
   };
 }
 
-/** Builds the request that lists the other copies for a primary. */
+/** Builds the request that sends a primary the list of the other copies of its shard. */
 export function updateRequest(
   allocationId: string,
   shardVersion: number,

@@ -39,15 +39,13 @@ export interface NodeNetwork {
 export interface StreamPart {
   /** ID of the stream at its sender. */
   readonly stream: number;
-  /** Counted from 0, so that a repeated request does not skip a part. */
+  /** Number of the part, from 0. With it, the sender can detect a repeated request. */
   readonly part: number;
   /** Undefined in the last part. */
   readonly chunk: RecoverChunk__Output | undefined;
 }
 
-/**
- * Method that requests the next part of a stream that `Recover` began. Only simulations have it.
- */
+/** Name of the simulation-only method that returns the next part of a `Recover` stream. */
 export const nextPartMethod = "RecoverNext";
 
 /** The connection of a simulated data node to one master. */
@@ -74,7 +72,7 @@ export class NetworkMasterLink implements MasterLink {
     });
   }
 
-  /** Always true. A partition makes only the calls fail. */
+  /** Returns true even during a partition, which only makes the calls fail. */
   reachable(): Promise<boolean> {
     return Promise.resolve(true);
   }
@@ -84,7 +82,7 @@ export class NetworkMasterLink implements MasterLink {
   }
 }
 
-/** Connects to other nodes over the network. Each part of a stream is a separate call. */
+/** The connections of a simulated data node to other data nodes. */
 export class NetworkPeerLinks implements PeerLinks {
   readonly #network: NodeNetwork;
   readonly #clock: Clock;

@@ -1,6 +1,6 @@
 /**
- * Imitates a data node that opens its copies slowly. The reference node (src/devnode) cannot show
- * this, because it opens them before it registers.
+ * Imitates a data node that opens its copies slowly. The reference node (src/devnode) never
+ * reports copies in that phase, because it opens them before it registers.
  */
 import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import type { SimulatedNode } from "./simulated-node.js";

@@ -22,13 +22,14 @@ export class OperatedCluster {
     this.cluster = cluster;
   }
 
-  /** Starts the nodes n1, n2, ... */
+  /** Starts a leader and the data nodes n1, n2, … */
   static async start(
     nodesCount: number,
     machine: SimulatedMachine = {},
     seed = 1,
     featureVersion: number = featureVersionMax,
   ): Promise<OperatedCluster> {
+    // The nodes are added below, after the upgrade.
     const cluster = await DevNodeCluster.withNodes(seed, 0);
     const operated = new OperatedCluster(cluster);
     // The state stores whole milliseconds, but network delays have fractions.
@@ -78,7 +79,7 @@ export class OperatedCluster {
     await this.cluster.clock.advance(15_000);
   }
 
-  /** Runs quidditch-admin with these arguments. */
+  /** Runs quidditch-admin. `line` contains its arguments. */
   admin(line: string): ReturnType<typeof runSimulatedAdmin> {
     return this.finish(runSimulatedAdmin(this.cluster, line));
   }
@@ -103,13 +104,13 @@ export class OperatedCluster {
     return this.propose({ kind: "node.intent", nodeId, intent, ...details });
   }
 
-  /** Calls the API, and lets time pass until it responds. */
+  /** Calls a method of the master's gRPC API, and advances the time until it responds. */
   call<Response>(method: string, request: object = {}): Promise<Response> {
     const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
     return this.finish(serviceOf(this.cluster)(method, request, caller) as Promise<Response>);
   }
 
-  /** Returns the current findings of the cluster. */
+  /** Returns the problems that the master currently diagnoses in the cluster. */
   async findings(): Promise<FindingsReport> {
     const monitor = findingsMonitorOf(this.cluster);
     try {
@@ -119,7 +120,7 @@ export class OperatedCluster {
     }
   }
 
-  /** Lets time pass until `work` has ended. */
+  /** Advances the virtual time until `work` settles, and returns its result. */
   async finish<T>(work: Promise<T>, atMostMs = 60_000): Promise<T> {
     const isInTime = await this.cluster.clock.advanceUntil(settledProbe(work), atMostMs);
     if (!isInTime) throw new Error(`the work did not end within ${atMostMs} ms`);

@@ -40,7 +40,7 @@ export class ProcessLifetime {
     });
   }
 
-  /** Wraps work that a remote caller awaits. Like a connection, it fails when the process ends. */
+  /** Wraps the work for an incoming call. Rejects with a connection reset if the process ends. */
   rejectOnEnd<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#rejectCallers.add(reject);

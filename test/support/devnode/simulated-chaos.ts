@@ -1,8 +1,8 @@
 /**
- * Injects seeded random faults into data nodes and their leader while a client writes: crashes
- * (also at critical steps), power losses, restarts, slow or failed recoveries, late or lost
- * messages, partitions (also one-way), leader changes, and changes of the replica count. After the
- * faults end, all shards must recover, with every acknowledged document on every copy.
+ * Injects seeded random faults into data nodes and their leader while a client writes. The faults
+ * are crashes, power losses, restarts, slow or failed recoveries, late or lost messages,
+ * partitions, leader changes, and changes of the replica count. After the faults end, all shards
+ * must recover, with every acknowledged document on every copy.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import { indexAllocationSettings } from "../../../src/state/settings/allocation-settings.js";
@@ -17,7 +17,7 @@ export interface ChaosOptions {
   readonly shardsCount: number;
   /** Duration of the phase with faults. */
   readonly faultsMs: number;
-  /** Time of a backup. After the faults, all masters are lost and restored from it. */
+  /** If set, a backup is taken at this time. After the faults, the masters are restored from it. */
   readonly backupAtMs?: number;
 }
 
@@ -27,14 +27,14 @@ export interface ChaosReport {
   readonly actionCounts: Readonly<Record<string, number>>;
   /** Descriptions of the violated invariants. */
   readonly violations: readonly string[];
-  /** Final state of the shards. */
+  /** One line for each shard copy, with its final state. */
   readonly copies: readonly string[];
-  /** Number of shards that wait for an operator to choose a copy. */
+  /** Number of shards without a primary until an operator chooses a copy. */
   readonly undecidedCount: number;
 }
 
 const indexName = "books";
-const healMsMax = 400_000;
+const settleMsMax = 400_000;
 const documentsPerShardCount = 60;
 /** Steps of a data node at which it can be made to crash. */
 const crashSteps = [
@@ -62,14 +62,14 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
     let hasEnded = false;
     const onEnd = (): boolean => (hasEnded = true);
     restoring.then(onEnd, onEnd);
-    await cluster.clock.advanceUntil(() => hasEnded, healMsMax);
+    await cluster.clock.advanceUntil(() => hasEnded, settleMsMax);
     await restoring;
   }
   // After a restore, shards that need an operator's decision may stay unassigned.
   const mayStayUnassigned = backupAtMs === undefined ? (): boolean => false : isUndecided;
   const hasSettled = await cluster.clock.advanceUntil(
     () => isSettled(cluster, mayStayUnassigned),
-    healMsMax,
+    settleMsMax,
   );
   await cluster.clock.advanceUntil(() => cluster.pendingWritesCount === 0, 30_000);
   const violations = [
@@ -132,7 +132,7 @@ class FaultInjector {
   constructor(cluster: DevNodeCluster, options: ChaosOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    // The offset keeps these draws independent of those of the cluster.
+    // Another seed, so that these random numbers differ from those of the cluster.
     this.#random = createRandom(options.seed + 77);
   }
 
@@ -173,7 +173,7 @@ class FaultInjector {
     });
   }
 
-  /** One writer per document, so that its newest acknowledged version is known. */
+  /** Skips a document with a pending write, so that the order of its writes is known. */
   #write(): void {
     const shard = this.#random.below(this.#options.shardsCount);
     const id = `d${String(this.#random.below(documentsPerShardCount))}`;
@@ -215,8 +215,8 @@ class FaultInjector {
   #crash(kind: "process" | "power", node: SimulatedNode = this.#randomNode()): void {
     if (!node.isUp) return;
     node.crash(kind);
-    const downMs = this.#random.below(3) === 0 ? 20_000 : 1_500;
-    this.#cluster.clock.after(this.#random.below(downMs), () => {
+    const downMsMax = this.#random.below(3) === 0 ? 20_000 : 1_500;
+    this.#cluster.clock.after(this.#random.below(downMsMax), () => {
       this.#start(node);
     });
   }
@@ -239,7 +239,7 @@ class FaultInjector {
     node.setFaults({ recoveryMs: this.#random.below(15_000), failRecoveryPercent });
   }
 
-  /** Cuts the power of all nodes, in one of four calls. */
+  /** With a probability of 1/4, cuts the power of all nodes. */
   #blackout(): void {
     if (this.#random.below(4) !== 0) return;
     for (const node of this.#cluster.nodes.values()) this.#crash("power", node);
@@ -309,8 +309,8 @@ function describeCopies(cluster: DevNodeCluster): string[] {
     shard.copies.map((copy) => {
       const reason = copy.state === "UNASSIGNED" ? ` ${copy.reason} ${copy.detail}` : "";
       const sync = shard.inSync.includes(copy.allocationId) ? " in-sync" : "";
-      const place = `${String(shard.number)} ${copy.role} ${copy.state}`;
-      return `${place} ${copy.nodeId} ${copy.allocationId}${sync}${reason}`;
+      const summary = `${String(shard.number)} ${copy.role} ${copy.state}`;
+      return `${summary} ${copy.nodeId} ${copy.allocationId}${sync}${reason}`;
     }),
   );
 }

@@ -6,7 +6,7 @@ import type { DevNodeCluster } from "./dev-node-cluster.js";
 
 type MonitorDeps = ConstructorParameters<typeof FindingsMonitor>[0];
 
-/** Created once, because the metrics in it keep real timers. */
+/** Shared by all monitors, because each new set of metrics would start real timers. */
 let baseDeps: MonitorDeps | undefined;
 
 export function findingsMonitorOf(

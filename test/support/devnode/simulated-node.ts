@@ -62,16 +62,15 @@ export const idleMachine: HostLoad = {
   diskUsedBytes: 0,
 };
 
-/** Options of a simulated node. */
 export interface SimulatedMachine {
-  /** True for the imitation of the Go data node, for which `heldShards` lists nothing. */
+  /** True to imitate the data node written in Go. `heldShards` is then always empty. */
   readonly isGo?: boolean;
   /** True if the machine reports no disk size. */
   readonly hidesDisk?: boolean;
   readonly tier?: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly version?: string;
-  /** 0 = no limit. */
+  /** Maximum number of shards on the node, or 0 for no limit. */
   readonly maxShards?: number;
   /** Simulated disk and recovery time. Omitted values come from `plainEquipment`. */
   readonly equipment?: Partial<SimulatedHardware>;
@@ -79,7 +78,7 @@ export interface SimulatedMachine {
 
 export interface SimulatedNodeDeps extends SimulatedMachine {
   readonly nodeId: string;
-  /** `host:port` where others reach it. */
+  /** `host:port` on which the node receives calls. */
   readonly address: string;
   /** `host:port` of each master's API. */
   readonly masters: readonly string[];
@@ -132,9 +131,9 @@ export interface SimulatedNode {
    * request and returns the response. Throws an error with a gRPC status in `code`.
    */
   handle(method: string, request: object): Promise<object>;
-  /** Returns the shards of the process, for checkers. Empty while it is down. */
+  /** Returns the copies on the node, for a test's assertions. Empty while the node is down. */
   heldShards(): readonly HeldShard[];
-  /** Documents of a held copy, for checkers. */
+  /** Returns the documents of a copy. Empty if the copy is missing or unreadable. */
   documents(indexUuid: string, shard: number): readonly StoredDocument[];
   /** IDs of the documents in all shards of the running process. */
   documentIds(): readonly string[];
@@ -265,10 +264,11 @@ class SimulatedDevNode implements SimulatedNode {
     };
     const links = this.#deps.masters.map((to) => new NetworkMasterLink(to, network, clock));
     const masters = new Masters(links, clock);
-    const gate = new FaultGate(clock, () => {
+    const crashAndHang = (): Promise<never> => {
       this.crash();
       return new Promise<never>(() => undefined);
-    });
+    };
+    const gate = new FaultGate(clock, crashAndHang);
     const maxShards = this.#deps.maxShards ?? 0;
     const equipment = { ...plainEquipment, ...this.#deps.equipment };
     this.#startsCount += 1;
@@ -296,7 +296,7 @@ class SimulatedDevNode implements SimulatedNode {
       streams: new Map(),
       isRegistered: false,
     };
-    const deps = {
+    const membershipDeps = {
       masters,
       clock,
       logger,
@@ -308,7 +308,7 @@ class SimulatedDevNode implements SimulatedNode {
         node.onRegistered();
       },
     };
-    const membership = (isGo ? registerLikeGo : keepMembership)(deps, stopping.signal);
+    const membership = (isGo ? registerLikeGo : keepMembership)(membershipDeps, stopping.signal);
     return Object.assign(process, { membership });
   }
 
@@ -327,9 +327,8 @@ class SimulatedDevNode implements SimulatedNode {
     if (method === "Recover") return this.#recover(process, request);
     const isDataService = Object.hasOwn(process.node.data, method);
     const service = isDataService ? wire.DataService : wire.DocumentService;
-    const calls = (isDataService
-      ? process.node.data
-      : process.node.documents) as unknown as Readonly<Record<string, UnaryCall<object, object>>>;
+    const handlers: unknown = isDataService ? process.node.data : process.node.documents;
+    const calls = handlers as Readonly<Record<string, UnaryCall<object, object>>>;
     const call = assertDefined(calls[method], `a node answers ${method}`);
     const response = await call(receivedRequest(service.service, method, request));
     return receivedResponse(service.service, method, response);
@@ -365,7 +364,7 @@ class SimulatedDevNode implements SimulatedNode {
     return last;
   }
 
-  /** Parts are small, so that many events can occur during one stream. */
+  /** Splits chunks into small parts, so that faults can occur in the middle of a stream. */
   *#splitIntoParts(chunks: Iterable<RecoverChunk>): Generator<RecoverChunk, undefined> {
     for (const { documents = [], total_bytes: totalBytes = 0 } of chunks) {
       for (let from = 0; from < documents.length;) {
@@ -392,7 +391,7 @@ export function heldShardOf(copy: ControlledCopy): HeldShard {
   };
 }
 
-/** The imitation of the Go node responds to both calls synchronously. */
+/** Lists the documents of a Go node. The casts are safe, because its handlers are synchronous. */
 function goDocumentIds({ data, documents }: DevNodeBehaviour): string[] {
   const stats = data.GetNodeStats({ include_shards: true }) as DataNodeStats;
   return (stats.shards ?? []).flatMap(
@@ -403,7 +402,7 @@ function goDocumentIds({ data, documents }: DevNodeBehaviour): string[] {
 
 export type ReachableNode = Pick<SimulatedNode, "nodeId" | "address" | "handle">;
 
-/** Routes a call of a simulated node to its receiver, by address. */
+/** Delivers a call to the node that has the address `call.to`. */
 export function routeTo(
   nodes: Iterable<ReachableNode>,
   call: Pick<NetworkCall, "to" | "method" | "request">,

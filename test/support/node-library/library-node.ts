@@ -42,7 +42,7 @@ export interface Hardware {
   load(): HostLoad;
   /** Size of a copy in addition to its documents. */
   extraBytes(copy: StoredCopy): number;
-  /** Awaited before each call to another node. It can throw. */
+  /** Awaited before each call to another node. It can delay the call, or throw to fail it. */
   beforeCall(method: string, clock: Clock): Promise<void>;
 }
 
@@ -70,7 +70,7 @@ export class LibraryNode {
   readonly stores: MemoryStore[] = [];
   isDiskFull = false;
   diskMsMax: number;
-  /** Called once, after the next batch is durable and before the engine confirms it. */
+  /** Called once, when the engine has stored the next batch but has not confirmed it yet. */
   onApplied: (() => void) | undefined;
   readonly #cluster: DevNodeCluster;
   readonly #options: LibraryNodeOptions;
@@ -82,7 +82,7 @@ export class LibraryNode {
   #startsCount = 0;
 
   constructor(cluster: DevNodeCluster, options: LibraryNodeOptions) {
-    // The node adds itself to the network, and is numbered from 1.
+    // `push` connects the node to the network. It returns the new length, so numbers start at 1.
     const number = cluster.otherNodes.push(this);
     this.#cluster = cluster;
     this.#options = options;
@@ -95,7 +95,7 @@ export class LibraryNode {
     this.files = new MemoryFiles({ clock: cluster.clock, random: this.#random, syncMs });
   }
 
-  /** Empty while the node is down. */
+  /** The shard copies of the running process. Empty while the node is down. */
   get copies(): readonly StoredCopy[] {
     return this.#node?.copies.all() ?? [];
   }
@@ -114,7 +114,7 @@ export class LibraryNode {
     return this.stores[Number(storeNumber)];
   }
 
-  /** Runs the process. Does nothing if it already runs. Rejects if the library throws. */
+  /** Runs the process until it is stopped. Does nothing if it is already running. */
   async start(): Promise<void> {
     if (this.#lifetime !== undefined) return;
     const lifetime = new ProcessLifetime(this.#cluster.clock);
@@ -139,8 +139,8 @@ export class LibraryNode {
     const files = { ...mounted, open };
     await files.makeDirectory(dataDirectory);
     const wait = (step: string): Promise<void> => this.#waitForDisk(lifetime, step);
-    const extraBytes = (folder: string): number => {
-      const copy = this.copies.find((held) => folder === `${held.folder}/store`);
+    const extraBytes = (storeFolder: string): number => {
+      const copy = this.copies.find((held) => storeFolder === `${held.folder}/store`);
       return (copy && hardware?.extraBytes(copy)) ?? 0;
     };
     const options = { nodeId, dataDir: dataDirectory, maxShards: 0 };
@@ -232,7 +232,7 @@ export class LibraryNode {
   }
 }
 
-/** Its `code` is also a valid gRPC status, as with some databases. */
+/** Its `code` is a number that could be mistaken for a gRPC status, as in some databases. */
 function fullDiskError(): Error {
   return Object.assign(new Error("no space left on device"), { code: 10 });
 }

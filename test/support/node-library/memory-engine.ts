@@ -37,7 +37,7 @@ export interface MemoryEngineDeps {
 
 export const storeFile = "store.json";
 
-/** An update appends to the document, so a repeated one is visible. */
+/** An update appends to the document, so a test can detect an update that was applied twice. */
 const prepare: Prepare = ({ source, mergeInto = new Uint8Array() }) => ({
   kind: "body",
   body: Buffer.concat([mergeInto, source]),
@@ -50,7 +50,8 @@ export function createMemoryEngine(deps: MemoryEngineDeps): Engine {
     preparerOf: () => Promise.resolve(prepare),
     open: async (folder) => {
       const path = join(folder, storeFile);
-      const existing = stores[Number(await readJsonFile(files, path))];
+      const storeNumber = Number(await readJsonFile(files, path));
+      const existing = stores[storeNumber];
       if (existing !== undefined) return storeOf(existing, folder, deps);
       const created = { documents: new Map(), log: [], progress: "", isDamaged: false };
       await writeJsonFile(files, path, stores.push(created) - 1);
@@ -73,10 +74,10 @@ export function contentOf(documents: Iterable<StoredDocument>): string[] {
 function storeOf(state: MemoryStore, folder: string, deps: MemoryEngineDeps): ShardStore {
   const { wait, extraBytes } = deps;
   let isApplying = false;
-  const read = async <Result>(result: () => Result): Promise<Result> => {
+  const read = async <Result>(compute: () => Result): Promise<Result> => {
     await wait?.("read");
     if (state.isDamaged) throw new DamagedStoreError("a checksum is wrong");
-    const value = result();
+    const value = compute();
     await wait?.("read");
     return value;
   };

@@ -10,7 +10,7 @@ import { Router } from "../../../src/node-library/routing/router.js";
 import { primaryOf } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { DevNodeCluster } from "../devnode/dev-node-cluster.js";
-import { LibraryNode } from "./library-node.js";
+import { LibraryNode, type LibraryNodeOptions } from "./library-node.js";
 import { contentOf } from "./memory-engine.js";
 import { linksOver, routingIn } from "./simulated-links.js";
 
@@ -18,7 +18,7 @@ export class ScriptedShard {
   readonly cluster: DevNodeCluster;
   readonly nodes: readonly LibraryNode[];
   readonly documents: Documents;
-  /** Totals of all responses to recovering copies. */
+  /** Total numbers of log entries and documents that recovering copies have fetched. */
   readonly fetched: { entriesCount: number; documentsCount: number } = {
     entriesCount: 0,
     documentsCount: 0,
@@ -26,7 +26,7 @@ export class ScriptedShard {
 
   private constructor(cluster: DevNodeCluster, nodesCount: number, tuning: Tuning) {
     this.cluster = cluster;
-    const onResponse = (_: LibraryNode, method: string, __: object, response: object): void => {
+    const onResponse: LibraryNodeOptions["onResponse"] = (_node, method, _request, response) => {
       if (method !== "Fetch") return;
       this.fetched.entriesCount += (response as Response<"Fetch">).entries.length;
       this.fetched.documentsCount += (response as Response<"Fetch">).documents.length;
@@ -44,9 +44,10 @@ export class ScriptedShard {
     this.documents = new Router(deps, "client", tuning.batchBytesTarget);
   }
 
-  /** Each node gets a copy of the index `books`. */
+  /** Starts a cluster with the index `books`, and waits until each node has a started copy. */
   static async open(nodesCount: number, tuning: Partial<Tuning> = {}): Promise<ScriptedShard> {
-    const cluster = await DevNodeCluster.withNodes(1, 0);
+    const [seed, referenceNodesCount] = [1, 0];
+    const cluster = await DevNodeCluster.withNodes(seed, referenceNodesCount);
     const upgrade = { kind: "cluster.upgrade", featureVersion: featureVersionMax } as const;
     await cluster.plane.propose(upgrade, { deadlineMs: undefined, origin: "test" });
     const shard = new ScriptedShard(cluster, nodesCount, { ...defaultTuning, ...tuning });
@@ -84,7 +85,7 @@ export class ScriptedShard {
     return this.until(() => this.cluster.isComplete("books"));
   }
 
-  /** Lets time pass until the promise has its result. */
+  /** Advances the virtual time until the promise settles. */
   async resultOf<Result>(promise: Promise<Result>): Promise<Result> {
     let isDone = false;
     const result = promise.finally(() => (isDone = true));
@@ -96,15 +97,17 @@ export class ScriptedShard {
     return this.resultOf(this.documents.write("books", operations));
   }
 
-  /** Writes the documents with the numbers from `from` to before `to`, with 100 bytes each. */
-  fill(from: number, to: number): Promise<Outcome[]> {
+  /** Writes documents of 100 bytes each. `fill(0, 3)` writes d0, d1 and d2. */
+  fill(start: number, end: number): Promise<Outcome[]> {
     const source = Buffer.alloc(100, "x");
-    const ids = Array.from({ length: to - from }, (_, at) => `d${from + at}`);
+    const ids = Array.from({ length: end - start }, (_, offset) => `d${start + offset}`);
     return this.write(ids.map((id) => ({ action: "index", id, source })));
   }
 
-  async contentOn({ copies: [copy] }: LibraryNode): Promise<string[]> {
-    const { log } = assertDefined(copy, "the node has a copy");
-    return contentOf(await this.resultOf(log.use((store) => store.scan("", Infinity))));
+  /** Returns one line of text for each document in the node's copy, sorted by ID. */
+  async contentOn(node: LibraryNode): Promise<string[]> {
+    const { log } = assertDefined(node.copies[0], "the node has a copy");
+    const allDocuments = log.use((store) => store.scan("", Infinity));
+    return contentOf(await this.resultOf(allDocuments));
   }
 }

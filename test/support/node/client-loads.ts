@@ -1,4 +1,4 @@
-/** Loads and searches documents with OpenSearch's clients, which have their default retries. */
+/** Bulk-indexes and searches documents with OpenSearch's clients, with their default retries. */
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
@@ -18,7 +18,7 @@ export interface LoadPlan {
   readonly word: string;
 }
 
-/** A load that is running. */
+/** A bulk load in progress. */
 export interface Load {
   acknowledgedCount(): number;
   /** IDs of the hits of the final search. Rejects if the client failed to write a document. */
@@ -27,11 +27,12 @@ export interface Load {
 
 export function loadWithPython({ urls, index, documents, word }: LoadPlan): Load {
   const child = startPython("load.py", [index, word, ...urls]);
-  let count = 0;
+  let acknowledgedCount = 0;
   let hits: readonly string[] = [];
+  // The script prints one line for each acknowledged document, and then one with the hits.
   createInterface({ input: child.stdout }).on("line", (line) => {
     const { found } = JSON.parse(line) as { readonly found?: readonly string[] };
-    if (found === undefined) count += 1;
+    if (found === undefined) acknowledgedCount += 1;
     else hits = found;
   });
   const lines = Readable.from(documents).map((document) => `${JSON.stringify(document)}\n`);
@@ -41,7 +42,7 @@ export function loadWithPython({ urls, index, documents, word }: LoadPlan): Load
     if (child.exitCode !== 0) throw new Error(`load.py failed: ${errors.slice(0, 4000)}`);
     return hits;
   });
-  return { acknowledgedCount: () => count, found };
+  return { acknowledgedCount: () => acknowledgedCount, found };
 }
 
 export function loadWithJavaScript({ urls, index, documents, word }: LoadPlan): Load {
@@ -49,7 +50,7 @@ export function loadWithJavaScript({ urls, index, documents, word }: LoadPlan): 
   const dropped: unknown[] = [];
   const bulk = client.helpers.bulk<DebianPackage>({
     datasource: Readable.from(documents),
-    // About 500 documents, as in Python. With the default, a short load would be one request.
+    // About 500 documents per request, as in load.py. The default would send all in one request.
     flushBytes: 125_000,
     onDocument: ({ name }) => ({ index: { _index: index, _id: name } }),
     onDrop: (item) => dropped.push(item),

@@ -1,4 +1,4 @@
-/** Requests of end-to-end tests to a {@link NodeCluster}: find copies, write, and read metrics. */
+/** Helpers that find copies, write documents and read metrics in a {@link NodeCluster}. */
 import { readFileSync } from "node:fs";
 
 import { eventually } from "../processes.js";
@@ -40,7 +40,7 @@ export async function untilGreen(
   await eventually(`all copies of ${index} are started`, probe, timeoutMs);
 }
 
-/** Writes sources by ID in one request. Undefined deletes a document. @throws if an item fails. */
+/** Sends one bulk request. An undefined source deletes its document. Throws if an item fails. */
 export async function bulk(
   node: StartedNode,
   index: string,
@@ -58,7 +58,7 @@ export function idsFrom(first: number, count: number): string[] {
   return Array.from({ length: count }, (_, at) => `d${String(first + at).padStart(7, "0")}`);
 }
 
-/** Bytes that the process has read from or written to files and sockets, including the cache. */
+/** Returns the bytes that the process has read ("rchar") or written ("wchar") in system calls. */
 export function ioBytesOf({ process }: StartedNode, name: "rchar" | "wchar"): number {
   const text = readFileSync(`/proc/${process.pid}/io`, "utf8");
   return Number(new RegExp(`${name}: (\\d+)`).exec(text)?.[1]);

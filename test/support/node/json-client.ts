@@ -13,7 +13,7 @@ export class JsonClient {
   }
 
   /**
-   * Returns undefined if the connection was refused, so that the request was not sent.
+   * Sends a request. Returns undefined if the connection was refused, and thus nothing was sent.
    *
    * @param line Method and path, such as `GET /books/_count`.
    */

@@ -1,4 +1,4 @@
-/** Real masters and real processes of quidditch-node, on loopback. */
+/** A cluster of real processes on loopback: masters, and data nodes that run quidditch-node. */
 import { join } from "node:path";
 
 import { ProcessCluster } from "../process-cluster.js";
@@ -15,7 +15,7 @@ export interface StartedNode {
   readonly nodeId: string;
   readonly process: ManagedProcess;
   readonly grpcAddress: string;
-  /** Without a slash at the end. */
+  /** Base URL of the HTTP API, without a trailing slash. */
   readonly url: string;
   readonly dataDir: string;
 }
@@ -53,7 +53,7 @@ export class NodeCluster {
   readonly masters: ProcessCluster;
   readonly nodes: StartedNode[] = [];
 
-  /** The nodes are named n1, n2 and so on. */
+  /** Starts the masters and the data nodes n1, n2, …, and waits until the nodes are ready. */
   static async start(mastersCount: number, nodesCount: number): Promise<NodeCluster> {
     const cluster = new NodeCluster(await ProcessCluster.create(mastersCount));
     try {
@@ -103,7 +103,7 @@ export class NodeCluster {
     return node;
   }
 
-  /** Returns when all copies of the index are started. */
+  /** Creates an index, and waits until all its copies are started. */
   async createIndex(name: string, body: object): Promise<void> {
     const response = await send(this.node(), `PUT /${name}?wait_for_active_shards=all`, body);
     if (response.status !== 200) throw new Error(JSON.stringify(response.body));

@@ -18,10 +18,10 @@ import { NodeCluster, type StartedNode } from "./node-cluster.js";
 
 export interface TestClient {
   readonly name: string;
-  /** Undefined without a valid certificate or token. */
+  /** Role that the client's certificate or token grants. Undefined if it has no valid one. */
   readonly role: Role | undefined;
   readonly hasCertificate: boolean;
-  /** Undefined for plain text. */
+  /** HTTPS agent. Undefined if the client does not use TLS. */
   readonly agent: Agent | undefined;
   readonly channel: ChannelCredentials;
   readonly headers: Readonly<Record<string, string>>;
@@ -37,7 +37,7 @@ export class SecuredCluster {
   /** The secret of the token of each role. */
   readonly #secrets = new Map<Role, string>();
 
-  /** @param settings Further keys of the master's configuration file. */
+  /** Starts one master and creates a token for each role. `settings` extends its configuration. */
   static async start(mode: TlsMode, settings: object = {}): Promise<SecuredCluster> {
     const secured = new SecuredCluster(await ProcessCluster.create(1));
     const { masters } = secured.cluster;
@@ -49,14 +49,14 @@ export class SecuredCluster {
     masters.startAll(["--config", file]);
     const admin = secured.issue("admin", "setup");
     const tlsFlags = mode === "off" ? [] : ["--ca", ca, "--cert", admin.cert, "--key", admin.key];
-    const run = (...words: string[]): Promise<string | undefined> =>
+    const runAsAdmin = (...words: string[]): Promise<string | undefined> =>
       runAdmin(...words, "--endpoint", masters.grpcAddress(0), ...tlsFlags).then(
         ({ code, stdout }) => (code === 0 ? stdout : undefined),
       );
     const setting = "cluster.routing.allocation.disk.threshold_enabled=false";
-    await eventually("the master has a cluster", () => run("settings", "set", setting));
+    await eventually("the master has a cluster", () => runAsAdmin("settings", "set", setting));
     const creations = accessRoles.map(async (role) => {
-      const output = await run("token", "create", `${role}-token`, "--role", role);
+      const output = await runAsAdmin("token", "create", `${role}-token`, "--role", role);
       secured.#secrets.set(role, /qm_\S+/.exec(output ?? "")?.[0] ?? "");
     });
     await Promise.all(creations);
@@ -115,7 +115,7 @@ export class SecuredCluster {
     return { ...common, agent, channel: credentials.createSsl(ca, identity?.key, identity?.cert) };
   }
 
-  /** One client for each token, and one with an unknown token. */
+  /** Returns one client for the token of each role, and one with an unknown token. */
   tokenClients(hasTls: boolean): TestClient[] {
     const anonymous = this.client("anonymous", hasTls);
     const secrets = [...this.#secrets, [undefined, `qm_${"x".repeat(43)}`] as const];
@@ -137,9 +137,8 @@ export async function sendAs(
   const { agent } = client;
   const headers = { ...client.headers, ...(body && { "content-type": "application/json" }) };
   const options = { host: "127.0.0.1", port: new URL(url).port, method, path, headers, agent };
-  const request = (agent ? securedRequest : plainRequest)(options).end(
-    body && JSON.stringify(body),
-  );
+  const request = agent ? securedRequest(options) : plainRequest(options);
+  request.end(body && JSON.stringify(body));
   const [response] = (await once(request, "response")) as [IncomingMessage];
   return { status: response.statusCode ?? 0, text: await text(response) };
 }

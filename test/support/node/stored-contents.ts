@@ -1,6 +1,4 @@
-/**
- * Reads the shard copies on the disk of a stopped quidditch-node, so that tests can compare them.
- */
+/** Reads the shard copies on the disk of a stopped quidditch-node, for comparison in tests. */
 import { createHash } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -16,7 +14,7 @@ export interface StoredContent {
   readonly index: string;
   readonly shard: number;
   readonly documentsCount: number;
-  /** Covers IDs, sequence numbers, terms, versions and bodies, but no deleted documents. */
+  /** Hash of the ID, sequence number, term, version and body of each undeleted document. */
   readonly hash: string;
 }
 
@@ -34,7 +32,7 @@ export async function copiesIn(
   return (await Promise.all(copies)).flat();
 }
 
-/** @throws DamagedStoreError if a copy fails the check of the engine. */
+/** Counts and hashes the documents of each copy. Throws DamagedStoreError for a corrupt copy. */
 export async function storedContents(
   dataDirs: readonly string[],
   includesIndex: (index: string) => boolean,

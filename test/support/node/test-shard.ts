@@ -14,7 +14,7 @@ import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
 import type { SqliteEngine, SqliteEngineOptions } from "../../../src/sqlite-node/sqlite/engine.js";
 import type { SqliteStore } from "../../../src/sqlite-node/sqlite/store.js";
 
-/** {@link TestShard.search} passes its mapping as JSON in place of the index UUID. */
+/** Reads the mapping from `uuid`, into which {@link TestShard.search} puts it as JSON. */
 function mappingOf({ uuid }: IndexIdentity): Promise<JsonObject> {
   return Promise.resolve(uuid.startsWith("{") ? (parseJson(uuid) as JsonObject) : {});
 }
@@ -32,7 +32,7 @@ export function testFolder(): string {
   return folder;
 }
 
-/** The markers of deleted documents are kept for this many operations. */
+/** Number of operations for which the marker (tombstone) of a deleted document is kept. */
 const markerAgeMax = 100;
 
 export class TestShard {
@@ -40,7 +40,7 @@ export class TestShard {
   mapping: JsonObject = {};
   #sequence = 0;
 
-  /** The store is closed after the test. */
+  /** Opens a store in `folder`, and closes it after the test. */
   static async open(engine: SqliteEngine, folder: string = testFolder()): Promise<TestShard> {
     const store = await engine.open(folder);
     onTestFinished(() => store.close());
@@ -51,7 +51,7 @@ export class TestShard {
     this.store = store;
   }
 
-  /** Writes sources by ID in one batch. Undefined deletes a document. */
+  /** Writes documents, given by ID, in one batch. An undefined source deletes its document. */
   async put(sources: Readonly<Record<string, object | undefined>>): Promise<void> {
     const prepare = preparerFor(new Mapping(this.mapping));
     const bodies = Object.entries(sources).map(([id, fields]) => {
@@ -66,7 +66,7 @@ export class TestShard {
 
   /** Writes bodies in the format of the engine, and drops old markers of deleted documents. */
   async putBodies(bodies: readonly Pick<StoredDocument, "id" | "body">[]): Promise<void> {
-    const drop = this.#sequence >= markerAgeMax && {
+    const markerCleanup = this.#sequence >= markerAgeMax && {
       dropMarkersThrough: this.#sequence - markerAgeMax,
     };
     const documents = bodies.map((document) => ({
@@ -76,7 +76,7 @@ export class TestShard {
       version: 1,
     }));
     const progress = String(this.#sequence);
-    await this.store.apply({ ...drop, log: [], removedIds: [], documents, progress });
+    await this.store.apply({ ...markerCleanup, log: [], removedIds: [], documents, progress });
   }
 
   async search(request: Partial<ShardRequest>): Promise<ShardResult> {

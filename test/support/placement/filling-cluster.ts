@@ -1,6 +1,6 @@
 /**
- * A cluster for tests of the forecast of node losses. Its disk usage is the sum of the shard sizes
- * that a test sets. `unassignedAfterLoss` simulates a loss, to compare it with the forecast.
+ * A cluster whose disks fill up with the shard sizes that a test sets. The leader forecasts if all
+ * copies still fit after a node is lost. Tests compare that forecast with `unassignedAfterLoss`.
  */
 import { type ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
 import type { DiskStats } from "../../../src/placement/view/leader-stats.js";
@@ -20,12 +20,12 @@ export class FillingCluster {
   otherBytes = 0;
   readonly #diskBytes = new Map<string, number>();
 
-  addNode(nodeId: string, traits: RegistrationOptions = {}, totalBytes: number = 100 * gib): void {
+  addNode(nodeId: string, options: RegistrationOptions = {}, totalBytes: number = 100 * gib): void {
     this.#diskBytes.set(nodeId, totalBytes);
-    this.allocator.apply(register(nodeId, traits));
+    this.allocator.apply(register(nodeId, options));
   }
 
-  /** Adds the nodes a0, a1, b0, ... for the zones "ab...". */
+  /** Adds nodes in zones with one-letter names. `addZones("ab", 2)` adds a0, a1, b0 and b1. */
   addZones(zones: string, countPerZone: number): void {
     for (const zone of zones) {
       for (let n = 0; n < countPerZone; n += 1)
@@ -45,7 +45,7 @@ export class FillingCluster {
     return Array.from({ length: numberOfShards }, (_, shard) => shardKey(name, shard));
   }
 
-  /** Returns the number of shards that still lack a copy a day after the loss. */
+  /** Simulates the loss of these nodes, and counts the shards that lack a copy a day later. */
   unassignedAfterLoss(nodeIds: readonly string[]): number {
     const allocator = this.#allocatorOf(StateFixture.from(this.allocator.view.state));
     // New allocation IDs must differ from those in the copied state.

@@ -1,6 +1,6 @@
 /**
- * A simple planner for what-if tests. It moves each copy that must leave its node to the permitted
- * node with the fewest copies. It does not balance, and is small enough to check by hand.
+ * A simple planner for tests of what-if simulations. If the rules forbid a copy to stay on its
+ * node, the planner moves it to the permitted node with the fewest copies. It does not balance.
  */
 import { bestOf } from "../../../src/placement/assignment/placement.js";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
@@ -15,7 +15,7 @@ import type {
 import type { MovePlanner } from "../../../src/placement/explain/what-if-types.js";
 import { type ClusterState, initialState } from "../../../src/state/model/model.js";
 
-/** The planner knows only the items that it was fed. */
+/** Creates the planner. It builds its cluster state from the items passed to `feed`. */
 export function leavingPlanner(): MovePlanner {
   let state = initialState();
   let moves: DesiredMove[] = [];

@@ -32,8 +32,8 @@ export class LossCheckFixture {
   }
 
   /** Advances the clock, runs a check if one is due, and returns the findings. */
-  async findingsAfter(byMs: number): Promise<Finding[]> {
-    this.clock.stall(byMs);
+  async findingsAfter(elapsedMs: number): Promise<Finding[]> {
+    this.clock.stall(elapsedMs);
     await this.checks.tick();
     return lossFindings(this.checks.result);
   }

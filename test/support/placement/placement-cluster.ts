@@ -31,7 +31,7 @@ export class PlacementCluster {
   readonly unreportedNodes: Set<string> = new Set<string>();
   nowMs = 0;
 
-  /** The leader's current data. Healthy nodes have all copies that were not reported missing. */
+  /** The leader's statistics. A node holds a copy's files unless it has reported them missing. */
   get leaderStats(): LeaderStats {
     return {
       ...noLeaderStats,
@@ -87,7 +87,7 @@ export class PlacementCluster {
     }
   }
 
-  /** Places all copies that can be placed, waiting as long as necessary. Moves none. */
+  /** Assigns and starts all copies that the rules allow, skipping all delays. Moves none. */
   settle(): void {
     for (let round = 0; round < 100; round += 1) {
       this.startAll();
@@ -96,7 +96,7 @@ export class PlacementCluster {
     throw new Error("the allocator still has work after 100 rounds");
   }
 
-  /** Carries out one plan after a long wait. Returns false if there was nothing to do. */
+  /** Skips all delays and applies the allocator's next decisions. False if it had nothing to do. */
   placeOnce(): boolean {
     this.nowMs += longWaitMs;
     const { leaderStats, view } = this;
@@ -109,7 +109,7 @@ export class PlacementCluster {
     return batches.length > 0 || more;
   }
 
-  /** Makes an advised change, as an operator would. */
+  /** Makes a change that the allocator's advice suggests for a shard, as an operator would. */
   applyAdvice(change: Change, ref: { readonly indexName: string; readonly shard: number }): void {
     switch (change.kind) {
       case "raise_max_shards":

@@ -1,7 +1,7 @@
 /**
- * A cluster for planner tests. It is built from records, so large ones need no commands. Moves take
- * effect immediately and are not validated. Methods that change the cluster return `FeedItem`s,
- * which a test passes to the planner's `feed`.
+ * A cluster for planner tests. It writes state records directly, without commands, which is fast
+ * for large clusters. Moves take effect immediately and are not validated. Methods that change the
+ * cluster return `FeedItem`s, which a test passes to the planner's `feed`.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Random } from "../../../src/base/random.js";
@@ -167,7 +167,7 @@ export class PlannedCluster {
     return items;
   }
 
-  /** Brings a node back, with the copies that wait for it. */
+  /** Marks a node healthy again, and starts the unassigned copies that it had before. */
   bringBack(nodeId: string): FeedItem[] {
     const items = this.setStatus(nodeId, "healthy");
     for (const index of this.indices.values()) {
@@ -206,7 +206,7 @@ export class PlannedCluster {
   /** Places all copies almost evenly: each on the emptiest of a few random nodes. */
   placeAll(random: Random, nodeIds: readonly string[] = [...this.nodes.keys()]): void {
     const counts = new Int32Array(nodeIds.length);
-    const draw = (taken: readonly number[]): number => {
+    const drawNode = (taken: readonly number[]): number => {
       let best = -1;
       for (let i = 0; i < candidatesCount || best < 0; i += 1) {
         const node = random.below(nodeIds.length);
@@ -220,8 +220,9 @@ export class PlannedCluster {
       const shards = index.shards.map((shard) => {
         const taken: number[] = [];
         const copies = shard.copies.map(({ slot, role }): ShardCopy => {
-          taken.push(draw(taken));
-          const nodeId = assertDefined(nodeIds[taken.at(-1) ?? 0], "a node was drawn");
+          const position = drawNode(taken);
+          taken.push(position);
+          const nodeId = assertDefined(nodeIds[position], "a node was drawn");
           return { slot, role, nodeId, allocationId: this.#freshId(), state: "STARTED" };
         });
         return { ...shard, copies, everStarted: true, inSync: startedIdsOf(copies) };
@@ -230,7 +231,7 @@ export class PlannedCluster {
     }
   }
 
-  /** Makes every primary initialize, on the nodes in rotation. Replicas stay unassigned. */
+  /** Makes every primary initialize, on nodes chosen round-robin. Replicas stay unassigned. */
   initializePrimaries(): void {
     const nodeIds = [...this.nodes.keys()];
     let turn = 0;
@@ -305,7 +306,7 @@ export class PlannedCluster {
     return bytesItem(key, bytes);
   }
 
-  /** Returns the leader's in-memory data about a node. */
+  /** Returns the feed items for a node's readiness, disk usage and CPU load. */
   statsItems(nodeId: string): FeedItem[] {
     const disk = this.disks.get(nodeId);
     const cpuLoad = this.cpuLoad.get(nodeId);

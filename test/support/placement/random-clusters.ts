@@ -39,7 +39,7 @@ export function settle(cluster: PlannedCluster, planner: Planner): DesiredMove[]
   throw new Error(`the planner still has moves after ${String(roundsMax)} rounds`);
 }
 
-/** Equal nodes and equal shards, with only the default rules. */
+/** Returns a cluster of identical nodes and unassigned shards, with only the default rules. */
 export function uniformCluster(random: Random): PlannedCluster {
   const cluster = new PlannedCluster();
   const nodesCount = 2 + random.below(12);
@@ -56,7 +56,7 @@ type EngineKinds = readonly (string | undefined)[];
 
 /**
  * A cluster that uses all placement rules. Some copies are unassigned, and some violate the rules.
- * Nodes and indices get the engine `kinds` in rotation.
+ * Nodes and indices get their storage engine from `kinds`, round-robin.
  */
 export function mixedCluster(random: Random, kinds: EngineKinds = [undefined]): PlannedCluster {
   const cluster = new PlannedCluster();
@@ -84,8 +84,8 @@ export function mixedCluster(random: Random, kinds: EngineKinds = [undefined]): 
   if (withDisks) addRandomDisks(cluster, random);
   for (const nodeId of nodeIds) {
     if (random.below(8) === 0) {
-      const cpuLoad = { searchPerSec: 0, indexingPerSec: 0 };
-      cluster.cpuLoad.set(nodeId, { cpuPercent: random.below(100), ...cpuLoad });
+      const noRequests = { searchPerSec: 0, indexingPerSec: 0 };
+      cluster.cpuLoad.set(nodeId, { cpuPercent: random.below(100), ...noRequests });
     }
     if (random.below(12) === 0) cluster.unreportedNodes.add(nodeId);
     const kind = pick(random, ["drain", "exclude", "restart", "replace"] as const);
@@ -148,7 +148,7 @@ function indexTraits(random: Random, { withTiers }: { withTiers: boolean }): Ind
 
 /**
  * Assigns most copies to nodes regardless of the rules, but never two of a shard to one node. With
- * `mustBind`, each index gets a placed shard, which fixes its engine kind.
+ * `mustBind`, shard 0 of each index is always assigned, which binds the index to its engine kind.
  */
 function placeRandomly(
   cluster: PlannedCluster,
@@ -156,7 +156,7 @@ function placeRandomly(
   { mustBind }: { mustBind: boolean },
 ): void {
   const healthy = [...cluster.nodes.values()].filter(({ status }) => status === "healthy");
-  const isEmpty = random.below(4) === 0;
+  const leavesUnassigned = random.below(4) === 0;
   for (const index of cluster.indices.values()) {
     const nodeIds = healthy
       .filter(({ engineKind }) => engineKind === index.engineKind)
@@ -166,8 +166,8 @@ function placeRandomly(
       continue;
     }
     for (const shard of index.shards) {
-      const binds = mustBind && shard.number === 0;
-      if (!binds && (isEmpty || random.below(10) === 0)) continue;
+      const mustAssign = mustBind && shard.number === 0;
+      if (!mustAssign && (leavesUnassigned || random.below(10) === 0)) continue;
       const placed = withRandomNodes(shard, nodeIds, random);
       const isRecovering = random.below(8) === 0;
       cluster.putShard(index.name, isRecovering ? withRecovery(placed, nodeIds, random) : placed);
@@ -184,7 +184,7 @@ function withRandomNodes(
   const copies = shard.copies.map((copy): ShardCopy => {
     const nodeId = pick(random, nodeIds);
     const { slot, role } = copy;
-    // A replica cannot be there without its primary.
+    // A replica stays unassigned if its primary does, and otherwise in one of five cases.
     const isMissing = role === "replica" && (taken.size === 0 || random.below(5) === 0);
     if (nodeIds.length === 0 || taken.has(nodeId) || isMissing) return copy;
     taken.add(nodeId);

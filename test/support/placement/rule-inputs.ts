@@ -23,7 +23,7 @@ export interface QuestionOptions {
   readonly planned?: (loads: Loads) => void;
 }
 
-/** Defaults to the primary of shard 0 of the index `logs`, on a view at time 0. */
+/** Builds a rule's input for one copy. The default is slot 0 of shard 0 of the index `logs`. */
 export function copyQuestion(cluster: StateFixture, options: QuestionOptions = {}): CopyQuestion {
   const { name = "logs", slot = 0, shard = 0 } = options;
   const view = new ClusterView(cluster.state, 0);
@@ -41,7 +41,7 @@ export function copyQuestion(cluster: StateFixture, options: QuestionOptions = {
   };
 }
 
-/** Like {@link copyQuestion}, but for one node. */
+/** Like {@link copyQuestion}, and adds the candidate node that the rule evaluates. */
 export function nodeQuestion(
   cluster: StateFixture,
   nodeId: string,
@@ -74,8 +74,8 @@ export interface RegistrationOptions {
 }
 
 /** Builds the registration of a data node with all capabilities, by default on a separate host. */
-export function register(nodeId: string, traits: RegistrationOptions = {}): NodeRegister {
-  const { tier = "hot", labels = {}, version = "1.0.0", host = nodeId, maxShards = 0 } = traits;
+export function register(nodeId: string, options: RegistrationOptions = {}): NodeRegister {
+  const { tier = "hot", labels = {}, version = "1.0.0", host = nodeId, maxShards = 0 } = options;
   return nodeRegister(nodeId, {
     bindAddr: host,
     attributes: { storageTier: tier, maxShards, simdEnabled: true, version, labels },
@@ -90,7 +90,7 @@ export function configure(
   cluster.ok({ kind: "cluster.settings", changes });
 }
 
-/** Sets a node's intent without an expiry, as the operator `ops`. */
+/** Sets an operator's intent for a node, such as a drain. The intent does not expire. */
 export function setIntent(
   cluster: StateFixture,
   nodeId: string,

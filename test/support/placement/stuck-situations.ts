@@ -14,14 +14,14 @@ import {
 } from "../state/commands.js";
 import { PlacementCluster } from "./placement-cluster.js";
 
-/** Name of the affected index. */
+/** Name of the index whose copies may be impossible to place. */
 export const stuckIndex = "logs";
 
 const gibibyte = 2 ** 30;
 const clusterPrefix = "cluster.routing.allocation";
 const indexPrefix = "index.routing.allocation";
 
-/** Returns a cluster after the faults of one seed and time to recover. */
+/** Builds a random cluster, and applies random allocation restrictions and faults to it. */
 export function stuckCluster(seed: number): PlacementCluster {
   const random = createRandom(seed);
   const cluster = new PlacementCluster();
@@ -168,10 +168,6 @@ function injectFault(cluster: PlacementCluster, random: Random): void {
     case 0:
       cluster.ok(nodeOffline(nodeId, { incarnation }));
       return;
-    case 6:
-      cluster.ok(nodeOffline(nodeId, { incarnation }));
-      cluster.applyAdvice({ kind: "return_node", nodeId }, { indexName: stuckIndex, shard: 0 });
-      return;
     case 1:
       cluster.ok(nodeOffline(nodeId, { incarnation, status: "unhealthy" }));
       return;
@@ -186,6 +182,10 @@ function injectFault(cluster: PlacementCluster, random: Random): void {
       return;
     case 5:
       cluster.rejectingNodes.add(nodeId);
+      return;
+    case 6:
+      cluster.ok(nodeOffline(nodeId, { incarnation }));
+      cluster.applyAdvice({ kind: "return_node", nodeId }, { indexName: stuckIndex, shard: 0 });
       return;
     default:
       cluster.unreportedNodes.add(nodeId);

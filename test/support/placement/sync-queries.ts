@@ -1,4 +1,4 @@
-/** Runs the placement queries to their end in one call. A leader runs them in small steps. */
+/** Synchronous versions of the placement queries, which a leader runs in small steps. */
 import { type Advice, adviseInSteps } from "../../../src/placement/explain/advice.js";
 import {
   type ShardExplanation,
@@ -19,7 +19,7 @@ import type { LeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { sortedBy } from "../../../src/base/sorted.js";
 import { runToEnd } from "../../../src/base/steps.js";
 
-/** The explanation includes all nodes, sorted by ID. */
+/** Explains the allocation of a shard, with the result for every node, sorted by node ID. */
 export function explainShard(
   view: ClusterView,
   leaderStats: LeaderStats,

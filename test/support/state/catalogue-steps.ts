@@ -8,7 +8,7 @@ import { indexAliases, tokenSet } from "./commands.js";
 
 export const catalogueSteps = ["alias", "mapping", "token", "template"] as const;
 
-/** `a`, `b` and `c` are random numbers from 0 to 7. They select variant, target and details. */
+/** `a`, `b` and `c` are random (0 to 7). `a` picks the action, `b` the name, `c` the details. */
 export interface CatalogueStep {
   readonly kind: (typeof catalogueSteps)[number];
   readonly a: number;
@@ -57,12 +57,12 @@ export function catalogueCommand(
 
 function aliasAction({ a, b, c }: Omit<CatalogueStep, "kind">, indexName: string): AliasAction {
   const alias = `x${String(b % 2)}`;
-  const kind = a % 8;
-  if (kind === 0) return { action: "removeIndex", indexName };
-  if (kind < 3) return { action: "remove", indexName, alias, mustExist: kind === 1 };
+  const variant = a % 8;
+  if (variant === 0) return { action: "removeIndex", indexName };
+  if (variant < 3) return { action: "remove", indexName, alias, mustExist: variant === 1 };
   const options = {
     ...(c % 3 === 0 ? {} : { isWriteIndex: c % 3 === 1 }),
     ...(c === 5 ? { isHidden: true } : {}),
   };
-  return { action: "add", indexName, alias: kind === 7 ? "books" : alias, filter: "", options };
+  return { action: "add", indexName, alias: variant === 7 ? "books" : alias, filter: "", options };
 }

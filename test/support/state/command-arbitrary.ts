@@ -12,7 +12,7 @@ const count = fc.oneof(fc.nat(), fc.maxSafeNat(), fc.constant(-0));
 const flag = fc.boolean();
 const featureVersion = fc.constantFrom(1, 6, 7, featureVersionMax);
 
-function record<T>(value: Arbitrary<T>): Arbitrary<Readonly<Record<string, T>>> {
+function dictionary<T>(value: Arbitrary<T>): Arbitrary<Readonly<Record<string, T>>> {
   return fc.array(fc.tuple(text, value), { maxLength: 4 }).map((all) => Object.fromEntries(all));
 }
 
@@ -37,7 +37,7 @@ const intent = fc.constantFrom("drain", "exclude", "restart", "replace");
 const author = fc.record({ owner: text, origin: text });
 const process = fc.record({ nodeId: text, processUuid: text });
 const compression = fc.record({ codec: text, level: fc.maxSafeInteger() });
-const tiering = fc.record({ defaultTier: text, tierRules: record(text) });
+const tiering = fc.record({ defaultTier: text, tierRules: dictionary(text) });
 
 const mapping: Arbitrary<FieldMapping> = fc.letrec<{ field: FieldMapping }>((tie) => ({
   field: fc.record({
@@ -45,11 +45,11 @@ const mapping: Arbitrary<FieldMapping> = fc.letrec<{ field: FieldMapping }>((tie
     index: flag,
     store: flag,
     analyzer: text,
-    properties: fc.oneof({ depthSize: "small" }, is({}), record(tie("field"))),
+    properties: fc.oneof({ depthSize: "small" }, is({}), dictionary(tie("field"))),
   }),
 })).field;
 
-const mappings = fc.oneof(record(mapping), text);
+const mappings = fc.oneof(dictionary(mapping), text);
 const role = fc.constantFrom("admin", "operator", "coordination", "node", "reader", "metrics");
 const template = fc.constantFrom("index", "component", "legacy");
 const aliasOptions = fields(
@@ -71,7 +71,7 @@ const aliasAction: Arbitrary<AliasAction> = fc.oneof(
 const newIndex = {
   name: text,
   mappings,
-  aliases: record(text),
+  aliases: dictionary(text),
   settings: fc.record({
     numberOfShards: count,
     numberOfReplicas: count,
@@ -79,7 +79,7 @@ const newIndex = {
     compression,
     tiering,
     delayedTimeoutMs: count,
-    custom: record(text),
+    custom: dictionary(text),
   }),
 };
 
@@ -128,7 +128,7 @@ export const commandArbitraries: {
   }),
   "cluster.backedUp": fc.record({ kind: is("cluster.backedUp"), version: count }),
   "cluster.settings": fields(
-    { kind: is("cluster.settings"), changes: record(fc.option(text)) },
+    { kind: is("cluster.settings"), changes: dictionary(fc.option(text)) },
     { author, expiresInMs: count },
   ),
   "cluster.revertSettings": fc.record({
@@ -163,7 +163,7 @@ export const commandArbitraries: {
         maxShards: count,
         simdEnabled: flag,
         version: text,
-        labels: record(text),
+        labels: dictionary(text),
       }),
       capabilities: few(fc.constantFrom("peer_recovery", "fencing", "tls")),
       processUuid: text,
@@ -225,7 +225,7 @@ export const commandArbitraries: {
   }),
   "index.create": fields(
     { kind: is("index.create"), ...newIndex },
-    { aliasOptions: record(aliasOptions) },
+    { aliasOptions: dictionary(aliasOptions) },
   ),
   "index.adopt": fields(
     {
@@ -236,7 +236,7 @@ export const commandArbitraries: {
       state: fc.constantFrom("open", "closed"),
       shards: few(fc.record({ nodeId: text, allocationId: text, primaryTerm: count })),
     },
-    { aliasOptions: record(aliasOptions) },
+    { aliasOptions: dictionary(aliasOptions) },
   ),
   "index.discard": fc.record({
     kind: is("index.discard"),
@@ -257,7 +257,7 @@ export const commandArbitraries: {
           compression,
           tiering,
           delayedTimeoutMs: count,
-          custom: record(fc.option(text)),
+          custom: dictionary(fc.option(text)),
         },
       ),
     },

@@ -13,7 +13,7 @@ import type { NodeIntentSet } from "../../../src/state/commands/node-intents.js"
 import type { NodeRegister, NodeVerdict } from "../../../src/state/commands/nodes.js";
 import type { ShardFailedItem } from "../../../src/state/commands/shard-reports.js";
 
-/** Settings of an index as the server fills them in. */
+/** Returns index settings with the defaults that the server uses. */
 export function indexSettings(overrides: Partial<IndexSettings> = {}): IndexSettings {
   return {
     numberOfShards: 1,
@@ -42,7 +42,7 @@ export function indexCreate(
   };
 }
 
-/** Adopts an index whose shards are on these nodes, in order. */
+/** Adopts an index that already exists on data nodes. Shard i is on `nodeIds[i]`. */
 export function indexAdopt(
   name: string,
   nodeIds: readonly string[],
@@ -86,7 +86,7 @@ export function nodeRegister(nodeId: string, overrides: Partial<NodeRegister> = 
   };
 }
 
-/** Declares a node lost, under epoch 1 and its first registration. */
+/** Marks a node offline. The defaults match the first leader and the node's first registration. */
 export function nodeOffline(nodeId: string, overrides: Partial<NodeVerdict> = {}): NodeVerdict {
   return {
     kind: "node.verdict",
@@ -108,7 +108,7 @@ export function failedItem(
   return { ...ref, allocationId, reason: "allocation_failed", detail: "disk full", ...overrides };
 }
 
-/** Sets a node's intent. The default is a drain without an expiry. */
+/** Sets an operator's intent for a node. The default is a drain that does not expire. */
 export function intentSet(nodeId: string, overrides: Partial<NodeIntentSet> = {}): NodeIntentSet {
   return {
     kind: "node.intent",
@@ -122,17 +122,17 @@ export function intentSet(nodeId: string, overrides: Partial<NodeIntentSet> = {}
   };
 }
 
-/** Creates a token with the role `reader`. Its hash is the character `secret`, repeated. */
+/** Creates a token with the role `reader`. Its hash is `hashDigit`, repeated 64 times. */
 export function tokenSet(
   name: string,
-  secret: string,
+  hashDigit: string,
   overrides: Partial<TokenSet> = {},
 ): TokenSet {
   return {
     kind: "token.set",
     name,
     role: "reader",
-    hash: secret.repeat(64),
+    hash: hashDigit.repeat(64),
     expiresAtMs: 0,
     createdBy: "ann",
     formerUntilMs: 0,
@@ -161,7 +161,7 @@ export function aliasRemove(
   return { action: "remove", indexName, alias, mustExist };
 }
 
-/** A mapping in gRPC's format. With six or more fields, indices share it in memory. */
+/** Builds a mapping in gRPC's format. Indices share mappings of six or more fields in memory. */
 export function keywordFields(count: number): Record<string, FieldMapping> {
   const field = { type: "keyword", index: true, store: false, analyzer: "", properties: {} };
   return Object.fromEntries(

@@ -1,6 +1,6 @@
 /**
- * Checks the invariants of every state and every transition, independently of the production code.
- * Tests call it after every command, and get a list of violations.
+ * Checks the invariants of cluster states and their transitions, independently of the production
+ * code. Tests run the checks after every command. Each check returns a list of violations.
  */
 import { incarnationGapCountMin } from "../../../src/base/unused-numbers.js";
 import { isEnabled } from "../../../src/state/versions.js";
@@ -62,7 +62,7 @@ export function checkState(state: ClusterState, valid?: ClusterState): string[] 
   return problems;
 }
 
-/** Returns the index's shards in another state, or none if its UUID or settings differ there. */
+/** Returns the index's shards in `state`. Empty if its UUID or settings differ there. */
 export function shardsIn(
   state: ClusterState | undefined,
   { name, uuid, settings }: IndexRecord,
@@ -97,6 +97,7 @@ function checkBackups({ backups, version }: ClusterState): string[] {
   ];
 }
 
+/** Versions grow by one, but jump if a move to another backend is cancelled with data loss. */
 function isNextVersion(before: ClusterState, after: ClusterState): boolean {
   const skipsVersions =
     isEnabled(before, "skippedVersions") &&
@@ -107,21 +108,22 @@ function isNextVersion(before: ClusterState, after: ClusterState): boolean {
     : after.version === before.version + 1;
 }
 
-/** Returns the violated invariants of a transition. */
 export function checkDelta({ before, after, changes }: StateDelta): string[] {
   if (before === after) return unless(changes.length === 0, "no step", "has changes");
   const problems = [
     ...unless(isNextVersion(before, after), "version", "did not grow by one"),
     ...unless(changes.length > 0, "a step", "has no changes"),
   ];
-  const isMoved = before.clusterUuid !== "" && backendOf(before) !== backendOf(after);
-  problems.push(...unless(!isMoved || changes.length === 1, "a move", "changed something else"));
-  const recorded = after.lastMoveSeq - before.lastMoveSeq;
-  const moves = changes.filter((change) => change.kind === "move");
-  const overwritten = Math.min(recorded, limits.moveRecordsCountMax);
+  // A switch between the backends (Raft and Kubernetes) must be the only change of its step.
+  const isSwitch = before.clusterUuid !== "" && backendOf(before) !== backendOf(after);
+  problems.push(...unless(!isSwitch || changes.length === 1, "a move", "changed something else"));
+  // `changes` must list each new record of a shard move that the ring buffer still holds.
+  const addedCount = after.lastMoveSeq - before.lastMoveSeq;
+  const moveChanges = changes.filter((change) => change.kind === "move");
+  const keptCount = Math.min(addedCount, limits.moveRecordsCountMax);
   problems.push(
-    ...unless(recorded >= 0, "the ring of moves", "went back"),
-    ...unless(moves.length === overwritten, "the ring of moves", "changed unseen"),
+    ...unless(addedCount >= 0, "the ring of moves", "went back"),
+    ...unless(moveChanges.length === keptCount, "the ring of moves", "changed unseen"),
   );
   for (const [name, index] of after.indices.entries()) {
     const earlier = before.indices.get(name);
@@ -171,11 +173,11 @@ function checkIndex(
   const copiesCount = 1 + index.settings.numberOfReplicas;
   const validShards = shardsIn(valid, index);
   for (const [number, shard] of index.shards.entries()) {
-    const isValid = shard === validShards[number];
-    if (isValid && state.nodes === valid?.nodes) continue;
+    const isUnchanged = shard === validShards[number];
+    if (isUnchanged && state.nodes === valid?.nodes) continue;
     const label = `shard ${name}/${String(number)}`;
     for (const copy of shard.copies) problems.push(...checkNodeOfCopy(label, copy, state));
-    if (isValid) continue;
+    if (isUnchanged) continue;
     const copies = shard.copies.filter((copy) => !isRelocationTarget(copy));
     problems.push(
       ...unless(shard.number === number, label, "has another number"),
@@ -209,6 +211,7 @@ function checkCopies(where: string, shard: ShardRecord): string[] {
   ];
 }
 
+/** Only a primary that never started can have `noPlace`, which means that no node is allowed. */
 function checkNoPlaceFlag(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
   if (copy.state !== "UNASSIGNED" || copy.noPlace === undefined) return [];
   const isNew = copy.role === "primary" && !shard.everStarted;
@@ -232,8 +235,8 @@ function checkRelocation(where: string, shard: ShardRecord, copy: ShardCopy): st
 }
 
 /**
- * Replicas recover from their primary, unless the shard never started. A primary that replaces lost
- * copies requires an operator, and records that.
+ * Checks the recovery source. A replica recovers from its primary, unless the shard never started.
+ * After the first start, a primary initializes only if an operator forced it, which sets `former`.
  */
 function checkSource(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
   if (copy.state !== "INITIALIZING") return [];
@@ -293,12 +296,12 @@ function checkIntent(key: string, intent: NodeIntent): string[] {
   const where = `intent ${key}`;
   const { kind, nodeId, replacementId, copiesAtStart, bytesAtStart } = intent;
   const hasStartCounts = copiesAtStart >= 0 && bytesAtStart >= 0;
-  const isNew = copiesAtStart === -1 && bytesAtStart === -1;
+  const lacksStartCounts = copiesAtStart === -1 && bytesAtStart === -1;
   return [
     ...unless(key === intentKey(kind, nodeId), where, "is under another key"),
     ...unless((kind === "replace") === (replacementId !== ""), where, "has a wrong replacement"),
     ...unless(replacementId !== nodeId, where, "is replaced by itself"),
-    ...unless(hasStartCounts || isNew, where, "is noted by half"),
+    ...unless(hasStartCounts || lacksStartCounts, where, "is noted by half"),
   ];
 }
 
@@ -310,17 +313,17 @@ function checkMoveRecords(state: ClusterState, valid: ClusterState | undefined):
   const { moves, lastMoveSeq } = state;
   const size = Math.min(lastMoveSeq, limits.moveRecordsCountMax);
   const problems = unless(moves.size === size, "the ring of moves", "has a wrong size");
-  // If the ring has only got newer records, the chains of unchanged shards are still valid.
+  // If records were only appended since `valid`, the chains of unchanged shards need no check.
   let isAppended = valid !== undefined && valid.lastMoveSeq <= lastMoveSeq;
   const isSame = moves === valid?.moves && lastMoveSeq === valid.lastMoveSeq;
   for (const [key, move] of isSame ? [] : moves.entries()) {
-    const isNewest = move.seq > lastMoveSeq - size && move.seq <= lastMoveSeq;
-    if (isNewest && move === valid?.moves.get(key)) continue;
+    const isInRange = move.seq > lastMoveSeq - size && move.seq <= lastMoveSeq;
+    if (isInRange && move === valid?.moves.get(key)) continue;
     if (move.seq <= (valid?.lastMoveSeq ?? 0)) isAppended = false;
     const where = `move ${key}`;
     problems.push(
       ...unless(key === moveKey(move.seq), where, "is under another key"),
-      ...unless(isNewest, where, "is not among the newest"),
+      ...unless(isInRange, where, "is not among the newest"),
       ...unless(move.previous < move.seq, where, "follows a later one"),
       ...unless(move.version <= state.version, where, "is newer than the state"),
       ...unless(move.reason.length <= limits.moveReasonLengthMax, where, "says too much"),
@@ -352,19 +355,19 @@ function checkChain(state: ClusterState, index: IndexRecord, shard: ShardRecord)
     seq = move.previous;
     move = state.moves.get(moveKey(seq));
   }
-  const oldest = state.lastMoveSeq - state.moves.size;
-  return [...problems, ...unless(seq <= oldest || seq === 0, where, "have a gap")];
+  const lastEvictedSeq = state.lastMoveSeq - state.moves.size;
+  return [...problems, ...unless(seq <= lastEvictedSeq || seq === 0, where, "have a gap")];
 }
 
-/** Each arrival, removal and promotion of a copy must have a record. */
+/** Each assignment, removal and promotion of a copy must add a move record. */
 function checkRecorded(where: string, before: ShardRecord, after: ShardRecord): string[] {
-  const places = (shard: ShardRecord): string =>
+  const placementOf = (shard: ShardRecord): string =>
     shard.copies
       .filter((copy) => copy.state !== "UNASSIGNED")
       .map((copy) => `${copy.allocationId}@${copy.nodeId}`)
       .sort(compareStrings)
       .join();
-  const isSame = places(before) === places(after);
+  const isSame = placementOf(before) === placementOf(after);
   const isSamePrimary = primaryOf(before)?.slot === primaryOf(after)?.slot;
   const isRecorded = after.lastMoveSeq > before.lastMoveSeq;
   return [
@@ -373,7 +376,7 @@ function checkRecorded(where: string, before: ShardRecord, after: ShardRecord): 
   ];
 }
 
-/** Terms never decrease, and only an in-sync copy becomes primary of a shard that was started. */
+/** Terms never decrease. Unless forced, a new primary was in-sync or a relocation target. */
 function checkShardChange(where: string, before: ShardRecord, after: ShardRecord): string[] {
   const oldPrimaryId = activePrimaryId(before);
   const newPrimaryId = activePrimaryId(after);
@@ -396,7 +399,7 @@ function checkShardChange(where: string, before: ShardRecord, after: ShardRecord
   ];
 }
 
-/** A primary that an operator forces has a new term. Once started, it alone is in-sync. */
+/** A forced primary gets a new term. Once it has started, it is the only in-sync copy. */
 function checkForced(where: string, before: ShardRecord, after: ShardRecord): string[] {
   const isNewlyForced = formerPrimaries(after).length > formerPrimaries(before).length;
   const forced = before.copies.find((copy) => "former" in copy);
@@ -481,15 +484,16 @@ function checkAliases(state: ClusterState, index: IndexRecord): string[] {
   }
   for (const alias of Object.keys(aliases)) {
     if (state.indices.has(alias)) problems.push(`${where} has an index as alias ${alias}`);
-    const others = indexNamesOfAlias(state, alias).flatMap((other) => {
+    const allOptions = indexNamesOfAlias(state, alias).flatMap((other) => {
       const record = state.indices.get(other);
       return record === undefined ? [] : [optionsOf(record, alias)];
     });
-    const writers = others.filter((options) => options.isWriteIndex === true);
-    const hidden = others.filter((options) => options.isHidden === true);
+    const writers = allOptions.filter((options) => options.isWriteIndex === true);
+    const hidden = allOptions.filter((options) => options.isHidden === true);
     if (!indexNamesOfAlias(state, alias).includes(name)) problems.push(`${alias} misses ${name}`);
     if (writers.length > 1) problems.push(`alias ${alias} has two write indices`);
-    if (hidden.length % others.length !== 0) problems.push(`alias ${alias} is hidden by half`);
+    const isPartlyHidden = hidden.length % allOptions.length !== 0;
+    if (isPartlyHidden) problems.push(`alias ${alias} is hidden by half`);
   }
   return problems;
 }

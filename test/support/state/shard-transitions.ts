@@ -65,7 +65,7 @@ export const situations: Readonly<Record<string, (cluster: StateFixture) => void
   },
 };
 
-/** All events, including those for slots and nodes that do not exist. */
+/** Builds the command of each event. Some events address a slot or a node that has no copy. */
 const events: Readonly<Record<string, (cluster: StateFixture) => Command>> = {
   "n1 is lost": () => nodeOffline("n1"),
   "n2 is lost": () => nodeOffline("n2"),
@@ -95,7 +95,7 @@ const events: Readonly<Record<string, (cluster: StateFixture) => Command>> = {
   delete: () => ({ kind: "index.delete", name }),
 };
 
-/** Describes all events in a situation: one line for each with an effect, and the rest together. */
+/** Lists the outcome of each event in a situation. Groups no-ops and rejections at the end. */
 export function describeTransitions(situation: string): string {
   const lines: string[] = [];
   const eventsByGroup = new Map<string, string[]>();
@@ -134,14 +134,15 @@ function outcome(cluster: StateFixture, command: Command): string {
   const item = result.ok ? result.items[0] : result;
   if (item?.ok === false) return `! ${item.code}`;
   if (cluster.state === before) return "=";
-  const steps = moveRecordsText(before, cluster.state);
+  const moves = moveRecordsText(before, cluster.state);
   const index = cluster.state.indices.get(name);
   const shard = index?.shards[0];
   if (index === undefined || shard === undefined)
-    return `gone, ${tombstoneText(cluster.state)} | ${steps}`;
-  return `${shardText(shard)} | ${steps}`;
+    return `gone, ${tombstoneText(cluster.state)} | ${moves}`;
+  return `${shardText(shard)} | ${moves}`;
 }
 
+/** Returns one event for each of the slots 0 to 2, with names such as "start 0". */
 function perSlot(
   eventName: string,
   commandOf: (cluster: StateFixture, slot: number) => Command,
@@ -208,9 +209,9 @@ function setReplicas(numberOfReplicas: number): Command {
 }
 
 function shardText(shard: ShardRecord): string {
-  const places = [...shard.copies, ...formerPrimaries(shard), ...shard.superseded];
+  const knownCopies = [...shard.copies, ...formerPrimaries(shard), ...shard.superseded];
   const inSync = shard.inSync.map(
-    (id) => places.find(({ allocationId }) => allocationId === id)?.nodeId ?? "?",
+    (id) => knownCopies.find(({ allocationId }) => allocationId === id)?.nodeId ?? "?",
   );
   const superseded = shard.superseded.map(({ nodeId }) => nodeId);
   return [
@@ -246,8 +247,8 @@ function moveRecordsText(before: ClusterState, after: ClusterState): string {
   const records = Array.from({ length: count }, (_, offset) =>
     after.moves.get(moveKey(before.lastMoveSeq + 1 + offset)),
   );
-  const steps = records.map((record) => (record === undefined ? "?" : moveRecordText(record)));
-  return steps.join(", ") || "no step";
+  const texts = records.map((record) => (record === undefined ? "?" : moveRecordText(record)));
+  return texts.join(", ") || "no step";
 }
 
 function moveRecordText({ event, fromNode, toNode }: MoveRecord): string {

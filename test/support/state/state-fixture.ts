@@ -41,17 +41,17 @@ export type PartialAssignment = DistributiveOmit<
 export class StateFixture {
   state: ClusterState = initialState();
   epoch = 1;
-  /** Backend of the leader that stamps the commands. */
+  /** Consensus backend of the simulated leader. Each command is applied with this value. */
   backend: Backend = "raft";
   nowMs = 1_000;
-  /** If false, only the invariants are checked, on changed records. Use it for long histories. */
+  /** False skips the codec and hash checks, and unchanged records. Use it for long histories. */
   isThorough = true;
   #hash: StateHash = hashState(initialState(), textHash);
   #shardsByNode = Holdings.of(initialState());
   #idsCount = 0;
   /** The last state that has passed the checks. */
   #lastValidState: ClusterState | undefined;
-  /** Allocation id of the active primary by index uuid, shard and term, over all history. */
+  /** Allocation ID of every primary that has been active, by `indexUuid/shard/term`. */
   readonly #primaries = new Map<string, string>();
 
   /** Returns a cluster with the data nodes n1, n2, …, which have all capabilities. */
@@ -63,7 +63,7 @@ export class StateFixture {
 
   static from(state: ClusterState, previous?: StateFixture): StateFixture {
     const cluster = new StateFixture();
-    // A cluster that follows another one does not issue the same UUIDs again.
+    // Continues the counter of `previous`, so that no ID or UUID is issued twice.
     if (previous !== undefined) cluster.#idsCount = previous.#idsCount;
     cluster.state = state;
     cluster.#hash = hashState(state, textHash);
@@ -113,7 +113,7 @@ export class StateFixture {
     expect(changes).toEqual([]);
   }
 
-  /** Applies a command that must be rejected with `code`, alone or as the only item of a batch. */
+  /** Applies a command and expects the error `code`, for the command or for its first item. */
   rejects(command: Command, code: ErrorCode): Rejection {
     const before = this.state;
     const { state, result, changes } = this.apply(command);
@@ -125,7 +125,7 @@ export class StateFixture {
     return outcome;
   }
 
-  /** Creates an index with `replicas` + 1 started copies per shard. Slot s is on node n(s+1). */
+  /** Creates an index and starts all copies: the primaries on n1, the replicas on n2, n3, … */
   startedIndex(name: string, replicas: number, shards = 1): void {
     this.ok(indexCreate(name, { numberOfShards: shards, numberOfReplicas: replicas }));
     for (let shard = 0; shard < shards; shard += 1) {
@@ -136,7 +136,7 @@ export class StateFixture {
     }
   }
 
-  /** Assigns a copy under a fresh allocation id: a primary empty, a replica from its peer. */
+  /** Assigns the copy in `slot` to a node, and returns its new allocation ID. */
   assign(name: string, slot: number, nodeId: string, shard = 0): string {
     const allocationId = this.freshId();
     const source = this.copy(name, slot, shard).role === "primary" ? "empty" : "peer";
@@ -146,7 +146,7 @@ export class StateFixture {
     return allocationId;
   }
 
-  /** Reports an initializing copy as started, under the present term. */
+  /** Reports an initializing copy as started, in the current primary term. */
   start(name: string, slot: number, shard = 0): void {
     const { allocationId } = this.copy(name, slot, shard);
     const { primaryTerm } = this.shard(name, shard);
@@ -215,8 +215,8 @@ export class StateFixture {
   }
 
   /**
-   * Checks that the decoded command has the same effect, even without the index of copies by node.
-   * The incremental hash and that index must equal those computed from the whole state.
+   * Checks that the command has the same effect after encoding and decoding. Also checks that the
+   * incrementally updated `#hash` and `#shardsByNode` equal those computed from the whole state.
    */
   #checkCodecAndDerivedData(
     command: Command,
@@ -234,7 +234,7 @@ export class StateFixture {
     expect(this.#hash).toBe(hashState(applied.state, textHash));
   }
 
-  /** A shard never has two primaries in one term. */
+  /** Checks that no shard has ever had two primaries in one term. */
   #checkPrimaries(valid: ClusterState | undefined): void {
     for (const index of this.state.indices.values()) {
       const validShards = shardsIn(valid, index);
@@ -243,9 +243,9 @@ export class StateFixture {
         const primary = primaryOf(shard);
         if (primary === undefined || !isActive(primary)) continue;
         const key = `${index.uuid}/${String(shard.number)}/${String(shard.primaryTerm)}`;
-        const known = this.#primaries.get(key) ?? primary.allocationId;
-        if (primary.allocationId !== known) expect(primary.allocationId).toBe(known);
-        this.#primaries.set(key, known);
+        const firstId = this.#primaries.get(key) ?? primary.allocationId;
+        if (primary.allocationId !== firstId) expect(primary.allocationId).toBe(firstId);
+        this.#primaries.set(key, firstId);
       }
     }
   }
