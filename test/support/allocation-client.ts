@@ -41,7 +41,7 @@ export class AllocationClient {
     return this.#client.WatchDrain({ node_id: nodeId });
   }
 
-  /** Returns the shard history after a version of the cluster state, oldest first. */
+  /** Returns the shard history (assignments, moves) after a state version, oldest entry first. */
   async movesSince(version: number): Promise<MoveEntry__Output[]> {
     const moves: MoveEntry__Output[] = [];
     let token = "";

@@ -7,14 +7,14 @@ const part = globalThis.process.env["TEST_PART"];
 export const isLongRun: boolean = part === "long";
 
 /**
- * False in `npm test` and `npm test -- --all`. These skip slow scenarios whose behaviour a faster
- * test checks, too. A comment at each such scenario names that test.
+ * False in `npm test` and `npm test -- --all`, which skip each slow scenario that a faster test
+ * also covers. A comment on the scenario names that test.
  */
 export const runsSlowScenarios: boolean = part !== "fast" && part !== "all";
 
 /**
  * Selects the number of random cases: `fast` in `npm test`, `long` in `npm test -- --long`, and
- * otherwise `all`. Do not use it in a test that needs all cases to reach each kind of event.
+ * otherwise `all`. Do not use it if a test asserts that its cases cover every kind of event.
  */
 export function casesCount(counts: {
   readonly fast?: number;

@@ -45,7 +45,7 @@ function commandBlocks(command: Command): string[] {
   // An empty line of the details separates two paragraphs.
   const paragraphs = details.map((line) => line || "\n").join(" ");
   const hasConnectionFlags = connectionFlags.every((name) => flags.includes(name));
-  // The page describes common flags only once, unless this command has another text for them.
+  // The page describes shared flags once. A command lists one only if its help text differs.
   const isShared = (name: FlagName): boolean =>
     (name === "json" || (hasConnectionFlags && connectionFlags.includes(name))) &&
     flagRow(name, command).join() === flagRow(name).join();

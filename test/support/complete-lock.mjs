@@ -23,6 +23,7 @@ for (const [parent, entry] of Object.entries(lock.packages)) {
   }
 }
 
+/** Builds a lock entry. Takes the OS and the CPU from the name, as in `@esbuild/linux-x64`. */
 function platformEntry(name, version, dev) {
   const words = name.split(/[/-]/);
   const os = words.filter((word) => systems.includes(word));

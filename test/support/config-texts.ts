@@ -1,6 +1,6 @@
 /**
- * Generates the tables of docs/configuration.md, and the lines of config/master.yml and node.yml,
- * from the table of settings. The surrounding text is kept.
+ * Generates the tables of docs/configuration.md, and the sample files config/master.yml and
+ * node.yml, from the definitions of the settings. The surrounding text is kept.
  */
 import { format } from "prettier";
 
@@ -80,9 +80,9 @@ function topicLines({ title, settings }: Topic): string {
 }
 
 function settingLines(setting: AnySetting): string {
-  const { without } = setting;
-  const defaultNote = without === "required" ? " Required." : ` Default: ${without ?? ""}.`;
-  const text = `${descriptionOf(setting)}${without === undefined ? "" : defaultNote}`;
+  const { without: ifUnset } = setting;
+  const defaultNote = ifUnset === "required" ? " Required." : ` Default: ${ifUnset ?? ""}.`;
+  const text = `${descriptionOf(setting)}${ifUnset === undefined ? "" : defaultNote}`;
   const value = setting.example ?? defaultText(setting) ?? "";
   return `${commentOf(text)}\n#${labelOf(setting)}: ${value}`;
 }

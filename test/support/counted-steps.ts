@@ -1,4 +1,4 @@
-/** Runs a generator of steps to its end, and counts the points at which it could have paused. */
+/** Runs a generator to its end. Returns its result, and the number of times that it yielded. */
 import type { Steps } from "../../src/base/steps.js";
 
 export function countedSteps<Result>(steps: Steps<Result>): {

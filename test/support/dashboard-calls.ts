@@ -5,7 +5,7 @@
  */
 
 type FieldType = "string" | "number" | "object" | "boolean" | "string or null";
-/** Paths into a response; `*` stands for every member of an object or a list. */
+/** Expected types by path in the response. `*` matches every key of an object or a list. */
 type Fields = Readonly<Record<string, FieldType>>;
 
 interface DashboardCall {
@@ -227,7 +227,7 @@ function hasType(value: unknown, type: FieldType): boolean {
   return typeof value === type && value !== null;
 }
 
-/** Splits a path at its dots, except in the `_cat` column `node.role`. */
+/** Splits a path at its dots. The `_cat` column `node.role` stays one key. */
 function partsOf(field: string): readonly string[] {
   const [first = "", ...others] = field.split(".");
   return field.startsWith("*.node.") ? [first, others.join(".")] : [first, ...others];
@@ -236,7 +236,7 @@ function partsOf(field: string): readonly string[] {
 function valuesAt(value: unknown, [name, ...others]: readonly string[]): readonly unknown[] {
   if (name === undefined) return [value];
   if (typeof value !== "object" || value === null) return [undefined];
-  const members = value as Readonly<Record<string, unknown>>;
-  const chosen = name === "*" ? Object.values(members) : [members[name]];
+  const children = value as Readonly<Record<string, unknown>>;
+  const chosen = name === "*" ? Object.values(children) : [children[name]];
   return chosen.flatMap((item) => valuesAt(item, others));
 }

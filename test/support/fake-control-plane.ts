@@ -1,6 +1,6 @@
 /**
- * A control plane without a log, for tests of the API and the controller: it applies each proposal
- * at once. A test chooses the leader, the length of the history, and how the next proposal fails.
+ * A fake of one cluster member's `ControlPlane`, for tests of the API and the controller. It has no
+ * Raft log, and applies each proposal at once. A test sets the leader and injects failures.
  */
 import type { Clock } from "../../src/base/clock.js";
 import { MasterError } from "../../src/base/errors.js";
@@ -33,9 +33,9 @@ export class FakeControlPlane implements ControlPlane {
     electedAtMs: 1_700_000_000_000,
     isSelf: true,
   };
-  /** If false, reads and proposals wait until they are aborted or time out. */
+  /** If false, linearizable reads and proposals wait until they are aborted or time out. */
   hasLeader = true;
-  /** If true, the disk is full, and only other members have the newest state. */
+  /** If true, linearizable reads and proposals fail with `falling_behind`, as on a full disk. */
   fallsBehind = false;
   /** If false, the quorum does not confirm the leadership. */
   confirmsLeadership = true;
@@ -43,21 +43,21 @@ export class FakeControlPlane implements ControlPlane {
   readonly failures: MasterError[] = [];
   /** All proposals, including those that failed. */
   readonly proposals: { readonly command: Command; readonly options: ProposeOptions }[] = [];
-  /** The applied commands, after the callback of `completeCommands` has changed them. */
+  /** Proposals that were applied, including the details that `completeCommands` added. */
   readonly appliedCommands: Command[] = [];
   /** Number of reads and proposals that wait for a leader. */
   waitingCount = 0;
   /** A watch that starts before this version receives a snapshot instead of deltas. */
   historyStartVersion = 0;
   readonly #history: StateDelta[] = [];
-  readonly #sinks = new Set<WatchSink>();
+  readonly #watchers = new Set<WatchSink>();
   readonly #leaderListeners = new Set<(leader: LeaderView) => void>();
   readonly #waitingListeners: (() => void)[] = [];
-  /** Undefined in a {@link withInvariantChecks} control plane. */
+  /** Undefined if {@link withInvariantChecks} created this instance. */
   readonly #clock: Clock | undefined;
-  #time: ClusterTime | undefined;
+  #clusterTime: ClusterTime | undefined;
   #complete: ((command: Command) => Command) | undefined;
-  #isLost = false;
+  #areMembersLost = false;
   #commandsCount = 0;
 
   /**
@@ -70,7 +70,7 @@ export class FakeControlPlane implements ControlPlane {
     this.commit({ kind: "cluster.init", clusterUuid: "cluster-uuid", clusterName: "test-cluster" });
   }
 
-  /** A follower with an empty state and no history. {@link StateFixture} checks each command. */
+  /** A follower with an empty state and no history. It checks the invariants after each command. */
   static withInvariantChecks(): FakeControlPlane {
     const plane = new FakeControlPlane(undefined);
     plane.historyStartVersion = Infinity;
@@ -95,18 +95,18 @@ export class FakeControlPlane implements ControlPlane {
         return lastStampMs();
       },
     };
-    this.#time = new ClusterTime(clock, { state });
+    this.#clusterTime = new ClusterTime(clock, { state });
   }
 
   /** Commits a command, as another client would. */
   commit(command: Command): CommandResult {
     const before = this.state;
     const { state, changes, result } = this.#apply(command);
-    this.#time?.update();
+    this.#clusterTime?.update();
     if (state !== before) {
       const delta = { before, after: state, changes };
       if (state.version >= this.historyStartVersion) this.#history.push(delta);
-      for (const sink of [...this.#sinks]) sink.onDelta(delta);
+      for (const sink of [...this.#watchers]) sink.onDelta(delta);
     }
     return result;
   }
@@ -123,18 +123,18 @@ export class FakeControlPlane implements ControlPlane {
     this.state = state;
     this.#history.length = 0;
     this.historyStartVersion = state.version;
-    for (const sink of [...this.#sinks]) sink.onSnapshot(state);
+    for (const sink of [...this.#watchers]) sink.onSnapshot(state);
   }
 
-  /** Loses all members: proposals fail until {@link restoreAsFollower}. */
+  /** Simulates the loss of all members. Proposals fail until {@link restoreAsFollower}. */
   loseAllMembers(): void {
-    this.#isLost = true;
+    this.#areMembersLost = true;
     this.setLeading(false);
   }
 
   /** Continues as a follower with another state, as after a restore from a backup. */
   restoreAsFollower(state: ClusterState): void {
-    this.#isLost = false;
+    this.#areMembersLost = false;
     this.setLeading(false);
     const { epoch, nowMs, isThorough } = this.fixture;
     this.fixture = Object.assign(StateFixture.from(state, this.fixture), {
@@ -153,12 +153,12 @@ export class FakeControlPlane implements ControlPlane {
   }
 
   get watchCount(): number {
-    return this.#sinks.size;
+    return this.#watchers.size;
   }
 
   /** Ends every watch, as a stopping member does. */
   endWatches(): void {
-    for (const sink of [...this.#sinks]) sink.onEnd();
+    for (const sink of [...this.#watchers]) sink.onEnd();
   }
 
   setLeader(leader: LeaderView): void {
@@ -167,13 +167,14 @@ export class FakeControlPlane implements ControlPlane {
     for (const listener of this.#leaderListeners) listener(leader);
   }
 
-  /** Makes this member the leader in a new epoch, or a follower. */
+  /** Makes this member the leader in a new epoch (Raft term) if `isSelf`, or else a follower. */
   setLeading(isSelf: boolean): void {
     const epoch = this.fixture.epoch + (isSelf ? 1 : 0);
     const nodeId = isSelf ? "m1" : "m2";
     this.setLeader({ epoch, nodeId, grpcAddress: "127.0.0.1:9301", electedAtMs: 0, isSelf });
   }
 
+  /** Registers a hook that adds details to each proposal while this member is the leader. */
   completeCommands(complete: (command: Command) => Command): Subscription {
     this.#complete = complete;
     return {
@@ -189,10 +190,10 @@ export class FakeControlPlane implements ControlPlane {
     const failure = this.failures.shift();
     if (failure !== undefined) throw failure;
     if (!this.hasLeader) await this.#waitAndFail(options);
-    // The controller must not receive the change while it is still inside this call.
+    // Yields, so that a controller that proposes does not receive the change inside this call.
     if (this.#clock === undefined) await Promise.resolve();
     const command = this.leaderView.isSelf ? (this.#complete?.(original) ?? original) : original;
-    if (this.#isLost) throw new MasterError("no_leader", "all members are lost");
+    if (this.#areMembersLost) throw new MasterError("no_leader", "all members are lost");
     if (options.epoch !== undefined && !this.#leadsIn(options.epoch)) {
       throw new MasterError("not_leader", "this epoch is over");
     }
@@ -218,16 +219,16 @@ export class FakeControlPlane implements ControlPlane {
     } else {
       for (const delta of this.#history) if (delta.after.version > from) sink.onDelta(delta);
     }
-    this.#sinks.add(sink);
+    this.#watchers.add(sink);
     return {
       close: () => {
-        this.#sinks.delete(sink);
+        this.#watchers.delete(sink);
       },
     };
   }
 
   nowMs(): number {
-    return this.#time?.nowMs() ?? this.#clock?.wallMs() ?? this.fixture.nowMs;
+    return this.#clusterTime?.nowMs() ?? this.#clock?.wallMs() ?? this.fixture.nowMs;
   }
 
   leader(): LeaderView {

@@ -30,7 +30,7 @@ function kindBlocks([kind, { severities, cause, remedy }]: [string, KindFacts]):
   return [`### \`${kind}\``, items.join("\n")];
 }
 
-/** Returns the word that `status` prints. */
+/** Returns the label that `status` prints for a severity, such as `act now`. */
 function severityText(severity: Severity): string {
   return `\`${severity === "info" ? severity : headingOf([{ severity }])}\``;
 }

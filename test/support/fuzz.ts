@@ -1,7 +1,7 @@
 /**
  * Fuzzes decoders with valid input that is truncated, changed, repeated or mixed. A decoder must
  * accept or reject each input with little time and memory.
- * `DECODER_RUNS=100000 npm test -- test/security` searches longer, with a new seed each time.
+ * `DECODER_RUNS=100000 npm test -- test/security` tests more inputs, with a random seed.
  */
 import process from "node:process";
 import { getHeapStatistics } from "node:v8";
@@ -17,8 +17,9 @@ const memoryBytesMax: number = 96 * 1024 * 1024;
 
 interface Edit {
   readonly kind: "cut" | "byte" | "bit" | "number" | "insert" | "repeat" | "drop";
-  /** Position as a fraction of the length. */
+  /** Position of the edit, as a fraction of the input's length. */
   readonly position: number;
+  /** Depending on `kind`, selects the new byte or number, the bit, or the length. */
   readonly value: number;
   readonly noise: Uint8Array;
 }
@@ -114,7 +115,7 @@ function pathsIn(value: unknown, depthMax = 8): JsonPath[] {
   return [[], ...children.flatMap(pathsOfChild)];
 }
 
-/** Returns a copy with `replacement` at a path. Undefined omits the value there. */
+/** Returns a copy with `replacement` at a path. If it is undefined, the key is removed. */
 function replaced(value: unknown, [key, ...rest]: JsonPath, replacement: unknown): unknown {
   if (key === undefined) return replacement;
   const entries = Object.entries(value as object).flatMap(([name, child]: [string, unknown]) => {
@@ -154,7 +155,7 @@ export async function fuzzDecoder<T>(decoder: Decoder<T>): Promise<void> {
     }),
     requestedRuns === "" ? { seed: 15, numRuns: runsCount } : { numRuns: Number(requestedRuns) },
   );
-  // Both outcomes must occur, so the input is neither always valid nor always noise.
+  // Both outcomes must occur. Otherwise, the inputs are all valid or all noise.
   expect(Math.min(counts.accepted, counts.rejected), JSON.stringify(counts)).toBeGreaterThan(0);
 }
 

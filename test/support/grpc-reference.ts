@@ -83,7 +83,7 @@ function typeBlocks({ kind, name, comment, fields }: ProtoDeclaration): string[]
   ];
 }
 
-/** Links the types of the package. A type that is nested in `messageName` has priority. */
+/** Formats a field's type with links. A name is first looked up inside `messageName`. */
 function typeText({ type, oneof }: ProtoField, messageName: string): string {
   const text = markdownOf(type).replace(/[\w.]+/g, (word) => {
     const name = [`${messageName}.${word}`, word].find((candidate) => typeNames.has(candidate));

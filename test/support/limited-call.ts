@@ -12,7 +12,6 @@ export interface Limits {
 
 /**
  * Runs a call, and aborts its signal when the caller stops waiting for the response.
- *
  * @throws CallError DEADLINE_EXCEEDED or CANCELLED, or the error of the call.
  */
 export function limitedCall<T>(

@@ -10,11 +10,7 @@ const levels = ["debug", "info", "warn", "error", "fatal"];
 
 const eventName = /^[a-z0-9]+(-[a-z0-9]+)*$/;
 
-/**
- * Validates the arguments of a test logger. This covers tests that write no real log.
- *
- * @throws Error if the line would not be machine-readable.
- */
+/** For fake loggers, which write no line. @throws if the line would not be machine-readable */
 export function assertValidLogCall(fields: LogFields, text: string): void {
   const hidden = ["level", "time", "msg"].filter((key) => Object.hasOwn(fields, key));
   if (hidden.length > 0) throw new Error(`${fields.event} has keys of the line: ${hidden.join()}`);

@@ -14,7 +14,6 @@ export function projectPath(path: string): string {
 export const chartFolder: string = projectPath("config/kubernetes");
 
 export const helm: string = globalThis.process.env["HELM"] ?? "helm";
-/** Reason for skipping a test without Helm. */
 export const helmMissingReason = "needs Helm; HELM=/path/to/helm names it";
 
 type Labels = Readonly<Record<string, string>>;
@@ -91,7 +90,7 @@ export function renderedManifests(file: "kubernetes.yaml" | "raft.yaml"): readon
   return manifestsOf(readFileSync(`${chartFolder}/rendered/${file}`, "utf8"));
 }
 
-/** Returns the only workload of a rendered chart, which runs the masters, and its pod template. */
+/** Returns the workload of the masters with its pod template. The chart must have no other. */
 export function masterWorkloadOf(manifests: readonly Manifest[]): {
   readonly workload: Manifest;
   readonly labels: Labels;
@@ -107,7 +106,7 @@ export function masterWorkloadOf(manifests: readonly Manifest[]): {
   return { workload, labels, pod: template.spec, container: template.spec.containers[0] };
 }
 
-/** The labels that an object selects pods by; undefined when it selects none. */
+/** Returns the labels of an object's pod selector, or undefined if it has no selector. */
 export function podSelectorOf(manifest: Manifest | undefined): Labels | undefined {
   const selector = manifest?.spec?.selector;
   if (selector === undefined) return undefined;

@@ -2,9 +2,7 @@
 import { format } from "prettier";
 
 /**
- * Keeps the introduction of a page, and replaces the rest with `blocks`.
- *
- * @param blocks The first block is the heading at which the generated part starts.
+ * Keeps the page up to the heading `blocks[0]`, and replaces the rest with `blocks`.
  * @throws if the page does not have that heading
  */
 export async function withGeneratedPart(page: string, blocks: readonly string[]): Promise<string> {

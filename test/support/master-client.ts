@@ -78,7 +78,7 @@ export class MasterClient {
     }, timeoutMs);
   }
 
-  /** Returns the leader that a quorum confirms. The response does not grow with the state. */
+  /** Returns the leader's node ID from a linearizable read that omits nodes and indices. */
   async leaderId(timeoutMs: number): Promise<string | undefined> {
     return (await this.#leader(timeoutMs))?.node_id;
   }

@@ -26,23 +26,23 @@ export async function prepareMasters(size = 3): Promise<ProcessCluster> {
   return cluster;
 }
 
-/** The client that is connected to member `i`. */
+/** Returns the client of master `i`. Masters are numbered from 0. */
 export function client(i: number): MasterClient {
   const found = clients[i];
   if (found === undefined) throw new Error(`there is no client ${String(i)}`);
   return found;
 }
 
-/** Waits until member `i` knows a leader, and returns the index of that leader in the cluster. */
+/** Waits until master `i` knows a leader, and returns the number of that leader. */
 export async function waitForLeader(cluster: ProcessCluster, i = 0): Promise<number> {
   return eventually("a leader is named", async () => {
     const state = await client(i).state("CONSISTENCY_LINEARIZABLE", 2000);
-    const index = cluster.configs.findIndex((place) => place.nodeId === state.master_node?.node_id);
+    const index = cluster.configs.findIndex(({ nodeId }) => nodeId === state.master_node?.node_id);
     return index === -1 ? undefined : index;
   });
 }
 
-/** Waits until all given members have applied the same version; returns their statuses. */
+/** Waits until the masters with these numbers have the same state. Returns their statuses. */
 export function waitUntilConverged(
   cluster: ProcessCluster,
   members: readonly number[],

@@ -43,7 +43,7 @@ export function skipWithoutClients(context: TestContext, name: keyof typeof down
   const expected = readFileSync(join(folder, manifest), "utf8");
   if (!existsSync(copy) || readFileSync(copy, "utf8") !== expected) {
     const reason = `needs ${prerequisites}; then run: test/opensearch/clients/install.sh`;
-    // `.ci/run` installs all programs except Go.
+    // CI may skip only the Go client, because `.ci/run` installs everything else.
     if (name === "go") skipOptional(context, reason);
     context.skip(reason);
   }
@@ -58,13 +58,14 @@ export function startPython(
   return spawn("python3", ["-W", "ignore", script, ...args], { cwd: folder, env });
 }
 
+/** The output of one Java client. */
 interface JavaLines {
   /** Name of the main class. */
   readonly main: string;
   readonly lines: readonly string[];
 }
 
-/** Each function returns a line for each call: its name, and the status or the error. */
+/** Test programs by language. Each prints one line per API call: its name, and status or error. */
 export const clientPrograms = {
   python: (urls: readonly string[]): Promise<readonly string[]> =>
     runForLines("python3", ["-W", "ignore", "calls.py", ...urls], pythonVariables),
@@ -79,11 +80,11 @@ export const clientPrograms = {
     const javacFlags = [...jvmFlags.map((flag) => `-J${flag}`), "-nowarn", "-proc:none"];
     await runForLines("javac", [...javacFlags, "-cp", jars, "-d", classes, ...sources]);
     const flags = [...jvmFlags, "-cp", `${jars}:${classes}`];
-    const found: JavaLines[] = [];
+    const outputs: JavaLines[] = [];
     // One after the other, because they create indices with the same names.
     for (const main of mainClasses)
-      found.push({ main, lines: await runForLines("java", [...flags, main, ...urls]) });
-    return found;
+      outputs.push({ main, lines: await runForLines("java", [...flags, main, ...urls]) });
+    return outputs;
   },
 };
 

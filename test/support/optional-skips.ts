@@ -1,4 +1,4 @@
-/** Marks the skips that CI accepts. skip-reporter.mjs lists all others, and they fail `.ci/run`. */
+/** Marks the skipped tests that CI accepts. Any other fails `.ci/run`: see skip-reporter.mjs. */
 import type { TestContext } from "vitest";
 
 export const optionalPrefix = "optional: ";

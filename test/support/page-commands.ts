@@ -3,9 +3,9 @@
  * that no other block of the page contains. Only the texts that the caller lists are replaced, such
  * as host names, ports and folders.
  *
- * test/unit/docs/commands.test.ts fails if no test runs a block. It finds these calls by their
- * names and their first two arguments, which must therefore be literals. Scripts that run blocks
- * elsewhere, such as in a container, call run-block.mjs.
+ * test/unit/docs/commands.test.ts fails if a block is run by no test. It searches the source for
+ * calls of this file's functions, so their `page` and `part` arguments must be literals. Shell
+ * scripts use run-block.mjs instead, for example to run a block in a container.
  */
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -23,7 +23,6 @@ export interface Block {
   readonly text: string;
 }
 
-/** Options for running the commands of a page. */
 export interface BlockOptions {
   /** Maps texts in the commands to their replacements. Each text must occur. */
   readonly replaced?: Readonly<Record<string, string>>;
@@ -32,7 +31,7 @@ export interface BlockOptions {
   /** Environment variables in addition to PATH, which includes dist/. */
   readonly variables?: Readonly<Record<string, string>>;
   readonly directory?: string;
-  /** Command that starts the shell, such as `unshare` with flags. It must pass on stdin. */
+  /** Prefix for the shell's command line, such as `unshare` with flags. It must forward stdin. */
   readonly within?: readonly string[];
   readonly timeoutMs?: number;
 }
@@ -64,7 +63,7 @@ export async function runPage(page: string, options: BlockOptions = {}): Promise
   return await runShell(blocksOf(page), options);
 }
 
-/** Returns the text of one block, for a test that runs it differently. */
+/** Returns the commands of the block that contains `part`, for a test that runs them itself. */
 export function blockText(page: string, part: string): string {
   return blockOf(page, part).text;
 }
@@ -101,7 +100,7 @@ async function runShell(blocks: readonly Block[], options: BlockOptions): Promis
   let stderr = "";
   child.stdout.on("data", (chunk: Buffer) => (stdout += chunk.toString()));
   child.stderr.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
-  // A shell that failed early reads no more.
+  // Ignores EPIPE from a shell that exited before it read all commands.
   child.stdin.on("error", () => undefined);
   // The braces make the shell read everything first. Otherwise, a command that reads standard input
   // would consume the following commands.
@@ -117,14 +116,14 @@ async function runShell(blocks: readonly Block[], options: BlockOptions): Promis
   try {
     const code = await new Promise<number | null>((resolve, reject) => {
       child.on("error", reject);
-      // Background processes keep the pipes open.
+      // Background processes would keep the pipes open, so that `close` would never fire.
       child.on("exit", killGroup);
       child.on("close", resolve);
     });
     if (code === 0) return { stdout, stderr };
-    const end = code === null ? "did not end in time" : `ended with ${String(code)}`;
+    const outcome = code === null ? "did not end in time" : `ended with ${String(code)}`;
     const location = `${first.page}:${String(first.line)}`;
-    throw new Error(`the commands at ${location} ${end}\n${stdout}${stderr}`);
+    throw new Error(`the commands at ${location} ${outcome}\n${stdout}${stderr}`);
   } finally {
     clearTimeout(timer);
   }
@@ -138,7 +137,7 @@ function replacedIn(text: string, replaced: Readonly<Record<string, string>>): s
 
 /**
  * Returns a pattern for each fenced `text` block of a page, which shows the output of a command.
- * `...` stands for any text in a line. Alone in a line, it stands for any lines.
+ * Within a line, `...` matches any text. A line with only `...` matches any number of lines.
  */
 export function outputPatternsOf(page: string): readonly RegExp[] {
   const text = readFileSync(join(root, page), "utf8");

@@ -25,13 +25,13 @@ export class ProcessCluster {
 
   private constructor(
     directory: string,
-    places: readonly MasterProcessConfig[],
+    configs: readonly MasterProcessConfig[],
     discoveryFlags: readonly string[] | undefined,
   ) {
     this.directory = directory;
-    this.configs = places;
-    const peers = ["--peers", places.length === 1 ? "" : this.#peerAddresses()];
-    this.masters = places.map((place) => this.#createMaster(place, discoveryFlags ?? peers));
+    this.configs = configs;
+    const peers = ["--peers", configs.length === 1 ? "" : this.#peerAddresses()];
+    this.masters = configs.map((config) => this.#createMaster(config, discoveryFlags ?? peers));
   }
 
   /** Prepares one more master, which waits to be added to this cluster; it does not run yet. */
@@ -40,30 +40,30 @@ export class ProcessCluster {
   ): Promise<{ readonly config: MasterProcessConfig; readonly master: ManagedProcess }> {
     const [raftPort = 0, grpcPort = 0, httpPort = 0] = await freePorts(3);
     const dataDir = join(this.directory, nodeId);
-    const place = { nodeId, raftPort, grpcPort, httpPort, dataDir };
-    const master = this.#createMaster(place, ["--peers", this.#peerAddresses(), "--join"]);
+    const config = { nodeId, raftPort, grpcPort, httpPort, dataDir };
+    const master = this.#createMaster(config, ["--peers", this.#peerAddresses(), "--join"]);
     this.#addedProcesses.push(master);
-    return { config: place, master };
+    return { config, master };
   }
 
   #peerAddresses(): string {
-    return this.configs.map((place) => `127.0.0.1:${String(place.raftPort)}`).join(",");
+    return this.configs.map((config) => `127.0.0.1:${String(config.raftPort)}`).join(",");
   }
 
-  #createMaster(place: MasterProcessConfig, discoveryFlags: readonly string[]): ManagedProcess {
+  #createMaster(config: MasterProcessConfig, discoveryFlags: readonly string[]): ManagedProcess {
     const args = [
-      ...["--node-id", place.nodeId, "--bind-addr", "127.0.0.1"],
-      ...["--raft-port", String(place.raftPort), "--grpc-port", String(place.grpcPort)],
-      ...["--http-port", String(place.httpPort), "--data-dir", place.dataDir],
+      ...["--node-id", config.nodeId, "--bind-addr", "127.0.0.1"],
+      ...["--raft-port", String(config.raftPort), "--grpc-port", String(config.grpcPort)],
+      ...["--http-port", String(config.httpPort), "--data-dir", config.dataDir],
       ...discoveryFlags,
     ];
-    const log = join(this.directory, `${place.nodeId}.log`);
-    return new ManagedProcess(place.nodeId, { program: masterProgram, args }, log);
+    const log = join(this.directory, `${config.nodeId}.log`);
+    return new ManagedProcess(config.nodeId, { program: masterProgram, args }, log);
   }
 
   /**
-   * Prepares a cluster without starting it. `dataRoot` replaces the temporary folder as the parent
-   * of the data directories. `discoveryFlags` replace `--peers`, as in Kubernetes mode.
+   * Prepares a cluster without starting it. The data directories are in `dataRoot`, by default the
+   * temporary folder. If given, `discoveryFlags` replace `--peers`, as Kubernetes mode requires.
    */
   static async create(
     size = 3,
@@ -72,14 +72,14 @@ export class ProcessCluster {
   ): Promise<ProcessCluster> {
     const directory = mkdtempSync(join(tmpdir(), "quidditch-test-"));
     const ports = await freePorts(size * 3);
-    const places = Array.from({ length: size }, (_, i) => ({
+    const configs = Array.from({ length: size }, (_, i) => ({
       nodeId: `m${String(i + 1)}`,
       raftPort: ports[i * 3] ?? 0,
       grpcPort: ports[i * 3 + 1] ?? 0,
       httpPort: ports[i * 3 + 2] ?? 0,
       dataDir: join(dataRoot ?? directory, `m${String(i + 1)}`),
     }));
-    return new ProcessCluster(directory, places, discoveryFlags);
+    return new ProcessCluster(directory, configs, discoveryFlags);
   }
 
   startAll(extraArgs: readonly string[] = []): void {
@@ -93,16 +93,16 @@ export class ProcessCluster {
   }
 
   config(i: number): MasterProcessConfig {
-    const place = this.configs[i];
-    if (place === undefined) throw new Error(`there is no master ${String(i)}`);
-    return place;
+    const config = this.configs[i];
+    if (config === undefined) throw new Error(`there is no master ${String(i)}`);
+    return config;
   }
 
   grpcAddress(i: number): string {
     return `127.0.0.1:${String(this.config(i).grpcPort)}`;
   }
 
-  /** Starts a reference data node with its own data directory. */
+  /** Starts a data node, by default a quidditch-devnode. `port` is its gRPC port. */
   addNode(nodeId: string, port: number, extraArgs: readonly string[] = []): ManagedProcess {
     const addresses = this.configs.map((_, i) => this.grpcAddress(i)).join(",");
     const args = [
@@ -116,11 +116,7 @@ export class ProcessCluster {
     return node;
   }
 
-  /**
-   * Ends every process and removes the folder.
-   *
-   * @throws Error if a master wrote a malformed log line.
-   */
+  /** Kills every process and removes the folder. @throws if a master's log is malformed */
   async close(): Promise<void> {
     const all = [...this.masters, ...this.#addedProcesses];
     for (const child of all) child.signal("SIGCONT");

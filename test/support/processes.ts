@@ -24,11 +24,11 @@ export interface Exit {
 export class ManagedProcess {
   readonly name: string;
   readonly logFile: string;
-  /** A test can replace it with another build between two starts. */
+  /** Path of the executable. A test can switch to another build between two starts. */
   program: string;
   readonly #args: readonly string[];
   readonly #log: WriteStream;
-  /** Every program that was started; the log has the lines of all. */
+  /** Each value that `program` had at a start. All of them wrote to the same log file. */
   readonly #startedPrograms = new Set<string>();
   #child: ChildProcess | undefined;
   #exit: Promise<Exit> = Promise.resolve({ code: null, signal: null });
@@ -55,7 +55,7 @@ export class ManagedProcess {
     return this.#child !== undefined;
   }
 
-  /** If `stderr` is a file descriptor, the log is written to it. */
+  /** If `stderr` is a file descriptor, the process logs there instead of to `logFile`. */
   start(extraArgs: readonly string[] = [], stderr: number | "pipe" = "pipe"): void {
     if (this.#child !== undefined) throw new Error(`${this.name} is running already`);
     const child = spawn(this.program, [...this.#args, ...extraArgs], {
@@ -75,7 +75,7 @@ export class ManagedProcess {
     });
   }
 
-  /** Sends a signal to exactly the process that was started. */
+  /** Sends a signal to the process, but not to its children. Does nothing if it is not running. */
   signal(name: NodeJS.Signals): void {
     this.#child?.kill(name);
   }
@@ -104,12 +104,10 @@ export class ManagedProcess {
     return readFileSync(this.logFile, "utf8");
   }
 
-  /** Returns the malformed log lines. Empty if any program other than this build's master ran. */
+  /** Returns the malformed log lines. Checks only logs that `masterProgram` alone has written. */
   logFaults(): readonly string[] {
-    const isCurrentMaster = [...this.#startedPrograms].every(
-      (program) => program === masterProgram,
-    );
-    return isCurrentMaster && this.#startedPrograms.size > 0 ? logFaults(this.log()) : [];
+    const ranOnlyMaster = [...this.#startedPrograms].every((program) => program === masterProgram);
+    return ranOnlyMaster && this.#startedPrograms.size > 0 ? logFaults(this.log()) : [];
   }
 
   close(): void {
@@ -137,7 +135,7 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** Returns the first of several consecutive ports from {@link freePorts}. */
+/** Finds `count` consecutive free ports, and returns the first. */
 export async function freePortRange(count: number): Promise<number> {
   for (;;) {
     const ports = await freePorts(count);

@@ -1,6 +1,4 @@
-/**
- * Generates Python gRPC stubs from proto/ with Debian's protoc, for the tests of Python clients.
- */
+/** Generates Python gRPC stubs from proto/ with Debian's protoc, for tests of Python clients. */
 import { execFile } from "node:child_process";
 import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
@@ -18,7 +16,7 @@ export const python = "/usr/bin/python3";
 /** Folder with the Python programs of the tests. */
 export const pythonPrograms: string = fileURLToPath(new URL("../e2e/python", import.meta.url));
 
-/** Skips a test with a reason if a package is missing. */
+/** Skips a test if protoc, its gRPC plugin or the Python modules are not installed. */
 export async function skipWithoutPythonGrpc(context: TestContext): Promise<void> {
   const hasCompiler = existsSync(protoc) && existsSync(grpcPlugin);
   const hasModules = run(python, ["-c", "import grpc, google.protobuf"]).then(

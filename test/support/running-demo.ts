@@ -12,7 +12,7 @@ import { eventually, freePorts } from "./processes.js";
 
 const program = join(import.meta.dirname, "../../dist/tooling/demo/main.js");
 
-/** Avoids the default ports, because the demo of another test could use them. */
+/** Plans a demo that avoids the default ports, which the demo of another test could be using. */
 export function planWithFreePorts(masters: number, nodes: number): Promise<DemoPlan> {
   return makePlan(
     { mode: "raft", masters, nodes },
@@ -56,7 +56,7 @@ export class RunningDemo {
     const pattern = `^quidditch-node --node-id ${id} `;
     const pid = execFileSync("pgrep", ["-P", String(this.#child.pid), "-f", pattern]);
     process.kill(Number(pid), "SIGKILL");
-    // Erases before the restart. The dying process can still create a file, hence the retries.
+    // Must finish before the demo restarts the node. Retries if the dying process creates a file.
     rmSync(join(this.directory, id), { recursive: true, maxRetries: 5 });
     await this.untilOutput(`${id} exited with SIGKILL`);
   }

@@ -1,7 +1,7 @@
 /**
  * A reporter for vitest that writes each test that was skipped, but must run in CI, to the file
  * `--outputFile.skips`. Two kinds of tests may be skipped: those that call `skipOptional`, and slow
- * scenarios outside of a long run. A slow scenario is skipped before it starts, without a reason.
+ * scenarios outside of a long run. A slow scenario never starts, so its result has no `note`.
  */
 import { writeFileSync } from "node:fs";
 import { relative } from "node:path";

@@ -13,6 +13,7 @@ type Call = (client: MasterClient, round: number) => Promise<unknown>;
 
 /** The constructor starts the load. `stop` also closes the clients. */
 export class SteadyLoad {
+  /** Errors of the calls that were denied, or that failed on every member. */
   readonly failures: string[] = [];
   callsCount = 0;
   readonly #clients: readonly MasterClient[];
@@ -37,28 +38,28 @@ export class SteadyLoad {
 
   async #repeat(call: Call): Promise<void> {
     for (let round = 0; !this.#isStopped; round += 1) {
-      const reasons: string[] = [];
+      const errors: string[] = [];
       // Tries each member twice.
       for (const client of [...this.#clients, ...this.#clients]) {
         try {
           await call(client, round);
           this.callsCount += 1;
-          reasons.length = 0;
+          errors.length = 0;
           break;
         } catch (thrown) {
           // A denied call is a failure, even if another member accepts it.
           const isDenied = (thrown as ServiceError).code === status.PERMISSION_DENIED;
-          (isDenied ? this.failures : reasons).push(String(thrown));
+          (isDenied ? this.failures : errors).push(String(thrown));
         }
       }
-      if (reasons.length > 0) this.failures.push(reasons.join("; "));
+      if (errors.length > 0) this.failures.push(errors.join("; "));
       // Frequent enough to overlap every restart, but leaves processor time for the masters.
       await pause(10);
     }
   }
 }
 
-/** Each index has a new name, because a Go data node rejects a name that was used before. */
+/** Uses a new name for each index, because the data node written in Go rejects reused names. */
 async function createOrDeleteIndex(client: MasterClient, round: number): Promise<void> {
   try {
     if (round % 2 === 0) await client.createIndex(`short-${String(round)}`, { timeoutMs: 3_000 });

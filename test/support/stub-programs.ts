@@ -7,9 +7,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 /**
- * Appends its name and arguments to the file `$CALLS`, separated by tabs.
- * Reads its input, so that the previous command of a pipeline does not die of SIGPIPE. Prints a
- * name, as `kubectl get -o name` does for the next command.
+ * The stub appends its name and arguments to the file `$CALLS`, separated by tabs. It reads its
+ * input, so that the previous command of a pipeline does not die of SIGPIPE. It prints a resource
+ * name, because some pages pass the output of `kubectl get -o name` to another command.
  */
 const stubScript = `#!/bin/sh
 cat > /dev/null
@@ -17,7 +17,7 @@ cat > /dev/null
 echo quidditchindex/books
 `;
 
-/** Calls `run` with a PATH that has stubs for `programs` first. Returns the words of each call. */
+/** Calls `run` with variables that replace `programs` by stubs. Returns each stub call's argv. */
 export async function recordCalls(
   programs: readonly string[],
   run: (variables: Readonly<Record<string, string>>) => Promise<unknown>,

@@ -1,6 +1,6 @@
 /**
- * Events that a member logs when it suspects damage to its own or a peer's data, or restarts for
- * that reason. They must not occur in a test that does not damage a disk.
+ * Events that a member logs when it suspects damage to its own or a peer's data. `reborn` means
+ * that it rejoins with a new member ID. Only a test that damages a disk may cause these events.
  */
 export const suspectedDamageEvents: ReadonlySet<string> = new Set([
   "suspect",

@@ -1,6 +1,6 @@
 /**
- * Creates a self-signed certificate for 127.0.0.1 in each test, so that no file can expire and no
- * program is required. It encodes the few DER fields of X.509 by hand.
+ * Creates a self-signed certificate for 127.0.0.1 by encoding the X.509 fields in DER. So tests
+ * need neither openssl nor a checked-in certificate that could expire.
  */
 import { generateKeyPairSync, sign } from "node:crypto";
 import {
@@ -17,10 +17,10 @@ export interface TestCertificate {
   readonly cert: string;
 }
 
-/** DER tags of ASN.1. */
-const bitString = 0x03;
-const utcTime = 0x17;
-const extensions = 0xa3;
+/** DER tags of ASN.1. The time is a UTCTime. */
+const bitStringTag = 0x03;
+const timeTag = 0x17;
+const extensionsTag = 0xa3;
 
 /** Parts that are already encoded in DER. */
 const ecdsaWithSha256Oid = Buffer.from("06082a8648ce3d040302", "hex");
@@ -34,7 +34,7 @@ export function makeTestCertificate(): TestCertificate {
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const algorithm = sequence(ecdsaWithSha256Oid);
   const name = distinguishedName("test");
-  const dates = ["200101000000Z", "491231235959Z"].map((date) => der(utcTime, Buffer.from(date)));
+  const dates = ["200101000000Z", "491231235959Z"].map((date) => der(timeTag, Buffer.from(date)));
   const constraints = extension("0603551d13", isCaConstraint); // basicConstraints
   const altNames = extension("0603551d11", sequence(loopbackAddress)); // subjectAltName
   const body = sequence(
@@ -45,9 +45,9 @@ export function makeTestCertificate(): TestCertificate {
     sequence(...dates),
     name,
     publicKey.export({ type: "spki", format: "der" }),
-    der(extensions, sequence(constraints, altNames)),
+    der(extensionsTag, sequence(constraints, altNames)),
   );
-  const signature = der(bitString, noUnusedBits, sign("sha256", body, privateKey));
+  const signature = der(bitStringTag, noUnusedBits, sign("sha256", body, privateKey));
   return {
     key: privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
     cert: pem(sequence(body, algorithm, signature)),

@@ -7,13 +7,13 @@ import { existsSync } from "node:fs";
 import { enableCompileCache, registerHooks } from "node:module";
 import { fileURLToPath } from "node:url";
 
-// Removing the types takes about a second in each process. The cache checks the file's content.
+// Removing the types takes about a second in each process. Changed files bypass the cache.
 enableCompileCache(fileURLToPath(new URL("../../node_modules/.cache/node", import.meta.url)));
 
 registerHooks({
   resolve(specifier, context, next) {
-    const relative = /^\.{1,2}\/.*\.js$/.test(specifier) || /^file:.*\.js$/.test(specifier);
-    if (relative) {
+    const isLocalJs = /^\.{1,2}\/.*\.js$/.test(specifier) || /^file:.*\.js$/.test(specifier);
+    if (isLocalJs) {
       const source = new URL(specifier.replace(/\.js$/, ".ts"), context.parentURL);
       if (existsSync(source)) return next(source.href, context);
     }

@@ -13,11 +13,11 @@ export class VirtualClock implements Clock {
   wallOffsetMs = 0;
   /** If true, each read of the monotonic time takes 1 ms, so that time-sliced work yields. */
   ticksOnRead = false;
-  /** The default is the real time, so that certificates and deadlines of calls are valid. */
+  /** Wall time at `nowMs` 0. Real by default, so that certificates and gRPC deadlines are valid. */
   #wallStartMs = Date.now();
   #skipsWaits = false;
   #pausedUntilMs = 0;
-  /** Sorted by descending time. Timers with the same time fire in the order of their creation. */
+  /** Sorted so that the last timer fires next. Timers with equal times fire in creation order. */
   readonly #timers: Timer[] = [];
   readonly #deferred: (() => void)[] = [];
 
@@ -29,7 +29,7 @@ export class VirtualClock implements Clock {
     return clock;
   }
 
-  /** Each timer fires in the next iteration of the event loop, and adds its delay to the time. */
+  /** A clock whose timers fire at once, via `setImmediate`. Each adds its delay to the time. */
   static skippingWaits(): VirtualClock {
     const clock = new VirtualClock();
     clock.#skipsWaits = true;
@@ -89,7 +89,7 @@ export class VirtualClock implements Clock {
     await this.advanceUntil(() => false, byMs);
   }
 
-  /** Like {@link advance}, but checks `isDone` after each timer. Returns false after the limit. */
+  /** Advances timer by timer until `isDone` is true. Returns false if `limitMs` passes first. */
   async advanceUntil(isDone: () => boolean, limitMs: number): Promise<boolean> {
     const endMs = this.nowMs + limitMs;
     do {
@@ -137,14 +137,14 @@ export class VirtualClock implements Clock {
     this.#pausedUntilMs = Math.max(this.#pausedUntilMs, this.nowMs + durationMs);
   }
 
-  /** Resolves just after the timers that the pause has delayed, which Node.js runs first. */
+  /** Resolves after the pause and its delayed timers: a resumed process also runs timers first. */
   untilResumed(): Promise<void> {
     return new Promise((resolve) => {
       this.pausable.after(this.#pausedUntilMs - this.nowMs + 0.01, resolve);
     });
   }
 
-  /** Fires the next timer. If none is due by `endMs`, moves there and returns false. */
+  /** Fires the next timer. If none is due by `endMs`, advances to `endMs` and returns false. */
   #fireNextTimer(endMs: number): boolean {
     const next = this.#timers.at(-1);
     if (next === undefined || next.atMs > endMs) {
@@ -170,7 +170,7 @@ export class VirtualClock implements Clock {
   }
 }
 
-/** Returns a condition that is true once `promise` is settled. */
+/** Returns a function that reports whether `promise` has settled, for `advanceUntil`. */
 export function settledProbe(promise: Promise<unknown>): () => boolean {
   let isSettled = false;
   const onSettled = (): void => {

@@ -16,7 +16,7 @@ const numbers = fc.oneof(
 );
 const texts = fc.oneof(fc.constantFrom("", "logs", "n1", "*"), fc.string({ maxLength: 12 }));
 
-/** Mostly the low numbers that messages use. This project's protocol extensions begin at 100. */
+/** Mostly 1 to 12, as in real messages. Up to 120, because this project adds fields from 100. */
 const fieldNumber = fc.oneof(
   { weight: 4, arbitrary: fc.integer({ min: 1, max: 12 }) },
   fc.nat(120),

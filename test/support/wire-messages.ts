@@ -6,7 +6,7 @@ import type { MethodDefinition, ServiceDefinition } from "@grpc/grpc-js";
 
 import { assertDefined } from "../../src/base/assert.js";
 
-/** A request as its server sees it. */
+/** Returns a request as the server receives it. */
 export function receivedRequest(
   service: ServiceDefinition,
   method: string,
@@ -16,7 +16,7 @@ export function receivedRequest(
   return requestDeserialize(requestSerialize(request));
 }
 
-/** Returns a response as its caller sees it. A response that is already encoded is only decoded. */
+/** Returns a response as the client receives it. A Buffer counts as already encoded. */
 export function receivedResponse(
   service: ServiceDefinition,
   method: string,

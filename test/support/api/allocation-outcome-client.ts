@@ -19,10 +19,10 @@ interface CallOptions {
   readonly metadata?: Metadata;
 }
 
-/** The error with which a member rejected a call. */
 export interface Rejection {
   readonly code: number;
   readonly text: string;
+  /** Value of the trailer `quidditch-error-code`, or empty. */
   readonly errorCode: string;
 }
 

@@ -16,7 +16,7 @@ import { indexCreate, nodeRegister } from "../state/commands.js";
 import type { PartialAssignment } from "../state/state-fixture.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
-/** All indices have one shard. */
+/** Each method that takes an index `name` acts on shard 0 of that index. */
 export class AllocationSetup {
   readonly #controlPlane: FakeControlPlane;
   #idsCount = 0;
@@ -32,9 +32,9 @@ export class AllocationSetup {
 
   /** Registers data nodes, each on a separate host. */
   registerNodes(...nodeIds: readonly string[]): void {
-    const before = this.#controlPlane.state.nodes.size;
+    const knownCount = this.#controlPlane.state.nodes.size;
     for (const [position, nodeId] of nodeIds.entries()) {
-      const bindAddr = `10.0.0.${String(before + position + 1)}`;
+      const bindAddr = `10.0.0.${String(knownCount + position + 1)}`;
       this.commit(nodeRegister(nodeId, { bindAddr }));
     }
   }
@@ -63,6 +63,7 @@ export class AllocationSetup {
     });
   }
 
+  /** Reports the copy as started, as its node does after the recovery. */
   start(name: string, slot: number): void {
     const { primaryTerm } = this.shard(name);
     const { allocationId } = this.copy(name, slot);
@@ -94,7 +95,7 @@ export class AllocationSetup {
     this.commit({ kind: "shard.failed", epoch: 0, items: [item] });
   }
 
-  /** Marks the node offline. */
+  /** Commits the leader's verdict on a node. By default: offline, because heartbeats stopped. */
   loseNode(
     nodeId: string,
     verdict: Pick<NodeVerdict, "status" | "reason"> = { status: "offline", reason: "silent" },

@@ -33,7 +33,7 @@ export interface DirectServiceDeps extends Omit<ServerDeps, "whatIf" | "self"> {
   readonly advertiseHost: string;
   /** Version of the program that this member reports. */
   readonly release?: string;
-  /** Sends a call to the leader at `address`, marked as `forwarded`. It may never settle. */
+  /** Sends a call to the leader at `address`, marked as `forwarded`. The promise may hang. */
   readonly forwardToLeader: (call: CallToLeader, address: string) => Promise<object>;
 }
 
@@ -41,7 +41,7 @@ export interface DirectServiceDeps extends Omit<ServerDeps, "whatIf" | "self"> {
 export type CallToLeader = Omit<NetworkCall, "to">;
 
 export interface DirectCaller {
-  /** `host:port` as this member sees it. */
+  /** The caller's `host:port`, as this member sees it. */
   readonly peerAddress: string;
   /** Aborted when the caller disconnects. */
   readonly signal: CancelSignal;
@@ -51,7 +51,7 @@ export interface DirectCaller {
   readonly forwarded?: boolean;
 }
 
-/** Takes a request and returns the response. @throws CallError with the gRPC status. */
+/** Calls the handler of a gRPC method. @throws CallError with the gRPC status. */
 export type DirectCall = (method: string, request: object, caller: DirectCaller) => Promise<object>;
 
 type Handler = (call: object, done: (error: ServiceError | null, value?: object) => void) => void;
@@ -71,7 +71,7 @@ export function createDirectService(options: DirectServiceDeps): DirectCall {
       if (address === "") return;
       const { signal } = new AbortController();
       const call = { method: "NodeHeartbeat", request, deadlineMs: heartbeatForwardMs, signal };
-      // The next heartbeat replaces a lost one.
+      // Errors are ignored, because the node soon sends another heartbeat.
       deps.forwardToLeader(call, address).catch(() => undefined);
     },
   };
@@ -138,7 +138,7 @@ function asServiceError(thrown: unknown): Error {
   return Object.assign(error, { details: error.message, metadata });
 }
 
-/** Returns the part of a gRPC call that handlers use. After `close`, it cannot be cancelled. */
+/** Fakes the parts of a gRPC call that handlers use. `close` detaches the caller's signal. */
 function fakeServerCall(
   request: object,
   caller: DirectCaller,

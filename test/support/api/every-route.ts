@@ -57,7 +57,7 @@ const parameterValues: Readonly<Record<string, string>> = {
   thread_pool_patterns: "all",
 };
 
-/** Paths that need other values than the defaults. */
+/** Concrete paths of the GET routes for which `parameterValues` does not fit. */
 const readPaths: Readonly<Record<string, string>> = {
   "/_index_template/{name}": "/_index_template/t1",
   "/_component_template/{name}": "/_component_template/part",
@@ -204,20 +204,20 @@ export async function requestEveryRoute(): Promise<{
     startPrimary(server.controlPlane, "logs", { allocationId: "logs-n1" });
     assignCopy(server.controlPlane, "logs", { nodeId: "n2", allocationId: "logs-n2", slot: 1 });
     const document = JSON.parse((await send("GET ", "/_openapi.json")).text) as OpenApiDocument;
-    const answers: RouteResponse[] = [];
+    const responses: RouteResponse[] = [];
     for (const path of Object.keys(document.paths)) {
       if (document.paths[path]?.["get"] === undefined) continue;
       const filledPath =
         readPaths[path] ??
         path.replace(/\{(\w+)\}/g, (_, name: string) => parameterValues[name] ?? "");
-      answers.push(await send(`GET ${path}`, `${filledPath}${queryFor(path)}`));
+      responses.push(await send(`GET ${path}`, `${filledPath}${queryFor(path)}`));
     }
-    // Dangling indices are added after the reads, because their list has fields that the types of
-    // OpenSearch's client do not have.
+    // Dangling indices are added only after the reads. Otherwise, `GET /_dangling` would return
+    // fields that the types of OpenSearch's client lack.
     server.reportDanglingIndex("lost", "n1");
     server.reportDanglingIndex("stray", "n2");
-    for (const write of writes) answers.push(await send(...write));
-    return { document, responses: answers };
+    for (const write of writes) responses.push(await send(...write));
+    return { document, responses };
   } finally {
     await server.stop();
   }

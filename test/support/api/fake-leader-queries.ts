@@ -1,6 +1,6 @@
 /**
- * Replaces the API's queries to the leader's controller with data that a test sets. While the
- * control plane is the leader, `view` shows its current state.
+ * Answers the API's queries to the leader's controller with data that a test sets. `view` returns
+ * the current cluster state, but only while the fake control plane is the leader.
  */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import type { UpcomingMoves } from "../../../src/placement/explain/explain.js";
@@ -22,7 +22,7 @@ export class FakeLeaderQueries implements LeaderQueries {
   readonly statsByNode: Map<string, ReportedNodeStats> = new Map<string, ReportedNodeStats>();
   /** Recovered bytes by node and shard, such as `n1 logs/0`. */
   readonly recoveredByCopy: Map<string, number> = new Map<string, number>();
-  /** Reports of the responding nodes, by node ID and then shard key. */
+  /** Copies that nodes report, by node ID and shard (`logs/0`). Absent nodes do not respond. */
   readonly copiesByNode: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> =
     new Map();
   viewReadsCount = 0;

@@ -1,6 +1,6 @@
 /**
- * A fake of member administration without a cluster. A test decides when a learner catches up, and
- * how the next call fails.
+ * Fakes the `MemberAdmin` of m1, the leader of the members m1, m2 and m3. A test decides when a
+ * learner catches up, and how the next call fails.
  */
 import { MasterError } from "../../../src/base/errors.js";
 import type {
@@ -53,11 +53,11 @@ export class FakeMemberAdmin implements MemberAdmin {
   readonly failures: MasterError[] = [];
   readonly operations: MemberOperation[] = [];
   readonly options: CallOptions[] = [];
-  /** True if this member knows other members. */
+  /** If false, `known` returns undefined, as on a master that has not joined a cluster. */
   isInCluster = true;
-  /** Number of calls that listed the members. */
+  /** Number of calls of `members`. */
   listedCount = 0;
-  /** Called before each listing, so that a test can advance the time. */
+  /** Called before `members` returns its result, so that a test can advance the time. */
   onList: () => void = () => undefined;
   #nextId = 201;
 
@@ -90,7 +90,7 @@ export class FakeMemberAdmin implements MemberAdmin {
     this.view = { ...this.view, members };
   }
 
-  /** Promotes a learner, as the leader does when it has caught up. */
+  /** Makes a learner a voter, and removes the member that it replaces, as a real leader does. */
   promoteCaughtUp(memberId: number): void {
     const { replaces } = this.#memberOrThrow(memberId);
     this.edit(memberId, { suffrage: "voter", promotes: false, replaces: 0, lagEntriesCount: 0 });

@@ -104,7 +104,7 @@ export class FakeLog implements Logger {
   }
 }
 
-/** Creates the dependencies of a server for a test to inspect, without the server. */
+/** Creates fake dependencies for a gRPC or HTTP server. A test can inspect and change them. */
 export function testDeps(
   controlPlane: FakeControlPlane,
   clock: Clock,
@@ -171,7 +171,7 @@ export function testDeps(
   return withFindings(withLeaderLink(deps, security), noOtherMasters);
 }
 
-/** A link to the other masters that makes no calls and reports no findings. */
+/** Replaces the link to the other masters. It reports no findings (problems in `status`). */
 export const noOtherMasters: MemberLink = {
   report: () => Promise.resolve({ findings: [] }),
   clusterFindings: () => Promise.resolve(undefined),
@@ -193,7 +193,7 @@ interface HarnessOptions extends ExtraDeps {
   readonly memberAdmin?: MemberAdmin | undefined;
   readonly moveAdmin?: MoveAdmin | undefined;
   readonly security?: ConnectionSecurity | undefined;
-  /** Self-check results of this member. By default, the state of one other member differs. */
+  /** Results of this member's periodic check. By default, the state of one peer differs. */
   readonly selfCheck?: SelfCheckStats;
 }
 
@@ -310,11 +310,11 @@ export interface ReceivedEvent {
   readonly type: string;
   /** True for the last event of its version. */
   readonly last: boolean;
+  /** Size of the encoded payload. */
   readonly bytes: number;
   readonly change: ClusterStateChange__Output;
 }
 
-/** A watch whose events can be awaited. */
 export class TestWatch {
   readonly events: ReceivedEvent[] = [];
   endError: ServiceError | undefined;
@@ -339,7 +339,6 @@ export class TestWatch {
     });
   }
 
-  /** Resolves when `isDone` returns true. */
   async until(isDone: (watch: TestWatch) => boolean): Promise<void> {
     while (!isDone(this)) {
       await new Promise<void>((resolve) => {

@@ -1,4 +1,4 @@
-/** Results of a master's periodic check of its disk and its peers, without any problem. */
+/** Builds the result of a master's periodic check of its disk and peers. Default: healthy. */
 import type { SelfCheckStats } from "../../../src/cluster/member.js";
 
 export function healthySelfCheck(overrides: Partial<SelfCheckStats> = {}): SelfCheckStats {

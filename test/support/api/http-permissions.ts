@@ -1,4 +1,4 @@
-/** The permission of each HTTP route, by method and path. */
+/** The permission that each HTTP route requires, by method and path. */
 import { dashboardRoutes } from "../../../src/api/dashboard/routes.js";
 import { routes } from "../../../src/api/http/routes.js";
 import type { Permission } from "../../../src/security/access/callers.js";

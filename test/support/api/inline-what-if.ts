@@ -1,4 +1,4 @@
-/** Runs the what-if queries of placement in this thread. The real master uses worker threads. */
+/** Computes dry runs of shard placement in this thread. The real master uses worker threads. */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { Planner } from "../../../src/placement/balancer/planner.js";
 import { checkLosses } from "../../../src/placement/explain/loss-check.js";

@@ -9,13 +9,14 @@ import {
 } from "../../../src/state/model/model.js";
 import { indexSettings } from "../state/commands.js";
 
-/** Every shard has one started copy. Node IDs are as long as typical host names. */
+/** Numbers of indices, shards and nodes. Every shard gets one started copy. */
 export interface StateSize {
   readonly indices: number;
   readonly shardsPerIndex: number;
   readonly nodes: number;
 }
 
+/** The IDs are as long as typical host names. */
 function nodeIdOf(number: number): string {
   return `data-node-${String(number).padStart(4, "0")}`;
 }

@@ -7,10 +7,11 @@ interface Master {
   readonly isVoter: boolean;
   readonly isResponding: boolean;
   readonly spare?: boolean | undefined;
+  /** True for a learner that becomes a voter once it has caught up. */
   readonly promotes: boolean;
 }
 
-/** Returns the consequences of all findings about these masters, which have a leader. */
+/** Returns the effects that `status` lists for the problems of these masters. Assumes a leader. */
 export function consequencesOf(masters: readonly Master[]): string[] {
   const findings = masterFindings({
     state: initialState(),

@@ -5,7 +5,7 @@ interface NewCopy {
   /** The node must be registered. */
   readonly nodeId: string;
   readonly allocationId: string;
-  /** 0 for the primary. A replica recovers from it. */
+  /** Number of the copy in its shard: 0 for the primary, higher for a replica. */
   readonly slot: number;
 }
 

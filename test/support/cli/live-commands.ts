@@ -5,12 +5,12 @@
  */
 import { exitCode, type ExitCode, refusedExit as refused } from "../../../src/base/errors.js";
 
-/** A command that changes something runs twice: with text output and with JSON output. */
+/** A command that has the flag `--json` runs twice: first with text output, then with JSON. */
 export interface LiveCommand {
   readonly line: string;
   readonly output: RegExp;
   readonly exit?: ExitCode;
-  /** Command line for the JSON output. Default: the same line. */
+  /** Command line for the run with JSON output, if `line` cannot be repeated. */
   readonly json?: string;
 }
 
@@ -119,7 +119,7 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "wal inspect {data}", output: /segment/ },
   { line: "wal verify {data}", output: /intact|a write in progress/ },
   { line: "cluster revive {data}", output: /is running: stop it first/, exit: refused },
-  // A backup has the form of a snapshot.
+  // A backup has the same file format as a snapshot.
   { line: "snapshot inspect {scratch}/a.backup", output: /^snapshot .*a\.backup/ },
   { line: "snapshot verify {scratch}/a.backup", output: /^snapshot .*a\.backup/ },
   { line: "completion bash", output: /complete -F/ },

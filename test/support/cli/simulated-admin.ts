@@ -17,7 +17,7 @@ import { silentLogger } from "../cluster/silent-logger.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
 
-/** The parts of a simulated leading master that the API needs. */
+/** The parts of a simulated leader that the API needs. */
 export interface Leader {
   readonly clock: Clock;
   readonly plane: FakeControlPlane;
@@ -26,7 +26,7 @@ export interface Leader {
 
 interface ClientHooks {
   readonly beforeCall?: (method: string) => Promise<void> | void;
-  /** A killed process makes no further call, and receives no response. */
+  /** Once this returns true, all calls hang, as if the CLI process had been killed. */
   readonly isKilled?: () => boolean;
 }
 
@@ -51,25 +51,25 @@ export async function runSimulatedAdmin(
   return { exit, output: [...terminal.stdout, ...terminal.stderr].join("\n") };
 }
 
-/** Returns a CLI client of the leader. It has no streams, and knows no other master. */
+/** Returns the CLI's client for the leader. It supports neither streams nor other masters. */
 export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks = {}): MasterClient {
   const { clock, plane } = leader;
   const service = serviceOf(leader);
-  const crossNetwork = async (): Promise<void> => {
+  const simulateNetworkHop = async (): Promise<void> => {
     await pause(clock, 2);
     if (isKilled?.() === true) await new Promise(() => undefined);
     if (!plane.leader().isSelf) throw new FatalError(exitCode.temporary, "no leader was reached");
   };
   const call = async (method: string, request: object): Promise<object> => {
     await beforeCall?.(method);
-    await crossNetwork();
+    await simulateNetworkHop();
     const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
     const response = await service(method, request, caller).catch((thrown: unknown) => {
       const { code, message, metadata = new Metadata() } = thrown as Partial<ServiceError>;
       const error = { code, details: message, metadata } as ServiceError;
       throw changeFailure(error, { endpoint: "m1", budgetMs: 0, checkCommand: "" });
     });
-    await crossNetwork();
+    await simulateNetworkHop();
     return response;
   };
   const doNothing = (): void => undefined;

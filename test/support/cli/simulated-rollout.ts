@@ -31,7 +31,10 @@ export class SimulatedRollout {
   beforeCall: (method: string) => Promise<void> | void = () => undefined;
   #isKilled = false;
 
-  /** @param line Arguments after `node rollout`. A restart command must end with the node ID. */
+  /**
+   * @param line Arguments after `node rollout`. A restart command must end with the node ID.
+   * @param restart Runs in place of that command. The default fails.
+   */
   constructor(leader: Leader, line: string, restart: Restart = () => Promise.resolve("is wrong")) {
     const args = ["node", "rollout", ...line.split(" ").filter((word) => word !== "")];
     const invocation = parseAdminArguments(args);
@@ -80,7 +83,7 @@ export function inBackground(work: Promise<unknown>): void {
 
 export interface ClusterLayout {
   readonly nodesCount: number;
-  /** Assigned in rotation. Empty: copies are not spread over zones. */
+  /** Zone names, assigned to the nodes round-robin. If empty, zone awareness is off. */
   readonly zones: readonly string[];
   readonly indicesCount: number;
   readonly shardsCount: number;
@@ -88,14 +91,14 @@ export interface ClusterLayout {
   readonly recoveryMs: number;
 }
 
-/** Simulated data nodes n1, n2, ... with the indices i1, i2, ..., and records of side effects. */
+/** Simulated data nodes n1, n2, ... with the indices i1, i2, ... Records a rollout's effects. */
 export class RolloutFixture {
   readonly cluster: DevNodeCluster;
   /** Highest number of red shards in any version of the state. */
   redShardsCountMax = 0;
   /** Copies that were assigned to a node which did not have their shard at the start. */
   readonly strayCopies: string[] = [];
-  /** Each stop of a node, in order. */
+  /** ID of the node for each call of `stop`, in order. */
   readonly stopped: string[] = [];
 
   private constructor(cluster: DevNodeCluster) {
@@ -105,7 +108,8 @@ export class RolloutFixture {
   static async create(layout: ClusterLayout): Promise<RolloutFixture> {
     const { zones, recoveryMs } = layout;
     const seed = 1;
-    const cluster = await DevNodeCluster.withNodes(seed, 0);
+    const initialNodesCount = 0;
+    const cluster = await DevNodeCluster.withNodes(seed, initialNodesCount);
     const fixture = new RolloutFixture(cluster);
     cluster.plane.fixture.isThorough = false;
     cluster.plane.useClock(cluster.clock);
@@ -145,7 +149,7 @@ export class RolloutFixture {
     if (!result.ok) throw new Error(result.message);
   }
 
-  /** Waits until the cluster is green, and its state has not changed for a while. */
+  /** Waits until the cluster is green, and its state has not changed for 5 s. */
   async settle(): Promise<void> {
     let version = -1;
     for (let attempt = 0; attempt < 100; attempt += 1) {
@@ -174,7 +178,7 @@ export class RolloutFixture {
     else node.crash();
   }
 
-  /** The next leader has only the cluster state. */
+  /** Elects a new leader after `electionMs`. It inherits the cluster state, but nothing else. */
   async killLeader(electionMs: number): Promise<void> {
     const { plane, clock } = this.cluster;
     plane.loseAllMembers();
@@ -199,13 +203,13 @@ export class RolloutFixture {
   }
 
   #recordSideEffects(): void {
-    const initial = this.state.indices;
+    const initialIndices = this.state.indices;
     this.cluster.plane.watch(undefined, {
       onDelta: ({ after, changes }) => {
         this.redShardsCountMax = Math.max(this.redShardsCountMax, clusterHealth(after).redShards);
         for (const change of changes) {
           if (change.kind !== "shard") continue;
-          const originalCopies = initial
+          const originalCopies = initialIndices
             .get(change.indexName)
             ?.shards[change.shard]?.copies.filter(isActive);
           for (const { state, nodeId } of change.after?.copies ?? []) {

@@ -16,7 +16,7 @@ import type {
 import { RaftCoreCluster } from "./raft-core-cluster.js";
 import type { SimMember } from "./sim-member.js";
 
-/** Event counts of a run, to check that a suite covers all events. */
+/** Number of events of each kind in a run. Tests check that every kind occurred. */
 export type ChaosCounts = Record<string, number>;
 
 /** Relative frequency and name of each action. An action is a method of {@link Chaos}. */
@@ -50,7 +50,7 @@ type Action = (typeof actions)[number][1];
 const weightFactors = [0, 1, 1, 1, 4] as const;
 const essentialFactors = [0.2, 1, 1, 1, 3] as const;
 
-/** Progress requires these actions, so their weight is never zero. */
+/** The cluster needs these actions to make progress. They use `essentialFactors`, never zero. */
 const essential: ReadonlySet<string> = new Set(["deliver", "tick", "persist", "apply", "restart"]);
 
 /** Chooses random options, so that runs also cover small limits and disabled features. */
@@ -81,7 +81,7 @@ export class Chaos {
     this.#random = createRandom(seed);
     const voterCount = 1 + this.#random.below(5);
     const voters = Array.from({ length: voterCount }, (_, at) => at + 1);
-    // These IDs follow those of the at most five voters.
+    // Members that can be added later. Voters have the IDs 1 to at most 5.
     const joiners = [6, 7];
     this.#weights = actions.map(([weight, name]) => {
       const factors = essential.has(name) ? essentialFactors : weightFactors;
@@ -93,7 +93,7 @@ export class Chaos {
 
   run(stepCount: number): void {
     for (let step = 0; step < stepCount; step += 1) {
-      this[this.#drawAction()]();
+      this[this.#randomAction()]();
       if (this.#random.below(3) > 0) for (const member of this.cluster.live) member.processReadys();
     }
     for (const { event } of this.cluster.events) this.#count(event.event);
@@ -104,7 +104,7 @@ export class Chaos {
     this.cluster.healAll();
   }
 
-  /** Asserts that the cluster elects, commits, reads, and leaves joint configurations. */
+  /** Ends all faults, and asserts that elections, writes, reads and transfers work again. */
   recover(): void {
     this.heal();
     for (const member of this.cluster.members.values()) if (!member.isUp) member.restart(0);
@@ -120,8 +120,8 @@ export class Chaos {
       this.cluster.leader?.compact(0);
     }
     assert(this.cluster.completedReads.length > readsBefore, "a read is answered");
-    this.#expectAllCaughtUp();
-    this.#expectTransfer();
+    this.#assertAllCaughtUp();
+    this.#assertTransferSucceeds();
   }
 
   /** Delivers more messages when more are in flight, so that the queue stays short. */
@@ -208,7 +208,7 @@ export class Chaos {
 
   change(): void {
     const member = this.cluster.leader;
-    const change = this.#drawChange(member);
+    const change = this.#randomChange(member);
     this.#act(member, ({ node }) => {
       this.#countResult("change", node.proposeMembership(change));
     });
@@ -226,7 +226,7 @@ export class Chaos {
     for (let at = 0; at < count; at += 1) this.#stepRandomMember("hup");
   }
 
-  /** A power loss so short that other members do not notice. Only unsynced data is lost. */
+  /** Simulates a power loss with an immediate restart. Only unsynced data is lost. */
   crashAndRestart(): void {
     const member = this.#randomLiveMember();
     if (member === undefined) return;
@@ -247,10 +247,7 @@ export class Chaos {
     for (let tick = 0; tick < tickCount; tick += 1) this.cluster.tickAll();
   }
 
-  /**
-   * Isolates the leader. The others elect a new one and continue, while the old leader appends a
-   * diverging log.
-   */
+  /** Isolates the leader. It appends diverging entries, while the others elect a new leader. */
   isolateLeader(): void {
     const { leader } = this.cluster;
     if (leader === undefined) return;
@@ -265,14 +262,14 @@ export class Chaos {
       for (const member of others) this.#tick(member);
       this.cluster.settle();
     }
-    const next = this.cluster.leader;
-    if (next !== undefined && next !== leader) this.#proposeSeveral(next);
+    const newLeader = this.cluster.leader;
+    if (newLeader !== undefined && newLeader !== leader) this.#proposeSeveral(newLeader);
     this.cluster.settle();
-    for (const member of [leader, next]) this.#act(member, ({ id }) => this.cluster.read(id));
+    for (const member of [leader, newLeader]) this.#act(member, ({ id }) => this.cluster.read(id));
     this.#count("deposed");
   }
 
-  /** Starts two campaigns, while a third member loses unsynced data in power losses. */
+  /** Lets two members campaign, while a third repeatedly crashes and loses unsynced data. */
   raceElections(): void {
     this.cluster.settle();
     const live = [...this.cluster.live];
@@ -331,7 +328,7 @@ export class Chaos {
       this.cluster.deliver(this.cluster.take(this.#random.below(inFlight.length)));
   }
 
-  #drawAction(): Action {
+  #randomAction(): Action {
     let drawn = this.#random.below(this.#weights.reduce((sum, weight) => sum + weight, 0));
     for (const [at, [, name]] of actions.entries()) {
       const weight = this.#weights[at] ?? 0;
@@ -341,6 +338,7 @@ export class Chaos {
     throw new Error("the weights add up");
   }
 
+  /** Delivers one message. If that fails, the sender is notified in half of the cases. */
   #deliverOrReportFailure(): void {
     const { inFlight } = this.cluster;
     const inOrder = this.#random.below(3) > 0;
@@ -356,7 +354,7 @@ export class Chaos {
     this.cluster.checker.observe(sender);
   }
 
-  #drawChange(member: SimMember | undefined): MembershipChange {
+  #randomChange(member: SimMember | undefined): MembershipChange {
     const joint = member !== undefined && isJoint(member.node.inspect().membership);
     const kinds = ["addVoter", "addVoter", "addLearner", "remove", "update"] as const;
     const transitions = ["auto", "auto", "jointImplicit", "jointExplicit"] as const;
@@ -409,9 +407,9 @@ export class Chaos {
       if (leader === undefined) continue;
       leader.compact(0);
       const { membership, commit, lastLogIndex, transferTarget } = leader.node.inspect();
-      const voter = isVoter(membership, leader.id);
+      const isLeaderVoter = isVoter(membership, leader.id);
       // A leader that is configured to stay after its removal needs an explicit transfer.
-      if (!voter) leader.node.transferLeadership(membership.voters[0] ?? 0);
+      if (!isLeaderVoter) leader.node.transferLeadership(membership.voters[0] ?? 0);
       else if (isJoint(membership)) this.#leaveJoint(leader);
       else if (commit === lastLogIndex && transferTarget === 0 && tick > 100) {
         this.#stopRemoved(membership);
@@ -421,7 +419,7 @@ export class Chaos {
     throw new Error("no settled leader after the faults ended");
   }
 
-  /** Without pre-votes and leases a removed member disturbs the others until it is stopped. */
+  /** Stops removed members. Without PreVote and CheckQuorum, they would disrupt the leader. */
   #stopRemoved(membership: Membership): void {
     for (const member of this.cluster.live) {
       if (!isMember(membership, member.id)) member.crash(0);
@@ -434,7 +432,7 @@ export class Chaos {
   }
 
   /** Asserts that a leadership transfer to any voter succeeds, even during a write. */
-  #expectTransfer(): void {
+  #assertTransferSucceeds(): void {
     const leader = assertDefined(this.cluster.leader, "there is a leader");
     const successor = leader.node.inspect().membership.voters.find((id) => id !== leader.id);
     if (successor === undefined) return;
@@ -444,7 +442,7 @@ export class Chaos {
     assert(this.cluster.leader?.id === successor, `member ${String(successor)} became the leader`);
   }
 
-  #expectAllCaughtUp(): void {
+  #assertAllCaughtUp(): void {
     const leader = assertDefined(this.cluster.leader, "there is a leader");
     const { membership, commit, lastLogIndex } = leader.node.inspect();
     assert(!isJoint(membership), "a joint configuration is left");

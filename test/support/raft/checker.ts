@@ -1,7 +1,7 @@
 /**
- * Checks Raft's invariants after every step of a `RaftCoreCluster`: at most one leader per term,
- * matching logs, immutable committed entries, leaders with all committed entries, commits that a
- * quorum has on disk, and equal configurations at equal positions.
+ * Checks Raft's invariants after every step of a `RaftCoreCluster`: Election Safety, Log Matching,
+ * Leader Completeness and State Machine Safety. It also checks that a quorum has each committed
+ * entry on disk, and that all members have the same configuration at each log index.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { checkState, checkStep } from "../../../src/raft/invariants.js";
@@ -17,7 +17,7 @@ interface WrittenEntry {
 /** Use one checker for the whole life of a cluster. */
 export class ClusterChecker implements MemberObserver {
   readonly #leaderByTerm = new Map<number, MemberId>();
-  readonly #entries = new Map<string, WrittenEntry>();
+  readonly #entriesByIndexAndTerm = new Map<string, WrittenEntry>();
   readonly #committedTermByIndex = new Map<number, number>();
   readonly #membershipByIndex = new Map<number, string>();
   readonly #appliedByIndex = new Map<number, string>();
@@ -29,7 +29,7 @@ export class ClusterChecker implements MemberObserver {
     this.#memberOf = memberOf;
   }
 
-  /** Highest position that any member has known to be committed. */
+  /** Highest commit index that any member has reached. */
   get commitMax(): number {
     return this.#commitMax;
   }
@@ -45,19 +45,19 @@ export class ClusterChecker implements MemberObserver {
     this.#checkCommit(member, view, before);
   }
 
-  /** Resets the data about a restarted member, which may have lost unsynced entries. */
+  /** Discards the last observed state of a crashed member, which may lose unsynced entries. */
   forget(member: MemberId): void {
     this.#lastViews.delete(member);
   }
 
-  /** Checks that position and term determine the content and predecessor of a written entry. */
+  /** Checks Log Matching: entries with equal index and term have equal data and previous terms. */
   persisted(member: SimMember, entry: Entry): void {
     const key = `${String(entry.logIndex)}/${String(entry.term)}`;
     const previousTerm = member.node.termAt(entry.logIndex - 1);
     const data = new TextDecoder("latin1").decode(entry.data);
-    const known = this.#entries.get(key);
+    const known = this.#entriesByIndexAndTerm.get(key);
     if (known === undefined) {
-      this.#entries.set(key, { data, previousTerm });
+      this.#entriesByIndexAndTerm.set(key, { data, previousTerm });
       return;
     }
     assert(known.data === data, `logs match at ${key}`);
@@ -65,7 +65,7 @@ export class ClusterChecker implements MemberObserver {
     assert(known.previousTerm === previousTerm, `logs match before ${key}`);
   }
 
-  /** Checks that all members apply the same entry at a position. */
+  /** Checks that all members apply the same entry at a log index. */
   applied(entry: Entry): void {
     const text = `${String(entry.term)} ${entry.kind} ${entry.data.join()}`;
     const known = this.#appliedByIndex.get(entry.logIndex);
@@ -73,7 +73,7 @@ export class ClusterChecker implements MemberObserver {
     this.#appliedByIndex.set(entry.logIndex, text);
   }
 
-  /** Checks that all members have the same configuration at a position. */
+  /** Checks that all members have the same configuration at a log index. */
   configured(logIndex: number, membership: Membership): void {
     const text = JSON.stringify(membership);
     const known = this.#membershipByIndex.get(logIndex);

@@ -1,5 +1,5 @@
 /**
- * A cluster of Raft cores with simulated disks, for tests of the consensus algorithm alone.
+ * A cluster of Raft cores (`RaftNode`) with simulated disks, for tests of the algorithm alone.
  * Messages stay in flight until a test delivers, drops or repeats them. Every step is checked
  * against Raft's invariants.
  */
@@ -18,7 +18,7 @@ import type {
 import { ClusterChecker } from "./checker.js";
 import { type MemberPort, SimMember } from "./sim-member.js";
 
-/** A requested read, with the minimum position that it must see. */
+/** A ReadIndex request. `commitAtLeast` is the highest commit index when it started. */
 interface PendingRead {
   readonly member: MemberId;
   readonly commitAtLeast: number;
@@ -31,13 +31,14 @@ export interface RaftCoreClusterOptions {
   readonly joiners?: readonly MemberId[];
   readonly seed: number;
   readonly config?: Partial<RaftConfig>;
-  /** Terms of the entries on the disks of members that do not start empty. */
+  /** Initial disk contents by member ID. All other members start with an empty disk. */
   readonly logs?: Readonly<Record<MemberId, DiskLog>>;
 }
 
-/** Initial content of a member's disk. The member has not voted in `term`. */
 export interface DiskLog {
+  /** Term of each log entry, starting at index 1. */
   readonly terms: readonly number[];
+  /** The member's current term, in which it has not voted. Default: the highest of `terms`. */
   readonly term?: number;
   readonly commit?: number;
 }
@@ -57,13 +58,13 @@ export class RaftCoreCluster {
 
   constructor(options: RaftCoreClusterOptions) {
     const { voters, learners = [], joiners = [], seed } = options;
-    const founding: Membership = { ...emptyMembership, voters, learners };
+    const initialMembership: Membership = { ...emptyMembership, voters, learners };
     for (const id of [...voters, ...learners, ...joiners]) {
       const base = defaultRaftConfig(id, createRandom(seed * 1000 + id));
-      const membership = joiners.includes(id) ? emptyMembership : founding;
+      const membership = joiners.includes(id) ? emptyMembership : initialMembership;
       this.members.set(id, new SimMember({ ...base, ...options.config }, membership, this.#port()));
       const log = options.logs?.[id];
-      if (log !== undefined) this.#preload(this.member(id), log);
+      if (log !== undefined) this.#fillDisk(this.member(id), log);
     }
   }
 
@@ -139,7 +140,7 @@ export class RaftCoreCluster {
     this.settle();
   }
 
-  #preload(member: SimMember, { terms, term = Math.max(0, ...terms), commit = 0 }: DiskLog): void {
+  #fillDisk(member: SimMember, { terms, term = Math.max(0, ...terms), commit = 0 }: DiskLog): void {
     member.crash(0);
     member.disk.hardState = { term, vote: 0, commit };
     member.disk.entries = terms.map((entryTerm, at) => ({

@@ -1,7 +1,7 @@
 /**
  * One Raft core (`RaftNode`), for unit tests that play the part of its peers. The test delivers
- * every message, and decides when a `Ready` becomes durable. Methods that return messages return
- * those that the member sends as a result.
+ * every message, and decides when a `Ready` becomes durable. Most methods return the messages
+ * that the member sends in response.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
@@ -34,20 +34,21 @@ export interface ScriptedMemberOptions {
   readonly voters?: readonly MemberId[];
   readonly learners?: readonly MemberId[];
   readonly membership?: Membership;
-  /** Terms of its entries, from position 1 or after the snapshot. */
+  /** Term of each log entry, starting after the snapshot, or else at index 1. */
   readonly terms?: readonly number[];
   readonly snapshot?: { readonly logIndex: number; readonly term: number };
+  /** The member's current term. Default: the highest term in its log. */
   readonly term?: number;
   readonly vote?: MemberId;
   readonly commit?: number;
   readonly applied?: number;
   readonly config?: Partial<RaftConfig>;
-  /** Fixed result of the random election timeout, in ticks above the minimum. */
+  /** Ticks that are added to the minimum election timeout, in place of a random number. */
   readonly extraTimeoutTicks?: number;
   readonly random?: Random;
 }
 
-/** Selects the message type for a kind. Unlike `Extract`, it also finds types with two kinds. */
+/** The message type for a kind. Unlike `Extract`, it also matches a `kind` that is a union. */
 export type MessageOf<Kind, Any extends Message = Message> = Any extends { kind: infer Kinds }
   ? Kind extends Kinds
     ? Any
@@ -73,7 +74,7 @@ function entriesAfter(prevLogIndex: number, terms: readonly number[]): readonly 
 }
 
 /**
- * Parses a membership change such as `v4 r1`: a letter from `kinds` and a member ID for each step.
+ * Parses a membership change such as `v4 r1` (add voter 4, remove member 1); see `kinds` below.
  * An empty text is the change that leaves a joint configuration.
  */
 export function parseChange(
@@ -92,7 +93,7 @@ export function parseChange(
 export class ScriptedMember {
   readonly id: MemberId;
   readonly node: RaftNode;
-  /** Records of the member's activity since its start. */
+  /** This list and the next three collect the core's output since its start. */
   readonly applied: Entry[] = [];
   readonly readStates: ReadState[] = [];
   readonly events: RaftEvent[] = [];
@@ -141,7 +142,7 @@ export class ScriptedMember {
     return this.view.term;
   }
 
-  /** Terms of the entries held, first to last. */
+  /** Term of each entry in the log, first to last. */
   get terms(): readonly (number | undefined)[] {
     const { firstLogIndex, lastLogIndex } = this.view;
     const count = lastLogIndex - firstLogIndex + 1;
@@ -241,7 +242,7 @@ export class ScriptedMember {
     }
   }
 
-  /** Makes every batch durable and applies what is committed; returns what was sent. */
+  /** Persists every `Ready`, and applies the committed entries. Returns the sent messages. */
   settle(): readonly Message[] {
     const sent: Message[] = [];
     while (this.node.hasReady()) {
@@ -280,8 +281,9 @@ export class ScriptedMember {
 }
 
 export interface AppendOptions {
-  /** Position and term before the entries. */
+  /** Log index and term of the entry that precedes the new ones. */
   readonly prev?: readonly [number, number];
+  /** Term of each new entry. `term` is the sender's current term. */
   readonly terms?: readonly number[];
   readonly commit?: number;
   readonly term?: number;

@@ -1,6 +1,6 @@
 /**
- * The disk of a `SimMember`, with the content of its write-ahead log and snapshot store. Batches
- * are atomic and become durable in order. A crash loses those that are not durable yet.
+ * The disk of a `SimMember`, with the content of its write-ahead log and snapshot store. Each batch
+ * (`Ready`) is written atomically and in order. A crash loses the batches not yet written.
  */
 import { assert } from "../../../src/base/assert.js";
 import type {
@@ -15,9 +15,9 @@ import type {
 export class SimDisk {
   hardState: HardState = { term: 0, vote: 0, commit: 0 };
   snapshot: SnapshotMeta;
-  /** Entries that followed the snapshot when they were written. Older ones may remain. */
+  /** Log entries. May include some that the snapshot already covers. */
   entries: Entry[] = [];
-  /** Commit position of the last synced batch. A crash may revert to it. */
+  /** Commit index of the last synced batch. A crash may revert to it. */
   #syncedCommit = 0;
 
   constructor(membership: Membership) {
@@ -44,7 +44,7 @@ export class SimDisk {
     assert(this.hardState.commit <= this.lastLogIndex, "what is committed is on the disk");
   }
 
-  /** Keeps a snapshot that the member took itself. */
+  /** Stores a snapshot that the member took itself, and discards the entries that it covers. */
   keepSnapshot(snapshot: SnapshotMeta): void {
     if (snapshot.logIndex <= this.snapshot.logIndex) return;
     this.snapshot = snapshot;
@@ -57,7 +57,7 @@ export class SimDisk {
     return this.entries.some((entry) => entry.logIndex === logIndex && entry.term === term);
   }
 
-  /** Reverts the commit position to the last synced one, as a crash may do. */
+  /** Reverts the commit index to the last synced one, as a crash may do. */
   loseUnsynced(): void {
     this.hardState = { ...this.hardState, commit: this.#syncedCommit };
   }

@@ -45,7 +45,7 @@ export class SimMember {
   batches: Ready[] = [];
   /** Entries that the core has emitted and that are not applied yet. */
   toApply: Entry[] = [];
-  /** Last position that the state machine has applied. Its state is durable up to here. */
+  /** Index of the last entry that the state machine has applied and made durable. */
   applied = 0;
   /** Applied entries by log index. Those that an installed snapshot covers are missing. */
   readonly state: Map<number, Entry> = new Map();
@@ -66,7 +66,7 @@ export class SimMember {
     while (this.isUp && this.node.hasReady()) this.#processReady(this.node.ready());
   }
 
-  /** Makes the oldest `count` batches durable and reports them together. */
+  /** Makes the oldest `count` batches durable, and notifies the core once. */
   persist(count: number): void {
     const done = this.batches.splice(0, count);
     const last = done.at(-1);
@@ -80,7 +80,7 @@ export class SimMember {
     this.#port.checker.observe(this);
   }
 
-  /** Applies the next `count` entries and reports them together. */
+  /** Applies the next `count` entries, and notifies the core. */
   apply(count: number): void {
     const entries = this.toApply.splice(0, count);
     for (const entry of entries) {
@@ -116,7 +116,7 @@ export class SimMember {
     this.#port.checker.observe(this);
   }
 
-  /** Crashes. The oldest `survivingCount` batches reach the disk without being reported. */
+  /** Crashes. The oldest `survivingCount` pending batches still reach the disk. */
   crash(survivingCount: number): void {
     for (const batch of this.batches.slice(0, survivingCount)) this.disk.write(batch);
     this.batches = [];

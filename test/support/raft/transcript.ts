@@ -16,7 +16,7 @@ type Command = (words: readonly string[]) => void;
 
 const transitions = ["auto", "jointImplicit", "jointExplicit"] as const;
 
-/** Runs the commands of a transcript, and returns it with their current effects. */
+/** Runs the commands of a transcript. Returns the transcript with the effects of this run. */
 export function runTranscript(text: string): string {
   const transcript = new Transcript();
   const blocks: string[] = [];
@@ -37,8 +37,9 @@ class Transcript {
   /** A placeholder until the `cluster` command runs. */
   #cluster = new RaftCoreCluster({ voters: [1], seed: 1 });
   /** Members with a slow disk. They neither persist nor apply entries. */
-  readonly #slow = new Set<MemberId>();
+  readonly #slowMembers = new Set<MemberId>();
   #output: string[] = [];
+  /** Last printed log index by member. The next two fields count the printed events and reads. */
   readonly #appliedPrinted = new Map<MemberId, number>();
   #eventsPrinted = 0;
   #readsPrinted = 0;
@@ -97,8 +98,8 @@ class Transcript {
     heal: () => {
       this.#cluster.healAll();
     },
-    slow: ([id]) => this.#slow.add(Number(id)),
-    fast: ([id]) => this.#slow.delete(Number(id)),
+    slow: ([id]) => this.#slowMembers.add(Number(id)),
+    fast: ([id]) => this.#slowMembers.delete(Number(id)),
     crash: ([id]) => {
       this.#member(id).crash(0);
     },
@@ -163,7 +164,7 @@ class Transcript {
     return this.#cluster.member(Number(id));
   }
 
-  /** Delivers all messages in flight, or only those on one path, such as `1->2`. */
+  /** Delivers the messages in flight on a path such as `1->2`, or all if it is omitted. */
   #deliver(path?: string): void {
     for (const message of this.#takeInFlight(path)) {
       if (!this.#cluster.deliver(message)) this.#print(`lost ${showMessage(message)}`);
@@ -205,7 +206,7 @@ class Transcript {
 
   #settleLocally(member: SimMember): void {
     if (!member.isUp) return;
-    if (this.#slow.has(member.id)) member.processReadys();
+    if (this.#slowMembers.has(member.id)) member.processReadys();
     else member.settle();
     this.#cluster.checker.observe(member);
     this.#printNewEffects();

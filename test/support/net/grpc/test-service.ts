@@ -44,19 +44,21 @@ function unaryMethod(name: string): MethodDefinition<Buffer, Buffer> {
   };
 }
 
+/** `One` is unary, `Many` streams responses, and `Both` streams in both directions. */
 const definition = {
   One: unaryMethod("One"),
   Many: { ...unaryMethod("Many"), responseStream: true },
   Both: { ...unaryMethod("Both"), requestStream: true, responseStream: true },
   /** Has no handler. */
   Missing: unaryMethod("Missing"),
+  /** Unary. On the native server, identical calls can share one run of the handler. */
   Alike: { ...unaryMethod("Alike"), isShared: true },
 };
 
-/** A test replaces the handler that it examines. */
+/** The handlers of the service. A test can replace each of them. */
 export interface TestHandlers {
   unary: handleUnaryCall<Buffer, Buffer>;
-  /** Called once for identical calls, if the server supports that. */
+  /** Handler of the method `Alike`. */
   sharedUnary: handleUnaryCall<Buffer, Buffer>;
   serverStream: (call: ServerWritableStream<Buffer, Buffer>) => void;
   bidiStream: (call: ServerDuplexStream<Buffer, Buffer>) => void;
@@ -157,7 +159,7 @@ export class TestService {
     const { metadata = new Metadata(), name = "One", deadline = Infinity } = options;
     return new Promise((resolve) => {
       let response: Buffer | undefined;
-      let head: Metadata | undefined;
+      let headers: Metadata | undefined;
       const done = (_error: ServiceError | null, value?: Buffer): void => {
         response = value;
       };
@@ -172,11 +174,11 @@ export class TestService {
         done,
       );
       call.on("metadata", (received: Metadata) => {
-        head = received;
+        headers = received;
       });
       call.on("status", ({ code, details, metadata: trailer }: StatusObject) => {
         setImmediate(() => {
-          resolve({ code, details, message: response, headers: head, trailer });
+          resolve({ code, details, message: response, headers, trailer });
         });
       });
     });

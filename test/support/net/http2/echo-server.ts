@@ -1,6 +1,6 @@
 /**
- * This project's HTTP/2 server on loopback. It responds to each request with its body, or with its
- * path if the body is empty. It never responds to `/silent`.
+ * This project's HTTP/2 server on loopback. It echoes the body of each request, or the path if the
+ * body is empty. It never responds to `/silent`.
  */
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
@@ -31,8 +31,8 @@ export const testLimits: ConnectionLimits = {
   ageGraceMs: 60_000,
 };
 
-const head = encodeHeaders([[":status", "200"]]);
-const tail = encodeHeaders([["x-end", "1"]]);
+const okHeaders = encodeHeaders([[":status", "200"]]);
+const trailers = encodeHeaders([["x-end", "1"]]);
 
 export class EchoServer {
   readonly clock: VirtualClock = new VirtualClock();
@@ -41,7 +41,7 @@ export class EchoServer {
   readonly failures: unknown[] = [];
   /** Number of open streams. */
   openCount = 0;
-  /** Called with the head of each request. */
+  /** Called with the headers of each request. */
   onHead: (head: RequestHead) => void = () => undefined;
   port = 0;
   readonly #listener: Server;
@@ -95,7 +95,8 @@ export class EchoServer {
         parts.push(bytes);
         if (!isLast) return;
         const body = Buffer.concat(parts);
-        stream.respond({ head, body: [body.length > 0 ? body : Buffer.from(path)], tail });
+        const echo = body.length > 0 ? body : Buffer.from(path);
+        stream.respond({ head: okHeaders, body: [echo], tail: trailers });
       },
       onClosed: () => {
         this.openCount -= 1;

@@ -108,8 +108,8 @@ export class RawClient {
   }
 
   /**
-   * Waits until flow control permits `bytesCount` bytes in total on a stream. No other stream may
-   * have a body. Returns false if the stream or the connection has ended.
+   * Waits until flow control permits `bytesCount` bytes in total on a stream. Assumes that no other
+   * stream sends data. Returns false if the stream or the connection has ended.
    */
   async waitForWindow(streamId: number, bytesCount: number): Promise<boolean> {
     const hasEnded = (): boolean =>
@@ -141,7 +141,7 @@ export class RawClient {
     return bytes;
   }
 
-  /** The error code with which the server ends the connection. */
+  /** Waits for the server's GOAWAY frame, and returns its error code. */
   async goAwayCode(): Promise<number | undefined> {
     return (await this.find(({ type }) => type === frameType.goAway))?.payload.readUInt32BE(4);
   }
@@ -152,13 +152,13 @@ export class RawClient {
     return frames.map(({ payload }) => payload.readUInt32BE(0));
   }
 
-  /** Builds the acknowledgement of the newest PING of the server. */
+  /** Builds the acknowledgement of the server's latest PING. */
   pong(): Buffer {
     const ping = this.frames.findLast(({ type, flags }) => type === frameType.ping && flags === 0);
     return pingFrame(ping?.payload ?? Buffer.alloc(8), true);
   }
 
-  /** The error code with which the server ends a stream. */
+  /** Waits for the server's RST_STREAM frame, and returns its error code. */
   async resetCode(streamId: number): Promise<number | undefined> {
     const reset = await this.find(
       (received) => received.type === frameType.reset && received.streamId === streamId,

@@ -44,7 +44,7 @@ export class ScriptedConnection {
   readonly #decoder = new HeaderDecoder();
 
   /** `onFrame` is called with each frame of the client. */
-  constructor(onFrame: (frame: ReceivedFrame, link: ScriptedConnection) => void) {
+  constructor(onFrame: (frame: ReceivedFrame, connection: ScriptedConnection) => void) {
     const reader = copyingFrameReader((received) => {
       this.frames.push(received);
       onFrame(received, this);
@@ -69,7 +69,6 @@ export class ScriptedConnection {
     return this.#framesOfType(frameType.headers).map(({ streamId }) => streamId);
   }
 
-  /** Bytes of the body of a request. */
   bodyOf(streamId: number): Buffer {
     const parts = this.#framesOfType(frameType.data).filter(
       (received) => received.streamId === streamId,
@@ -101,49 +100,49 @@ export class ScriptedServer {
   /** All connections, oldest first. */
   readonly connections: ScriptedConnection[] = [];
   /** Returns the response to a complete request, or undefined to send none. */
-  reply: (streamId: number, link: ScriptedConnection) => Buffer | undefined = () => undefined;
+  reply: (streamId: number, connection: ScriptedConnection) => Buffer | undefined = () => undefined;
   /** The first frames of each connection. */
   greeting: Buffer = settingsFrame([]);
-  /** If false, new connections are neither accepted nor refused. */
+  /** If false, new connections hang, as if the host were unreachable. */
   isReachable = true;
 
-  /** Opens a connection for a client. */
+  /** Opens an in-memory connection, and returns the client's socket. */
   readonly dial = ({ onOpen }: { readonly onOpen: () => void }): Duplex => {
-    const link = this.#addConnection();
-    if (!this.isReachable) return Object.assign(link.socket, { connecting: true });
+    const connection = this.#addConnection();
+    if (!this.isReachable) return Object.assign(connection.socket, { connecting: true });
     queueMicrotask(() => {
-      link.send(this.greeting);
+      connection.send(this.greeting);
       onOpen();
     });
-    return link.socket;
+    return connection.socket;
   };
 
   /** Accepts a real socket. */
   accept(socket: Duplex): void {
-    const link = this.#addConnection();
-    socket.pipe(link.socket).pipe(socket);
+    const connection = this.#addConnection();
+    socket.pipe(connection.socket).pipe(socket);
     socket.on("error", () => undefined);
-    link.send(this.greeting);
+    connection.send(this.greeting);
   }
 
   #addConnection(): ScriptedConnection {
-    const link = new ScriptedConnection((received) => {
+    const connection = new ScriptedConnection((received) => {
       if (!endsStream(received)) return;
       // A real server cannot respond before the client's synchronous writes have ended.
       queueMicrotask(() => {
-        const frames = this.reply(received.streamId, link);
-        if (frames !== undefined) link.send(frames);
+        const frames = this.reply(received.streamId, connection);
+        if (frames !== undefined) connection.send(frames);
       });
     });
-    this.connections.push(link);
-    return link;
+    this.connections.push(connection);
+    return connection;
   }
 
   /** The newest connection. */
   get connection(): ScriptedConnection {
-    const link = this.connections.at(-1);
-    if (link === undefined) throw new Error("no client has connected");
-    return link;
+    const connection = this.connections.at(-1);
+    if (connection === undefined) throw new Error("no client has connected");
+    return connection;
   }
 }
 

@@ -29,15 +29,15 @@ export interface Peer {
 }
 
 export interface PeerOptions {
-  /** Number of starts. All other members reject the value 13 as a rolled-back disk. */
+  /** Number of starts. The fake handlers reject a peer with 13, as if its disk were rolled back. */
   readonly bootCount?: number;
   /** If false, the member neither opens nor accepts direct (binary, not gRPC) connections. */
   readonly direct?: boolean;
   /** Advertised address. Default: the listening address. */
   readonly peerAddress?: string;
-  /** All other members reject the value 13 as too old. */
+  /** The fake handlers reject a peer with version 13 as outdated. */
   readonly featureVersion?: number;
-  /** Replace the default handlers. */
+  /** Overrides for the fake handlers. */
   readonly handlers?: Partial<PeerHandlers>;
   /** Default: plain text. */
   readonly security?: ConnectionSecurity | undefined;
@@ -90,6 +90,7 @@ export async function listen(
 
 type RecordedEvents = Pick<Peer, "received" | "lost" | "refused" | "reports" | "logged">;
 
+/** These handlers accept forwarded proposals only in epoch 7, and have a snapshot at index 9. */
 function handlersOf(
   memberId: number,
   { received, lost, refused, reports }: RecordedEvents,
@@ -147,9 +148,9 @@ export async function clusterPeersOf(count: number): Promise<ClusterPeers> {
   return { clusterUuid: "c", members, removed: [] };
 }
 
-/** Returns the address of the member at an index of `members`, which starts at 0. */
-export function addressOf(formation: ClusterPeers, index: number): string {
-  return assertDefined(formation.members[index], "a member").address;
+/** Returns the address of `members[index]`, whose member ID is `index + 1`. */
+export function addressOf(clusterPeers: ClusterPeers, index: number): string {
+  return assertDefined(clusterPeers.members[index], "a member").address;
 }
 
 /** Two members that are connected to each other. */
@@ -157,15 +158,15 @@ export async function connectedPair(
   options: PeerOptions = {},
   optionsOfTwo: PeerOptions = options,
 ): Promise<{ one: Peer; two: Peer; clusterPeers: ClusterPeers }> {
-  const formation = await clusterPeersOf(2);
-  const one = await listen(1, addressOf(formation, 0), options);
-  const two = await listen(2, addressOf(formation, 1), optionsOfTwo);
-  one.transport.join(formation);
-  two.transport.join(formation);
+  const clusterPeers = await clusterPeersOf(2);
+  const one = await listen(1, addressOf(clusterPeers, 0), options);
+  const two = await listen(2, addressOf(clusterPeers, 1), optionsOfTwo);
+  one.transport.join(clusterPeers);
+  two.transport.join(clusterPeers);
   const isDirect = options.direct !== false && optionsOfTwo.direct !== false;
   await untilConnected(one, isDirect);
   await untilConnected(two, isDirect);
-  return { one, two, clusterPeers: formation };
+  return { one, two, clusterPeers };
 }
 
 /** Resolves when `peer` is connected to one other member, with or without a direct connection. */
@@ -176,7 +177,7 @@ export function untilConnected(peer: Peer, isDirect = true): Promise<true> {
   });
 }
 
-/** Awaits a call while advancing the receiver's clock, because it delays confirmations. */
+/** Awaits a call, and advances the receiver's clock so that it sends its delayed confirmation. */
 export async function awaitConfirmation<T>(call: Promise<T>, receiver: Peer): Promise<T> {
   let isSettled = false;
   const result = call.finally(() => {

@@ -16,6 +16,7 @@ const membership: fc.Arbitrary<Membership> = fc.record({
   learnersNext: ids,
   autoLeave: fc.boolean(),
 });
+/** Entries without their log index. */
 const payloads = fc.array(
   fc.record({
     term: counter,
@@ -93,7 +94,7 @@ const kinds: readonly fc.Arbitrary<Message>[] = [
 
 export const anyMessage: fc.Arbitrary<Message> = fc.oneof(...kinds);
 
-/** Converts payloads to plain numbers, so that the type of byte array does not matter. */
+/** Converts the data of entries to arrays, so that a Buffer equals a Uint8Array. */
 export function comparable(messages: readonly Message[]): unknown {
   return messages.map((message) => {
     if (message.kind !== "append") return message;

@@ -22,7 +22,7 @@ mount --bind "$shared" "$work/root$shared"
 rm -f "$work/root/var/lib/man-db/auto-update"
 exec chroot "$work/root" "$@"`;
 
-/** Returns the prefix for a command that must run in the overlay. `work` is an empty folder. */
+/** Returns a command prefix. `work` is an empty folder. Only changes in `shared` persist. */
 export function overlayCommand(work: string, shared: string): readonly [string, ...string[]] {
   return ["unshare", "--mount", "bash", "-euc", enterScript, "own-root", work, shared];
 }
