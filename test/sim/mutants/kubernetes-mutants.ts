@@ -74,7 +74,8 @@ const bugs: readonly Omit<Mutant, "mode">[] = [
     name: "kube-lapped-master-goes-on",
     file: `${folder}/log-follower.ts`,
     find: 'if (slot.position > this.#position + 1 || slot.data === "") return "ahead";',
-    replace: 'if (slot.position > this.#position + ring.size || slot.data === "") return "ahead";',
+    replace:
+      'if (slot.position > this.#position + this.#deps.ring.size || slot.data === "") return "ahead";',
     seedsMax: 20,
   },
 ];
