@@ -64,58 +64,61 @@ function tick(cluster: RaftCoreCluster, count: number): void {
   for (let at = 0; at < count; at += 1) cluster.tickAll();
 }
 
-describe.each(preVoting)("an election with the options %j (Raft paper 5.2, thesis 9.6)", (config) => {
-  const campaigner = config.preVote === true ? "preCandidate" : "candidate";
-  it.each([
-    { size: 3, down: [], elected: true, is: "succeeds" },
-    { size: 3, down: [2], elected: true, is: "succeeds" },
-    { size: 3, down: [2, 3], elected: false, is: "fails" },
-    { size: 4, down: [2, 3], elected: false, is: "fails" },
-    { size: 5, down: [2, 3], elected: true, is: "succeeds" },
-    { size: 5, down: [3, 4, 5], elected: false, is: "fails" },
-  ])("$is if $down.length of $size members are down", ({ size, down, elected }) => {
-    const cluster = clusterOf(size, config);
-    for (const id of down) cluster.member(id).crash(0);
-    campaign(cluster, 1);
-    expect(viewOf(cluster, 1).role).toBe(elected ? "leader" : campaigner);
-    expect(viewOf(cluster, 1).term).toBe(elected || campaigner === "candidate" ? 1 : 0);
-  });
+describe.each(preVoting)(
+  "an election with the options %j (Raft paper 5.2, thesis 9.6)",
+  (config) => {
+    const campaigner = config.preVote === true ? "preCandidate" : "candidate";
+    it.each([
+      { size: 3, down: [], elected: true, is: "succeeds" },
+      { size: 3, down: [2], elected: true, is: "succeeds" },
+      { size: 3, down: [2, 3], elected: false, is: "fails" },
+      { size: 4, down: [2, 3], elected: false, is: "fails" },
+      { size: 5, down: [2, 3], elected: true, is: "succeeds" },
+      { size: 5, down: [3, 4, 5], elected: false, is: "fails" },
+    ])("$is if $down.length of $size members are down", ({ size, down, elected }) => {
+      const cluster = clusterOf(size, config);
+      for (const id of down) cluster.member(id).crash(0);
+      campaign(cluster, 1);
+      expect(viewOf(cluster, 1).role).toBe(elected ? "leader" : campaigner);
+      expect(viewOf(cluster, 1).term).toBe(elected || campaigner === "candidate" ? 1 : 0);
+    });
 
-  it("is won only if the candidate's log is as up to date as that of a majority", () => {
-    const logs = { 1: { terms: [1] }, 2: { terms: [1, 1] }, 3: { terms: [1, 1] } };
-    const cluster = clusterOf(5, config, logs);
-    campaign(cluster, 1);
-    expect(viewOf(cluster, 1)).toMatchObject({ role: "leader" });
-    const behind = clusterOf(3, config, logs);
-    campaign(behind, 1);
-    expect(viewOf(behind, 1)).toMatchObject({ role: "follower" });
-  });
+    it("is won only if the candidate's log is as up to date as that of a majority", () => {
+      const logs = { 1: { terms: [1] }, 2: { terms: [1, 1] }, 3: { terms: [1, 1] } };
+      const cluster = clusterOf(5, config, logs);
+      campaign(cluster, 1);
+      expect(viewOf(cluster, 1)).toMatchObject({ role: "leader" });
+      const behind = clusterOf(3, config, logs);
+      campaign(behind, 1);
+      expect(viewOf(behind, 1)).toMatchObject({ role: "follower" });
+    });
 
-  it("can be won by each member in turn", () => {
-    const cluster = clusterOf(3, config);
-    for (const id of [1, 2, 3, 1]) {
-      campaign(cluster, id);
-      expect(cluster.leader?.id).toBe(id);
-      const leaders = [1, 2, 3].map((other) => viewOf(cluster, other).leader);
-      expect(leaders).toEqual([id, id, id]);
-    }
-  });
+    it("can be won by each member in turn", () => {
+      const cluster = clusterOf(3, config);
+      for (const id of [1, 2, 3, 1]) {
+        campaign(cluster, id);
+        expect(cluster.leader?.id).toBe(id);
+        const leaders = [1, 2, 3].map((other) => viewOf(cluster, other).leader);
+        expect(leaders).toEqual([id, id, id]);
+      }
+    });
 
-  it("overwrites entries of a later term that no majority has (Raft paper 5.4)", () => {
-    // Members 1, 2 and 4 missed the election of 3 in term 2, which wrote to its own disk alone.
-    const logs = {
-      1: { terms: [1], term: 2 },
-      2: { terms: [1], term: 2 },
-      3: { terms: [2], term: 2 },
-      4: { terms: [], term: 2 },
-      5: { terms: [], term: 2 },
-    };
-    const cluster = clusterOf(5, config, logs);
-    campaign(cluster, 1);
-    expect(viewOf(cluster, 1)).toMatchObject({ role: "leader", term: 3 });
-    for (const id of [1, 2, 3, 4, 5]) expect(termsOf(cluster, id)).toEqual([1, 3]);
-  });
-});
+    it("overwrites entries of a later term that no majority has (Raft paper 5.4)", () => {
+      // Members 1, 2 and 4 missed the election of 3 in term 2, which wrote to its own disk alone.
+      const logs = {
+        1: { terms: [1], term: 2 },
+        2: { terms: [1], term: 2 },
+        3: { terms: [2], term: 2 },
+        4: { terms: [], term: 2 },
+        5: { terms: [], term: 2 },
+      };
+      const cluster = clusterOf(5, config, logs);
+      campaign(cluster, 1);
+      expect(viewOf(cluster, 1)).toMatchObject({ role: "leader", term: 3 });
+      for (const id of [1, 2, 3, 4, 5]) expect(termsOf(cluster, id)).toEqual([1, 3]);
+    });
+  },
+);
 
 describe("replication in a cluster (Raft paper 5.3)", () => {
   it("delivers every proposal to all members in the same order", () => {

@@ -42,42 +42,51 @@ describe("a member (Raft paper 5.1, 5.2)", () => {
     expect(solo.view).toEqual(before);
   });
 
-  it.each(roles)("in the %s role, grants a vote for a higher term and becomes a follower", (role) => {
-    const solo = inRole(role);
-    const sent = solo.receive(3, "vote", {
-      term: 9,
-      lastLogIndex: 5,
-      lastLogTerm: 8,
-      transfer: false,
-    });
-    expect(ofKind(sent, "voteResponse")).toMatchObject([{ to: 3, term: 9, reject: false }]);
-    expect(solo.view).toMatchObject({ role: "follower", term: 9, vote: 3, leader: 0 });
-  });
+  it.each(roles)(
+    "in the %s role, grants a vote for a higher term and becomes a follower",
+    (role) => {
+      const solo = inRole(role);
+      const sent = solo.receive(3, "vote", {
+        term: 9,
+        lastLogIndex: 5,
+        lastLogTerm: 8,
+        transfer: false,
+      });
+      expect(ofKind(sent, "voteResponse")).toMatchObject([{ to: 3, term: 9, reject: false }]);
+      expect(solo.view).toMatchObject({ role: "follower", term: 9, vote: 3, leader: 0 });
+    },
+  );
 
-  it.each(roles)("in the %s role, grants a pre-vote for a higher term, and keeps its role", (role) => {
-    const solo = inRole(role);
-    const { term, vote, leader } = solo.view;
-    const request = { term: 9, lastLogIndex: 5, lastLogTerm: 8, transfer: false };
-    const sent = solo.receive(3, "preVote", request);
-    expect(ofKind(sent, "preVoteResponse")).toMatchObject([{ to: 3, term: 9, reject: false }]);
-    expect(solo.view).toMatchObject({ role, term, vote, leader });
-  });
+  it.each(roles)(
+    "in the %s role, grants a pre-vote for a higher term, and keeps its role",
+    (role) => {
+      const solo = inRole(role);
+      const { term, vote, leader } = solo.view;
+      const request = { term: 9, lastLogIndex: 5, lastLogTerm: 8, transfer: false };
+      const sent = solo.receive(3, "preVote", request);
+      expect(ofKind(sent, "preVoteResponse")).toMatchObject([{ to: 3, term: 9, reject: false }]);
+      expect(solo.view).toMatchObject({ role, term, vote, leader });
+    },
+  );
 
   it.each([
     ["candidate", "append"],
     ["candidate", "heartbeat"],
     ["candidate", "snapshot"],
     ["preCandidate", "heartbeat"],
-  ] as const)("in the %s role, follows a leader of the same term after its %s message", (role, kind) => {
-    const solo = inRole(role, { term: 3 });
-    if (kind === "append") solo.receiveAppend(2, {});
-    else if (kind === "heartbeat") solo.heartbeat(2);
-    else {
-      const { membership } = solo.view;
-      solo.receive(2, "snapshot", { snapshot: { logIndex: 4, term: 2, membership } });
-    }
-    expect(solo.view).toMatchObject({ role: "follower", leader: 2 });
-  });
+  ] as const)(
+    "in the %s role, follows a leader of the same term after its %s message",
+    (role, kind) => {
+      const solo = inRole(role, { term: 3 });
+      if (kind === "append") solo.receiveAppend(2, {});
+      else if (kind === "heartbeat") solo.heartbeat(2);
+      else {
+        const { membership } = solo.view;
+        solo.receive(2, "snapshot", { snapshot: { logIndex: 4, term: 2, membership } });
+      }
+      expect(solo.view).toMatchObject({ role: "follower", leader: 2 });
+    },
+  );
 });
 
 describe("an election timeout (Raft paper 5.2)", () => {
@@ -92,14 +101,17 @@ describe("an election timeout (Raft paper 5.2)", () => {
     ]);
   });
 
-  it.each([1, 5, 14])("never expires if the leader sends heartbeats at a tick interval of %i", (ticks) => {
-    const solo = inRole("follower", { extraTimeoutTicks: 5 });
-    for (let round = 0; round < 5; round += 1) {
-      solo.tick(ticks);
-      solo.heartbeat(2);
-    }
-    expect(solo.view).toMatchObject({ role: "follower", term: 1, leader: 2 });
-  });
+  it.each([1, 5, 14])(
+    "never expires if the leader sends heartbeats at a tick interval of %i",
+    (ticks) => {
+      const solo = inRole("follower", { extraTimeoutTicks: 5 });
+      for (let round = 0; round < 5; round += 1) {
+        solo.tick(ticks);
+        solo.heartbeat(2);
+      }
+      expect(solo.view).toMatchObject({ role: "follower", term: 1, leader: 2 });
+    },
+  );
 
   it("is uniformly distributed between 1 and 2 times the configured value", () => {
     const solo = new ScriptedMember({ random: seeded(3) });
@@ -231,14 +243,17 @@ describe("a campaign (Raft paper 5.2)", () => {
     { terms: [1], last: [1, 1] },
     { terms: [1, 2], last: [2, 2] },
     { terms: [1, 1, 4], last: [3, 4] },
-  ])("sends the last log index ($last.0) and term ($last.1) in its vote requests", ({ terms, last }) => {
-    const solo = new ScriptedMember({ terms });
-    const named = ofKind(solo.campaign(), "vote").map((vote) => [
-      vote.lastLogIndex,
-      vote.lastLogTerm,
-    ]);
-    expect(named).toEqual([last, last]);
-  });
+  ])(
+    "sends the last log index ($last.0) and term ($last.1) in its vote requests",
+    ({ terms, last }) => {
+      const solo = new ScriptedMember({ terms });
+      const named = ofKind(solo.campaign(), "vote").map((vote) => [
+        vote.lastLogIndex,
+        vote.lastLogTerm,
+      ]);
+      expect(named).toEqual([last, last]);
+    },
+  );
 
   it("is not started by a member that is already the leader", () => {
     const solo = inRole("leader");

@@ -62,7 +62,12 @@ describe("a joint membership change", () => {
     ["defers the demotion of a voter", three, "l1 v4", "(2 3 4)&&(1 2 3) next=(1)"],
     ["adds a learner at once", three, "l4", "(1 2 3)&&(1 2 3) learners=(4)"],
     ["refuses to remove all voters", three, "r1 r2 r3", "allVotersRemoved"],
-    ["keeps a voter that is demoted and promoted in the same change", three, "l1 l1 v1", "(1 2 3)&&(1 2 3)"],
+    [
+      "keeps a voter that is demoted and promoted in the same change",
+      three,
+      "l1 l1 v1",
+      "(1 2 3)&&(1 2 3)",
+    ],
     ["is refused if the current configuration has no voters", emptyMembership, "v1", "noVoters"],
     ["is refused in a joint configuration", joint, "v4", "alreadyJoint"],
   ])("%s", (_, from, steps, expected) => {
@@ -143,7 +148,11 @@ describe("assertMembership", () => {
   it.each([
     ["unsorted voters", { ...three, voters: [2, 1] }, "are sorted"],
     ["a voter that is also a learner", { ...three, learners: [3] }, "a learner is not a voter"],
-    ["a member in learnersNext that is not an outgoing voter", { ...three, learnersNext: [3] }, "outgoing voter"],
+    [
+      "a member in learnersNext that is not an outgoing voter",
+      { ...three, learnersNext: [3] },
+      "outgoing voter",
+    ],
     [
       "autoLeave outside joint consensus",
       { ...three, autoLeave: true },

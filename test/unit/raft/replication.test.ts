@@ -130,13 +130,16 @@ describe("a new leader (Raft paper 5.4.2)", () => {
     { logIndex: 2, commit: 0 },
     { logIndex: 3, commit: 3 },
     { logIndex: 4, commit: 4 },
-  ])("has commit index $commit if a quorum has index $logIndex and its own entries start at 3", (row) => {
-    const solo = ScriptedMember.leader({ terms: [1, 2], term: 2 });
-    solo.propose(1);
-    solo.settle();
-    solo.acknowledge(2, row.logIndex);
-    expect(solo.view.commit).toBe(row.commit);
-  });
+  ])(
+    "has commit index $commit if a quorum has index $logIndex and its own entries start at 3",
+    (row) => {
+      const solo = ScriptedMember.leader({ terms: [1, 2], term: 2 });
+      solo.propose(1);
+      solo.settle();
+      solo.acknowledge(2, row.logIndex);
+      expect(solo.view.commit).toBe(row.commit);
+    },
+  );
 
   it("does not count its own entries toward a quorum until they are durable", () => {
     const solo = settledLeader();
@@ -306,12 +309,15 @@ describe("a follower with commit position 2", () => {
     { commit: 3, expected: 3 },
     { commit: 1, expected: 2 },
     { commit: 0, expected: 2 },
-  ])("has commit position $expected after a heartbeat with commit position $commit", ({ commit, expected }) => {
-    const solo = new ScriptedMember({ terms: [1, 2, 3], term: 3, commit: 2 });
-    const sent = solo.heartbeat(2, commit, 7);
-    expect(ofKind(sent, "heartbeatResponse")).toMatchObject([{ to: 2, term: 3, readRound: 7 }]);
-    expect(solo.view.commit).toBe(expected);
-  });
+  ])(
+    "has commit position $expected after a heartbeat with commit position $commit",
+    ({ commit, expected }) => {
+      const solo = new ScriptedMember({ terms: [1, 2, 3], term: 3, commit: 2 });
+      const sent = solo.heartbeat(2, commit, 7);
+      expect(ofKind(sent, "heartbeatResponse")).toMatchObject([{ to: 2, term: 3, readRound: 7 }]);
+      expect(solo.view.commit).toBe(expected);
+    },
+  );
 });
 
 describe("repairing a follower's log (Raft paper 5.3)", () => {

@@ -129,23 +129,26 @@ describe("the data directory", () => {
     expect(readBootstrapRecord(disk, directory)).toBeUndefined();
   });
 
-  it.each(["raft", "raft/raft"])("is refused if %s/ contains a log of the master's Go implementation", (folder) => {
-    const log = join(directory, folder, "raft-log.db");
-    const beside = new MemoryDisk();
-    prepareDataDirectory(beside, directory);
-    beside.makeDirectory(join(directory, folder));
-    expect(readIdentity(beside, directory)).toBeUndefined();
-    beside.close(beside.open(log, "create"));
-    const error = refusal(() => readIdentity(beside, directory));
-    expect(error.exit).toBe(exitCode.dataRefused);
-    expect(error.message).toContain(`${log} is `);
-    expect(error.message).toContain("data_dir");
+  it.each(["raft", "raft/raft"])(
+    "is refused if %s/ contains a log of the master's Go implementation",
+    (folder) => {
+      const log = join(directory, folder, "raft-log.db");
+      const beside = new MemoryDisk();
+      prepareDataDirectory(beside, directory);
+      beside.makeDirectory(join(directory, folder));
+      expect(readIdentity(beside, directory)).toBeUndefined();
+      beside.close(beside.open(log, "create"));
+      const error = refusal(() => readIdentity(beside, directory));
+      expect(error.exit).toBe(exitCode.dataRefused);
+      expect(error.message).toContain(`${log} is `);
+      expect(error.message).toContain("data_dir");
 
-    const member = formatted();
-    member.makeDirectory(join(directory, folder));
-    member.close(member.open(log, "create"));
-    expect(readIdentity(member, directory)).toEqual(identity);
-  });
+      const member = formatted();
+      member.makeDirectory(join(directory, folder));
+      member.close(member.open(log, "create"));
+      expect(readIdentity(member, directory)).toEqual(identity);
+    },
+  );
 
   it("has a complete identity or none after a power cut at any call", () => {
     const whole = formatted();

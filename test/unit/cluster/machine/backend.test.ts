@@ -36,13 +36,16 @@ describe("mayWrite", () => {
     ["allows no entry", "kubernetes", "kubernetes", "raft", false, false],
     ["allows all entries", "raft", "kubernetes", "kubernetes", true, true],
     ["allows only a leader's first entry", "raft", "kubernetes", "raft", true, false],
-  ] as const)("%s if the state's backend is %s, the last leader's is %s and the writer's is %s", (...row) => {
-    const [, home, leads, asks, ...may] = row;
-    const state = lived(home, leads);
-    const kinds = ["epoch", "command"] as const;
-    expect(kinds.map((kind) => mayWrite(state, asks, kind))).toEqual(may);
-    expect(movedTo(state, asks)).toBe(home === asks ? undefined : home);
-  });
+  ] as const)(
+    "%s if the state's backend is %s, the last leader's is %s and the writer's is %s",
+    (...row) => {
+      const [, home, leads, asks, ...may] = row;
+      const state = lived(home, leads);
+      const kinds = ["epoch", "command"] as const;
+      expect(kinds.map((kind) => mayWrite(state, asks, kind))).toEqual(may);
+      expect(movedTo(state, asks)).toBe(home === asks ? undefined : home);
+    },
+  );
 
   it("allows only a leader's first entry in an empty log, on either backend", () => {
     for (const home of homes) {

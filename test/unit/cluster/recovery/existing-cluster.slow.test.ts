@@ -108,19 +108,22 @@ function passed({ clock }: SimCluster, ms: number): Promise<void> {
 }
 
 describe("two wiped masters that list only each other in `peers`", () => {
-  it.each(Object.entries(slowStarts))("do not form a cluster while the third master %s", async (_, start) => {
-    cluster = await SimCluster.formed({ size: 3 });
-    const members = cluster;
-    for (const at of members.members) await members.stop(at);
-    await start(members);
-    const peers = [1, 2].map((at) => members.addressOf(at));
-    for (const at of [1, 2]) {
-      members.wipe(at);
-      await members.restart(at, { peers });
-    }
-    await members.pass(18_000);
-    expect([1, 2].map((at) => members.member(at).clusterUuid)).toEqual(["", ""]);
-  });
+  it.each(Object.entries(slowStarts))(
+    "do not form a cluster while the third master %s",
+    async (_, start) => {
+      cluster = await SimCluster.formed({ size: 3 });
+      const members = cluster;
+      for (const at of members.members) await members.stop(at);
+      await start(members);
+      const peers = [1, 2].map((at) => members.addressOf(at));
+      for (const at of [1, 2]) {
+        members.wipe(at);
+        await members.restart(at, { peers });
+      }
+      await members.pass(18_000);
+      expect([1, 2].map((at) => members.member(at).clusterUuid)).toEqual(["", ""]);
+    },
+  );
 });
 
 describe("a master with an empty disk and no `peers` setting", () => {

@@ -78,7 +78,11 @@ describe("isOlderLineage", () => {
       recorded(5, first),
       lineageOf(undefined, first + 3),
     ],
-    ["a revived cluster and a new member with an empty log", lineageOf(undefined, 0), recorded(5, first)],
+    [
+      "a revived cluster and a new member with an empty log",
+      lineageOf(undefined, 0),
+      recorded(5, first),
+    ],
   ])("finds no older lineage when comparing %s", (_, one, other) => {
     expect([isOlderLineage(one, other), isOlderLineage(other, one)]).toEqual([false, false]);
   });

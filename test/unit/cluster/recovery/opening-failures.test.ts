@@ -138,31 +138,34 @@ describe("a disk that is full at any write between start and stop", () => {
   it.each([
     ["first", (): MemoryDisk => new MemoryDisk()],
     ["second", formed],
-  ] as const)("makes a member exit with status 75 on its %s run, and the next start succeeds", async (_, prepare) => {
-    const before = await prepare();
-    const whole = before.restart();
-    await lifeOn(whole);
-    expect(whole.mutations).toBeGreaterThan(40);
-    const wentOn: string[] = [];
-    for (let mutation = 1; mutation <= whole.mutations; mutation += 1) {
-      const disk = before.restart();
-      disk.failure = { mutation, code: "ENOSPC" };
-      disk.onMutation = (call, path) => {
-        if (disk.mutations === mutation) wentOn.push(`${call} ${path}`);
-      };
-      const ended: unknown = await lifeOn(disk).catch((thrown: unknown) => thrown);
-      if (ended !== undefined) {
-        const message = expect.stringMatching(/ \/data.*: .*, then (re)?start/) as string;
-        const call = wentOn.pop();
-        expect([call, ended]).toMatchObject([call, { exit: exitCode.temporary, message }]);
+  ] as const)(
+    "makes a member exit with status 75 on its %s run, and the next start succeeds",
+    async (_, prepare) => {
+      const before = await prepare();
+      const whole = before.restart();
+      await lifeOn(whole);
+      expect(whole.mutations).toBeGreaterThan(40);
+      const wentOn: string[] = [];
+      for (let mutation = 1; mutation <= whole.mutations; mutation += 1) {
+        const disk = before.restart();
+        disk.failure = { mutation, code: "ENOSPC" };
+        disk.onMutation = (call, path) => {
+          if (disk.mutations === mutation) wentOn.push(`${call} ${path}`);
+        };
+        const ended: unknown = await lifeOn(disk).catch((thrown: unknown) => thrown);
+        if (ended !== undefined) {
+          const message = expect.stringMatching(/ \/data.*: .*, then (re)?start/) as string;
+          const call = wentOn.pop();
+          expect([call, ended]).toMatchObject([call, { exit: exitCode.temporary, message }]);
+        }
+        await lifeOn(disk.restart());
       }
-      await lifeOn(disk.restart());
-    }
-    // A state store that cannot be opened is rebuilt.
-    expect(wentOn.filter((call) => !/^sync \/data\/state\/gen-\d+\/batches$/.test(call))).toEqual(
-      [],
-    );
-  });
+      // A state store that cannot be opened is rebuilt.
+      expect(wentOn.filter((call) => !/^sync \/data\/state\/gen-\d+\/batches$/.test(call))).toEqual(
+        [],
+      );
+    },
+  );
 });
 
 describe("a disk that fails while a snapshot arrives", () => {

@@ -63,9 +63,12 @@ describe("diskLevel with a low watermark of 100 bytes", () => {
     ["critical", 60, "low"],
     ["critical", 149, "low"],
     ["critical", 150, "room"],
-  ] as const)("given the previous level '%s' and %i free bytes, returns '%s'", (before, free, after) => {
-    expect(diskLevel(before, free, 100)).toBe(after);
-  });
+  ] as const)(
+    "given the previous level '%s' and %i free bytes, returns '%s'",
+    (before, free, after) => {
+      expect(diskLevel(before, free, 100)).toBe(after);
+    },
+  );
 });
 
 describe("a follower that checks free disk space", () => {
