@@ -1,7 +1,7 @@
 /**
  * Runs the leader's shard allocation synchronously on a {@link StateFixture}, without nodes or
- * timers. Allocation has two stages: `replan` computes the desired moves, and `plan` decides which
- * copies to assign or move now. Each applied decision is recorded in `steps`.
+ * timers. First, `computeMoves` runs the planner. Then `plan` decides which copies to assign or move
+ * now. Each applied decision is recorded in `steps`.
  */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
@@ -88,7 +88,7 @@ export class AllocationDriver {
   }
 
   /** Runs the planner to completion, and adopts its result as the desired moves. */
-  replan(): PlanResult {
+  computeMoves(): PlanResult {
     const planner = new Planner();
     const { leaderStats, view } = this;
     planner.feed(feedOfState(view.state, 0));
@@ -141,12 +141,13 @@ export class AllocationDriver {
     for (let round = 0; round < 1_000; round += 1) {
       const steps = this.planAndApply();
       all.push(...steps);
+      // Ends when no unassigned shard is due for a check, and no desired move is left to examine.
       if (steps.length === 0 && !this.view.pending.hasReady && !this.moves.hasMore) return all;
     }
     throw new Error("planning does not come to rest");
   }
 
-  /** Returns the initializing copies that can finish, because their primary is available. */
+  /** Returns the initializing copies of the shards whose primary is assigned. */
   recoveringCopies(): CopyRef[] {
     const refs: CopyRef[] = [];
     for (const index of this.view.state.indices.sortedValues()) {
@@ -178,8 +179,9 @@ export class AllocationDriver {
     for (let round = 0; round < 200; round += 1) {
       this.nowMs += 1_000;
       this.settle();
-      const { moves } = this.replan();
+      const { moves } = this.computeMoves();
       if (this.planAndApplyAll().length > 0) continue;
+      // A move of the kind `place` is for an unassigned copy, so no assigned copy needs to move.
       if (this.moves.isDone && moves.every((move) => move.kind === "place")) return;
     }
     throw new Error("plans do not converge");

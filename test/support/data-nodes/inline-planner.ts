@@ -35,6 +35,7 @@ export class InlinePlanner implements PlannerPort {
   feed(items: Iterable<FeedItem>): void {
     assert(!this.#isClosed, "a closed planner is not fed");
     for (const item of items) {
+      // `PlanRunner` accepts only packed items, as in the worker thread.
       for (const packed of this.#packer.pack(item)) this.#runner.apply(packed);
     }
   }
@@ -69,6 +70,7 @@ export class InlinePlanner implements PlannerPort {
     });
   }
 
+  /** Runs one slice. Delivers the final result, or interim results at growing intervals. */
   #slice(): void {
     this.#slicesCount += 1;
     let numbered: NumberedResult | undefined = this.#runner.slice(limits.unitsPerSliceCount);

@@ -1,6 +1,6 @@
 /**
- * A {@link DevNodeCluster} at the newest feature version, with the actions of an operator. Most
- * methods advance the virtual time until the action has ended.
+ * A {@link DevNodeCluster} with the actions of an operator. Most methods advance the virtual time
+ * until the action has ended.
  */
 import type { FindingsReport } from "../../../src/api/findings-report.js";
 import type { Command } from "../../../src/state/commands.js";
@@ -113,8 +113,9 @@ export class OperatedCluster {
   /** Returns the problems that the master currently diagnoses in the cluster. */
   async findings(): Promise<FindingsReport> {
     const monitor = findingsMonitorOf(this.cluster);
+    const isForwarded = false;
     try {
-      return await this.finish(monitor.report(false));
+      return await this.finish(monitor.report(isForwarded));
     } finally {
       monitor.close();
     }

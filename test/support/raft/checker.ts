@@ -86,7 +86,7 @@ export class ClusterChecker implements MemberObserver {
     let at = logIndex;
     while (at > 0 && !this.#membershipByIndex.has(at)) at -= 1;
     const text = this.#membershipByIndex.get(at);
-    return JSON.parse(assertDefined(text, "the position was applied somewhere")) as Membership;
+    return JSON.parse(assertDefined(text, "a configuration precedes this log index")) as Membership;
   }
 
   #checkLeader(member: SimMember, view: RaftView, before: RaftView | undefined): void {

@@ -29,7 +29,7 @@ function learn(cluster: StateFixture, shards: readonly ReportedShard[]): void {
   expect(cluster.state.nodes.get("g1")?.dangling).toHaveLength(listedMax);
 }
 
-describe("a dangling shard that is unlisted because its node has too many", () => {
+describe("a dangling shard that the cluster state omits because of the limit per node", () => {
   it("is not mistaken for a new copy that an earlier leader requested", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
@@ -40,7 +40,7 @@ describe("a dangling shard that is unlisted because its node has too many", () =
     expect(found.failed).toMatchObject({ reason: "allocation_failed" });
   });
 
-  it("is kept when an index of the same name on its node is deleted", () => {
+  it("is kept when an index with the same name is deleted", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "g1");

@@ -170,7 +170,7 @@ describe("placement under random cluster events", { timeout: 120_000 }, () => {
       for (let step = 0; step < 40; step += 1) {
         happen(random, life);
         if (random.below(4) === 0) life.setDesiredMoves(nonsense(random, life));
-        else if (random.below(4) === 0) life.replan();
+        else if (random.below(4) === 0) life.computeMoves();
         actAllowed(life);
       }
       const balance = relocations(life.steps).filter(({ reason }) => reason.includes("evenly"));
@@ -196,7 +196,7 @@ describe("placement under random cluster events", { timeout: 120_000 }, () => {
       }
       life.converge();
       const steps = life.steps.length;
-      life.replan();
+      life.computeMoves();
       expect(life.planAndApplyAll()).toEqual([]);
       expect(life.steps.length).toBe(steps);
     }
@@ -215,12 +215,12 @@ describe("placement under random cluster events", { timeout: 120_000 }, () => {
       life.apply(nodeOffline(nodeId, { incarnation }));
       for (let step = 0; step < 3; step += 1) {
         life.nowMs += 10_000;
-        life.replan();
+        life.computeMoves();
         actAllowed(life);
       }
       life.setLeaderStats({ holds: (id) => id === nodeId });
       life.apply(inZone(Number(nodeId.slice(1))));
-      life.replan();
+      life.computeMoves();
       life.converge();
       expect(places(life.view.state)).toEqual(before);
       const since = life.steps.slice(length);

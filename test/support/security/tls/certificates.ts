@@ -12,7 +12,7 @@ import type { Role } from "../../../../src/security/tls/identity.js";
 
 /**
  * Owners of certificates. m1 and m2 are masters, and node, client and reader are named after their
- * roles. The last three must be rejected. The certificate of `stranger` is from another CA.
+ * roles. `expired`, `revoked` and `stranger` have invalid certificates; another CA issued the last.
  */
 export type Holder =
   "m1" | "m2" | "node" | "client" | "reader" | "expired" | "revoked" | "stranger";
@@ -55,7 +55,7 @@ export class Certificates {
     CertificateAuthority.open(join(this.directory, "own"), () => Date.now()).revoke(holder);
   }
 
-  /** Returns the path of a holder's file. `authority` is the cluster's CA for every holder. */
+  /** Returns the path of a holder's file. The file `authority` is always the cluster's CA. */
   path(holder: Holder, file: keyof typeof fileNames): string {
     if (holder !== "stranger") return join(this.directory, "own", holder, fileNames[file]);
     // The stranger trusts the cluster's CA, but has a certificate from another CA.

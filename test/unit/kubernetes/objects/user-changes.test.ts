@@ -346,11 +346,14 @@ describe("a new leader whose predecessor was interrupted", () => {
     await kubectl.pass(3_000);
   }
 
-  it.each([0, 1, 2, 3, 4])("finishes creating an index after %i API writes", async (writes) => {
-    await interruptAfter(writes, () => kubectl.create("products", { shards: 2 }));
-    expect(proposedAbout("products")).toEqual(["index.create"]);
-    expect(kubectl.status("products")).toMatchObject({ state: "ACTIVE", health: "green" });
-  });
+  it.each([0, 1, 2, 3, 4])(
+    "creates the index if its predecessor stopped after %i API writes",
+    async (writes) => {
+      await interruptAfter(writes, () => kubectl.create("products", { shards: 2 }));
+      expect(proposedAbout("products")).toEqual(["index.create"]);
+      expect(kubectl.status("products")).toMatchObject({ state: "ACTIVE", health: "green" });
+    },
+  );
 
   it.each([0, 1, 2, 3])("finishes deleting an index after %i API writes", async (writes) => {
     kubectl.create("products", { shards: 2 });

@@ -282,7 +282,7 @@ describe("a server that shuts down", () => {
     expect(await asked).toBe("UNAVAILABLE: read ECONNRESET");
   });
 
-  it("fails waiting calls with UNAVAILABLE if it sends GOAWAY on every connection", async () => {
+  it("the client fails queued calls with UNAVAILABLE if every connection gets GOAWAY", async () => {
     const away = goAwayFrame(0, errorCode.none, "");
     server.greeting = Buffer.concat([settingsFrame([[settingId.streamsCountMax, 0]]), away]);
     const asked = [ask(), ask()];

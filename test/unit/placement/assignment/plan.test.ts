@@ -185,7 +185,7 @@ describe("balancing", () => {
     life.apply({ kind: "cluster.settings", changes });
     life.apply(nodeRegister("n3"));
     expect(life.planAndApplyAll()).toEqual([]);
-    life.replan();
+    life.computeMoves();
     expect(life.planAndApplyAll().map(({ assignment }) => assignment.action)).toEqual([
       "relocate",
       "relocate",
@@ -201,7 +201,7 @@ describe("balancing", () => {
   it("is not delayed by constant index creation", () => {
     const life = grown(2, 6);
     life.apply(nodeRegister("n3"));
-    life.replan();
+    life.computeMoves();
     let moves = 0;
     for (let i = 0; i < 6; i += 1) {
       life.apply(indexCreate(`i${String(i)}`, { tiering: { defaultTier: "", tierRules: {} } }));
@@ -217,7 +217,7 @@ describe("balancing", () => {
     createIndex(cluster, "logs", { numberOfShards: 4, numberOfReplicas: 1 });
     for (let shard = 0; shard < 4; shard += 1) place(cluster, shard, ["n1", "n2"]);
     const life = new AllocationDriver(cluster);
-    life.replan();
+    life.computeMoves();
     expect(life.planAndApply().map(({ assignment }) => assignment.action)).toEqual([
       "swapPrimary",
       "swapPrimary",

@@ -197,7 +197,7 @@ describe("the explanation of rebalancing moves", () => {
       life.converge();
       expect(movesSaid(life)).toEqual([]);
       life.apply(nodeRegister("new"));
-      const { moves } = life.replan();
+      const { moves } = life.computeMoves();
       const planned = moves.filter(({ kind }) => kind === "relocate");
       expect(movesSaid(life)).toEqual(planned.map(textOf).sort());
       said += planned.length;

@@ -173,7 +173,7 @@ describe("the simulation of node and zone losses", () => {
   it("reports no risk while a drain moves copies between nodes with enough space", () => {
     const cluster = clusterOf({ percent: 20 });
     cluster.allocator.apply(intentSet("a0", { intent: "drain" }));
-    cluster.allocator.replan();
+    cluster.allocator.computeMoves();
     cluster.allocator.planAndApplyAll();
     expect(cluster.allocator.view.relocations).toBeGreaterThan(0);
     expect(linesOf(cluster)).toEqual([]);
