@@ -1,7 +1,8 @@
 /** Calls that only the leader can serve, sent to followers. */
 import { Metadata, Server, ServerCredentials, status } from "@grpc/grpc-js";
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 
+import { stopForwardingMsMax } from "../../../src/api/limits.js";
 import { MasterError } from "../../../src/base/errors.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { AllocationOutcomeClient } from "../../support/api/allocation-outcome-client.js";
@@ -164,11 +165,24 @@ describe("a member that is not the leader", () => {
     expect(refused.text).toContain("it runs an older release");
   });
 
-  it("forwards no calls during its shutdown", async () => {
-    await follower.server.stop(0);
-    const refused = await client.refused("ListDataNodes", {}, { deadlineMs: 2_000 });
-    expect(refused.code).not.toBe(status.INTERNAL);
+  it("rejects a waiting call late in its shutdown, even if a leader is then known", async () => {
+    const member = new GrpcHarness();
+    await member.start();
+    const direct = new AllocationOutcomeClient(member.port);
+    onTestFinished(async () => {
+      direct.close();
+      await member.stop();
+    });
+    follow(member, "");
+    const run = vi.spyOn(member.deps.leaderCalls, "run");
+    const answer = direct.refused("ListDataNodes", {});
+    await expect.poll(() => run.mock.calls.length, { timeout: 20_000 }).toBe(1);
+    const stopped = member.server.stop(60_000);
+    member.clock.advanceSync(stopForwardingMsMax);
+    follow(member, addressOf(leader));
+    expect(await answer).toMatchObject({ code: status.FAILED_PRECONDITION, errorCode: "stopping" });
     expect(leader.deps.leaderQueries.viewReadsCount).toBe(0);
+    await stopped;
   });
 });
 

@@ -19,7 +19,6 @@ afterEach(async () => {
 it.each([
   ["read_only", ["DELETE /a", "DELETE /*", "POST /a/_close", "PUT /a/_alias/x"], "GET /a"],
   ["metadata", ["DELETE /a", "GET /a", "GET /a/_alias", "GET /_cat/indices"], "GET /b"],
-  ["write", [], "DELETE /a"],
 ])(
   "a %s block on the index `a` allows '$2' (blocked requests: %j)",
   async (block, rejected, allowed) => {
@@ -39,7 +38,15 @@ it.each([
     expect(http.controlPlane.state).toBe(state);
     expect((await http.sendJson(allowed)).status).toBe(200);
     const removal = { [`index.blocks.${block}`]: null };
-    if (rejected.length > 0)
-      expect((await http.sendJson("PUT /a/_settings", removal)).status).toBe(200);
+    expect((await http.sendJson("PUT /a/_settings", removal)).status).toBe(200);
   },
 );
+
+it("a write block is stored but rejects no request, as masters write no documents", async () => {
+  expect((await http.sendJson("PUT /a/_block/write")).status).toBe(200);
+  const { custom } = http.controlPlane.state.indices.get("a")?.settings ?? {};
+  expect(custom).toMatchObject({ "index.blocks.write": "true" });
+  for (const request of ["GET /a", "PUT /a/_alias/x", "DELETE /a"]) {
+    expect([request, (await http.sendJson(request)).status]).toEqual([request, 200]);
+  }
+});

@@ -462,18 +462,28 @@ describe("a deleted Lease", () => {
   });
 });
 
-describe("a new cluster", () => {
-  it.each([1, 2, 3])("can form despite an old empty log entry at position %i", async (position) => {
+describe("a new cluster that finds an old placeholder object", () => {
+  async function startWithPlaceholder(position: number): Promise<void> {
     await start();
     for (const at of masters.places) await masters.stop(at);
     deleteObjects(masters.environment.server, "quidditchlogs", "quidditchsnapshots");
     masters.environment.server.respond("DELETE", `${leases}/${masters.name}`);
     reserve(position);
     await masters.restart(0);
-    await masters.environment.pass(5000);
-    if (masters.member(0).waitsBecause?.includes("cluster rewrite") === true) {
-      expect(await rewrite(0, true)).toBe("done");
-    }
+  }
+
+  it("needs a rewrite, but no --accept-data-loss, if it is at position 1", async () => {
+    await startWithPlaceholder(1);
+    await untilDamaged(0);
+    expect(await write(0, "early")).toBe(false);
+    expect(await rewrite(0)).toBe("done");
     expect(await masters.leader()).toBe(0);
+    expect(await write(0, "a")).toBe(true);
+  });
+
+  it.each([2, 3])("forms without a rewrite if it is at position %i", async (position) => {
+    await startWithPlaceholder(position);
+    expect(await masters.leader()).toBe(0);
+    for (const name of ["a", "b", "c"]) expect(await write(0, name)).toBe(true);
   });
 });

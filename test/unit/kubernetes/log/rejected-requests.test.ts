@@ -118,7 +118,9 @@ describe("a master whose requests are rejected", () => {
       // Reads of the log continue for both the Lease and the watch.
       expect(Math.max(...counts.values())).toBeLessThanOrEqual(22);
       const rejected = [...counts].filter(([request]) => request.startsWith(rejectedKind));
-      expect(Math.max(0, ...rejected.map(([, count]) => count))).toBeLessThanOrEqual(12);
+      const retriesCount = Math.max(0, ...rejected.map(([, count]) => count));
+      expect(retriesCount).toBeGreaterThan(0);
+      expect(retriesCount).toBeLessThanOrEqual(12);
     },
   );
 });

@@ -171,7 +171,11 @@ describe("a log rewrite without --accept-data-loss", () => {
     await masters.environment.pass(masterSilentMs + 2 * masterRenewMs);
     remove("quidditchlogs");
     await masters.environment.pass(1500);
-    expect(await rewrite(0)).not.toMatch(/have not reported/);
+    expect(await rewrite(0)).toBe("done");
+    await masters.restart(1);
+    await masters.leader();
+    await masters.untilAgreed();
+    expect(masters.plane(1).local().state.indices.sortedKeys()).toEqual(["one"]);
   });
 });
 

@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { limits } from "../../../../src/placement/limits.js";
 import type { DesiredMove } from "../../../../src/placement/balancer/planner-port.js";
 import { AllocationDriver } from "../../../support/data-nodes/allocation-driver.js";
-import { createIndex } from "../../../support/data-nodes/report-builders.js";
+import { createIndex, createIndexOn } from "../../../support/data-nodes/report-builders.js";
 import {
   indexCreate,
   intentSet,
@@ -143,14 +143,20 @@ describe("rebalancing moves", () => {
     }
   });
 
-  it("stop waiting for a lost node after delayed_timeout", () => {
+  it("stop waiting for a lost node after delayed_timeout, and then run", () => {
+    // Only shards whose copies are all active are rebalanced, so `docs` cannot move.
+    createIndexOn(made.cluster, "solo", "n1");
+    made = new AllocationDriver(made.cluster);
     made.apply(nodeOffline("n2"));
     setting(made, "cluster.routing.allocation.enable", "primaries");
-    made.setDesiredMoves([swap(0)]);
+    setting(made, "cluster.routing.allocation.allow_rebalance", "always");
+    made.setDesiredMoves([move(0, { indexName: "solo", slot: 0, fromNode: "n1" })]);
+    made.nowMs += 59_000;
     expect(made.planAndApplyAll()).toEqual([]);
-    expect(made.view.awaitsNodes(made.nowMs)).toBe(true);
-    made.nowMs += 60_000;
-    expect(made.view.awaitsNodes(made.nowMs)).toBe(false);
+    made.nowMs += 1000;
+    expect(made.planAndApplyAll()).toMatchObject([
+      { assignment: { action: "relocate", indexName: "solo", nodeId: "n3" } },
+    ]);
   });
 
   it("are checked again after a node joins or leaves, and dropped if they gain nothing", () => {
