@@ -38,8 +38,6 @@ describe("an unsupported or oversized request", () => {
     ["next line", "POST /a/_bulk", jsonLines([{ index: {} }, {}, { index: {} }])],
     ["more than 16384 bytes", "POST /a/_bulk", `{"delete":{"_id":"1"}}${" ".repeat(20_000)}\n`],
     ["too many values", "POST /a/_search", { query: { terms: { n: Array(250_000).fill(1) } } }],
-    ["too long", `POST /${"x".repeat(301)}/_bulk`, jsonLines([{ delete: { _id: "1" } }])],
-    ["too long", `POST /${"x".repeat(301)}/_mget`, { ids: ["1"] }],
     [
       "so many [fields]",
       "POST /a/_search",
@@ -52,6 +50,17 @@ describe("an unsupported or oversized request", () => {
     expect([response.status, JSON.stringify(response.body)]).toEqual([
       400,
       expect.stringContaining(words),
+    ]);
+  });
+
+  it.each([
+    ["_bulk", jsonLines([{ delete: { _id: "1" } }])],
+    ["_mget", { ids: ["1"] }],
+  ])("gets status 400 if the index name in the path of %s is too long", async (endpoint, body) => {
+    const response = await send(cluster.node(), `POST /${"x".repeat(301)}/${endpoint}`, body);
+    expect([response.status, JSON.stringify(response.body)]).toEqual([
+      400,
+      expect.stringContaining("too long"),
     ]);
   });
 });

@@ -575,23 +575,23 @@ describe("NodeHeartbeat", () => {
 
 describe("error handling", () => {
   it.each([
-    ["no_leader", status.FAILED_PRECONDITION],
-    ["not_leader", status.FAILED_PRECONDITION],
-    ["stopping", status.FAILED_PRECONDITION],
-    ["leader_lost", status.UNAVAILABLE],
-    ["deadline", status.DEADLINE_EXCEEDED],
-    ["overloaded", status.RESOURCE_EXHAUSTED],
-    ["limit_exceeded", status.RESOURCE_EXHAUSTED],
-    ["version_conflict", status.ABORTED],
-    ["wrong_state", status.ABORTED],
-    ["node_not_found", status.NOT_FOUND],
-    ["shard_not_found", status.NOT_FOUND],
-    ["unimplemented", status.UNIMPLEMENTED],
-    ["corrupt", status.DATA_LOSS],
-  ] as const)("maps the error code %s to gRPC status %i", async (code, expected) => {
+    ["no_leader", "FAILED_PRECONDITION"],
+    ["not_leader", "FAILED_PRECONDITION"],
+    ["stopping", "FAILED_PRECONDITION"],
+    ["leader_lost", "UNAVAILABLE"],
+    ["deadline", "DEADLINE_EXCEEDED"],
+    ["overloaded", "RESOURCE_EXHAUSTED"],
+    ["limit_exceeded", "RESOURCE_EXHAUSTED"],
+    ["version_conflict", "ABORTED"],
+    ["wrong_state", "ABORTED"],
+    ["node_not_found", "NOT_FOUND"],
+    ["shard_not_found", "NOT_FOUND"],
+    ["unimplemented", "UNIMPLEMENTED"],
+    ["corrupt", "DATA_LOSS"],
+  ] as const)("maps the error code %s to gRPC status %s", async (code, expected) => {
     harness.controlPlane.failures.push(new MasterError(code, "said why", { shard: 7 }));
     const { error, trailer } = await harness.call("DeleteIndex", { index_name: "logs" });
-    expect(error).toMatchObject({ code: expected, details: "said why" });
+    expect(error).toMatchObject({ code: status[expected], details: "said why" });
     expect(trailer.get("quidditch-error-code")).toEqual([code]);
     expect(trailer.get("quidditch-error-details")).toEqual(['{"shard":7}']);
     expect(trailer.get("quidditch-leader")).toEqual(["127.0.0.1:9301"]);

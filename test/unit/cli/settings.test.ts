@@ -186,12 +186,12 @@ it("settings history shortens a long value in the table, but not in JSON", async
 });
 
 it.each([
-  ["cluster.routing.allocation.enable", undefined, "all"],
-  ["cluster.routing.allocation.enable", "primaries", "primaries"],
-  ["cluster.metadata.note", undefined, "unset"],
+  ["cluster.routing.allocation.enable", "its default", undefined, "all"],
+  ["cluster.routing.allocation.enable", "its previous value", "primaries", "primaries"],
+  ["cluster.metadata.note", "no value", undefined, "unset"],
 ])(
-  "'settings get' shows the value that %s will have after its expiry (previous value: %s)",
-  async (key, before, shown) => {
+  "'settings get' shows that %s will have %s after its expiry",
+  async (key, _outcome, before, shown) => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     if (before !== undefined) await run(`settings set ${key}=${before}`);
     expect(await run("settings get")).not.toContain("expiry");

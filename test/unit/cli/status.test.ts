@@ -92,9 +92,14 @@ describe("status", () => {
   });
 
   it.each([
-    [1_700_000_600_000, /^ {2}return of m3 with an empty disk; .*, until \S+.*\)$/m, false],
-    [undefined, /^ {2}return of m3 with an empty disk; .*, no fixed end\)$/m, true],
-  ])("reports a master with an empty disk (waits until: %s)", async (untilMs, line, isManual) => {
+    [
+      "until a fixed time",
+      1_700_000_600_000,
+      /^ {2}return of m3 with an empty disk; .*, until \S+.*\)$/m,
+      false,
+    ],
+    ["indefinitely", undefined, /^ {2}return of m3 with an empty disk; .*, no fixed end\)$/m, true],
+  ])("reports a master with an empty disk that waits %s", async (_, untilMs, line, isManual) => {
     scene.registerNodes("n1");
     admin.edit(103, { lastContactMs: 60_000 });
     const waitingMasters = [{ nodeId: "m3", sinceMs: 1_700_000_000_000, untilMs }];

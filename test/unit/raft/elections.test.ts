@@ -573,6 +573,14 @@ describe("a message from the leader of an old term", () => {
   });
 });
 
+describe("a leader that does not check its quorum", () => {
+  it("stays leader without replies", () => {
+    const three = ScriptedMember.leader();
+    three.tick(50);
+    expect(three.role).toBe("leader");
+  });
+});
+
 describe("a leader that checks its quorum (Raft thesis 6.2)", () => {
   it.each([
     { who: "no member", answers: [], role: "follower" },
@@ -608,10 +616,7 @@ describe("a leader that checks its quorum (Raft thesis 6.2)", () => {
     expect(solo.role).toBe("follower");
   });
 
-  it("stays leader without replies if checkQuorum is off or it is the only voter", () => {
-    const three = ScriptedMember.leader();
-    three.tick(50);
-    expect(three.role).toBe("leader");
+  it("stays leader without replies if it is the only voter", () => {
     const alone = ScriptedMember.leader({ voters: [1], config: { checkQuorum: true } });
     alone.tick(50);
     expect(alone.role).toBe("leader");

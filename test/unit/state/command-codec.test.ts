@@ -93,15 +93,28 @@ const commands: readonly Command[] = [
   { kind: "node.unregister", nodeId: "n1", processUuid: "process-1" },
 ];
 
+/** Labels that tell apart the commands of one kind, in the order of `commands`. */
+const variants: Readonly<Record<string, readonly string[]>> = {
+  "node.unregister": ["without a process UUID", "with a process UUID"],
+  "index.delete": ["without preconditions", "with preconditions"],
+  "index.settings": ["with an empty patch", "with a full patch"],
+  "index.state": ["to closed", "to open"],
+};
+const rows = commands.map((command) => {
+  const sameKind = commands.filter(({ kind }) => kind === command.kind);
+  const variant = variants[command.kind]?.[sameKind.indexOf(command)];
+  return [variant === undefined ? command.kind : `${command.kind} (${variant})`, command] as const;
+});
+
 describe("command codec", () => {
-  it.each(commands)("encodes $kind canonically, and decodes it unchanged", (command) => {
+  it.each(rows)("encodes %s canonically, and decodes it unchanged", (_, command) => {
     const text = encodeCommand(command);
     expect(decodeCommand(text)).toEqual(command);
     const reversed = Object.fromEntries(Object.entries(command).reverse()) as unknown as Command;
     expect(encodeCommand(reversed)).toBe(text);
   });
 
-  it.each(commands)("rejects $kind with a missing, extra or mistyped field", (command) => {
+  it.each(rows)("rejects %s with a missing, extra or mistyped field", (_, command) => {
     const optional = new Set(["expectedVersion", "expectedUuid"]);
     if (command.kind === "node.unregister") optional.add("processUuid");
     for (const key of Object.keys(command)) {

@@ -176,24 +176,41 @@ describe("a membership message", () => {
   const many = Array.from({ length: membersCountMax + 1 }, (_, n) => n + 1);
   const member = { memberId: 1, nodeId: "m", address: "a", suffrage: "voter" } as const;
   const remove = { kind: "remove", memberId: 0 } as const;
-  it.each<[string, () => unknown]>([
-    ["member_id", () => probeBack({ ...answer, memberId: 0 })],
-    ["node_id", () => probeBack({ ...answer, nodeId: long })],
-    ["peers", () => probeBack({ ...answer, peers: many.map(String) })],
-    ["members", () => probeBack({ ...answer, members: many.map(() => member) })],
-    ["removed", () => probeBack({ ...answer, removed: [0] })],
-    ["leader_epoch", () => probeBack({ ...answer, leaderEpoch: 2 ** 60 })],
-    ["member_id", () => callBack({ clusterUuid: "c", request: remove, budgetMs: 1 })],
-    ["cluster_uuid", () => callBack({ clusterUuid: long, request: remove, budgetMs: 1 })],
-    ["kind", () => decodeAdminister(Administer.requestDeserialize(Buffer.alloc(0)))],
+  it.each<[string, string, () => unknown]>([
+    ["member_id", "a probe response", () => probeBack({ ...answer, memberId: 0 })],
+    ["node_id", "a probe response", () => probeBack({ ...answer, nodeId: long })],
+    ["peers", "a probe response", () => probeBack({ ...answer, peers: many.map(String) })],
     [
       "members",
+      "a probe response",
+      () => probeBack({ ...answer, members: many.map(() => member) }),
+    ],
+    ["removed", "a probe response", () => probeBack({ ...answer, removed: [0] })],
+    ["leader_epoch", "a probe response", () => probeBack({ ...answer, leaderEpoch: 2 ** 60 })],
+    [
+      "member_id",
+      "a membership request",
+      () => callBack({ clusterUuid: "c", request: remove, budgetMs: 1 }),
+    ],
+    [
+      "cluster_uuid",
+      "a membership request",
+      () => callBack({ clusterUuid: long, request: remove, budgetMs: 1 }),
+    ],
+    [
+      "kind",
+      "a membership request",
+      () => decodeAdminister(Administer.requestDeserialize(Buffer.alloc(0))),
+    ],
+    [
+      "members",
+      "a membership response",
       () =>
         decodeAdministered(
           Administer.responseDeserialize(Administer.responseSerialize({ accepted: true })),
         ),
     ],
-  ])("is rejected if the field %s is out of bounds", (field, decode) => {
+  ])("is rejected if the field %s of %s is out of bounds", (field, _message, decode) => {
     let thrown: unknown;
     try {
       decode();

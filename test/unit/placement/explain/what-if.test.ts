@@ -85,14 +85,19 @@ describe("a what-if plan", () => {
     for (const node of plan.nodes) expect(node.bytesPeak).toBeGreaterThanOrEqual(node.bytesAtEnd);
   });
 
-  it.each<[string, Partial<Hypothetical>]>([
-    ["must_leave", { settings: { "cluster.routing.allocation.total_shards_per_node": "2" } }],
+  it.each<[string, string, Partial<Hypothetical>]>([
     [
       "must_leave",
+      "a shard limit for the cluster",
+      { settings: { "cluster.routing.allocation.total_shards_per_node": "2" } },
+    ],
+    [
+      "must_leave",
+      "a shard limit for the index",
       { indexSettings: { logs: { "index.routing.allocation.total_shards_per_node": "2" } } },
     ],
-    ["balance", {}],
-  ])("labels moves to added nodes as %s, given the changes %j", (cause, more) => {
+    ["balance", "no other change", {}],
+  ])("labels moves to added nodes as %s, given %s", (cause, _changes, more) => {
     const { view, leaderStats } = settledWorld();
     const addNodes = [{ count: 2, tier: "hot", labels: {}, diskBytes: 10_000 }];
     const hypothetical = { ...nothing, addNodes, ...more };
@@ -232,13 +237,13 @@ describe("applying a plan", () => {
     expect(heldBy(world, "n1")).toBe(heldCount);
   });
 
-  it.each<[string, Partial<Hypothetical>]>([
-    ["2", {}],
-    ["2", { settings: { other: "1" } }],
-    ["2", { settings: { seen: "1" }, drain: ["n1"] }],
-    ["0", { drain: ["n1"] }],
-    ["1", { drain: ["n1"] }],
-  ])("sets %s replicas before it assigns copies (other changes: %j)", (replicas, more) => {
+  it.each<[string, string, Partial<Hypothetical>]>([
+    ["2", "no other change", {}],
+    ["2", "a cluster setting", { settings: { other: "1" } }],
+    ["2", "a cluster setting and a drain", { settings: { seen: "1" }, drain: ["n1"] }],
+    ["0", "a drain", { drain: ["n1"] }],
+    ["1", "a drain", { drain: ["n1"] }],
+  ])("sets %s replicas before it assigns copies, given %s", (replicas, _changes, more) => {
     const world = settledWorld();
     const indexSettings = { logs: { "index.number_of_replicas": replicas } };
     const plan = ask(world, { indexSettings, ...more });
