@@ -172,7 +172,7 @@ export class AllocationDriver {
   }
 
   /**
-   * Alternates {@link settle} and {@link replan} until no copy needs to move. Advances the time,
+   * Alternates {@link settle} and {@link computeMoves} until no copy must move. Advances the time,
    * because moves are delayed while a lost node may return.
    */
   converge(): void {
