@@ -39,8 +39,8 @@ export interface GateOptions {
   readonly isRequired: boolean;
   /**
    * Treatment of TLS clients without a certificate, which are refused if this is undefined. With
-   * `plain`, they have the same permissions as clients without TLS. With `nobody`, they have no
-   * role unless they send a token.
+   * `plain`, they have the same permissions as clients without TLS. With the other value, they have
+   * no role unless they send a token.
    */
   readonly uncertified: "nobody" | "plain" | undefined;
   readonly expected: Expected;
