@@ -72,7 +72,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect((await call("GET", `${logs}/swap`)).body.spec).toMatchObject({ position: 2 });
   });
 
-  it("lets a QuidditchLog change only to empty data or to a later log position", async () => {
+  it("accepts only QuidditchLog updates that clear the data or raise the position", async () => {
     const path = `${logs}/older`;
     const old = versionOf(await call("POST", logs, log("older", 5)));
     const version = versionOf(await call("PUT", path, log("older", 6, old)));
@@ -84,7 +84,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect(await statusOf("PUT", path, changed({ position: 6, data: "" }))).toBe(200);
   });
 
-  it("lets a QuidditchSnapshot change only to a later log position", async () => {
+  it("accepts only QuidditchSnapshot updates that raise the log position", async () => {
     const path = `${custom}/quidditchsnapshots`;
     const spec = { position: 5, chunks: 2, writer: "1", data: "x" };
     const created = await call("POST", path, snapshot("kept", spec));

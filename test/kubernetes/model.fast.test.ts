@@ -136,7 +136,7 @@ describe("a connection to the simulated API server", () => {
 });
 
 describe("administration of the simulated API server", () => {
-  it("restores a backup with its old resourceVersion, plus an optional increment", () => {
+  it("restores a backup, and can bump the resourceVersion as an etcd restore can", () => {
     const { server } = open();
     const lease = (name: string): string =>
       JSON.stringify({ apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata: { name } });

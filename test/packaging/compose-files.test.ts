@@ -102,7 +102,7 @@ describe.each([
     );
   });
 
-  it("keeps running quidditch-devnode if the volume has that program's data", async () => {
+  it("runs quidditch-devnode if its volume has data of quidditch-devnode", async () => {
     const { calls, output } = await start(service, ["fence.json", "shards"]);
     expect(calls.map(([program]) => program)).toEqual(["quidditch-devnode"]);
     expect(parseCommandLine(calls[0]?.slice(1) ?? [])).toMatchObject({ options: expected });

@@ -48,26 +48,31 @@ it("the manifests in the repository match what the chart renders", () => {
   }
 });
 
-describe("controlPlane.mode", () => {
-  it("renders the same manifests by default (auto) as with k8s", () => {
+describe("the Helm value controlPlane.mode", () => {
+  it("renders the manifests of mode k8s if it is not set", () => {
     expect(render("q")).toEqual(render("q", "controlPlane.mode=k8s"));
   });
 
   it.each([
     ["raft", "k8s", { Deployment: 0, StatefulSet: 3 }],
     ["k8s", "raft", { Deployment: 3, StatefulSet: 1 }],
-  ])("renders both master workloads in mode %s if %s.enabled is set", (from, to, replicas) => {
-    const both = render("q", `controlPlane.mode=${from}`, `controlPlane.${to}.enabled=true`);
-    const names = both.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
-    expect(new Set(names).size).toBe(names.length);
-    const workloads = both.filter(({ spec }) => spec?.template !== undefined);
-    const scales = workloads.map(({ kind, spec }) => [kind, spec?.replicas]);
-    expect(Object.fromEntries(scales)).toEqual(replicas);
-    const service = both.find(({ kind, spec }) => kind === "Service" && spec?.clusterIP !== "None");
-    for (const { spec } of workloads) {
-      expect(spec?.template?.metadata.labels).toMatchObject(podSelectorOf(service) ?? {});
-    }
-  });
+  ])(
+    "renders a Deployment and a StatefulSet if it is %s and controlPlane.%s.enabled is true",
+    (from, to, replicas) => {
+      const both = render("q", `controlPlane.mode=${from}`, `controlPlane.${to}.enabled=true`);
+      const names = both.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
+      expect(new Set(names).size).toBe(names.length);
+      const workloads = both.filter(({ spec }) => spec?.template !== undefined);
+      const scales = workloads.map(({ kind, spec }) => [kind, spec?.replicas]);
+      expect(Object.fromEntries(scales)).toEqual(replicas);
+      const service = both.find(
+        ({ kind, spec }) => kind === "Service" && spec?.clusterIP !== "None",
+      );
+      for (const { spec } of workloads) {
+        expect(spec?.template?.metadata.labels).toMatchObject(podSelectorOf(service) ?? {});
+      }
+    },
+  );
 
   it("grants rights on quidditchlogs in mode k8s, but not in mode raft", () => {
     const rights = (mode: string): readonly string[] =>
@@ -98,14 +103,14 @@ describe("the hook Jobs of a Helm upgrade", () => {
     );
   });
 
-  it("succeed on an image without quidditch-hooks, but the finish-upgrade Job fails", () => {
+  it("succeed even if the image lacks quidditch-hooks, except the finish-upgrade Job", () => {
     const statuses = commandsOf(`controlPlane.finishUpgrade=${programVersion()}`).map(
       ([shell = "", ...words]) => spawnSync(shell, words.with(3, "/missing/hooks")).status,
     );
     expect(statuses).toEqual([0, 1]);
   });
 
-  it("do not finish the upgrade if the value finishUpgrade is not the image's version", () => {
+  it("do not finish the upgrade if finishUpgrade differs from the image's version", () => {
     const options = commandsOf(`controlPlane.finishUpgrade=${programVersion()}`)[1]?.at(-1) ?? "";
     const words = ["finish-upgrade", options.replace(programVersion(), "0.5.0")];
     const output = execFileSync(projectPath("dist/quidditch-hooks"), words, { encoding: "utf8" });
@@ -119,7 +124,7 @@ describe("the hook Jobs of a Helm upgrade", () => {
 
 describe("the rendered chart", () => {
   it.each(["quidditch-cluster", "books", "my-quidditch-cluster"])(
-    "names the masters' Lease in the Role if clusterName is %s",
+    "restricts the Role to the cluster's own Lease (clusterName: %s)",
     (clusterName) => {
       const rules = render("q", `clusterName=${clusterName}`).flatMap((one) => one.rules ?? []);
       const named = rules.filter(({ resourceNames }) => resourceNames !== undefined);
@@ -253,7 +258,7 @@ describe("the Helm chart", () => {
     ["clusterName=Books", "/clusterName"],
     ["tls.mode=off", "/tls/mode"],
     ["controlPlain.mode=raft", "controlPlain"],
-  ])("rejects --set %s with an error that mentions %s", (value, place) => {
+  ])("rejects invalid values with an error that names a setting: --set %s", (value, place) => {
     const { status, stderr } = helmTemplate("q", value);
     expect(status).not.toBe(0);
     expect(stderr).toContain(place);

@@ -14,10 +14,13 @@ describe("the chaos test's log check", () => {
     ["error", "peer-state-differs"],
     ["error", "states-differ"],
     ["error", "grpc-call-failed"],
-  ])("reports a line with level %s and event '%s' as a problem", (level, event) => {
-    const bad = line(level, event);
-    expect(logFindings([line("info", "starting"), bad, ""].join("\n"))).toEqual([bad]);
-  });
+  ])(
+    "reports a log line that no injected fault explains (level %s, event '%s')",
+    (level, event) => {
+      const bad = line(level, event);
+      expect(logFindings([line("info", "starting"), bad, ""].join("\n"))).toEqual([bad]);
+    },
+  );
 
   it.each([
     ["error", "disk-low"],
@@ -26,7 +29,7 @@ describe("the chaos test's log check", () => {
     ["error", "removed"],
     ["fatal", "fatal"],
     ["warn", "peer-silent"],
-  ])("ignores a line with level %s and event '%s', as expected under faults", (level, event) => {
+  ])("ignores a log line that injected faults can cause (level %s, event '%s')", (level, event) => {
     expect(logFindings(line(level, event))).toEqual([]);
   });
 

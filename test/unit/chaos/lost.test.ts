@@ -35,7 +35,7 @@ describe("the check for lost acknowledged writes", () => {
     ["an unacknowledged update changed the index", [created, lostUpdate], index(6, "x")],
     ["an unacknowledged deletion removed the index", [created, lostDelete], {}],
     [
-      "an unacknowledged write explains why a deleted index exists",
+      "a deleted index exists again because of an unacknowledged write",
       [created, deleted, lostUpdate],
       index(10, "x"),
     ],

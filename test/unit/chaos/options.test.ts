@@ -21,19 +21,31 @@ describe("the chaos test's command line", () => {
   });
 
   it.each([
-    [[], "--minutes is a number"],
-    [["--minutes", "0"], "--minutes is a number"],
-    [["--minutes", "x"], "--minutes is a number"],
-    [["--minutes", "100000"], "--minutes is a number"],
-    [["--minutes", "1", "--seed", "1.5"], "--seed is a whole number"],
-    [["--minutes", "1", "--seed", "-1"], "--seed"],
-    [["--minutes", "1", "--without", "rain"], "--without rain: the kinds are kill,"],
-    [["--failover", "0"], "--failover is a whole number"],
-    [["--failover", "2", "--minutes", "1"], "--failover stands alone"],
-    [["--lost-masters", "0.5"], "--lost-masters is a whole number"],
-    [["--lost-masters", "2", "--failover", "1"], "--failover stands alone"],
-    [["--rain"], "Unknown option"],
-  ])("rejects the arguments %j with an error that contains '%s'", (args, why) => {
+    ["an empty list of arguments", [], "--minutes is a number"],
+    ["a duration of 0 minutes", ["--minutes", "0"], "--minutes is a number"],
+    ["a duration that is not a number", ["--minutes", "x"], "--minutes is a number"],
+    ["a duration that is too long", ["--minutes", "100000"], "--minutes is a number"],
+    ["a fractional seed", ["--minutes", "1", "--seed", "1.5"], "--seed is a whole number"],
+    ["a negative seed", ["--minutes", "1", "--seed", "-1"], "--seed"],
+    [
+      "an unknown kind of fault in --without",
+      ["--minutes", "1", "--without", "rain"], "--without rain: the kinds are kill,",
+    ],
+    ["a count of 0 for --failover", ["--failover", "0"], "--failover is a whole number"],
+    [
+      "--failover together with --minutes",
+      ["--failover", "2", "--minutes", "1"], "--failover stands alone",
+    ],
+    [
+      "a fractional count for --lost-masters",
+      ["--lost-masters", "0.5"], "--lost-masters is a whole number",
+    ],
+    [
+      "--lost-masters together with --failover",
+      ["--lost-masters", "2", "--failover", "1"], "--failover stands alone",
+    ],
+    ["an unknown option", ["--rain"], "Unknown option"],
+  ])("rejects %s", (_, args, why) => {
     expect(() => parseOptions(args, 1)).toThrow(why);
   });
 });

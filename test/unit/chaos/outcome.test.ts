@@ -9,10 +9,10 @@ function failure(code: number, details = ""): Error {
 
 describe("the chaos test's classification of errors", () => {
   it.each([
-    [status.ALREADY_EXISTS, "exists"],
-    [status.NOT_FOUND, "missing"],
-    [status.ABORTED, "conflict"],
-  ])("treats gRPC status code %i as the definite response '%s'", (code, kind) => {
+    ["ALREADY_EXISTS", status.ALREADY_EXISTS, "exists"],
+    ["NOT_FOUND", status.NOT_FOUND, "missing"],
+    ["ABORTED", status.ABORTED, "conflict"],
+  ])("treats the gRPC status %s as a known outcome of the call", (_, code, kind) => {
     const outcome = outcomeOfError(failure(code), false);
     expect(outcome).toEqual({ kind: "answered", output: { kind } });
   });
@@ -25,16 +25,31 @@ describe("the chaos test's classification of errors", () => {
   });
 
   it.each([
-    [status.FAILED_PRECONDITION, "", "failed"],
-    [status.RESOURCE_EXHAUSTED, "", "failed"],
-    [status.UNAVAILABLE, "No connection established. Last error: connect ECONNREFUSED", "failed"],
-    [status.UNAVAILABLE, "Connection dropped", "unknown"],
-    [status.UNAVAILABLE, "the leader was lost", "unknown"],
-    [status.DEADLINE_EXCEEDED, "", "unknown"],
-    [status.CANCELLED, "", "unknown"],
-    [status.INTERNAL, "Received RST_STREAM with code 2 (Internal server error)", "unknown"],
-    [status.UNKNOWN, "No status information received", "unknown"],
-  ])("classifies a call with gRPC status %i and message %j as '%s'", (code, details, kind) => {
+    ["FAILED_PRECONDITION as a definite failure", status.FAILED_PRECONDITION, "", "failed"],
+    ["RESOURCE_EXHAUSTED as a definite failure", status.RESOURCE_EXHAUSTED, "", "failed"],
+    [
+      "a refused connection as a definite failure",
+      status.UNAVAILABLE, "No connection established. Last error: connect ECONNREFUSED", "failed",
+    ],
+    [
+      "a dropped connection as an unknown outcome",
+      status.UNAVAILABLE, "Connection dropped", "unknown",
+    ],
+    [
+      "the loss of the leader as an unknown outcome",
+      status.UNAVAILABLE, "the leader was lost", "unknown",
+    ],
+    ["DEADLINE_EXCEEDED as an unknown outcome", status.DEADLINE_EXCEEDED, "", "unknown"],
+    ["CANCELLED as an unknown outcome", status.CANCELLED, "", "unknown"],
+    [
+      "a reset HTTP/2 stream as an unknown outcome",
+      status.INTERNAL, "Received RST_STREAM with code 2 (Internal server error)", "unknown",
+    ],
+    [
+      "a response without a gRPC status as an unknown outcome",
+      status.UNKNOWN, "No status information received", "unknown",
+    ],
+  ])("treats %s", (_, code, details, kind) => {
     const outcome = outcomeOfError(failure(code, details), false);
     expect(outcome.kind).toBe(kind);
     expect(outcome).not.toHaveProperty("isFinding");
@@ -43,7 +58,7 @@ describe("the chaos test's classification of errors", () => {
   it.each([
     ...[status.INVALID_ARGUMENT, status.UNIMPLEMENTED, status.DATA_LOSS, status.OUT_OF_RANGE],
     ...[status.INTERNAL, status.UNKNOWN, status.PERMISSION_DENIED],
-  ])("reports the unexpected gRPC status %i as a problem", (code) => {
+  ])("reports an unexpected gRPC status as a problem (status code %i)", (code) => {
     const outcome = outcomeOfError(failure(code, "why"), false);
     expect(outcome).toMatchObject({ kind: "unknown", isFinding: true });
     expect(outcome).toHaveProperty("status", `${status[code]}: why`);

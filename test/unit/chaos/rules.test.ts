@@ -35,7 +35,7 @@ describe("the chaos test's firewall rules", () => {
     expect(droppedCount("chain input {\n}")).toBe(0);
   });
 
-  it("delay packets with netem if available, otherwise with a lower tbf rate", () => {
+  it("delay packets with netem, or with a rate limit (tbf) if netem is missing", () => {
     expect(delayArguments(100, true)).toEqual(["netem", "delay", "100ms", "50ms"]);
     const rates = [20, 100, 300].map((milliseconds) => {
       const [kind, , rate = ""] = delayArguments(milliseconds, false);

@@ -34,7 +34,7 @@ describe("the model checker for moves between Raft and Kubernetes", () => {
   });
 
   it.each(searchMutants.map((mutant) => [mutant.name, mutant] as const))(
-    "finds the source code to change for the deliberate bug named '%s'",
+    "can inject a deliberate bug into the current source code (bug ID: %s)",
     (_, mutant) => {
       expect(mutate(mutant, sourceOf(mutant))).not.toHaveProperty("problem");
     },

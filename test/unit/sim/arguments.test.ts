@@ -27,21 +27,46 @@ describe("the simulator's command line", () => {
   });
 
   it.each([
-    { args: ["--seeds"], problem: "--seeds needs a value" },
-    { args: ["--seeds", "0"], problem: "--seeds takes a number from 1" },
-    { args: ["--seeds", "many"], problem: "--seeds takes a number from 1" },
-    { args: ["--seed", "-1"], problem: "--seed takes a number" },
-    { args: ["--from", "any"], problem: "--from takes a number or 'random'" },
-    { args: ["--jobs", "0"], problem: "--jobs takes a number from 1 to 64" },
-    { args: ["--drop", "9-7"], problem: "--drop takes numbers and ranges, such as 3,7-9" },
-    { args: ["--drop", "1;2"], problem: "--drop takes numbers and ranges, such as 3,7-9" },
+    { label: "--seeds without a value", args: ["--seeds"], problem: "--seeds needs a value" },
     {
+      label: "a count of 0 for --seeds",
+      args: ["--seeds", "0"],
+      problem: "--seeds takes a number from 1",
+    },
+    {
+      label: "a word as the value of --seeds",
+      args: ["--seeds", "many"],
+      problem: "--seeds takes a number from 1",
+    },
+    { label: "a negative seed", args: ["--seed", "-1"], problem: "--seed takes a number" },
+    {
+      label: "an unknown word as the value of --from",
+      args: ["--from", "any"],
+      problem: "--from takes a number or 'random'",
+    },
+    {
+      label: "a count of 0 for --jobs",
+      args: ["--jobs", "0"],
+      problem: "--jobs takes a number from 1 to 64",
+    },
+    {
+      label: "a descending range in --drop",
+      args: ["--drop", "9-7"],
+      problem: "--drop takes numbers and ranges, such as 3,7-9",
+    },
+    {
+      label: "a semicolon as the separator in --drop",
+      args: ["--drop", "1;2"],
+      problem: "--drop takes numbers and ranges, such as 3,7-9",
+    },
+    {
+      label: "an unknown mode",
       args: ["--mode", "paxos"],
       problem:
         "--mode is one of raft, lost-masters, kubernetes, move, disaster, chart, system, documents",
     },
-    { args: ["--often"], problem: "unknown option --often" },
-  ])("rejects the invalid arguments $args", ({ args, problem }) => {
+    { label: "an unknown option", args: ["--often"], problem: "unknown option --often" },
+  ])("rejects $label", ({ args, problem }) => {
     expect(parseArguments(args)).toBe(problem);
   });
 });
@@ -69,10 +94,10 @@ describe("the simulator's option --from random", () => {
 
 describe("the simulator's option --drop", () => {
   it.each([
-    { numbers: [], text: "" },
-    { numbers: [4], text: "4" },
-    { numbers: [1, 2, 3, 5, 8, 9], text: "1-3,5,8-9" },
-  ])("formats and parses the list $numbers as '$text'", ({ numbers, text }) => {
+    { label: "an empty list", numbers: [], text: "" },
+    { label: "a single number", numbers: [4], text: "4" },
+    { label: "a list with ranges", numbers: [1, 2, 3, 5, 8, 9], text: "1-3,5,8-9" },
+  ])("formats and parses $label", ({ numbers, text }) => {
     expect(formatNumbers(numbers)).toBe(text);
     const parsed = parseArguments(text === "" ? [] : ["--drop", text]);
     expect(parsed).toMatchObject({ dropped: new Set(numbers) });

@@ -176,7 +176,7 @@ describe("the simulator's Raft checker", () => {
     expect(found()).toBe("promise before disk");
   });
 
-  it("detects a follower that acknowledges an entry before it replaces the old one on disk", () => {
+  it("detects a follower that acknowledges a replacement entry before it is on disk", () => {
     const acknowledged: Message = {
       kind: "appendResponse",
       from: 12,

@@ -72,7 +72,7 @@ describe("the simulator's linearizability checker", () => {
   });
 });
 
-describe("the simulator's checker of moves", () => {
+describe("the simulator's checker of moves from Raft to Kubernetes", () => {
   type Sent = readonly [MoveCall["command"], MoveCall["outcome"]];
 
   /** Sends the commands to Raft masters, one after the other. */

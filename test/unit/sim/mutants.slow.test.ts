@@ -13,7 +13,7 @@ describe("mutation testing", () => {
   });
 
   it.each(allMutants.map((mutant) => [mutant.name, mutant] as const))(
-    "finds exactly one place in the source to inject the deliberate bug named '%s'",
+    "can inject a deliberate bug into the current source code (bug ID: %s)",
     (_, mutant) => {
       const source = sourceOf(mutant);
       const mutated = mutate(mutant, source);

@@ -16,7 +16,7 @@ const runs = modeNames.flatMap((name) =>
 
 describe("the simulator", () => {
   it.each(runs)(
-    "keeps all invariants and is deterministic under random faults (mode $name, seed $seed)",
+    "is deterministic and finds no violation under random faults (--mode $name --seed $seed)",
     async ({ name, seed }) => {
       const report = await runSeed(seed, { dropped: new Set(), isTwice: true, mode: modes[name] });
       expect(report.violation).toBeUndefined();
@@ -26,7 +26,7 @@ describe("the simulator", () => {
   );
 
   it.each(["move", "disaster"] as const)(
-    "covers moves from Raft to Kubernetes and back in mode %s",
+    "moves the cluster from Raft to Kubernetes and back in runs with --mode %s",
     async (name) => {
       const seen = new Set<string>();
       for (const seed of [1, 2, 3, 5, 6, 8]) {
@@ -40,7 +40,7 @@ describe("the simulator", () => {
     60_000,
   );
 
-  it("covers moves between Raft and Kubernetes, and scaling, in mode chart", async () => {
+  it("changes the masters' backend and count in runs with --mode chart", async () => {
     const seen = new Set<string>();
     for (const seed of [1, 2, 3, 4]) {
       const { violation, counts } = await modes.chart.simulate(seed, new Set());
@@ -51,31 +51,31 @@ describe("the simulator", () => {
     for (const verb of ["adding", "removing"]) expect(seen).toContain(`Job: ${verb} the member`);
   }, 60_000);
 
-  it("keeps all invariants if a failed replica is created late (seed 410126569)", async () => {
+  it("finds no violation if a failed replica is created late (seed 410126569)", async () => {
     expect((await modes.raft.simulate(410126569, new Set())).violation).toBeUndefined();
   }, 60_000);
 
-  it("keeps all invariants if a cancelled replica is created late (seed 424)", async () => {
+  it("finds no violation if a cancelled replica is created late (seed 424)", async () => {
     expect((await modes.raft.simulate(424, new Set())).violation).toBeUndefined();
   });
 
   it.each([
-    ["raft", 435269507, "a node creates a shard copy after the index was deleted"],
-    ["raft", 435269292, "a node re-registers and then creates a copy already marked as failed"],
-    ["lost-masters", 51180654, "a leader is re-elected between two checks for lost masters"],
-    ["disaster", 142826166, "a lagging master rewrites the log right after an etcd restore"],
-    ["disaster", 142826252, "a lagging master rewrites the log right after its deletion"],
-    ["move", 471230514, "a new Kubernetes log replaces a full one but gets no snapshot"],
+    ["a node creates a shard copy after the index was deleted", "raft", 435269507],
+    ["a re-registered node creates a shard copy that has already failed", "raft", 435269292],
+    ["a leader is re-elected between two checks for lost masters", "lost-masters", 51180654],
+    ["a lagging master rewrites the log right after an etcd restore", "disaster", 142826166],
+    ["a lagging master rewrites the log right after its deletion", "disaster", 142826252],
+    ["a new log without a snapshot replaces a full Kubernetes log", "move", 471230514],
   ] as const)(
-    "keeps all invariants in mode %s with seed %i, where %s",
-    async (name, seed, _) => {
+    "finds no violation if %s (--mode %s --seed %i)",
+    async (_, name, seed) => {
       expect((await modes[name].simulate(seed, new Set())).violation).toBeUndefined();
     },
     60_000,
   );
 
   // 971: an empty disk meets only a member without spares. 983: members change on a full disk.
-  it.each([971, 983])("keeps all invariants if masters are lost (seed %i)", async (seed) => {
+  it.each([971, 983])("finds no violation if masters are lost (seed %i)", async (seed) => {
     const { violation } = await modes["lost-masters"].simulate(seed, new Set());
     expect(violation).toBeUndefined();
   });

@@ -21,8 +21,13 @@ function failing(needed: readonly number[]): {
 }
 
 describe("shrinking a failing simulation", () => {
-  it.each([{ needed: [] }, { needed: [57] }, { needed: [3, 4, 99] }, { needed: [1, 100] }])(
-    "reduces 100 steps to exactly those that the failure needs (here $needed)",
+  it.each([
+    { label: "no steps", needed: [] },
+    { label: "one step", needed: [57] },
+    { label: "three steps", needed: [3, 4, 99] },
+    { label: "the first and the last step", needed: [1, 100] },
+  ])(
+    "removes all unneeded steps if the failure needs $label",
     async ({ needed }) => {
       const { fails } = failing(needed);
       expect(await reduce(hundred, 1000, fails)).toEqual(needed);

@@ -146,7 +146,7 @@ describe("the simulator's guard against nondeterminism", () => {
     expect(touch()).toBeDefined();
   });
 
-  it("reports the error that a timer would have thrown", async () => {
+  it("includes the error from a blocked timer's callback in its report", async () => {
     const touched: string[] = [];
     await isolated(
       async () => {

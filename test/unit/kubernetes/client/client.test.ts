@@ -245,7 +245,7 @@ describe("a watch", () => {
         response.end(event("ERROR", { code: 429, details: { retryAfterSeconds: 3 } }));
       },
     ],
-  ])("reports the Retry-After time from %s", async (_, handler) => {
+  ])("reports the Retry-After time if the server sends it in %s", async (_, handler) => {
     const client = await plainClient(handler);
     const end = await new Promise((resolve) => {
       const onEnd = (...why: unknown[]): void => {

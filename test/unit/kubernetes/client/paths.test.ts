@@ -34,10 +34,13 @@ describe("objectName", () => {
     expect(objectName(name)).toBe(name);
   });
 
-  it.each(["Node_1", "-a", "a-", "a.b", "é", "x".repeat(64)])("makes %j a DNS label", (name) => {
-    expect(objectName(name)).toMatch(/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/);
-    expect(objectName(name).length).toBeLessThanOrEqual(63);
-  });
+  it.each(["Node_1", "-a", "a-", "a.b", "é", "x".repeat(64)])(
+    "converts an invalid name to a valid DNS label: %j",
+    (name) => {
+      expect(objectName(name)).toMatch(/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/);
+      expect(objectName(name).length).toBeLessThanOrEqual(63);
+    },
+  );
 
   it("returns distinct names for inputs that differ only in case or invalid characters", () => {
     const names = ["a_b", "a.b", "A-b", "a-b"].map((name) => objectName(name));

@@ -12,19 +12,19 @@ describe("parseRetryAfter", () => {
   const nowMs = Date.UTC(2026, 11, 20, 7);
 
   it.each([
-    ["5", 5000],
-    [" 5 ", 5000],
-    ["Sun, 20 Dec 2026 07:00:07 GMT", 7000],
-    ["Sun, 20 Dec 2026 06:59:00 GMT", 0],
-    ["Sun, 20 Dec 2126 07:00:00 GMT", 60_000],
-    ["99999999999999", 60_000],
-    ["0", 0],
-    ["-5", 0],
-    ["soon", 0],
-    ["Someday GMT", 0],
-    ["", 0],
-    [undefined, 0],
-  ])("turns the header value %j into a delay of %i ms", (header, delayMs) => {
+    ["converts seconds to milliseconds", "5", 5000],
+    ["ignores spaces around the number", " 5 ", 5000],
+    ["returns the time until a future date", "Sun, 20 Dec 2026 07:00:07 GMT", 7000],
+    ["returns 0 for a past date", "Sun, 20 Dec 2026 06:59:00 GMT", 0],
+    ["limits the delay to 60 s for a distant date", "Sun, 20 Dec 2126 07:00:00 GMT", 60_000],
+    ["limits the delay to 60 s for a huge number", "99999999999999", 60_000],
+    ["returns 0 for 0 seconds", "0", 0],
+    ["returns 0 for a negative number", "-5", 0],
+    ["returns 0 for text that is neither a number nor a date", "soon", 0],
+    ["returns 0 for an invalid date", "Someday GMT", 0],
+    ["returns 0 for an empty header", "", 0],
+    ["returns 0 if the header is missing", undefined, 0],
+  ])("%s", (_, header, delayMs) => {
     expect(parseRetryAfter(header, nowMs)).toBe(delayMs);
   });
 });
@@ -63,14 +63,14 @@ const named = (name: string): object => ({ ...options, body: { metadata: { name 
 
 describe("the Kubernetes client's Retry-After handling", () => {
   it.each([
-    [429, 5000, 5000],
-    [429, 0, 1000],
-    [500, 5000, 5000],
-    [503, 5000, 5000],
-    [503, 0, 0],
-    [201, 5000, 0],
-    [404, 5000, 0],
-  ])("on HTTP %i with Retry-After %i ms, delays a retry %i ms", async (status, given, expected) => {
+    ["delays a retry by the Retry-After time after HTTP 429", 429, 5000, 5000],
+    ["delays a retry by 1 s after HTTP 429 without Retry-After", 429, 0, 1000],
+    ["delays a retry by the Retry-After time after HTTP 500", 500, 5000, 5000],
+    ["delays a retry by the Retry-After time after HTTP 503", 503, 5000, 5000],
+    ["does not delay a retry after HTTP 503 without Retry-After", 503, 0, 0],
+    ["ignores Retry-After in an HTTP 201 response", 201, 5000, 0],
+    ["ignores Retry-After in an HTTP 404 response", 404, 5000, 0],
+  ])("%s", async (_, status, given, expected) => {
     const { clock, server, api } = setUp();
     server.answer = { status, retryAfterMs: given };
     expect((await api.call("PUT", "/a", options)).retryAfterMs).toBe(expected);

@@ -52,16 +52,19 @@ it("the TLS Job issues only missing or expiring certificates, and keeps the CA",
   expect(namespace.certificate("nodes", "n1.crt").subjectAltName).toContain("books/node/n1");
 });
 
-it.each([0, 1, 2])("a rerun completes a Job killed after saving %i Secrets", async (count) => {
-  const namespace = new Namespace();
-  namespace.savesCountMax = count;
-  await expect(namespace.issue(1)).rejects.toThrow("killed");
-  namespace.savesCountMax = Infinity;
-  await namespace.issue(1);
-  const { publicKey } = namespace.certificate("ca", "ca.crt");
-  expect(namespace.certificate("masters", "tls.crt").verify(publicKey)).toBe(true);
-  expect(namespace.certificate("nodes", "n0.crt").verify(publicKey)).toBe(true);
-});
+it.each([0, 1, 2])(
+  "the TLS Job succeeds on a rerun if its first run saved only %i of 3 Secrets",
+  async (count) => {
+    const namespace = new Namespace();
+    namespace.savesCountMax = count;
+    await expect(namespace.issue(1)).rejects.toThrow("killed");
+    namespace.savesCountMax = Infinity;
+    await namespace.issue(1);
+    const { publicKey } = namespace.certificate("ca", "ca.crt");
+    expect(namespace.certificate("masters", "tls.crt").verify(publicKey)).toBe(true);
+    expect(namespace.certificate("nodes", "n0.crt").verify(publicKey)).toBe(true);
+  },
+);
 
 it("the TLS Job fails if the CA is missing or belongs to another cluster", async () => {
   const namespace = new Namespace();

@@ -41,7 +41,7 @@ it("the webhook allows a dry-run eviction, and records no planned restart", asyn
   expect(operated.state.intents.size).toBe(0);
 });
 
-it("the webhook allows evicting an unregistered data node only if its pod is unready", async () => {
+it("the webhook denies the eviction of a ready pod whose data node is not registered", async () => {
   const operated = await startPair();
   const review = (pod: DataPod): Promise<string | undefined> =>
     operated.finish(webhookOf(operated).reviewEviction(pod, false));
@@ -64,7 +64,7 @@ it.each([
   expect(operated.state.intents.size).toBe(count);
 });
 
-it("the webhook blocks rolling updates, not deletions, while an evicted pod is down", async () => {
+it("while an evicted pod is down, the webhook denies an update but allows a deletion", async () => {
   const operated = await startPair();
   const webhook = webhookOf(operated);
   await operated.finish(webhook.reviewEviction(podOf("n1"), false));
@@ -73,7 +73,7 @@ it("the webhook blocks rolling updates, not deletions, while an evicted pod is d
   expect(await operated.finish(webhook.reviewDeletion(podOf("n2"), false))).toBeUndefined();
 });
 
-it("the webhook denies updating a draining pod while the other shard copy is down", async () => {
+it("the webhook denies the update of a draining pod that has the last live copy", async () => {
   const operated = await startPair();
   await operated.setIntent("drain", "n2");
   await operated.stopNode("n1");
@@ -90,7 +90,7 @@ it("the webhook lets a rolling update continue as soon as the previous pod is ba
   expect(await operated.finish(webhook.reviewDeletion(podOf("n1"), true))).toBeUndefined();
 });
 
-it("the webhook allows updating the only data pod despite unassigned replicas", async () => {
+it("the webhook allows the update of the only data pod despite unassigned replicas", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.requestIndex("books", 1, 1);
   await operated.cluster.clock.advance(5000);

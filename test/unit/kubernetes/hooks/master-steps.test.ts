@@ -86,7 +86,7 @@ describe("the Helm hook Job for masters", () => {
       leaderless,
     ],
     [
-      "deletes the Deployment but keeps all volumes once the restarted Raft masters have a leader",
+      "deletes the old Deployment, but no volume, once the Raft masters have a leader",
       { workloads: { k8s, raft: started }, pods: [retired, pod("m-0", "member")], leader: led },
       { kind: "deleteWorkload", mode: "k8s", release: [] },
     ],
@@ -120,7 +120,7 @@ describe("the Helm hook Job for masters", () => {
       start,
     ],
     [
-      "restarts a scaled-down majority of masters even if their volumes are marked as disposable",
+      "restarts a missing majority of masters even if their volumes are marked for deletion",
       {
         workloads: { raft: { count: 1 } },
         pods: [pod("m-0", "member", { memberNames: all })],
@@ -129,7 +129,7 @@ describe("the Helm hook Job for masters", () => {
       start,
     ],
     [
-      "rejects a Helm rollback that would run masters of both modes after a finished mode change",
+      "rejects a Helm rollback to the middle of a mode change that has already finished",
       {
         plan: { ...plan, keepsBoth: true },
         workloads: { k8s, raft: { count: 3 } },
@@ -144,7 +144,7 @@ describe("the Helm hook Job for masters", () => {
       leaderless,
     ],
     [
-      "records the first pod ordinal to get a new volume before it replaces any volume",
+      "records which pods need new volumes before it replaces any volume",
       {
         workloads: { raft: started },
         volumes: volumes.map((one) => ({ ...one, releasedBy: "own" })),
@@ -181,15 +181,27 @@ describe("the finish-upgrade Job", () => {
   });
 });
 
-describe("the Helm hook's check of a Kubernetes-mode pod that reports no members", () => {
+describe("the Helm hook's check of a master pod in Kubernetes mode", () => {
   const exit = (code: number): object => ({ terminated: { exitCode: code } });
 
   it.each([
-    ["silent", "while the master reads the log", { state: { running: {} }, lastState: exit(78) }],
-    ["silent", "after the master has crashed", { state: { waiting: {} }, lastState: exit(137) }],
-    ["empty", "after the master has exited with status 78", { state: exit(78) }],
-    ["empty", "in CrashLoopBackOff after exit 78", { state: { waiting: {} }, lastState: exit(78) }],
-  ])("classifies the pod as '%s' %s", async (state, _, container) => {
+    [
+      "treats a master that is still reading the log as unresponsive",
+      "silent",
+      { state: { running: {} }, lastState: exit(78) },
+    ],
+    [
+      "treats a crashed master as unresponsive",
+      "silent",
+      { state: { waiting: {} }, lastState: exit(137) },
+    ],
+    ["concludes from exit status 78 that the master has no data", "empty", { state: exit(78) }],
+    [
+      "concludes from exit status 78 that a master in CrashLoopBackOff has no data",
+      "empty",
+      { state: { waiting: {} }, lastState: exit(78) },
+    ],
+  ])("%s", async (_, state, container) => {
     const items = [
       { metadata: { name: "k" }, status: { podIP: "10.0.0.1", containerStatuses: [container] } },
     ];

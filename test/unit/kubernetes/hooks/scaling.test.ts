@@ -31,21 +31,24 @@ function holders({ state }: OperatedCluster): string[] {
   return [...new Set(copies.map(({ nodeId }) => nodeId))].sort();
 }
 
-it.each([0, 5, 3000])("a rerun completes a scale-down Job killed after %i ms", async (atMs) => {
-  const operated = await start();
-  let isKilled = false;
-  inBackground(job(operated, drainSurplus, 2, () => isKilled));
-  await operated.cluster.clock.advance(atMs);
-  isKilled = true;
-  await operated.finish(job(operated, drainSurplus, 2));
-  expect(holders(operated)).toEqual(["data-0", "data-1", "other-9"]);
-  const forgotten = job(operated, forgetSurplus, 2);
-  await operated.stopNode("data-2");
-  operated.cluster.node("data-3").crash();
-  await operated.finish(forgotten);
-  expect(operated.state.intents.size).toBe(0);
-  expect((await operated.admin("node list")).output).toMatch(/^3 data nodes/);
-});
+it.each([0, 5, 3000])(
+  "a scale-down Job succeeds on a rerun if its first run was killed %i ms after the start",
+  async (atMs) => {
+    const operated = await start();
+    let isKilled = false;
+    inBackground(job(operated, drainSurplus, 2, () => isKilled));
+    await operated.cluster.clock.advance(atMs);
+    isKilled = true;
+    await operated.finish(job(operated, drainSurplus, 2));
+    expect(holders(operated)).toEqual(["data-0", "data-1", "other-9"]);
+    const forgotten = job(operated, forgetSurplus, 2);
+    await operated.stopNode("data-2");
+    operated.cluster.node("data-3").crash();
+    await operated.finish(forgotten);
+    expect(operated.state.intents.size).toBe(0);
+    expect((await operated.admin("node list")).output).toMatch(/^3 data nodes/);
+  },
+);
 
 it("a scale-down fails and cancels its drains if too few nodes would remain", async () => {
   const operated = await start();
@@ -55,7 +58,7 @@ it("a scale-down fails and cancels its drains if too few nodes would remain", as
   expect(operated.state.intents.size).toBe(0);
 });
 
-it("a scale-down fails if a pod to remove has the last copy of a deleted index", async () => {
+it("a scale-down fails if it would remove the last copy of a deleted index", async () => {
   const operated = await start();
   await operated.createIndex("old", 5, 0);
   await operated.admin("index delete old");
@@ -64,7 +67,7 @@ it("a scale-down fails if a pod to remove has the last copy of a deleted index",
   );
 });
 
-it("a Helm rollback cancels the drains of a scale-down, but not an operator's", async () => {
+it("a Helm rollback cancels the drains of a scale-down, but keeps manual drains", async () => {
   const operated = await start();
   await operated.setIntent("drain", "data-0");
   await operated.finish(job(operated, drainSurplus, 3));

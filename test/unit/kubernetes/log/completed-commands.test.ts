@@ -41,13 +41,13 @@ async function aliasesOf(
   return names.map((name) => Object.keys(indices.get(name)?.aliases ?? {}));
 }
 
-describe("the leader in Kubernetes mode", () => {
-  it("adds separately computed fields to each command of a batch", async () => {
+describe("the leader's hook that adds fields to commands before they are logged", () => {
+  it("runs separately for each command of a batch", async () => {
     const cluster = await started();
     expect(await aliasesOf(cluster, ["a", "b"])).toEqual([["alias-1"], ["alias-2"]]);
   });
 
-  it("adds fields to a command only once, even if the log write is retried", async () => {
+  it("runs only once per command, even if the log write is retried", async () => {
     const cluster = await started();
     const { server } = cluster.environment;
     const answer = server.respond.bind(server);
@@ -63,7 +63,7 @@ describe("the leader in Kubernetes mode", () => {
     expect(rejectedCount).toBe(3);
   });
 
-  it("adds no fields to a command if they would exceed the maximum batch size", async () => {
+  it("has no effect if the added fields would exceed the maximum batch size", async () => {
     const cluster = await started(() => "a".repeat(batchBytesMax));
     expect(await aliasesOf(cluster, ["a"])).toEqual([[]]);
   });

@@ -102,7 +102,7 @@ describe("the estimate of the API server's time", () => {
 });
 
 describe("a follower", () => {
-  it("stops writing to the log for 1 s after it yields to a busy leader", () => {
+  it("lets a busy leader write to the log alone for 1 s", () => {
     const clock = new VirtualClock();
     let isLeaderElsewhere = true;
     const others = new OtherWriters(clock, () => isLeaderElsewhere);

@@ -97,7 +97,7 @@ describe("master administration in Kubernetes mode", () => {
     expect(await masters.settle(codeOf(nobody))).toBe("node_not_found");
   });
 
-  it("rejects membership changes, and a leadership transfer without a successor", async () => {
+  it("rejects membership changes, and a leadership transfer if there is one master", async () => {
     const masters = await start(1);
     const operations: MemberOperation[] = [
       { kind: "add", peerAddress: "10.0.0.9:9300", suffrage: "voter" },

@@ -78,6 +78,7 @@ const cases = [2000, 6000].flatMap((downMs) =>
         downMs,
         healMs,
         hasWatches,
+        watches: hasWatches ? "working" : "stalled",
         featureVersion,
       })),
     ),
@@ -85,8 +86,8 @@ const cases = [2000, 6000].flatMap((downMs) =>
 );
 
 it.each(cases)(
-  "a delayed write fails if it arrives $healMs ms after an etcd restore that took $downMs ms " +
-    "(watches work: $hasWatches, feature version $featureVersion)",
+  "a delayed write fails if it arrives $healMs ms after an etcd restore " +
+    "(etcd outage of $downMs ms, $watches watches, feature version $featureVersion)",
   async ({ downMs, healMs, hasWatches, featureVersion }) => {
     const { writer, late } = await afterRestore(downMs, featureVersion);
     await masters.environment.pass(healMs);
@@ -99,9 +100,12 @@ it.each(cases)(
   },
 );
 
-it.each(["cut", "kill"] as const)(
-  "a write that arrives after an etcd restore fails even if the other masters are gone (fault: %s)",
-  async (fault) => {
+it.each([
+  ["cut off", "cut"],
+  ["killed", "kill"],
+] as const)(
+  "a delayed write fails after an etcd restore, even if the other masters are %s",
+  async (_, fault) => {
     const { writer, late } = await afterRestore();
     await masters.environment.pass(5000);
     for (const at of masters.others(writer)) masters[fault](at);
@@ -113,9 +117,12 @@ it.each(["cut", "kill"] as const)(
   },
 );
 
-it.each([true, false])(
-  "a write that release 0.5 sent before an etcd restore fails afterwards (watches work: %s)",
-  async (hasWatches) => {
+it.each([
+  ["working", true],
+  ["stalled", false],
+])(
+  "a delayed write from a master of release 0.5 fails after an etcd restore (%s watches)",
+  async (_, hasWatches) => {
     const { writer, late } = await afterRestore(2000, 10);
     ignoreRecordedBatch(writer);
     await masters.environment.pass(5000);
@@ -140,7 +147,7 @@ it("a restarted master ignores a delayed write that arrived after an etcd restor
   expect(masters.plane(writer).local().state.indices.sortedKeys()).toEqual(["one"]);
 });
 
-it("a write that arrives after an etcd restore fails if a log rewrite discards it", async () => {
+it("after an etcd restore, a delayed write fails if a log rewrite discards it", async () => {
   const { witness, writer, late } = await afterRestore();
   await interruptWait(writer);
   await masters.environment.pass(2500);
@@ -150,7 +157,7 @@ it("a write that arrives after an etcd restore fails if a log rewrite discards i
   expect(await masters.settle(late)).toBe("leader_lost");
 });
 
-it("a write that arrives after an etcd restore fails at once if its master stops", async () => {
+it("after an etcd restore, a delayed write fails at once if its master stops", async () => {
   const { writer, late } = await afterRestore();
   await interruptWait(writer);
   masters.member(writer).endCalls();

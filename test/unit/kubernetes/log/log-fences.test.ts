@@ -67,7 +67,7 @@ it("a new log starts above all known positions, and blocks appends to the old lo
   fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
-it("a new log starts after the entry that an interrupted log creation has left behind", () => {
+it("a new log starts after the leftover entry of an interrupted attempt to create a log", () => {
   const survey = {
     ringSize,
     slots: holding([1, 2, 11]),
@@ -82,21 +82,24 @@ it("a new log starts after the entry that an interrupted log creation has left b
   });
 });
 
-it.each([3, 4, 9, 10])("fencing a log fails if it concurrently grows to position %i", (length) => {
-  const survey = {
-    ringSize,
-    slots: holding([1, 2]),
-    snapshot: undefined,
-    leasePosition: 0,
-    masters: [],
-  };
-  const plan = planNewLog(survey, ringSize);
-  // The claim takes the object of position 3, which was written and then deleted.
-  const written = Array.from({ length }, (_, at) => at + 1);
-  const after = {
-    ...survey,
-    leasePosition: length,
-    slots: holding([...written, plan.claim.position]),
-  };
-  expect(isFenced(after, plan)).toBe(false);
-});
+it.each([3, 4, 9, 10])(
+  "an old log does not count as fenced if it has meanwhile grown from 2 to %i entries",
+  (length) => {
+    const survey = {
+      ringSize,
+      slots: holding([1, 2]),
+      snapshot: undefined,
+      leasePosition: 0,
+      masters: [],
+    };
+    const plan = planNewLog(survey, ringSize);
+    // The claim takes the object of position 3, which was written and then deleted.
+    const written = Array.from({ length }, (_, at) => at + 1);
+    const after = {
+      ...survey,
+      leasePosition: length,
+      slots: holding([...written, plan.claim.position]),
+    };
+    expect(isFenced(after, plan)).toBe(false);
+  },
+);

@@ -177,7 +177,7 @@ describe("a log whose last entries were lost", () => {
     expect(await storedIndices()).toEqual(["first", "precious"]);
   });
 
-  it("accepts no write after the Lease and the only up-to-date master are gone", async () => {
+  it("accepts no write even if the Lease is deleted and no master has those entries", async () => {
     const [leader, other] = await start();
     await startOnRestoredEtcd(leader, other);
     await untilDamaged(other);
@@ -194,7 +194,7 @@ describe("a log whose last entries were lost", () => {
     ["cut off", 1600],
     ["paused", 1600],
   ])(
-    "accepts no write from a master that was %s during an etcd restore that took %i ms",
+    "accepts no write from a master that was %s during the etcd restore (outage of %i ms)",
     async (fault, downMs) => {
       const [leader, other] = await start();
       const { server } = masters.environment;
@@ -271,7 +271,7 @@ describe("a log whose last entries were lost", () => {
     expect(await storedIndices()).toEqual(["first", "precious"]);
   });
 
-  it("accepts no write from a master whose last entry another master has replaced", async () => {
+  it("accepts no write from a master whose last entry was overwritten", async () => {
     const [leader, other] = await start();
     const { server } = masters.environment;
     await masters.stop(other);
@@ -300,7 +300,7 @@ describe.each([
     prepare: upgrade,
   },
   { when: "directly after a log rewrite", prepare: rewriteAfterDamage },
-])("a log whose newest entry is deleted unnoticed $when", ({ featureVersion, prepare }) => {
+])("the unnoticed deletion of the newest log entry ($when)", ({ featureVersion, prepare }) => {
   /** Returns the position of an acknowledged write that only the leader has applied. */
   async function writeAndDelete(leader: number): Promise<number> {
     await prepare(leader);
@@ -313,7 +313,7 @@ describe.each([
     return position;
   }
 
-  it("does not let a lagging master write a different entry in its place", async () => {
+  it("does not let a lagging master write a different entry at that position", async () => {
     const [leader, other] = await start(featureVersion);
     await writeAndDelete(leader);
     expect(await write(other, "fork")).toBe(false);
@@ -324,9 +324,9 @@ describe.each([
   });
 
   it.each([
-    ["is missing", false],
-    ["was recreated empty by a delayed request", true],
-  ])("needs --accept-data-loss after a restart if the entry's object %s", async (_, isLate) => {
+    ["the deleted object is still missing", false],
+    ["an empty object has replaced the entry", true],
+  ])("makes a later log rewrite require --accept-data-loss if %s", async (_, isLate) => {
     const [leader, other] = await start(featureVersion);
     const position = await writeAndDelete(leader);
     for (const at of masters.places) masters.kill(at);
@@ -391,9 +391,9 @@ describe("placeholder objects for future log entries", () => {
   });
 
   it.each([
-    [featureVersions.reservedObjects - 1, 0],
-    [featureVersions.reservedObjects, 2],
-  ])("need feature version 12 (version %i creates %i of them)", async (featureVersion, count) => {
+    ["are not created below feature version 12", featureVersions.reservedObjects - 1, 0],
+    ["are created at feature version 12", featureVersions.reservedObjects, 2],
+  ])("%s", async (_, featureVersion, count) => {
     const [leader] = await start(featureVersion);
     await masters.environment.pass(100);
     const { items = [] } = masters.environment.server.respond("GET", logs).body;
@@ -419,24 +419,27 @@ describe("a rewritten log", () => {
 describe.each([featureVersions.settingsHistory, featureVersionMax])(
   "a log rewrite after an etcd restore (feature version %i)",
   (featureVersion) => {
-    it.each([1, ringSize + 5])("recovers %i lost write(s) from the leader", async (count) => {
-      const [leader] = await start(featureVersion);
-      const { server } = masters.environment;
-      const backup = server.backup();
-      for (let n = 0; n < count; n += 1) await write(leader, `lost-${String(n)}`);
-      server.stop();
-      server.restore(backup);
-      server.start();
-      await untilDamaged(leader);
-      expect(await rewrite(leader)).toBe("done");
-      expect(await storedIndices()).toHaveLength(count + 1);
-    });
+    it.each([1, ringSize + 5])(
+      "recovers the lost writes from the leader's state (lost writes: %i)",
+      async (count) => {
+        const [leader] = await start(featureVersion);
+        const { server } = masters.environment;
+        const backup = server.backup();
+        for (let n = 0; n < count; n += 1) await write(leader, `lost-${String(n)}`);
+        server.stop();
+        server.restore(backup);
+        server.start();
+        await untilDamaged(leader);
+        expect(await rewrite(leader)).toBe("done");
+        expect(await storedIndices()).toHaveLength(count + 1);
+      },
+    );
   },
 );
 
 describe("a log with a gap", () => {
   it.each([1, 3])(
-    "accepts no write if the gap has length %i, even if the Lease is deleted",
+    "accepts no write, even if the Lease is deleted (missing entries: %i)",
     async (count) => {
       const [leader] = await start();
       for (const name of ["a", "b", "c", "d"]) await write(leader, name);
@@ -462,7 +465,7 @@ describe("a deleted Lease", () => {
   });
 });
 
-describe("a new cluster that finds an old placeholder object", () => {
+describe("a new cluster that finds an empty log object of an earlier cluster", () => {
   async function startWithPlaceholder(position: number): Promise<void> {
     await start();
     for (const at of masters.places) await masters.stop(at);
@@ -472,7 +475,7 @@ describe("a new cluster that finds an old placeholder object", () => {
     await masters.restart(0);
   }
 
-  it("needs a rewrite, but no --accept-data-loss, if it is at position 1", async () => {
+  it("needs a log rewrite if the object is at log position 1", async () => {
     await startWithPlaceholder(1);
     await untilDamaged(0);
     expect(await write(0, "early")).toBe(false);
@@ -481,9 +484,12 @@ describe("a new cluster that finds an old placeholder object", () => {
     expect(await write(0, "a")).toBe(true);
   });
 
-  it.each([2, 3])("forms without a rewrite if it is at position %i", async (position) => {
-    await startWithPlaceholder(position);
-    expect(await masters.leader()).toBe(0);
-    for (const name of ["a", "b", "c"]) expect(await write(0, name)).toBe(true);
-  });
+  it.each([2, 3])(
+    "forms without a log rewrite if the object is at log position %i",
+    async (position) => {
+      await startWithPlaceholder(position);
+      expect(await masters.leader()).toBe(0);
+      for (const name of ["a", "b", "c"]) expect(await write(0, name)).toBe(true);
+    },
+  );
 });

@@ -42,8 +42,8 @@ afterEach(async () => {
 
 describe("a damaged log", () => {
   it.each([
-    ["before any of its objects was reused", 64],
-    ["after its objects were reused", 8],
+    ["before its ring buffer of objects wrapped around", 64],
+    ["after its ring buffer of objects wrapped around", 8],
   ])("is repaired by a rewrite if it was deleted %s", async (_, ringSize) => {
     const masters = await start(ringSize);
     for (let no = 0; no < 20; no += 1) await create(masters, no % 3, `before-${String(no)}`);
@@ -146,7 +146,7 @@ describe("a damaged log", () => {
     expect(masters.events.map(({ event }) => event)).not.toContain("log-rewritten");
   });
 
-  it("is rewritten only once if several masters are requested to rewrite it", async () => {
+  it("is rewritten only once if several masters receive a rewrite request", async () => {
     const masters = await start(64);
     await create(masters, 0, "before");
     await masters.untilAgreed();

@@ -42,7 +42,7 @@ async function cutAfterWrite(
 }
 
 describe("a write that times out", () => {
-  it("fails with leader_lost (outcome unknown) if a proxy's retry of it got HTTP 409", async () => {
+  it("reports an unknown outcome if a proxy sent it twice and returned HTTP 409", async () => {
     const masters = await cutAfterWrite((write) => {
       expect(write().status).toBe(201);
       return write();

@@ -46,9 +46,9 @@ it.each([
   [1400, "is not an outage even if the watch breaks", "watch ends", true, false],
   [1600, "is an outage if the watch breaks", "watch ends", true, true],
   [2900, "is not an outage if the watch gets HTTP 429", "watch gets 429", true, false],
-  [1600, "is an outage after a refused connection if no watch is open", "refused", false, true],
-  [2900, "is not an outage after HTTP 503 while a watch is open", "503", true, false],
-  [1600, "is an outage after HTTP 503 if no watch is open", "503", false, true],
+  [1600, "is an outage if a connection is refused and no watch is open", "refused", false, true],
+  [2900, "is not an outage if a call gets HTTP 503 but a watch stays open", "503", true, false],
+  [1600, "is an outage if a call gets HTTP 503 and no watch is open", "503", false, true],
 ] as const)("a gap of %i ms between API responses %s", async (...row) => {
   const [gapMs, , fault, hasWatch, expected] = row;
   expect(await isOutage(fault, gapMs, hasWatch)).toBe(expected);

@@ -60,7 +60,7 @@ async function rejecting(
 
 describe("the leader", () => {
   it.each(["PUT leases", "PUT quidditchmasters", "GET quidditchlogs", "POST quidditchlogs"])(
-    "keeps its Lease and delays no other request if '%s' gets Retry-After: 5",
+    "keeps its Lease and delays no other request if one request is throttled for 5 s (%s)",
     async (kind) => {
       let rejected: Request | undefined;
       const { cluster, requests } = await rejecting(1, (request) => {
@@ -91,17 +91,17 @@ describe("the leader", () => {
 
 describe("a master whose requests are rejected", () => {
   const kinds = ["WATCH quidditchlogs", "GET quidditchlogs", "POST quidditchlogs", "GET leases"];
-  const answers: readonly Partial<KubeResponse>[] = [
-    { status: 429, retryAfterMs: 1000 },
-    { status: 429 },
-    { status: 500, retryAfterMs: 1000 },
-    { status: 500 },
-    { status: 503 },
+  const answers: readonly (readonly [string, Partial<KubeResponse>])[] = [
+    ["HTTP 429 with Retry-After", { status: 429, retryAfterMs: 1000 }],
+    ["HTTP 429", { status: 429 }],
+    ["HTTP 500 with Retry-After", { status: 500, retryAfterMs: 1000 }],
+    ["HTTP 500", { status: 500 }],
+    ["HTTP 503", { status: 503 }],
   ];
 
-  it.each(kinds.flatMap((kind) => answers.map((answer) => [kind, answer] as const)))(
-    "retries '%s' at most once per second if the response is always %j",
-    async (rejectedKind, answer) => {
+  it.each(kinds.flatMap((kind) => answers.map(([name, answer]) => [kind, name, answer] as const)))(
+    "retries '%s' at most once per second if the response is always %s",
+    async (rejectedKind, _, answer) => {
       const { cluster, requests } = await rejecting(1, ({ kind }) =>
         kind === rejectedKind ? answer : undefined,
       );

@@ -26,7 +26,7 @@ function texts({ server }: ModelEnvironment): string[] {
 }
 
 describe("a log of large batches", () => {
-  it("is compacted in etcd, and lagging or restarted masters can catch up", async () => {
+  it("is compacted to limit its size in etcd, and lagging masters still catch up", async () => {
     const world = new ModelEnvironment();
     const masters = await KubernetesCluster.start(world, { size: 3, ringSize });
     cluster = masters;

@@ -90,11 +90,12 @@ async function expectBothWrites(): Promise<void> {
 
 describe("a log rewrite without --accept-data-loss", () => {
   const cases = [50, 10_000, 3 * masterSilentMs].flatMap((afterMs) =>
-    [true, false].map((isListed) => ({ afterMs, isListed })),
+    [true, false].map((isListed) => ({ afterMs, isListed, listing: isListed ? "lists" : "lacks" })),
   );
 
   it.each(cases)(
-    "names unreachable masters $afterMs ms after an etcd restore (backup lists them: $isListed)",
+    "is rejected while masters are unreachable " +
+      "($afterMs ms after a restore from an etcd backup that $listing them)",
     async ({ afterMs, isListed }) => {
       await loseTwoWrites({ isListed });
       for (const at of witnesses) masters.cut(at);
@@ -106,16 +107,19 @@ describe("a log rewrite without --accept-data-loss", () => {
     },
   );
 
-  it.each([450, 700])("fails if masters with newer state have %i ms latency", async (delayMs) => {
-    await loseTwoWrites();
-    const slow = masters.environment.clients.slice(0, lagging);
-    for (const { faults } of slow) faults.latencyMinMs = delayMs;
-    await masters.environment.pass(50);
-    expect(await rewrite(lagging)).not.toBe("done");
-    for (const { faults } of slow) faults.latencyMinMs = 1;
-    await masters.environment.pass(5000);
-    await expectBothWrites();
-  });
+  it.each([450, 700])(
+    "is rejected on a lagging master even if the other masters' requests are delayed by %i ms",
+    async (delayMs) => {
+      await loseTwoWrites();
+      const slow = masters.environment.clients.slice(0, lagging);
+      for (const { faults } of slow) faults.latencyMinMs = delayMs;
+      await masters.environment.pass(50);
+      expect(await rewrite(lagging)).not.toBe("done");
+      for (const { faults } of slow) faults.latencyMinMs = 1;
+      await masters.environment.pass(5000);
+      await expectBothWrites();
+    },
+  );
 
   it.each([5000, 30_000, 3_600_000])(
     "is rejected while masters are unreachable, even if the API server's clock went back %i ms",
@@ -151,19 +155,22 @@ describe("a log rewrite without --accept-data-loss", () => {
     expect(await rewrite(0, true)).toBe("done");
   });
 
-  it.each(["stopped", "killed"])("ignores a master %s long before an etcd restore", async (how) => {
-    await start();
-    const backup = masters.environment.server.backup();
-    await create(0, "one");
-    if (how === "stopped") await masters.stop(1);
-    else masters.kill(1);
-    await masters.environment.pass(masterSilentMs + masterRenewMs);
-    await restore(backup);
-    await masters.environment.pass(1500);
-    expect(await rewrite(0)).toBe("done");
-  });
+  it.each(["stopped", "killed"])(
+    "does not wait for a master that was %s long before the etcd restore",
+    async (how) => {
+      await start();
+      const backup = masters.environment.server.backup();
+      await create(0, "one");
+      if (how === "stopped") await masters.stop(1);
+      else masters.kill(1);
+      await masters.environment.pass(masterSilentMs + masterRenewMs);
+      await restore(backup);
+      await masters.environment.pass(1500);
+      expect(await rewrite(0)).toBe("done");
+    },
+  );
 
-  it("ignores a master that crashed during an earlier API outage without data loss", async () => {
+  it("does not wait for a master that crashed during an earlier, harmless outage", async () => {
     await start();
     await create(0, "one");
     masters.kill(1);
@@ -179,9 +186,12 @@ describe("a log rewrite without --accept-data-loss", () => {
   });
 });
 
-it.each([true, false])(
-  "a lagging master rejects writes after an etcd restore if a peer is throttled (watch ended: %s)",
-  async (hasEnded) => {
+it.each([
+  ["all requests", true],
+  ["the Lease requests", false],
+])(
+  "a lagging master rejects writes after an etcd restore, even if %s of a peer were throttled",
+  async (_, hasEnded) => {
     await start();
     masters.kill(0);
     await masters.leader();

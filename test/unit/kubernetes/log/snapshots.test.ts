@@ -93,19 +93,22 @@ describe("a snapshot", () => {
   });
 });
 
-it.each([3, 100, 400])("a deleted snapshot is recreated at log position %i", async (position) => {
-  const snapshots = setUp().writerOf("1");
-  const saved: unknown[] = [];
-  const keeper = new SnapshotKeeper({
-    ...{ snapshots, ringSize: 512, clock: new VirtualClock(), logger: silentLogger },
-    machine: { state: stateOf(1) } as Machine,
-    place: () => ({ position, base: 0 }),
-    leads: () => true,
-    onSaved: (floor) => saved.push(floor),
-    onFatal: (error) => saved.push(error),
-  });
-  keeper.onRestored(2);
-  keeper.onTick();
-  await expect.poll(() => saved, { timeout: 10_000 }).toEqual([position]);
-  expect(await snapshots.newest()).toEqual({ position, base: 0 });
-});
+it.each([3, 100, 400])(
+  "the leader recreates a deleted snapshot at its current log position (here %i)",
+  async (position) => {
+    const snapshots = setUp().writerOf("1");
+    const saved: unknown[] = [];
+    const keeper = new SnapshotKeeper({
+      ...{ snapshots, ringSize: 512, clock: new VirtualClock(), logger: silentLogger },
+      machine: { state: stateOf(1) } as Machine,
+      place: () => ({ position, base: 0 }),
+      leads: () => true,
+      onSaved: (floor) => saved.push(floor),
+      onFatal: (error) => saved.push(error),
+    });
+    keeper.onRestored(2);
+    keeper.onTick();
+    await expect.poll(() => saved, { timeout: 10_000 }).toEqual([position]);
+    expect(await snapshots.newest()).toEqual({ position, base: 0 });
+  },
+);

@@ -16,6 +16,6 @@ it("isEmpty is true for a new cluster, and false for a cluster with a setting", 
   expect(kinds).toContain("tombstones");
 });
 
-it.each(kinds)("isEmpty is false for a cluster that has only %s", (kind) => {
+it.each(kinds)("isEmpty is false if the cluster state has an entry in `%s`", (kind) => {
   expect(isEmpty({ ...state, [kind]: PersistentMap.from([["key", {}]]) })).toBe(false);
 });

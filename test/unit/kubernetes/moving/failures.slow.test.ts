@@ -136,7 +136,7 @@ describe("a Raft master that takes over a cluster from Kubernetes", () => {
     ["before its write to the Kubernetes log returns", "nobody told it that it has the log"],
     ["before it records the cluster on its disk", "the cluster is not recorded"],
     ["before it becomes the leader", "it has not led"],
-  ])("completes the takeover after a crash %s", async (_, step) => {
+  ])("completes the takeover on restart if it crashed %s", async (_, step) => {
     await homes.moveToKubernetes();
     const crash = new TakeoverCrash(step);
     await startNewcomer(crash);
@@ -171,7 +171,7 @@ describe("a Raft master that copies the state from Kubernetes", () => {
     return (at) => assertDefined(steps[at], "the entry was recorded");
   }
 
-  it("completes the takeover if the copy is restarted, whenever that happens", async () => {
+  it("completes the takeover even if the copying restarts at any point", async () => {
     await homes.moveToKubernetes();
     const step = await recordSteps();
     await homes.stopWriters(writers);
@@ -211,30 +211,36 @@ describe("a Raft leader that is deposed during a move", () => {
   });
 });
 
-describe("cancelling a move right after its source stops accepting writes", () => {
+describe("cancelling a move between Raft and Kubernetes at the last moment", () => {
   const orRefused = (call: Promise<unknown>): Promise<unknown> =>
     homes.raft.settle(call).catch((thrown: unknown) => MasterError.from(thrown).code);
 
-  it.each([0, 10])("leaves one leader (move to Kubernetes, %i ms later)", async (delayMs) => {
-    const moving = orRefused(homes.moveToKubernetes());
-    await homes.until("the masters are closed", () =>
-      homes.raft.members.some((at) => homes.raft.plane(at).leader().movedTo !== undefined),
-    );
-    await homes.pass(delayMs);
-    const move = assertDefined(homes.moves[homes.raftLeader()], "somebody leads the masters");
-    const taken = await orRefused(move.cancel({ deadlineMs: undefined }));
-    const home = await expectWhole();
-    expect(home).toBe(typeof taken === "string" ? "kubernetes" : "raft");
-    await moving;
-  });
+  it.each([0, 10])(
+    "leaves exactly one leader (%i ms after Raft has stopped accepting writes)",
+    async (delayMs) => {
+      const moving = orRefused(homes.moveToKubernetes());
+      await homes.until("the masters are closed", () =>
+        homes.raft.members.some((at) => homes.raft.plane(at).leader().movedTo !== undefined),
+      );
+      await homes.pass(delayMs);
+      const move = assertDefined(homes.moves[homes.raftLeader()], "somebody leads the masters");
+      const taken = await orRefused(move.cancel({ deadlineMs: undefined }));
+      const home = await expectWhole();
+      expect(home).toBe(typeof taken === "string" ? "kubernetes" : "raft");
+      await moving;
+    },
+  );
 
-  it.each([0, 10])("leaves one leader (move to Raft, %i ms later)", async (delayMs) => {
-    await homes.moveToKubernetes();
-    await startNewcomer();
-    const { move } = homes.kubernetes.member(await homes.kubernetes.leader());
-    await homes.raft.settle(move.move("raft", { deadlineMs: undefined }));
-    await homes.pass(delayMs);
-    const taken = await orRefused(move.cancel({ deadlineMs: undefined }));
-    expect(await expectWhole()).toBe(typeof taken === "string" ? "raft" : "kubernetes");
-  });
+  it.each([0, 10])(
+    "leaves exactly one leader (%i ms after the request to move to Raft)",
+    async (delayMs) => {
+      await homes.moveToKubernetes();
+      await startNewcomer();
+      const { move } = homes.kubernetes.member(await homes.kubernetes.leader());
+      await homes.raft.settle(move.move("raft", { deadlineMs: undefined }));
+      await homes.pass(delayMs);
+      const taken = await orRefused(move.cancel({ deadlineMs: undefined }));
+      expect(await expectWhole()).toBe(typeof taken === "string" ? "raft" : "kubernetes");
+    },
+  );
 });

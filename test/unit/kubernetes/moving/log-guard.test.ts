@@ -144,7 +144,7 @@ describe("a finished move to Raft", () => {
         expect(await requestMove()).toContain("discard the log");
       },
     ],
-  ])("is not undone by %s, then a restart, then an etcd restore", async (_, disturb) => {
+  ])("survives an etcd restore, even after %s", async (_, disturb) => {
     const { kubernetes, raft } = homes;
     const backup = await moveToRaft();
     await disturb();
@@ -157,7 +157,7 @@ describe("a finished move to Raft", () => {
   });
 });
 
-describe("Raft masters after an etcd restore has erased their move to Kubernetes", () => {
+describe("Raft masters whose move to Kubernetes was erased by an etcd restore", () => {
   beforeEach(async () => {
     const { kubernetes, raft } = homes;
     const backup = await moveToRaft();
@@ -222,7 +222,7 @@ describe("a move directly after a restore of etcd", () => {
 });
 
 describe("a fallback to the old Raft masters after a move to Kubernetes", () => {
-  it("needs `cluster revive` if the Kubernetes log is lost and there are data nodes", async () => {
+  it("needs `cluster revive` if a cluster with data nodes lost its Kubernetes log", async () => {
     const { kubernetes, raft, server } = homes;
     await homes.commit(await homes.raftPlane(), nodeRegister("n1"));
     await homes.moveToKubernetes();
@@ -255,7 +255,7 @@ describe("a fallback to the old Raft masters after a move to Kubernetes", () => 
   });
 });
 
-describe("a move cancelled with --accept-data-loss after the loss of a rewritten log", () => {
+describe("a forced fallback to Raft after the loss of the Kubernetes log", () => {
   /** Returns a backup of that log, and its last version. */
   async function loseRewrittenLog(): Promise<{ backup: Backup; version: number }> {
     const { kubernetes, server } = homes;
@@ -280,7 +280,7 @@ describe("a move cancelled with --accept-data-loss after the loss of a rewritten
     expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
   });
 
-  it("causes a full snapshot for a watcher that resumes from a lost version", async () => {
+  it("sends a full snapshot to a watcher that resumes from a lost state version", async () => {
     const { version } = await loseRewrittenLog();
     const sink = {
       onDelta: vi.fn<() => void>(),
@@ -313,9 +313,12 @@ describe.each(["restored", "deleted"])("old Raft masters with a %s Kubernetes lo
     await homes.pass(10_000);
   });
 
-  it.each([false, true])(
-    "cannot take the cluster back from newer Raft masters (--accept-data-loss: %s)",
-    async (loses) => {
+  it.each([
+    ["without", false],
+    ["with", true],
+  ])(
+    "cannot take the cluster back from newer Raft masters (%s --accept-data-loss)",
+    async (_, loses) => {
       expect(await cancel(loses)).toContain("first remove their mark");
       await homes.pass(30_000);
       expect(await acknowledges(homes, homes.raft.plane(0), "fork")).toBe(false);
@@ -323,7 +326,7 @@ describe.each(["restored", "deleted"])("old Raft masters with a %s Kubernetes lo
     },
   );
 
-  it("accept writes once an operator removes newer Raft masters' Lease annotation", async () => {
+  it("can take the cluster back once the Lease annotation `on-raft` is removed", async () => {
     await stopRaft([4]);
     const patch = { metadata: { annotations: { "quidditch.io/on-raft": null } } };
     homes.server.respond("PATCH", leaseName(), JSON.stringify(patch));
@@ -350,7 +353,7 @@ describe("an obsolete Kubernetes log of a cluster that runs on Raft", () => {
     expect(await acknowledges(homes, raft.plane(0), "open")).toBe(true);
   });
 
-  it("accepts writes after an etcd restore only until Raft masters reach the API", async () => {
+  it("stops accepting writes as soon as the Raft masters can reach the API server", async () => {
     const { kubernetes } = homes;
     const backup = await moveToRaft();
     homes.interfere = () => "fail";
@@ -375,7 +378,7 @@ describe("an obsolete Kubernetes log of a cluster that runs on Raft", () => {
 });
 
 describe("the Lease annotation that marks a cluster as running on Raft", () => {
-  it("keeps state versions below the time in microseconds over repeated recoveries", async () => {
+  it("keeps the state version increasing but bounded over repeated recoveries", async () => {
     const { kubernetes, raft, server } = homes;
     await stopRaft([1, 2]);
     await revive(0);
@@ -442,7 +445,7 @@ describe("the Lease annotation that marks a cluster as running on Raft", () => {
     expect(await acknowledges(homes, homes.kubernetes.plane(0), "moved")).toBe(true);
   });
 
-  it("is polled once per second if the Lease is missing and log requests get 403", async () => {
+  it("is polled only once per second, even if the Lease does not exist", async () => {
     const { kubernetes, server, raft } = homes;
     for (const at of kubernetes.places) await kubernetes.stop(at);
     server.respond("DELETE", leaseName());

@@ -17,7 +17,7 @@ afterEach(async () => {
 
 describe("a master that was killed", () => {
   it.each([0, 3_600_000])(
-    "is reported as not running if the cluster's time is %i ms ahead of the API server's",
+    "is reported as not running (cluster clock %i ms ahead of the API server's clock)",
     async (aheadMs) => {
       const { kubernetes, raft } = homes;
       const plane = kubernetes.member(0).controlPlane;

@@ -124,15 +124,18 @@ describe("a cluster on Raft masters", () => {
   });
 
   // 520 writes go once around the ring.
-  it.each([1, 520])("aborts a move if Kubernetes gets %i write(s) meanwhile", async (count) => {
-    const [log, there] = [homes.openLog(0), await kubernetesPlane()];
-    await homes.pass(500);
-    const before = await homes.raft.settle(log.read());
-    for (let n = 0; n < count; n += 1) await homes.commit(there, nodeRegister("n1"));
-    const state = raftSideOf(homes.raft.member(homes.raftLeader())).state();
-    const begun = homes.raft.settle(log.begin(before, state));
-    await expect(begun).rejects.toMatchObject({ code: "version_conflict" });
-  });
+  it.each([1, 520])(
+    "aborts a move if the Kubernetes log is written concurrently (concurrent writes: %i)",
+    async (count) => {
+      const [log, there] = [homes.openLog(0), await kubernetesPlane()];
+      await homes.pass(500);
+      const before = await homes.raft.settle(log.read());
+      for (let n = 0; n < count; n += 1) await homes.commit(there, nodeRegister("n1"));
+      const state = raftSideOf(homes.raft.member(homes.raftLeader())).state();
+      const begun = homes.raft.settle(log.begin(before, state));
+      await expect(begun).rejects.toMatchObject({ code: "version_conflict" });
+    },
+  );
 });
 
 /** The moment at which the leader's process ends: before the nth write to the API that fits. */
@@ -141,7 +144,7 @@ const crashes: readonly (readonly [string, number, "open" | "closed"])[] = [
   ["before it writes a snapshot chunk", 2, "open"],
   ["before it publishes the snapshot", 3, "open"],
   ["while it copies log entries", 6, "open"],
-  ["after writes have stopped, but before the last entries are copied", 1, "closed"],
+  ["before it copies the final log entries", 1, "closed"],
 ];
 
 describe("a move to Kubernetes", () => {

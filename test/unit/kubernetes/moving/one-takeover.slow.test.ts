@@ -59,14 +59,17 @@ async function failedStart(at: number): Promise<string> {
 
 describe("a second Raft master that starts with --from-kubernetes", () => {
   // The log is read in batches of growing size, which must also end between the two entries.
-  it.each([0, 1, 2, 3, 4])("exits and suggests --join (%i earlier writes)", async (count) => {
-    for (let n = 0; n < count; n += 1)
-      await homes.commit(homes.kubernetes.plane(0), indexCreate(`i-${String(n)}`));
-    await moveTo(first);
-    expect(await failedStart(second)).toMatch(/m5 .* has taken over the cluster.*--join/);
-    await homes.raft.restart(second, { join: true, peers: [homes.raft.addressOf(first)] });
-    expect(homes.raft.probeResponse(second)?.joining).toBe(true);
-  });
+  it.each([0, 1, 2, 3, 4])(
+    "exits and suggests --join (writes before the first master's takeover: %i)",
+    async (count) => {
+      for (let n = 0; n < count; n += 1)
+        await homes.commit(homes.kubernetes.plane(0), indexCreate(`i-${String(n)}`));
+      await moveTo(first);
+      expect(await failedStart(second)).toMatch(/m5 .* has taken over the cluster.*--join/);
+      await homes.raft.restart(second, { join: true, peers: [homes.raft.addressOf(first)] });
+      expect(homes.raft.probeResponse(second)?.joining).toBe(true);
+    },
+  );
 
   it("exits and moves its data aside if another master wins the takeover", async () => {
     await startWaiting(first);
@@ -120,7 +123,7 @@ describe("a master that restarts with --from-kubernetes after its takeover", () 
     expect(readdirSync(wal)).toEqual(segments);
   });
 
-  it("moves its log aside if its disk shows an unfinished takeover by release 0.5", async () => {
+  it("moves its Raft log aside if release 0.5 left the takeover unfinished", async () => {
     await moveTo(first);
     await homes.raft.stop(first);
     const { directory, formation, setAside } = homes.raft.paths(first);

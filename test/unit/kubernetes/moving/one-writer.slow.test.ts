@@ -57,9 +57,14 @@ describe("cancelling a move after Raft has stopped accepting writes", () => {
     expect(await writableBackends(homes)).toEqual(["raft"]);
   });
 
-  it.each([0, 1, 2, 3])(
-    "leaves exactly one backend writable if the followers pause for 7 s after %i API write(s)",
-    async (nth) => {
+  it.each([
+    ["before the cancellation starts", 0],
+    ["at the cancellation's first API write", 1],
+    ["at the cancellation's second API write", 2],
+    ["at the cancellation's third API write", 3],
+  ])(
+    "leaves exactly one backend writable if the Raft followers pause %s",
+    async (_, nth) => {
       homes = await TwoBackends.start();
       await closeWithoutLeader(homes);
       const followers = homes.raft.others(homes.raftLeader());
@@ -99,7 +104,7 @@ describe("cancelling a move after Raft has stopped accepting writes", () => {
 });
 
 describe("cancelling a move while Raft still accepts writes", () => {
-  it("rejects a delayed step of that move, and keeps only Raft writable", async () => {
+  it("leaves only Raft writable, even if a command of that move arrives late", async () => {
     homes = await TwoBackends.start();
     await stopPods();
     const move = await leaderMoveCommands(homes);
@@ -177,7 +182,7 @@ describe("a move to Kubernetes", () => {
   });
 
   it.each([1, 2])(
-    "fails instead of waiting forever if copied log entry %i is deleted",
+    "fails instead of hanging if a copied log entry is deleted (entry %i after the snapshot)",
     async (nth) => {
       homes = await TwoBackends.start();
       await stopPods();
@@ -196,7 +201,7 @@ describe("a move to Kubernetes", () => {
     },
   );
 
-  it("succeeds if the Lease records a high log position from an earlier, deleted log", async () => {
+  it("succeeds even if the Lease still records a high position of a deleted log", async () => {
     homes = await TwoBackends.start();
     const plane = homes.kubernetes.plane(await homes.kubernetes.leader());
     // The copy of a move into an empty log would start at 513.
@@ -237,9 +242,12 @@ describe("a move to Kubernetes", () => {
 });
 
 describe("a move to a Kubernetes log that holds another cluster's data", () => {
-  it.each([true, false])(
-    "reports the conflict, and succeeds once that data is deleted (polled by move ID: %s)",
-    async (hasId) => {
+  it.each([
+    ["with", true],
+    ["without", false],
+  ])(
+    "reports the conflict, and succeeds once that data is deleted (request %s a move ID)",
+    async (_, hasId) => {
       homes = await TwoBackends.start();
       await homes.commit(
         homes.kubernetes.plane(await homes.kubernetes.leader()),
@@ -260,7 +268,7 @@ describe("a move to a Kubernetes log that holds another cluster's data", () => {
   );
 });
 
-describe("Raft masters whose cluster moved to a Kubernetes log that is then deleted", () => {
+describe("the old Raft masters, if the Kubernetes log is deleted after a move", () => {
   it("do not copy their outdated state to Kubernetes a second time", async () => {
     homes = await TwoBackends.start();
     await homes.moveToKubernetes();
@@ -271,7 +279,7 @@ describe("Raft masters whose cluster moved to a Kubernetes log that is then dele
     expect((await homes.raft.settle(homes.openLog(0).read())).survey.slots.size).toBe(0);
   });
 
-  it("serve their old state again only after --cancel --accept-data-loss", async () => {
+  it("accept writes again only after `cluster move --cancel --accept-data-loss`", async () => {
     homes = await TwoBackends.start();
     await homes.moveToKubernetes();
     const move = await leaderMoveCommands(homes);

@@ -75,7 +75,7 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
     expect(indicesInKubernetes()).toEqual(["precious"]);
   });
 
-  it("does not let a pending cancellation undo a move that finished after the backup", async () => {
+  it("does not allow a finished move to Kubernetes to be cancelled", async () => {
     const { server, kubernetes, raft } = homes;
     await closeWithoutLeader(homes);
     const backup = server.backup();
@@ -95,7 +95,7 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
 });
 
 describe("a new Raft master that was paused during an etcd restore", () => {
-  it("does not take over the cluster based on a response from before the pause", async () => {
+  it("does not take over the cluster on the basis of a stale API response", async () => {
     const { server, kubernetes, raft } = homes;
     await foundOnKubernetes();
     let isPaused = false;

@@ -29,7 +29,7 @@ function retirements(): Record<Backend, (Backend | undefined)[]> {
   };
 }
 
-it("the source masters of a move are retired only once the destination has a leader", async () => {
+it("after a move, the old masters retire only once the new masters have a leader", async () => {
   const { raft, kubernetes } = homes;
   const seen = new Set<Backend | undefined>();
   const subscription = kubernetes.plane(0).onLeaderChange(() => {

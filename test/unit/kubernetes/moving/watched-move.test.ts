@@ -55,7 +55,7 @@ class WatchClient {
 }
 
 describe("a watch of the cluster state", () => {
-  it("gets the first change after a move when it resumes on Kubernetes", async () => {
+  it("does not miss the first change after a move to Kubernetes", async () => {
     const { raft, kubernetes } = homes;
     const client = new WatchClient(raft.plane(0));
     await homes.moveToKubernetes();
@@ -66,7 +66,7 @@ describe("a watch of the cluster state", () => {
     expect(client.indices).toContain("first");
   });
 
-  it("gets the first change after a move when it resumes on Raft", async () => {
+  it("does not miss the first change after a move to Raft", async () => {
     const { raft, kubernetes } = homes;
     const identity = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
     await homes.commit(kubernetes.plane(await kubernetes.leader()), {

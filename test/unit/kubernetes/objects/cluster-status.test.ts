@@ -67,7 +67,7 @@ it.each([
   ["Unknown", "the leader stops without a successor", ["me", ""], 0],
   ["Unknown", "the leader stops without releasing leadership", ["me"], 0],
   ["Unknown", "a new leader stops before its first status update", ["m1", "me", ""], 1],
-  ["True", "the leader stops and has a successor", ["me", "", "m2"], 0],
+  ["True", "the leader stops and another master takes over", ["me", "", "m2"], 0],
   ["True", "a partitioned former leader stops", ["me", ""], -1],
   ["True", "a follower stops", ["m1", ""], 0],
 ])("the Ready condition is %s after %s", async (expected, _when, leaderIds, laterEpochsCount) => {
@@ -79,7 +79,7 @@ it.each([
   expect(status()).toMatchObject(ready(expected));
 });
 
-it("a stopping leader sets Ready to Unknown even if its first write gets 409", async () => {
+it("a stopping leader sets the Ready condition to Unknown, even after an HTTP 409", async () => {
   const { client } = kubectl;
   const call = client.call.bind(client);
   kubectl.leader.plane.setLeading(false);
@@ -111,59 +111,69 @@ it("a cluster warning causes one Event when it appears, and another if it reappe
 it.each([
   ["raft", "controlPlane.mode=k8s"],
   ["kubernetes", "controlPlane.mode=raft"],
-] as const)("a master in %s mode forms no second cluster, and suggests %s", async (mode, way) => {
-  const founder: Founder = {
-    mode,
-    namespace: "search",
-    cluster: "quidditch",
-    clusterUuid: undefined,
-  };
-  const why = (more: Partial<Founder>): Promise<string | undefined> =>
-    resultOf(
-      new FoundingGuard(kubectl.client, kubectl.leader.clock, { ...founder, ...more }).whyNotFound(
-        0,
-      ),
-    );
-  kubectl.leader.plane.setLeading(false);
-  const path = "/apis/quidditch.io/v1/namespaces/search/quidditchclusters/quidditch/status";
-  kubectl.server.respond("PATCH", path, JSON.stringify({ status: { clusterUuid: "earlier" } }));
-  expect(await why({})).toContain(way);
-  expect(await why({ cluster: "other" })).toBeUndefined();
-  expect(await why({ clusterUuid: "earlier" })).toBeUndefined();
-});
+] as const)(
+  "a new master in %s mode refuses to replace an existing cluster, and suggests %s",
+  async (mode, way) => {
+    const founder: Founder = {
+      mode,
+      namespace: "search",
+      cluster: "quidditch",
+      clusterUuid: undefined,
+    };
+    const why = (more: Partial<Founder>): Promise<string | undefined> =>
+      resultOf(
+        new FoundingGuard(kubectl.client, kubectl.leader.clock, {
+          ...founder,
+          ...more,
+        }).whyNotFound(0),
+      );
+    kubectl.leader.plane.setLeading(false);
+    const path = "/apis/quidditch.io/v1/namespaces/search/quidditchclusters/quidditch/status";
+    kubectl.server.respond("PATCH", path, JSON.stringify({ status: { clusterUuid: "earlier" } }));
+    expect(await why({})).toContain(way);
+    expect(await why({ cluster: "other" })).toBeUndefined();
+    expect(await why({ clusterUuid: "earlier" })).toBeUndefined();
+  },
+);
 
-it.each([403, 429, 500])("a master forms no second cluster after HTTP %i", async (failure) => {
-  const items = [{ metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } }];
-  const responses = [{ status: 503 }, { status: 200, body: { items } }, { status: failure }];
-  const call = (): Promise<KubeResponse> =>
-    Promise.resolve((responses.shift() ?? { status: 200, body: {} }) as KubeResponse);
-  const founder = { mode: "raft", namespace: "search", cluster: "quidditch" } as const;
-  const guard = new FoundingGuard({ call }, kubectl.leader.clock, {
-    ...founder,
-    clusterUuid: undefined,
-  });
-  const reasons = [];
-  for (const patienceMs of [10_000, 0, 0]) {
-    const why = guard.whyNotFound(patienceMs);
-    await kubectl.pass(6_000);
-    reasons.push((await why) !== undefined);
-  }
-  expect(reasons).toEqual([true, true, false]);
-});
+it.each([403, 429, 500])(
+  "a master forms no new cluster if its check for an existing cluster fails with HTTP %i",
+  async (failure) => {
+    const items = [{ metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } }];
+    const responses = [{ status: 503 }, { status: 200, body: { items } }, { status: failure }];
+    const call = (): Promise<KubeResponse> =>
+      Promise.resolve((responses.shift() ?? { status: 200, body: {} }) as KubeResponse);
+    const founder = { mode: "raft", namespace: "search", cluster: "quidditch" } as const;
+    const guard = new FoundingGuard({ call }, kubectl.leader.clock, {
+      ...founder,
+      clusterUuid: undefined,
+    });
+    const reasons = [];
+    for (const patienceMs of [10_000, 0, 0]) {
+      const why = guard.whyNotFound(patienceMs);
+      await kubectl.pass(6_000);
+      reasons.push((await why) !== undefined);
+    }
+    expect(reasons).toEqual([true, true, false]);
+  },
+);
 
 it.each([
   ["starts", "its own cluster", "quidditch-0001", false],
   ["refuses to start", "another cluster", "quidditch-test-0001", true],
-])("a master %s if the only log belongs to %s", async (_verb, _owner, name, isStopped) => {
-  const cluster = { metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } };
-  const call = (_: string, path: string): Promise<KubeResponse> => {
-    const items = [path.endsWith("logs") ? { metadata: { name } } : cluster];
-    return Promise.resolve({ status: 200, body: { items }, retryAfterMs: 0, dateMs: undefined });
-  };
-  const founder = { mode: "kubernetes", namespace: "search", cluster: "quidditch" } as const;
-  const guard = new FoundingGuard({ call }, kubectl.leader.clock, {
-    ...founder,
-    clusterUuid: undefined,
-  });
-  expect((await guard.whyNotFound(0)) !== undefined).toBe(isStopped);
-});
+])(
+  "a master of an existing cluster %s if the only log in the namespace belongs to %s",
+  async (_verb, _owner, name, isStopped) => {
+    const cluster = { metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } };
+    const call = (_: string, path: string): Promise<KubeResponse> => {
+      const items = [path.endsWith("logs") ? { metadata: { name } } : cluster];
+      return Promise.resolve({ status: 200, body: { items }, retryAfterMs: 0, dateMs: undefined });
+    };
+    const founder = { mode: "kubernetes", namespace: "search", cluster: "quidditch" } as const;
+    const guard = new FoundingGuard({ call }, kubectl.leader.clock, {
+      ...founder,
+      clusterUuid: undefined,
+    });
+    expect((await guard.whyNotFound(0)) !== undefined).toBe(isStopped);
+  },
+);

@@ -61,10 +61,10 @@ it("masters remove their own finalizer, and no other, in a terminating namespace
 });
 
 it.each([
-  ["the leader", "m1", []],
-  ["a master that knows of no leader", "", []],
-  ["no follower", "m2", names],
-])("%s removes the finalizers within 3 s of a namespace deletion", async (_who, leaderId, left) => {
+  ["the leader removes", "m1", []],
+  ["a master without a leader removes", "", []],
+  ["a follower does not remove", "m2", names],
+])("%s the finalizers when the namespace is being deleted", async (_who, leaderId, left) => {
   masterWith(leaderId);
   await kubectl.pass(4_100);
   kubectl.server.terminatingNamespaces.add("search");
@@ -85,30 +85,42 @@ it("a master removes finalizers even from objects that are being deleted or chan
 });
 
 it.each([
-  [201, ""],
-  [401, "Unauthorized"],
-  [403, 'User "terminated" cannot create resource "quidditchclusters" in the namespace "search"'],
-  [403, "create not allowed while custom resource definition is terminating"],
-  [404, "404 page not found"],
-  [503, "the server is terminating"],
-])("a master keeps finalizers if its namespace check gets HTTP %i %j", async (status, message) => {
-  kubectl.leader.plane.setLeading(false);
-  const master = masterWith("", (method, path, options) =>
-    method === "POST" ? response(status, message) : kubectl.client.call(method, path, options),
-  );
-  await kubectl.pass(5_000);
-  await stop(master);
-  expect(protectedNames()).toEqual(names);
-});
+  ["finds the namespace active", 201, ""],
+  ["gets HTTP 401", 401, "Unauthorized"],
+  [
+    "is forbidden for a user named 'terminated'",
+    403, 'User "terminated" cannot create resource "quidditchclusters" in the namespace "search"',
+  ],
+  [
+    "reports only a terminating CRD",
+    403, "create not allowed while custom resource definition is terminating",
+  ],
+  ["gets HTTP 404", 404, "404 page not found"],
+  ["reports only a terminating server", 503, "the server is terminating"],
+])(
+  "a master keeps finalizers if its probe for a namespace deletion %s",
+  async (_, status, message) => {
+    kubectl.leader.plane.setLeading(false);
+    const master = masterWith("", (method, path, options) =>
+      method === "POST" ? response(status, message) : kubectl.client.call(method, path, options),
+    );
+    await kubectl.pass(5_000);
+    await stop(master);
+    expect(protectedNames()).toEqual(names);
+  },
+);
 
-it.each([403, 409])("a master can stop if finalizer removals get HTTP %i", async (status) => {
-  kubectl.server.terminatingNamespaces.add("search");
-  const master = masterWith("m2", (method, path, options) =>
-    method === "PATCH" ? response(status, "") : kubectl.client.call(method, path, options),
-  );
-  await stop(master);
-  expect(protectedNames()).toEqual(names);
-});
+it.each([403, 409])(
+  "a master still shuts down if its requests to remove finalizers get HTTP %i",
+  async (status) => {
+    kubectl.server.terminatingNamespaces.add("search");
+    const master = masterWith("m2", (method, path, options) =>
+      method === "PATCH" ? response(status, "") : kubectl.client.call(method, path, options),
+    );
+    await stop(master);
+    expect(protectedNames()).toEqual(names);
+  },
+);
 
 it("the leader restores a removed finalizer if the namespace is not terminating", async () => {
   kubectl.patch("books-0", { metadata: { finalizers: null } });

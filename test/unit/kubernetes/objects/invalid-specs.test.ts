@@ -15,24 +15,42 @@ const field = (parameters: object): object => ({ properties: { title: parameters
 
 describe("a QuidditchIndex", () => {
   it.each([
-    [{ mappings: field({ type: "strin" }) }, "No handler for type [strin] declared on field"],
-    [{ mappings: field({ properties: { a: { type: "txt" } } }) }, "declared on field [a]"],
     [
+      "an unknown field type",
+      { mappings: field({ type: "strin" }) }, "No handler for type [strin] declared on field",
+    ],
+    [
+      "an unknown type in a nested field",
+      { mappings: field({ properties: { a: { type: "txt" } } }) }, "declared on field [a]",
+    ],
+    [
+      "an analyzer on a keyword field",
       { mappings: field({ type: "keyword", analyzer: "english" }) },
       "unknown parameter [analyzer] on mapper [title] of type [keyword]",
     ],
     [
+      "the parameter `index` on an object field",
       { mappings: field({ type: "object", index: true }) },
       "unsupported parameters:  [index : true]",
     ],
     [
+      "a field that is both text and an object",
       { mappings: { properties: { a: { type: "text" }, "a.b": { type: "text" } } } },
       "cannot be changed from type [text] to [object]",
     ],
-    [{ settings: { "index.shard_count": "3" } }, "unknown setting [index.shard_count]"],
-    [{ settings: { shard_count: "3" } }, "unknown setting [index.shard_count]"],
-    [{ settings: { priority: "1", "index.priority": "2" } }, "[index.priority] is given twice"],
-  ])("is rejected, as in the REST API, if its spec has %j", async (body, reason) => {
+    [
+      "an unknown setting",
+      { settings: { "index.shard_count": "3" } }, "unknown setting [index.shard_count]",
+    ],
+    [
+      "an unknown setting without the `index.` prefix",
+      { settings: { shard_count: "3" } }, "unknown setting [index.shard_count]",
+    ],
+    [
+      "the same setting with and without the `index.` prefix",
+      { settings: { priority: "1", "index.priority": "2" } }, "[index.priority] is given twice",
+    ],
+  ])("is rejected, as in the REST API, if its spec has %s", async (_, body, reason) => {
     const { state } = kubectl.leader.plane.fixture;
     expect(() => runToEnd(indexBodyOf(body, state))).toThrow();
     kubectl.create("products", { shards: 1, ...body });

@@ -94,17 +94,30 @@ describe("a new QuidditchIndex", () => {
   });
 
   it.each([
-    [{ settings: { "index.blocks.wrte": "true" } }, /no setting \[index.blocks.wrte\]/],
-    [{ settings: { "index.number_of_replicas": "0" } }, /given twice, as 1 and as 0/],
-    [{ index: "Products" }, /must be lowercase/],
-    [{ mappings: { title: {} } }, /has the unsupported property \[title\]; use properties/],
     [
+      "a misspelled setting",
+      { settings: { "index.blocks.wrte": "true" } }, /no setting \[index.blocks.wrte\]/,
+    ],
+    [
+      "two different numbers of replicas",
+      { settings: { "index.number_of_replicas": "0" } }, /given twice, as 1 and as 0/,
+    ],
+    ["an index name with a capital letter", { index: "Products" }, /must be lowercase/],
+    [
+      "a mapped field outside `properties`",
+      { mappings: { title: {} } }, /has the unsupported property \[title\]; use properties/,
+    ],
+    [
+      "an unsupported mapping parameter",
       { mappings: { properties: { a: { type: "text", boost: 2 } } } },
       /unsupported property \[boost\]/,
     ],
-    [{ mappings: { properties: { a: { type: 7 } } } }, /a.type must be a string/],
-    [{ mappings: { properties: { a: {} } } }, /a.type is required/],
-  ])("is rejected with a reason if its spec has %j", async (spec, reason) => {
+    [
+      "a field type that is not a string",
+      { mappings: { properties: { a: { type: 7 } } } }, /a.type must be a string/,
+    ],
+    ["a field without a type", { mappings: { properties: { a: {} } } }, /a.type is required/],
+  ])("is rejected with a reason if its spec has %s", async (_, spec, reason) => {
     kubectl.create("products", { shards: 1, ...spec });
     await kubectl.pass(1_000);
     expect(kubectl.status("products")).toMatchObject({ state: "ERROR" });
@@ -293,9 +306,12 @@ describe("an index whose QuidditchIndex is deleted", () => {
   });
 
   it.each([
-    "unable to create new content in namespace search because it is being terminated",
-    "create not allowed while custom resource definition is terminating",
-  ])("is kept if the API server reports %j", async (message) => {
+    [
+      "namespace",
+      "unable to create new content in namespace search because it is being terminated",
+    ],
+    ["CRD", "create not allowed while custom resource definition is terminating"],
+  ])("is kept if the whole %s is being deleted", async (_, message) => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     const refusal: KubeResponse = {
@@ -328,7 +344,7 @@ describe("an index whose QuidditchIndex is deleted", () => {
   });
 });
 
-describe("a new leader whose predecessor was interrupted", () => {
+describe("a new leader", () => {
   /** Allows the leader this many writes, then blocks it. Another leader continues. */
   async function interruptAfter(writes: number, act: () => void): Promise<void> {
     let left = writes;
@@ -347,7 +363,7 @@ describe("a new leader whose predecessor was interrupted", () => {
   }
 
   it.each([0, 1, 2, 3, 4])(
-    "creates the index if its predecessor stopped after %i API writes",
+    "finishes an interrupted index creation (the old leader had sent %i of its API writes)",
     async (writes) => {
       await interruptAfter(writes, () => kubectl.create("products", { shards: 2 }));
       expect(proposedAbout("products")).toEqual(["index.create"]);
@@ -355,15 +371,18 @@ describe("a new leader whose predecessor was interrupted", () => {
     },
   );
 
-  it.each([0, 1, 2, 3])("finishes deleting an index after %i API writes", async (writes) => {
-    kubectl.create("products", { shards: 2 });
-    await kubectl.pass(3_000);
-    await interruptAfter(writes, () => kubectl.delete("products"));
-    expect(proposedAbout("products")).toEqual(["index.create", "index.delete"]);
-    expect(kubectl.names()).toEqual([]);
-  });
+  it.each([0, 1, 2, 3])(
+    "finishes an interrupted index deletion (the old leader had sent %i of its API writes)",
+    async (writes) => {
+      kubectl.create("products", { shards: 2 });
+      await kubectl.pass(3_000);
+      await interruptAfter(writes, () => kubectl.delete("products"));
+      expect(proposedAbout("products")).toEqual(["index.create", "index.delete"]);
+      expect(kubectl.names()).toEqual([]);
+    },
+  );
 
-  it("leaves no index behind if the QuidditchIndex was deleted during the creation", async () => {
+  it("leaves no index behind if a half-processed QuidditchIndex was deleted", async () => {
     await interruptAfter(2, () => {
       kubectl.create("products", { shards: 2 });
       kubectl.leader.clock.after(400, () => kubectl.delete("products"));

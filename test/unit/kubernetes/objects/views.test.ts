@@ -70,7 +70,7 @@ describe("an auto-generated QuidditchIndex", () => {
     expect(kubectl.names()).toEqual(["logs", expect.stringMatching(/^logs-[0-9a-f]{8}$/)]);
   });
 
-  it("is recreated if a user deletes it, with an Event on how to delete the index", async () => {
+  it("is recreated if a user deletes it, and an Event says how to delete the index", async () => {
     await kubectl.leader.createIndex("logs", {});
     await kubectl.pass(3_000);
     kubectl.delete("logs");
@@ -164,9 +164,12 @@ describe("QuidditchNode and QuidditchCluster objects", () => {
     });
   });
 
-  it.each(["copies", "an announced restart"])(
+  it.each([
+    ["shard copies", "copies"],
+    ["a planned restart", "an announced restart"],
+  ])(
     "keep showing a stopped node as long as it has %s",
-    async (waiter) => {
+    async (_, waiter) => {
       const { leader } = kubectl;
       await leader.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
       if (waiter === "copies") await leader.createIndex("logs", { numberOfReplicas: 1 });
@@ -220,7 +223,7 @@ describe("the leader's writes of custom resources", () => {
     expect(writesPerSec()).toBe(limits.writesPerSecCount);
   });
 
-  it("are only periodic status updates in an idle cluster, even with a new leader", async () => {
+  it("are limited to periodic status updates while the cluster is idle", async () => {
     await kubectl.leader.createIndex("logs", { numberOfShards: 2 });
     kubectl.create("products", { shards: 1 });
     await kubectl.pass(10_000);
@@ -252,19 +255,22 @@ describe("the leader's writes of custom resources", () => {
     expect(kubectl.get("quidditch", "quidditchclusters")?.status).toMatchObject({ indices: 1 });
   });
 
-  it.each([1, 2, 3])("are retried if write number %i gets no response", async (number) => {
-    await kubectl.pass(5_000);
-    kubectl.writes.length = 0;
-    kubectl.responseFor = (method) => {
-      if (method === "GET" || kubectl.writes.length !== number) return undefined;
-      throw new MasterError("no_leader", "the connection is gone");
-    };
-    await kubectl.leader.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
-    await kubectl.pass(20_000);
-    expect(kubectl.status("logs")).toMatchObject({ state: "ACTIVE", health: "green" });
-    const cluster = kubectl.get("quidditch", "quidditchclusters");
-    expect(cluster?.status).toMatchObject({ indices: 1, health: "green" });
-  });
+  it.each([1, 2, 3])(
+    "are retried if one gets no response (write %i after an index is created)",
+    async (number) => {
+      await kubectl.pass(5_000);
+      kubectl.writes.length = 0;
+      kubectl.responseFor = (method) => {
+        if (method === "GET" || kubectl.writes.length !== number) return undefined;
+        throw new MasterError("no_leader", "the connection is gone");
+      };
+      await kubectl.leader.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
+      await kubectl.pass(20_000);
+      expect(kubectl.status("logs")).toMatchObject({ state: "ACTIVE", health: "green" });
+      const cluster = kubectl.get("quidditch", "quidditchclusters");
+      expect(cluster?.status).toMatchObject({ indices: 1, health: "green" });
+    },
+  );
 
   it("stop when the master is no longer the leader", async () => {
     kubectl.leader.plane.setLeading(false);
@@ -322,35 +328,46 @@ describe("the leader's cache of custom resources", () => {
     ["a later version", "2", ["3"]],
     ["a later deletion", "2", []],
     ["the requested deletion", deleted, []],
-  ])("is current after a write if a concurrent relist shows %s", async (_, written, listed) => {
-    let versions = ["1"];
-    let sink: KubeWatchSink | undefined;
-    const kube: KubeApi = {
-      call: () => {
-        const items = versions.map((one) => ({ metadata: { name: "logs", resourceVersion: one } }));
-        return Promise.resolve({ status: 200, body: { items }, retryAfterMs: 0, dateMs: 0 });
-      },
-      watch: (_path, _from, given) => {
-        sink = given;
-        return () => undefined;
-      },
-      close: () => undefined,
-    };
-    const clock = new VirtualClock();
-    const { signal } = new AbortController();
-    const listeners = { onChange: () => undefined, onReady: () => undefined };
-    const mirror = new ObjectMirror("/", { kube, clock, log: silentLogger, signal, ...listeners });
-    mirror.start();
-    await new Promise(setImmediate);
-    mirror.beginWrite();
-    versions = listed;
-    sink?.onEnd(410);
-    clock.advanceSync(0);
-    await new Promise(setImmediate);
-    mirror.expect("logs", written);
-    expect(mirror.isCurrent("logs")).toBe(true);
-    mirror.beginWrite();
-    mirror.expect("logs", "4");
-    expect(mirror.isCurrent("logs")).toBe(false);
-  });
+  ])(
+    "counts as up to date after a write if a relist has already returned %s",
+    async (_, written, listed) => {
+      let versions = ["1"];
+      let sink: KubeWatchSink | undefined;
+      const kube: KubeApi = {
+        call: () => {
+          const items = versions.map((one) => ({
+            metadata: { name: "logs", resourceVersion: one },
+          }));
+          return Promise.resolve({ status: 200, body: { items }, retryAfterMs: 0, dateMs: 0 });
+        },
+        watch: (_path, _from, given) => {
+          sink = given;
+          return () => undefined;
+        },
+        close: () => undefined,
+      };
+      const clock = new VirtualClock();
+      const { signal } = new AbortController();
+      const listeners = { onChange: () => undefined, onReady: () => undefined };
+      const mirror = new ObjectMirror("/", {
+        kube,
+        clock,
+        log: silentLogger,
+        signal,
+        ...listeners,
+      });
+      mirror.start();
+      await new Promise(setImmediate);
+      mirror.beginWrite();
+      versions = listed;
+      sink?.onEnd(410);
+      clock.advanceSync(0);
+      await new Promise(setImmediate);
+      mirror.expect("logs", written);
+      expect(mirror.isCurrent("logs")).toBe(true);
+      mirror.beginWrite();
+      mirror.expect("logs", "4");
+      expect(mirror.isCurrent("logs")).toBe(false);
+    },
+  );
 });
