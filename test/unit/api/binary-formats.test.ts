@@ -39,12 +39,12 @@ describe.each(formats)("the %s format", (format, toJson) => {
       ...["18446744073709551615", "-18446744073709551617", "9".repeat(1_000), "-0.0"],
       ...["3.14159265358979323846", "-1.5E+400", "1E-400"],
     ],
-  ])("preserves the number %s in a round trip", (number) => {
+  ])("preserves a number in a round trip: %s", (number) => {
     expect(toJson(encodedWhole([parseJson(number)], format, false))).toBe(`[${number}]`);
   });
 
   it.each([0, 1, 23, 24, 32, 33, 57, 58, 64, 65, 66, 67, 300])(
-    "preserves a string of %i bytes in a round trip",
+    "preserves a %i-byte string in a round trip",
     (count) => {
       for (const text of ["x".repeat(count), `\u00e9${"x".repeat(Math.max(count - 2, 0))}`]) {
         const value = { [text]: text };
@@ -55,14 +55,14 @@ describe.each(formats)("the %s format", (format, toJson) => {
 });
 
 describe("decoding of documents from OpenSearch", () => {
-  it.each(["n".repeat(65), "\u00e9".repeat(30)])(
-    "reads Smile that repeats the long key %s",
-    (name) => {
-      const hex = `3a290a01f8fa34${Buffer.from(name).toString("hex")}fcc28061c4fbfa40c241c4fbf9`;
-      const item = { [name]: 1, a: 2 };
-      expect(JSON.parse(smileToJson(Buffer.from(hex, "hex")))).toEqual([item, item]);
-    },
-  );
+  it.each([
+    ["ASCII", "n".repeat(65)],
+    ["non-ASCII", "\u00e9".repeat(30)],
+  ])("reads Smile that repeats a long %s key", (_case, name) => {
+    const hex = `3a290a01f8fa34${Buffer.from(name).toString("hex")}fcc28061c4fbfa40c241c4fbf9`;
+    const item = { [name]: 1, a: 2 };
+    expect(JSON.parse(smileToJson(Buffer.from(hex, "hex")))).toEqual([item, item]);
+  });
 
   const nodes = [
     { name: "o1", "node.role": "dimr", version: "2.19.6" },
@@ -107,29 +107,29 @@ describe("decoding of single values", () => {
   const inSmile = (hex: string): Buffer => Buffer.from(`3a290a00${hex}`, "hex");
 
   it.each([
-    ["c48221196ab3", "273.15"],
-    ["c4820203", "3E+2"],
-    ["c4820003", "3"],
-    ["c4822903", "3E-10"],
-    ["c4822103", "0.03"],
-    ["c48221386c", "-1.09"],
-    ["c48221c249010000000000000000", "184467440737095516.16"],
-    ["fa3dcccccd", "0.1"],
-    ["f92e66", "0.099975586"],
-    ["f98000", "-0.0"],
-    ["a301022003416104", '{"1":2,"-1":3,"a":4}'],
-    ["fb8000000000000000", "-0.0"],
-  ])("reads the CBOR bytes %s as %s", (hex, text) => {
+    ["a decimal fraction", "c48221196ab3", "273.15"],
+    ["a decimal with a positive exponent", "c4820203", "3E+2"],
+    ["a decimal with the exponent 0", "c4820003", "3"],
+    ["a very small decimal", "c4822903", "3E-10"],
+    ["a decimal below 1", "c4822103", "0.03"],
+    ["a negative decimal", "c48221386c", "-1.09"],
+    ["a decimal with a bignum mantissa", "c48221c249010000000000000000", "184467440737095516.16"],
+    ["a 32-bit float", "fa3dcccccd", "0.1"],
+    ["a 16-bit float", "f92e66", "0.099975586"],
+    ["a 16-bit negative zero", "f98000", "-0.0"],
+    ["a map with non-text keys", "a301022003416104", '{"1":2,"-1":3,"a":4}'],
+    ["a 64-bit negative zero", "fb8000000000000000", "-0.0"],
+  ])("decodes %s from CBOR: 0x%s is %s", (_case, hex, text) => {
     expect(cborToJson(Buffer.from(hex, "hex"))).toBe(text);
   });
 
   it.each([
-    ["2a8482352c03", "273.15"],
-    ["2a98817a00", "-1.2E-11"],
-    ["28036e33194d", "0.1"],
-    ["fd826869", '"aGk="'],
-    ["e882341a01", '"aGk="'],
-  ])("reads the Smile bytes %s as %s", (hex, text) => {
+    ["a decimal", "2a8482352c03", "273.15"],
+    ["a very small negative decimal", "2a98817a00", "-1.2E-11"],
+    ["a 32-bit float", "28036e33194d", "0.1"],
+    ["raw binary data", "fd826869", '"aGk="'],
+    ["7-bit binary data", "e882341a01", '"aGk="'],
+  ])("decodes %s from Smile: 0x%s is %s", (_case, hex, text) => {
     expect(smileToJson(inSmile(hex))).toBe(text);
   });
 
@@ -137,23 +137,23 @@ describe("decoding of single values", () => {
     ["2689003f7f7f7f7f7f7f7f7f03", "18446744073709551615"],
     ["26897f40000000000000000000", "-18446744073709551616"],
     ["2a0c9f810001", "1E+400"],
-  ])("converts the Smile bytes %s to %s and back", (hex, text) => {
+  ])("decodes and encodes a huge number in Smile: 0x%s is %s", (hex, text) => {
     expect(smileToJson(inSmile(hex))).toBe(text);
     expect(encodedWhole(parseJson(text), "smile", false)).toEqual(inSmile(hex));
   });
 
   it.each([
-    ["64636166e9", "not UTF-8"],
-    ["a161e901", "not UTF-8"],
-    ["7f61e9ff", "not UTF-8"],
-    ["c49f2103ff", "a list of two integers"],
-    ["c482216161", "a list of two integers"],
-  ])("rejects the CBOR bytes %s with an error that contains %j", (hex, reason) => {
+    ["invalid UTF-8 in a string", "64636166e9", "not UTF-8"],
+    ["invalid UTF-8 in a key", "a161e901", "not UTF-8"],
+    ["invalid UTF-8 in a string of indefinite length", "7f61e9ff", "not UTF-8"],
+    ["a decimal fraction of indefinite length", "c49f2103ff", "a list of two integers"],
+    ["a decimal fraction whose mantissa is text", "c482216161", "a list of two integers"],
+  ])("rejects CBOR with %s", (_case, hex, reason) => {
     expect(() => cborToJson(Buffer.from(hex, "hex"))).toThrow(reason);
   });
 
   it.each(["8061e9", "e461e9fc", "fac061e921fb", "fa3461e9fc21fb"])(
-    "rejects the Smile bytes %s, which contain invalid UTF-8",
+    "rejects Smile with invalid UTF-8: 0x%s",
     (hex) => {
       expect(() => smileToJson(inSmile(hex))).toThrow("not UTF-8");
     },

@@ -25,8 +25,11 @@ async function longestPauseMs(itemsCount: number, changeMs: number): Promise<num
 }
 
 describe("a request that changes many indices", () => {
-  it.each([1 / 32, 1 / 8, 1, 8])("lets timers run if each index takes %f ms", async (changeMs) => {
-    const pauseMs = await longestPauseMs(20 * indexChangesCountMax, changeMs);
-    expect(pauseMs).toBeLessThanOrEqual(longValidationMs + changeMs);
-  });
+  it.each([1 / 32, 1 / 8, 1, 8])(
+    "yields to the event loop regularly (%f ms of work per index)",
+    async (changeMs) => {
+      const pauseMs = await longestPauseMs(20 * indexChangesCountMax, changeMs);
+      expect(pauseMs).toBeLessThanOrEqual(longValidationMs + changeMs);
+    },
+  );
 });

@@ -124,9 +124,17 @@ describe("the dashboard overview", () => {
   });
 
   it.each([
-    [[102], "If most masters have no free disk space, the cluster rejects changes"],
-    [[102, 103], "The cluster rejects changes until most masters have free disk space"],
-  ] as const)("warns if the masters with the IDs %j have full disks", async (full, consequence) => {
+    [
+      "one master has a full disk",
+      [102],
+      "If most masters have no free disk space, the cluster rejects changes",
+    ],
+    [
+      "two masters have full disks",
+      [102, 103],
+      "The cluster rejects changes until most masters have free disk space",
+    ],
+  ] as const)("warns if %s", async (_case, full, consequence) => {
     const memberAdmin = new FakeMemberAdmin();
     for (const memberId of full) memberAdmin.edit(memberId, { diskLow: true, diskCritical: true });
     const own = withFindings({ ...testDeps(controlPlane, clock), memberAdmin }, noOtherMasters);

@@ -9,43 +9,59 @@ import { recordedDates } from "../../opensearch/recorded-dates.js";
 /** A Tuesday. */
 const nowMs = Date.parse("2026-12-22T01:36:51.014Z");
 
-const cases: readonly (readonly [given: string, name: string])[] = [
-  ["plain", "plain"],
-  ["<plain>", "plain"],
-  ["<logs-{now}>", "logs-2026.12.22"],
-  ["<logs-{now/d}>", "logs-2026.12.22"],
-  ["<logs-{now/d-1d}>", "logs-2026.12.21"],
-  ["<logs-{now-1M/M}>", "logs-2026.11.01"],
-  ["<logs-{now+d}>", "logs-2026.12.23"],
-  ["<logs-{now-10M{yyyy.MM.dd}}>", "logs-2026.02.22"],
-  ["<logs-{now/M+30d-1M}>", "logs-2026.11.30"],
-  ["<logs-{now/M{yyyy.MM}}>", "logs-2026.12"],
-  ["<logs-{now/y{yyyy}}>", "logs-2026"],
-  ["<logs-{now/w}>", "logs-2026.12.21"],
-  ["<logs-{now/w{YYYY.ww}}>", "logs-2026.52"],
-  ["<logs-{now+10d{YYYY.ww}}>", "logs-2026.53"],
-  ["<logs-{now/h{yyyy-MM-dd-HH}}>", "logs-2026-12-22-01"],
-  ["<logs-{now-1M-2w+3h/m{uuuu-MM-dd.HH.mm.ss.SSS}}>", "logs-2026-11-08.04.36.00.000"],
-  ["<logs-{now{yy.M.d-DDD-e-q-k-K-h-S}}>", "logs-26.12.22-356-2-4-1-1-1-0"],
-  ["<logs-{now{epoch_millis}}>", `logs-${String(nowMs)}`],
-  ["<logs-{now/d{epoch_second|+01:00}}>", "logs-1797894000"],
-  ["<logs-{now{basic_date}}>", "logs-20261222"],
-  ["<logs-{now{strict_date}}>", "logs-2026-12-22"],
-  ["<logs-{now/d{'w'yyyy''}}>", "logs-w2026'"],
-  ["<logs-{now/d{yyyy.MM.dd|+12:00}}>", "logs-2026.12.22"],
-  ["<logs-{now/d{yyyy.MM.dd|-02:00}}>", "logs-2026.12.21"],
-  ["<logs-{now/d{yyyy.MM.dd|America/New_York}}>", "logs-2026.12.21"],
-  ["<logs-{now-6M{MM.dd.HH|Europe/Berlin}}>", "logs-06.22.02"],
-  ["<logs-{now-265d/d+3h{dd.HH|Europe/Berlin}}>", "logs-01.03"],
-  [String.raw`<a\{b\}-{now/d}>`, "a{b}-2026.12.22"],
-  ["<{now/d}-{now/y{yyyy}}-x>", "2026.12.22-2026-x"],
-  ["<logs-{now/d}*>", "logs-2026.12.22*"],
-  ["a,<logs-{now/d}>,<logs-{now/d-1d}>", "a,logs-2026.12.22,logs-2026.12.21"],
-  ["*,-<logs-{now/d}>", "*,-<logs-{now/d}>"],
+const cases: readonly (readonly [claim: string, given: string, name: string])[] = [
+  ["keeps a name without date math", "plain", "plain"],
+  ["removes the angle brackets", "<plain>", "plain"],
+  ["inserts the current date", "<logs-{now}>", "logs-2026.12.22"],
+  ["rounds down to the day", "<logs-{now/d}>", "logs-2026.12.22"],
+  ["subtracts a day", "<logs-{now/d-1d}>", "logs-2026.12.21"],
+  ["rounds down to the month", "<logs-{now-1M/M}>", "logs-2026.11.01"],
+  ["adds one unit if the count is omitted", "<logs-{now+d}>", "logs-2026.12.23"],
+  ["subtracts months", "<logs-{now-10M{yyyy.MM.dd}}>", "logs-2026.02.22"],
+  ["applies operations from left to right", "<logs-{now/M+30d-1M}>", "logs-2026.11.30"],
+  ["formats the month", "<logs-{now/M{yyyy.MM}}>", "logs-2026.12"],
+  ["formats the year", "<logs-{now/y{yyyy}}>", "logs-2026"],
+  ["rounds down to Monday", "<logs-{now/w}>", "logs-2026.12.21"],
+  ["formats the week", "<logs-{now/w{YYYY.ww}}>", "logs-2026.52"],
+  ["uses the week-based year", "<logs-{now+10d{YYYY.ww}}>", "logs-2026.53"],
+  ["formats the hour", "<logs-{now/h{yyyy-MM-dd-HH}}>", "logs-2026-12-22-01"],
+  [
+    "combines several units",
+    "<logs-{now-1M-2w+3h/m{uuuu-MM-dd.HH.mm.ss.SSS}}>",
+    "logs-2026-11-08.04.36.00.000",
+  ],
+  [
+    "supports many format letters",
+    "<logs-{now{yy.M.d-DDD-e-q-k-K-h-S}}>",
+    "logs-26.12.22-356-2-4-1-1-1-0",
+  ],
+  ["formats epoch milliseconds", "<logs-{now{epoch_millis}}>", `logs-${String(nowMs)}`],
+  ["rounds epoch seconds in a time zone", "<logs-{now/d{epoch_second|+01:00}}>", "logs-1797894000"],
+  ["supports a named format", "<logs-{now{basic_date}}>", "logs-20261222"],
+  ["supports a strict named format", "<logs-{now{strict_date}}>", "logs-2026-12-22"],
+  ["supports quoted text in a format", "<logs-{now/d{'w'yyyy''}}>", "logs-w2026'"],
+  ["supports a positive UTC offset", "<logs-{now/d{yyyy.MM.dd|+12:00}}>", "logs-2026.12.22"],
+  ["supports a negative UTC offset", "<logs-{now/d{yyyy.MM.dd|-02:00}}>", "logs-2026.12.21"],
+  ["supports a named time zone", "<logs-{now/d{yyyy.MM.dd|America/New_York}}>", "logs-2026.12.21"],
+  ["applies daylight saving time", "<logs-{now-6M{MM.dd.HH|Europe/Berlin}}>", "logs-06.22.02"],
+  [
+    "rounds and adds hours in a time zone",
+    "<logs-{now-265d/d+3h{dd.HH|Europe/Berlin}}>",
+    "logs-01.03",
+  ],
+  ["keeps escaped braces", String.raw`<a\{b\}-{now/d}>`, "a{b}-2026.12.22"],
+  ["resolves two dates in one name", "<{now/d}-{now/y{yyyy}}-x>", "2026.12.22-2026-x"],
+  ["keeps a wildcard", "<logs-{now/d}*>", "logs-2026.12.22*"],
+  [
+    "resolves each name of a list",
+    "a,<logs-{now/d}>,<logs-{now/d-1d}>",
+    "a,logs-2026.12.22,logs-2026.12.21",
+  ],
+  ["does not resolve an exclusion", "*,-<logs-{now/d}>", "*,-<logs-{now/d}>"],
 ];
 
 describe("date math in index names", () => {
-  it.each(cases)("resolves %s to %s", (given, name) => {
+  it.each(cases)("%s: %s becomes %s", (_case, given, name) => {
     expect(resolveNames(given, nowMs)).toBe(name);
   });
 
@@ -61,28 +77,32 @@ describe("date math in index names", () => {
   });
 
   it.each([
-    ["<a-{now/x}>", "date math [now/x]"],
-    ["<a-{}>", "date math []"],
-    ["<>", "no name"],
-    ["<a-{tomorrow}>", "date math [tomorrow]"],
-    ["<a-{now/d{yyyy.MM.dd}>", "an invalid [{]"],
-    ["<a-now/d}>", "an invalid [}]"],
-    ["<a-{now/d{}}>", "invalid"],
-    ["<a-{now{QQQ}}>", "date format [QQQ]"],
-    ["<a-{now{a}}>", "date format [a]"],
-    ["<a-{now{yyyy|nowhere}}>", "unknown time zone [nowhere]"],
-    ["<a-{now+999999y+999999y}>", "out of range"],
-    ["<a-{now+273700y+999999h}>", "out of range"],
-    ["<a-{now+273733y+999999m}>", "out of range"],
-    ["<a-{now+273700y+999999h{yyyy|Europe/Berlin}}>", "out of range"],
-    ["<a-{now-273800y-999999h}>", "out of range"],
-    ["<a-{now-273000y{epoch_millis|Europe/Berlin}}>", "out of range"],
-  ])("rejects %s with an error that contains %j", (given, reason) => {
+    ["an unknown time unit", "<a-{now/x}>", "date math [now/x]"],
+    ["empty braces", "<a-{}>", "date math []"],
+    ["an empty name", "<>", "no name"],
+    ["a word that is not a date", "<a-{tomorrow}>", "date math [tomorrow]"],
+    ["a missing closing brace", "<a-{now/d{yyyy.MM.dd}>", "an invalid [{]"],
+    ["a missing opening brace", "<a-now/d}>", "an invalid [}]"],
+    ["an empty format", "<a-{now/d{}}>", "invalid"],
+    ["an unsupported quarter format", "<a-{now{QQQ}}>", "date format [QQQ]"],
+    ["an unsupported AM/PM format", "<a-{now{a}}>", "date format [a]"],
+    ["an unknown time zone", "<a-{now{yyyy|nowhere}}>", "unknown time zone [nowhere]"],
+    ["a date too far in the future", "<a-{now+999999y+999999y}>", "out of range"],
+    ["a date too far in the future", "<a-{now+273700y+999999h}>", "out of range"],
+    ["a date too far in the future", "<a-{now+273733y+999999m}>", "out of range"],
+    [
+      "a date too far in the future",
+      "<a-{now+273700y+999999h{yyyy|Europe/Berlin}}>",
+      "out of range",
+    ],
+    ["a date too far in the past", "<a-{now-273800y-999999h}>", "out of range"],
+    ["a date too far in the past", "<a-{now-273000y{epoch_millis|Europe/Berlin}}>", "out of range"],
+  ])("rejects %s: %s", (_case, given, reason) => {
     expect(() => resolveNames(given, nowMs)).toThrow(reason);
   });
 });
 
-describe("date math, compared with results recorded from OpenSearch", () => {
+describe("an index name with date math", () => {
   function resultOf(given: string, time: string): string {
     try {
       return resolveNames(given, Date.parse(time));
@@ -93,11 +113,14 @@ describe("date math, compared with results recorded from OpenSearch", () => {
   }
 
   const rows = recordedDates("date-math").map(([time = "", given = "", name = ""]) => {
-    const claim = name === "!" ? `rejects ${given}` : `resolves ${given} to ${name}`;
+    const claim =
+      name === "!"
+        ? `is rejected, as in OpenSearch: ${given}`
+        : `resolves as in OpenSearch: ${given} becomes ${name} (current time: ${time})`;
     return [claim, time, given, name] as const;
   });
 
-  it.each(rows)("%s if now is %s", (_claim, time, given, name) => {
+  it.each(rows)("%s", (_claim, time, given, name) => {
     expect(resultOf(given, time)).toBe(name);
   });
 });

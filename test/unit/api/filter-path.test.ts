@@ -63,14 +63,18 @@ const cases: readonly (readonly [path: string, wanted: object])[] = [
 ];
 
 describe("filter_path", () => {
-  it.each(cases)("selects the same fields as OpenSearch for %j", (path, wanted) => {
+  it.each(cases)("selects the same fields as in OpenSearch if its value is %j", (path, wanted) => {
     const query = { filter_path: path };
     expect(filtered(answer, query)).toEqual(wanted);
     const text = [...jsonPieces(filtered(unfolding(answer), query), false)].join("");
     expect(JSON.parse(text)).toEqual(wanted);
   });
 
-  it.each([undefined, "", ","])("leaves the response unchanged if the value is %j", (path) => {
+  it.each([
+    ["absent", undefined],
+    ["empty", ""],
+    ["only a comma", ","],
+  ])("has no effect if it is %s", (_case, path) => {
     expect(filtered(answer, path === undefined ? {} : { filter_path: path })).toBe(answer);
   });
 

@@ -167,7 +167,7 @@ const rows: readonly Row[] = [
     says: ["Data node n2 is down for its restart, 18 min left", "Start it"],
   },
   {
-    name: "a drain in progress with the severity info",
+    name: "a drain in progress as an info finding",
     arrange: () => {
       intend("drain", "n1");
     },
@@ -293,14 +293,14 @@ const rows: readonly Row[] = [
     says: ["start a new master with --join", "member replace m3 HOST:9300"],
   },
   {
-    name: "a lost spare master with the severity info",
+    name: "a lost spare master as an info finding",
     facts: () => ({
       masters: [...threeMasters, master("m4", { isSpare: true, isResponding: false })],
     }),
     finds: ["info master_lost"],
   },
   {
-    name: "both a lost spare master and that only two voters remain",
+    name: "two findings if a spare master is lost and only two voters remain",
     facts: () => ({
       masters: [master("m1"), master("m2"), master("m3", { isSpare: true, isResponding: false })],
     }),
@@ -336,7 +336,7 @@ const rows: readonly Row[] = [
     says: ["The masters run different releases, so a lost master is not replaced"],
   },
   {
-    name: "that one more loss stops the cluster if a voter and all spares are lost",
+    name: "that no fault tolerance is left after the loss of a voter and all spares",
     facts: () => ({
       masters: [
         ...["m1", "m2"].map((id) => master(id, lostSpare)),
@@ -444,17 +444,20 @@ describe("clusterFindings", () => {
   it.each([
     ["primaries", []],
     ["none", ["plain"]],
-  ])("names the setting that blocks an index (cluster allocation.enable=%s)", (value, blocked) => {
-    scene.registerNodes("n1");
-    const changes = { "cluster.routing.allocation.enable": value };
-    const custom = { "index.routing.allocation.enable": "none" };
-    scene.commit({ kind: "cluster.settings", changes });
-    scene.commit(indexCreate("own", { custom }), indexCreate("plain"));
-    const findings = clusterFindings(factsNow());
-    expect(
-      Object.fromEntries(findings.map(({ kind, subjects }) => [kind, subjects])),
-    ).toMatchObject({ allocation_disabled: blocked, index_allocation_disabled: ["own"] });
-  });
+  ])(
+    "reports index-level and cluster-level allocation.enable separately (cluster: %s)",
+    (value, blocked) => {
+      scene.registerNodes("n1");
+      const changes = { "cluster.routing.allocation.enable": value };
+      const custom = { "index.routing.allocation.enable": "none" };
+      scene.commit({ kind: "cluster.settings", changes });
+      scene.commit(indexCreate("own", { custom }), indexCreate("plain"));
+      const findings = clusterFindings(factsNow());
+      expect(
+        Object.fromEntries(findings.map(({ kind, subjects }) => [kind, subjects])),
+      ).toMatchObject({ allocation_disabled: blocked, index_allocation_disabled: ["own"] });
+    },
+  );
 
   const namedRows = rows.map((row) => [row.name, row] as const);
 
@@ -473,7 +476,7 @@ describe("clusterFindings", () => {
     expect(headingOf(findings)).toBe(headings[worst] ?? "ok");
   });
 
-  it("reports in one finding why a master has not joined a cluster yet", () => {
+  it("reports why a master has not joined a cluster yet", () => {
     const state = { ...controlPlane.state, clusterUuid: "" };
     const waitsBecause = "this member is in no cluster yet: no response from 10.0.0.2:9300";
     expect(clusterFindings(factsNow({ state, waitsBecause }))).toMatchObject([
@@ -488,7 +491,7 @@ describe("clusterFindings", () => {
     ["critical", "no leader", undefined, /^$/],
     ["warning", "the leader", "m1", /leader of the cluster is m1/],
   ])(
-    "reports the severity %s if a joining master has reached %s",
+    "reports a %s finding if a joining master has reached %s",
     (severity, _what, leaderId, advice) => {
       const state = { ...controlPlane.state, clusterUuid: "" };
       const [finding] = clusterFindings(factsNow({ state, reachedLeaderId: leaderId }));
@@ -497,7 +500,7 @@ describe("clusterFindings", () => {
     },
   );
 
-  it("keeps the first-seen time of findings, and flags any that predate the leader", () => {
+  it("remembers when each finding was first seen", () => {
     const times = new StartTimes();
     const finding = (kind: Finding["kind"], startedMs?: number): Finding => ({
       ...{ kind, subjects: ["n1"], severity: "warning", text: "", consequences: [] },

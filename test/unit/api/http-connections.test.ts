@@ -45,21 +45,18 @@ describe("a request that only coordination nodes serve", () => {
 
 describe("invalid bytes on an HTTP connection", () => {
   it.each([
-    ["GET /_cluster/health HTTP/1.1\r\nhost: a\r\n\r\n{}", "200 OK"],
-    ["{}\r\n\r\n", "400 Bad Request"],
-  ])(
-    "the input %j gets the single response %j, and the connection is closed",
-    async (sent, status) => {
-      const socket = connect(port, "127.0.0.1");
-      socket.end(sent);
-      const text = (await socket.toArray()).join("");
-      expect(text).toMatch(new RegExp(`^HTTP/1.1 ${status}\r\n`));
-      expect(text.toLowerCase().match(/^(?:http|connection: ).*/gm)).toEqual([
-        `http/1.1 ${status.toLowerCase()}`,
-        "connection: close",
-      ]);
-    },
-  );
+    ["follow a valid request", "GET /_cluster/health HTTP/1.1\r\nhost: a\r\n\r\n{}", "200 OK"],
+    ["arrive instead of a request", "{}\r\n\r\n", "400 Bad Request"],
+  ])("close the connection after one response if they %s", async (_case, sent, status) => {
+    const socket = connect(port, "127.0.0.1");
+    socket.end(sent);
+    const text = (await socket.toArray()).join("");
+    expect(text).toMatch(new RegExp(`^HTTP/1.1 ${status}\r\n`));
+    expect(text.toLowerCase().match(/^(?:http|connection: ).*/gm)).toEqual([
+      `http/1.1 ${status.toLowerCase()}`,
+      "connection: close",
+    ]);
+  });
 });
 
 describe("content negotiation", () => {
@@ -70,20 +67,32 @@ describe("content negotiation", () => {
   });
 
   it.each([
-    ["/_cluster/health?level=shards", "gzip", "gzip"],
-    ["/_cluster/health?level=shards", "gzip;q=0.5, deflate", "deflate"],
-    ["/_cluster/health?level=indices", "*", "gzip"],
-    ["/_cluster/health?level=shards", "br, gzip;q=0", null],
-    ["/_cluster/health", "gzip", null],
-  ])(
-    "GET %s with Accept-Encoding %j returns Content-Encoding %j",
-    async (path, accepted, coding) => {
-      const plain = await fetch(urlOf(path), { headers: { "accept-encoding": "identity" } });
-      const response = await fetch(urlOf(path), { headers: { "accept-encoding": accepted } });
-      expect(response.headers.get("content-encoding")).toBe(coding);
-      expect(await response.text()).toBe(await plain.text());
-    },
-  );
+    ["a large response is compressed with gzip", "/_cluster/health?level=shards", "gzip", "gzip"],
+    [
+      "the client's preferred compression is used",
+      "/_cluster/health?level=shards",
+      "gzip;q=0.5, deflate",
+      "deflate",
+    ],
+    [
+      "gzip is used if the client accepts any encoding",
+      "/_cluster/health?level=indices",
+      "*",
+      "gzip",
+    ],
+    [
+      "compression is off if the client accepts no supported encoding",
+      "/_cluster/health?level=shards",
+      "br, gzip;q=0",
+      null,
+    ],
+    ["a small response is not compressed", "/_cluster/health", "gzip", null],
+  ])("%s (Accept-Encoding: $2)", async (_case, path, accepted, coding) => {
+    const plain = await fetch(urlOf(path), { headers: { "accept-encoding": "identity" } });
+    const response = await fetch(urlOf(path), { headers: { "accept-encoding": accepted } });
+    expect(response.headers.get("content-encoding")).toBe(coding);
+    expect(await response.text()).toBe(await plain.text());
+  });
 
   it("Vary includes Accept-Encoding even if the client accepts no compression", async () => {
     const headers = { "accept-encoding": "identity", origin: new URL(urlOf("/")).origin };

@@ -129,7 +129,7 @@ describe("probes", () => {
     expect(text).toContain("\nquidditch_master_cluster_upgrade_can_finish 1\n");
   });
 
-  it("without a leader, /ready names an expired certificate but no peer addresses", async () => {
+  it("/ready gives an expired certificate as a reason, but hides peer addresses", async () => {
     const finding = (kind: Finding["kind"], text: string): Finding => ({
       ...{ kind, text, subjects: [], severity: "warning", consequences: [] },
       ...{ advice: "", commands: [] },
@@ -395,11 +395,14 @@ describe("/_cluster/health", () => {
     ["/_cluster/health?wait_for_events=soon", 400, "illegal_argument_exception"],
     ["/_cluster/health?wait_for_peace=true", 400, "illegal_argument_exception"],
     ["/_cluster/health?filter_path=-", 400, "illegal_argument_exception"],
-  ])("rejects %s in OpenSearch's error format", async (path, status, type) => {
-    const { json, status: actual } = await get(path);
-    expect(actual).toBe(status);
-    expect(json).toMatchObject({ status, error: { type, root_cause: [{ type }] } });
-  });
+  ])(
+    "returns an OpenSearch-style error for an invalid parameter: %s",
+    async (path, status, type) => {
+      const { json, status: actual } = await get(path);
+      expect(actual).toBe(status);
+      expect(json).toMatchObject({ status, error: { type, root_cause: [{ type }] } });
+    },
+  );
 
   it.each([
     ["wait_for_nodes=1", 200],
@@ -412,15 +415,12 @@ describe("/_cluster/health", () => {
     ["wait_for_no_relocating_shards=true&wait_for_no_initializing_shards=true", 200],
     ["wait_for_events=languid", 200],
     ["wait_for_status=yellow&wait_for_nodes=2", 408],
-  ])(
-    "answers ?%s&timeout=0 with status %i on a yellow cluster of one node",
-    async (wish, status) => {
-      for (const path of ["/_cluster/health", "/_cluster/health/l*s"]) {
-        const answer = await get(`${path}?timeout=0&${wish}`);
-        expect(answer).toMatchObject({ status, json: { timed_out: status === 408 } });
-      }
-    },
-  );
+  ])("returns $1 on a yellow one-node cluster for ?%s", async (wish, status) => {
+    for (const path of ["/_cluster/health", "/_cluster/health/l*s"]) {
+      const answer = await get(`${path}?timeout=0&${wish}`);
+      expect(answer).toMatchObject({ status, json: { timed_out: status === 408 } });
+    }
+  });
 
   it("waits until the requested index has no initializing shards", async () => {
     const record = controlPlane.state.indices.get("logs");
@@ -471,7 +471,7 @@ describe("/_cluster/health", () => {
     },
   );
 
-  it("keeps waiting for a deleted index if the path has its name, but not a pattern", async () => {
+  it("keeps waiting for a deleted index only if the request names it explicitly", async () => {
     controlPlane.accept(indexCreate("logs-2"));
     const wish = "wait_for_active_shards=2&timeout=5s";
     const named = get(`/_cluster/health/logs,logs-2?${wish}`);
@@ -745,7 +745,7 @@ describe("hints for OpenSearch APIs that the master does not serve", () => {
     ["GET", "/_plugins/_ism/policies", "Quidditch has no plugins"],
     ["POST", "/logs/_search", "coordination nodes serve documents and searches"],
     ["GET", "/logs/_doc/1", "serve documents and searches, by default on port 9200"],
-  ])("the error for %s %s contains %j", async (method, path, text) => {
+  ])("the error for %s %s includes the hint %j", async (method, path, text) => {
     const response = await fetch(`http://127.0.0.1:${String(port)}${path}`, { method });
     const said = await response.text();
     expect([400, 405, 501]).toContain(response.status);
@@ -778,7 +778,7 @@ describe("long responses", () => {
     if (path.includes("level")) expect(text.match(/"primary_active"/g)).toHaveLength(2_000);
   });
 
-  it("matching an index pattern yields to the event loop even for a short response", async () => {
+  it("a request yields to the event loop while it matches an index pattern", async () => {
     for (let n = 0; n < 500; n += 1) controlPlane.accept(indexCreate(`i${String(n)}`));
     const { answer, turnsCount } = await withTurns("/_cluster/health/i*");
     expect(answer.json).toMatchObject({ unassigned_shards: 500 });
@@ -804,7 +804,7 @@ describe("?pretty", () => {
   );
 
   it.each(["/_cluster/health", "/_cluster/health?pretty=false"])(
-    "is off for %s, so the JSON is one line",
+    "leaves the JSON on one line if it is absent or false: %s",
     async (path) => {
       const { text } = await get(path);
       expect(text).not.toContain("\n");

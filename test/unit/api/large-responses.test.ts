@@ -44,7 +44,7 @@ async function turn(): Promise<void> {
 }
 
 describe("LargeResponses", () => {
-  it("does not delay small responses, unencoded responses or cancelled calls", () => {
+  it("does not delay small responses, plain objects or cancelled calls", () => {
     const call = { origin: "a", signal: new AbortController().signal };
     expect(answers.waitToSend(Buffer.alloc(largeResponseBytes - 1), call)).toBeUndefined();
     expect(answers.waitToSend({ acknowledged: true }, call)).toBeUndefined();

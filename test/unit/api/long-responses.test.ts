@@ -55,7 +55,7 @@ it("unread long responses time out, so that a waiting request can run", async ()
   await (await next).body?.cancel();
 });
 
-it("long responses stop counting towards the concurrency limit if clients disconnect", async () => {
+it("a long response frees its concurrency slot when the client disconnects", async () => {
   const aborter = new AbortController();
   const { signal } = aborter;
   const ask = (): Promise<Response> => fetch(url, { signal });

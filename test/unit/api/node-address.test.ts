@@ -65,7 +65,7 @@ describe("hostOf", () => {
     ["::1:5000", "::1"],
     ["[fd00::1]:5000", "fd00::1"],
     ["unknown", "unknown"],
-  ])("given the peer address %j, returns %j", (peer, host) => {
+  ])("extracts the host from the peer address %j", (peer, host) => {
     expect(hostOf(peer)).toBe(host);
   });
 });

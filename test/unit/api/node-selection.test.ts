@@ -25,21 +25,21 @@ const nodes: readonly ListedNode[] = [
 ];
 
 it.each([
-  ["", "data-1 data-2 m1 m2 proxy"],
-  ["_all", "data-1 data-2 m1 m2 proxy"],
-  ["_local,_master", "m1 m2"],
-  ["data-*", "data-1 data-2"],
-  ["m1.test,proxy.te*", "m1 proxy"],
-  ["rack:r1", "data-1"],
-  ["ra*:r*", "data-1"],
-  ["rack:r2", ""],
-  ["cluster_manager:true", "m1 m2"],
-  ["coordinating_only:true", "proxy"],
-  ["data:true,ingest:false", "data-1"],
-  ["data:false", ""],
-  ["_all,data:false", "m1 m2 proxy"],
-  ["_all,-m*", "data-1 data-2 proxy"],
-])("the node filter %j selects %j", (expression, ids) => {
+  ["all nodes", "", "data-1 data-2 m1 m2 proxy"],
+  ["all nodes", "_all", "data-1 data-2 m1 m2 proxy"],
+  ["the local node and the leader", "_local,_master", "m1 m2"],
+  ["nodes by a name pattern", "data-*", "data-1 data-2"],
+  ["nodes by host name", "m1.test,proxy.te*", "m1 proxy"],
+  ["nodes by attribute", "rack:r1", "data-1"],
+  ["nodes by an attribute pattern", "ra*:r*", "data-1"],
+  ["no node if none has that attribute value", "rack:r2", ""],
+  ["the masters", "cluster_manager:true", "m1 m2"],
+  ["the nodes without a role", "coordinating_only:true", "proxy"],
+  ["data nodes without the ingest role", "data:true,ingest:false", "data-1"],
+  ["no node, because it only excludes", "data:false", ""],
+  ["all nodes except data nodes", "_all,data:false", "m1 m2 proxy"],
+  ["all nodes except those that match m*", "_all,-m*", "data-1 data-2 proxy"],
+])('the node filter "$1" selects %s', (_case, expression, ids) => {
   const found = runToEnd(selectNodes(nodes, expression)).map(({ id }) => id);
   expect(found.join(" ")).toBe(ids);
 });

@@ -117,25 +117,27 @@ describe("OpenSearch query parameters", () => {
 });
 
 it.each([
-  ["open", "", 12],
-  ["hidden", "", 0],
-  ["hidden", "expand_wildcards=open,hidden", 12],
-  ["hidden", "expand_wildcards=all", 12],
-  ["closed", "", 0],
-  ["open", "expand_wildcards=none", 0],
-])(
-  "if the only index is %s, /_search with the query string %j finds %i of its 12 documents",
-  async (kind, query, value) => {
-    const own = new HttpHarness();
-    await own.start();
-    onTestFinished(() => own.stop());
-    const custom = { "index.hidden": String(kind === "hidden") };
-    own.controlPlane.accept(indexCreate("logs", { numberOfShards: 2, custom }));
-    startPrimary(own.controlPlane, "logs");
-    if (kind === "closed")
-      own.controlPlane.accept({ kind: "index.state", name: "logs", state: kind });
-    const { json } = await own.sendJson(`POST /_search?${query}`, { size: 0 });
-    const total = Math.sign(value);
-    expect(json).toMatchObject({ _shards: { total }, hits: { total: { value } } });
-  },
-);
+  ["includes an open index by default", "open", "", 12],
+  ["skips a hidden index by default", "hidden", "", 0],
+  [
+    "includes a hidden index with expand_wildcards=open,hidden",
+    "hidden",
+    "expand_wildcards=open,hidden",
+    12,
+  ],
+  ["includes a hidden index with expand_wildcards=all", "hidden", "expand_wildcards=all", 12],
+  ["skips a closed index by default", "closed", "", 0],
+  ["skips an open index with expand_wildcards=none", "open", "expand_wildcards=none", 0],
+])("/_search %s", async (_case, kind, query, value) => {
+  const own = new HttpHarness();
+  await own.start();
+  onTestFinished(() => own.stop());
+  const custom = { "index.hidden": String(kind === "hidden") };
+  own.controlPlane.accept(indexCreate("logs", { numberOfShards: 2, custom }));
+  startPrimary(own.controlPlane, "logs");
+  if (kind === "closed")
+    own.controlPlane.accept({ kind: "index.state", name: "logs", state: kind });
+  const { json } = await own.sendJson(`POST /_search?${query}`, { size: 0 });
+  const total = Math.sign(value);
+  expect(json).toMatchObject({ _shards: { total }, hits: { total: { value } } });
+});

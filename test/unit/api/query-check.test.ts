@@ -20,12 +20,12 @@ it.each(["must", "filter", "should", "must_not", "mustNot"])(
 );
 
 it.each([
-  { term: { "title.keyword": "a" } },
-  { terms: { "book.title.keyword": ["a"] } },
-  { exists: { field: "title.keyword" } },
+  ["term", { term: { "title.keyword": "a" } }],
+  ["terms", { terms: { "book.title.keyword": ["a"] } }],
+  ["exists", { exists: { field: "title.keyword" } }],
 ])(
-  "an alias filter with an unmapped nested path is rejected even if it also has the clause %j",
-  (query) => {
+  "an alias filter's nested path is checked only if the field of its %s query is mapped",
+  (_case, query) => {
     const title = { type: "text", fields: { keyword: { type: "keyword" } } };
     const nested = { nested: { path: "comments", query: { match_all: {} } } };
     const filter = JSON.stringify({ bool: { must: [query, nested] } });

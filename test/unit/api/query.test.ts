@@ -44,7 +44,13 @@ describe("query parameter parsing", () => {
     expect(durationMsOf({ timeout: text }, "timeout")).toBe(ms);
   });
 
-  it.each(["", "30", "-2s", "1.5s", "soon"])("rejects the duration %j", (text) => {
+  it.each([
+    ["an empty duration", ""],
+    ["a duration without a unit", "30"],
+    ["a negative duration other than -1", "-2s"],
+    ["a fractional duration", "1.5s"],
+    ["a duration that is not a number", "soon"],
+  ])("rejects %s: %j", (_case, text) => {
     expect(() => durationMsOf({ timeout: text }, "timeout")).toThrow("time value");
   });
 });
@@ -61,20 +67,20 @@ describe("selectIndices", () => {
   };
   const names = ["logs-1", "logs-2", "metrics", "a.b"];
   it.each([
-    ["metrics", ["metrics"]],
-    ["logs-*", ["logs-1", "logs-2"]],
-    ["metrics,logs-2", ["logs-2", "metrics"]],
-    ["_all", ["a.b", "logs-1", "logs-2", "metrics"]],
-    ["a*b", ["a.b"]],
-    ["x*", []],
-    ["*,-logs-1", ["a.b", "logs-2", "metrics"]],
-    ["*,-logs-*,-a*", ["metrics"]],
-    ["logs-1,*2,-logs-*,logs-2", ["logs-2"]],
-    ["a.*", ["a.b"]],
-    ["*g*-*1", ["logs-1"]],
-    ["metrics*s", []],
-    ["m*t*s", ["metrics"]],
-  ])("resolves the expression %j to the indices %j", (expression, selected) => {
+    ["selects an index by name", "metrics", ["metrics"]],
+    ["selects indices by prefix", "logs-*", ["logs-1", "logs-2"]],
+    ["sorts the indices of a list", "metrics,logs-2", ["logs-2", "metrics"]],
+    ["selects every index", "_all", ["a.b", "logs-1", "logs-2", "metrics"]],
+    ["matches a wildcard inside a name", "a*b", ["a.b"]],
+    ["selects nothing if a pattern has no match", "x*", []],
+    ["excludes an index by name", "*,-logs-1", ["a.b", "logs-2", "metrics"]],
+    ["excludes indices by pattern", "*,-logs-*,-a*", ["metrics"]],
+    ["applies inclusions and exclusions in order", "logs-1,*2,-logs-*,logs-2", ["logs-2"]],
+    ["treats a dot as a literal character", "a.*", ["a.b"]],
+    ["matches a pattern that starts with a wildcard", "*g*-*1", ["logs-1"]],
+    ["does not let the prefix and suffix of a pattern overlap", "metrics*s", []],
+    ["matches two wildcards inside a name", "m*t*s", ["metrics"]],
+  ])("%s: %j", (_case, expression, selected) => {
     expect(select(expression, names)).toEqual(selected);
   });
 

@@ -13,7 +13,7 @@ class HastyClock extends VirtualClock {
 }
 
 describe("a read with the default consistency", () => {
-  it("returns stale state if no leader appears, even if the timer fires early", async () => {
+  it("returns stale state without a leader, even if its timeout fires early", async () => {
     const clock = new HastyClock();
     const controlPlane = new FakeControlPlane(clock);
     controlPlane.hasLeader = false;

@@ -26,22 +26,40 @@ const completeMove = (cluster: StateFixture): void => {
 };
 
 it.each([
-  ["created", []],
-  ["primary initializing", ["primary >n1 EMPTY_STORE runs"]],
-  ["replica initializing", ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER runs"]],
-  ["started", ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"]],
+  ["no recovery for a new, unassigned shard", "created", []],
   [
+    "an EMPTY_STORE recovery for a new primary",
+    "primary initializing",
+    ["primary >n1 EMPTY_STORE runs"],
+  ],
+  [
+    "a running PEER recovery for an initializing replica",
+    "replica initializing",
+    ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER runs"],
+  ],
+  [
+    "the completed recoveries of a started shard",
+    "started",
+    ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"],
+  ],
+  [
+    "a running PEER recovery for a relocating primary",
     "primary moving",
     [...["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"], "primary n1>n3 PEER runs"],
   ],
-  ["stale primary initializing", ["primary >n3 EXISTING_STORE runs"]],
-  ["empty primary initializing", ["primary >n3 EMPTY_STORE runs"]],
-] as const)(
-  "recoveriesOf returns the type and source of each recovery of a shard in the state %j",
-  (situation, texts) => {
-    expect(recoveriesIn(situation, () => undefined)).toEqual(texts);
-  },
-);
+  [
+    "an EXISTING_STORE recovery for a stale primary",
+    "stale primary initializing",
+    ["primary >n3 EXISTING_STORE runs"],
+  ],
+  [
+    "an EMPTY_STORE recovery for a forced empty primary",
+    "empty primary initializing",
+    ["primary >n3 EMPTY_STORE runs"],
+  ],
+] as const)("recoveriesOf lists %s", (_case, situation, texts) => {
+  expect(recoveriesIn(situation, () => undefined)).toEqual(texts);
+});
 
 it("a moved primary recovers from its previous node, and a moved replica from the primary", () => {
   expect(recoveriesIn("primary moving", completeMove)).toEqual([
@@ -62,14 +80,11 @@ it("the recovery source of a promoted replica is the previous primary", () => {
 });
 
 it.each([
-  [[1], ["replica >n1 EMPTY_STORE done", "primary n1>n2 PEER done"]],
-  [
-    [1, 0],
-    ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"],
-  ],
+  ["once", [1], ["replica >n1 EMPTY_STORE done", "primary n1>n2 PEER done"]],
+  ["twice", [1, 0], ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"]],
 ])(
-  "each copy keeps its recovery source after primary swaps (new primaries: copies %j)",
-  (slots, texts) => {
+  "each copy keeps its recovery source after primary and replica swap roles %s",
+  (_case, slots, texts) => {
     const swap = (cluster: StateFixture): void => {
       for (const slot of slots)
         cluster.ok(cluster.assignCommand("logs", { action: "swapPrimary", slot }));

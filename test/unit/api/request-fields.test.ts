@@ -18,7 +18,7 @@ it("firstFields returns a protobuf message unchanged if it is short or malformed
   }
 });
 
-it("firstFields truncates a protobuf message after N fields of any wire type", () => {
+it("firstFields keeps only the given number of protobuf fields, of any wire type", () => {
   const fields = [
     [0x08, 0x80, 0x01],
     [0x12, 0x02, 0x08, 0x08],

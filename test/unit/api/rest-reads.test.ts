@@ -193,10 +193,15 @@ describe("/_cluster/health/{pattern}", () => {
     ["wait_for_status=yellow", 408],
     ["wait_for_status=red", 200],
     ["wait_for_no_relocating_shards=true", 200],
-  ])("with allow_no_indices=false and no match, %s gives %i (red)", async (condition, status) => {
-    const got = await ask(`/_cluster/health/none-*?allow_no_indices=false&timeout=0&${condition}`);
-    expect(got).toMatchObject({ status, json: { status: "red", timed_out: status === 408 } });
-  });
+  ])(
+    "is red if allow_no_indices=false finds no index: %s returns %i",
+    async (condition, status) => {
+      const got = await ask(
+        `/_cluster/health/none-*?allow_no_indices=false&timeout=0&${condition}`,
+      );
+      expect(got).toMatchObject({ status, json: { status: "red", timed_out: status === 408 } });
+    },
+  );
 });
 
 describe("statistics", () => {

@@ -51,7 +51,7 @@ it("watch events carry the right mapping for each index, for every watcher", () 
 }, 30_000);
 
 it.each([1, 1000])(
-  "cached watch events do not keep old cluster states in memory (mapping fields: %i)",
+  "cached watch events do not keep old cluster states in memory (%i-field mapping)",
   async (fieldsCount) => {
     const encoded = (): { changes: unknown; states: WeakRef<object>[] } => {
       const { state: before } = new FakeControlPlane(new VirtualClock());

@@ -35,7 +35,7 @@ describe("backupFindings", () => {
     ["two days of daily backups by three masters", rounds(2, 24, 3), 72],
     ["hourly backups with two long gaps", [0, 50, ...rounds(25, 1).map((hour) => hour + 99)], 3],
   ])(
-    "reports an overdue backup after $2 hours without one, given a history of %s",
+    "reports an overdue backup $2 hours after the last backup (history: %s)",
     (_case, backups, overdueHours) => {
       expect(findingsAfter(overdueHours, backups)).toEqual([]);
       expect(findingsAfter(overdueHours + minute, backups)).toHaveLength(1);

@@ -67,37 +67,70 @@ function found(changes: Partial<ClusterFacts> = {}): string[] {
   return findings.map(({ kind, subjects }) => [kind, ...subjects].join(" "));
 }
 
-it.each<[Partial<MasterFacts>, string[]]>([
-  [{ isPlaceholder: true, isResponding: false }, ["master_not_restored m3"]],
-  [{ lagEntriesCount: 1_000 }, []],
-  [{ lagEntriesCount: 1_001 }, ["master_behind m3"]],
-  [{ hasSilentApi: true }, ["master_api_unreachable m3"]],
-  [{ disk: "low" }, ["master_disk_nearly_full m3"]],
-])("for a master with the status %j, the findings are %j", (changes, findings) => {
+it.each<[string, Partial<MasterFacts>, string[]]>([
+  [
+    "that has not joined since a restore gets the finding master_not_restored",
+    { isPlaceholder: true, isResponding: false },
+    ["master_not_restored m3"],
+  ],
+  ["that lags by 1000 log entries gets no finding", { lagEntriesCount: 1_000 }, []],
+  [
+    "that lags by 1001 log entries gets the finding master_behind",
+    { lagEntriesCount: 1_001 },
+    ["master_behind m3"],
+  ],
+  [
+    "whose API does not respond gets the finding master_api_unreachable",
+    { hasSilentApi: true },
+    ["master_api_unreachable m3"],
+  ],
+  [
+    "with little free disk space gets the finding master_disk_nearly_full",
+    { disk: "low" },
+    ["master_disk_nearly_full m3"],
+  ],
+])("a master %s", (_case, changes, findings) => {
   expect(found({ masters: mastersWith(changes) })).toEqual(findings);
 });
 
 it.each([
-  ["unhealthy", "silent", "node_unhealthy"],
-  ["offline", "wrong_cluster: the node belongs to cluster other", "node_of_other_cluster"],
-] as const)("a data node that is %s (reason %j) gets the finding %s", (status, reason, kind) => {
+  ["is unhealthy", "unhealthy", "silent", "node_unhealthy"],
+  [
+    "belongs to another cluster",
+    "offline",
+    "wrong_cluster: the node belongs to cluster other",
+    "node_of_other_cluster",
+  ],
+] as const)("a data node that %s gets the finding $3", (_case, status, reason, kind) => {
   scene.loseNode("n2", { status, reason });
   expect(found()).toEqual([`${kind} n2`]);
 });
 
 it.each([
-  [89, 1, []],
-  [91, 1, ["data_disk_nearly_full n1"]],
-  [96, 0, ["data_disk_nearly_full n1"]],
-  [96, 1, ["data_disk_full n1"]],
-])(
-  "for a data node with %i percent disk usage and a shard count of %i, the findings are %j",
-  (percent, copiesCount, findings) => {
-    const disk = { totalBytes: 100 * 2 ** 30, usedBytes: percent * 2 ** 30 };
-    const dataNodes = new Map([["n1", { lastSeenMs: undefined, disk, copiesCount }]]);
-    expect(found({ dataNodes })).toEqual(findings);
-  },
-);
+  ["a data node at 89 percent disk usage gets no finding", 89, 1, []],
+  [
+    "a data node at 91 percent disk usage gets the finding data_disk_nearly_full",
+    91,
+    1,
+    ["data_disk_nearly_full n1"],
+  ],
+  [
+    "an empty data node at 96 percent disk usage gets the finding data_disk_nearly_full",
+    96,
+    0,
+    ["data_disk_nearly_full n1"],
+  ],
+  [
+    "a non-empty data node at 96 percent disk usage gets the finding data_disk_full",
+    96,
+    1,
+    ["data_disk_full n1"],
+  ],
+])("%s", (_case, percent, copiesCount, findings) => {
+  const disk = { totalBytes: 100 * 2 ** 30, usedBytes: percent * 2 ** 30 };
+  const dataNodes = new Map([["n1", { lastSeenMs: undefined, disk, copiesCount }]]);
+  expect(found({ dataNodes })).toEqual(findings);
+});
 
 it("a shard copy that has been unassigned for an hour causes the finding copies_unassigned", () => {
   scene.commit(indexCreate("logs"));

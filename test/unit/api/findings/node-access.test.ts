@@ -88,7 +88,7 @@ describe("findings about the connections of a data node", () => {
       ["has sent no heartbeat for 60 s: m1:9301 requires TLS", "Start n1 with --ca"],
     ],
     [
-      "is rejected by the masters and reports no problem itself",
+      "is rejected by the masters but reports no problem",
       { access: { n1: { heartbeatAgeMs: 60_000 } }, own: [refusal] },
       "node_cannot_report",
       [
@@ -148,7 +148,7 @@ it.each([
   ["names the address of a running but unreachable node", {}, "no answer at n1.example:9303"],
   ["is empty for a node that is down", { heartbeatAgeMs: 60_000 }, ""],
   ["is empty for a node that was killed 5 s ago", { heartbeatAgeMs: 5_000 }, ""],
-  ["is empty for a node that was down at the leader election", { hasSentHeartbeat: false }, ""],
+  ["is empty for a node that sent no heartbeat to this leader", { hasSentHeartbeat: false }, ""],
 ])("unreachableAdvice %s", (_name, changes, advice) => {
   const access = { ...healthy, isReachable: false, ...changes };
   const dataNodes = new Map([["n1", { access }]]);

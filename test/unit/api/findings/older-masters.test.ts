@@ -47,7 +47,7 @@ it("a plain-text problem from an older master becomes a master_report finding", 
   });
 });
 
-it("`status` reports red shards and the old release if the master lacks ListFindings", async () => {
+it("the status command shows findings even if an older master lacks ListFindings", async () => {
   const { text } = await runStatus(port, "--json");
   expect(JSON.parse(text)).toMatchObject({
     findings: [

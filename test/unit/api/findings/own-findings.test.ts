@@ -23,13 +23,13 @@ it.each([
   ],
   [
     "old_master",
-    "it has rejected a master with data from before a restore",
+    "it has rejected a peer whose data predates a restore",
     oldMasters(false),
     { severity: "critical" },
   ],
   [
     "old_master",
-    "a master with data from before a restore will rejoin",
+    "a peer whose data predates a restore is about to rejoin",
     oldMasters(true),
     { severity: "warning" },
   ],

@@ -72,12 +72,28 @@ describe("POST /_aliases", () => {
   });
 
   it.each([
-    [{}, "No action specified"],
-    [{ actions: [{ ad: {} }] }, "unknown field [ad]; use [add, remove, remove_index]"],
-    [{ actions: [{ add: { alias: "x" } }] }, "One of [index] or [indices] is required"],
-    [{ actions: [{ add: { index: "a" } }] }, "One of [alias] or [aliases] is required"],
-    [{ actions: [{ add: { index: "a", alias: "x", rooting: 1 } }] }, "unknown field [rooting]"],
-  ])("rejects %j and names the wrong or missing field", async (body, text) => {
+    ["a body without actions", {}, "No action specified"],
+    [
+      "an unknown action",
+      { actions: [{ ad: {} }] },
+      "unknown field [ad]; use [add, remove, remove_index]",
+    ],
+    [
+      "an add action without an index",
+      { actions: [{ add: { alias: "x" } }] },
+      "One of [index] or [indices] is required",
+    ],
+    [
+      "an add action without an alias",
+      { actions: [{ add: { index: "a" } }] },
+      "One of [alias] or [aliases] is required",
+    ],
+    [
+      "an unknown field in an action",
+      { actions: [{ add: { index: "a", alias: "x", rooting: 1 } }] },
+      "unknown field [rooting]",
+    ],
+  ])("rejects %s", async (_case, body, text) => {
     await create("a");
     expect(await refused("POST /_aliases", body)).toContain(text);
   });
@@ -230,7 +246,7 @@ describe("doOverlap", () => {
     ["logs-*", "logs", false],
     ["a*b*c", "ac", false],
     ["*", "", true],
-  ])("given the index patterns %j and %j, returns %s", (one, other, expected) => {
+  ])("returns $2 for the index patterns %j and %j", (one, other, expected) => {
     expect([doOverlap(one, other), doOverlap(other, one)]).toEqual([expected, expected]);
   });
 });

@@ -17,30 +17,37 @@ afterEach(async () => {
 });
 
 it.each([
-  ["read_only", ["DELETE /a", "DELETE /*", "POST /a/_close", "PUT /a/_alias/x"], "GET /a"],
-  ["metadata", ["DELETE /a", "GET /a", "GET /a/_alias", "GET /_cat/indices"], "GET /b"],
-])(
-  "a %s block on the index `a` allows '$2' (blocked requests: %j)",
-  async (block, rejected, allowed) => {
-    expect((await http.sendJson(`PUT /a/_block/${block}`)).json).toEqual({
-      acknowledged: true,
-      shards_acknowledged: true,
-      indices: [{ name: "a", blocked: true }],
+  [
+    "changes, but can be read",
+    "read_only",
+    ["DELETE /a", "DELETE /*", "POST /a/_close", "PUT /a/_alias/x"],
+    "GET /a",
+  ],
+  [
+    "changes and reads",
+    "metadata",
+    ["DELETE /a", "GET /a", "GET /a/_alias", "GET /_cat/indices"],
+    "GET /b",
+  ],
+])("an index with a $1 block rejects %s", async (_case, block, rejected, allowed) => {
+  expect((await http.sendJson(`PUT /a/_block/${block}`)).json).toEqual({
+    acknowledged: true,
+    shards_acknowledged: true,
+    indices: [{ name: "a", blocked: true }],
+  });
+  const { state } = http.controlPlane;
+  for (const request of rejected) {
+    const { status, json } = await http.sendJson(request);
+    expect({ request, status, json }).toMatchObject({
+      status: 403,
+      json: { error: { type: "cluster_block_exception" } },
     });
-    const { state } = http.controlPlane;
-    for (const request of rejected) {
-      const { status, json } = await http.sendJson(request);
-      expect({ request, status, json }).toMatchObject({
-        status: 403,
-        json: { error: { type: "cluster_block_exception" } },
-      });
-    }
-    expect(http.controlPlane.state).toBe(state);
-    expect((await http.sendJson(allowed)).status).toBe(200);
-    const removal = { [`index.blocks.${block}`]: null };
-    expect((await http.sendJson("PUT /a/_settings", removal)).status).toBe(200);
-  },
-);
+  }
+  expect(http.controlPlane.state).toBe(state);
+  expect((await http.sendJson(allowed)).status).toBe(200);
+  const removal = { [`index.blocks.${block}`]: null };
+  expect((await http.sendJson("PUT /a/_settings", removal)).status).toBe(200);
+});
 
 it("a write block is stored but rejects no request, as masters write no documents", async () => {
   expect((await http.sendJson("PUT /a/_block/write")).status).toBe(200);

@@ -51,10 +51,10 @@ describe("request body parsing", () => {
   });
 
   it.each([
-    ["", json],
-    ["", undefined],
-    [" \r\n", json],
-  ])("treats the blank body %j as absent (Content-Type %j)", (text, type) => {
+    ["an empty JSON body", "", json],
+    ["an empty body without a Content-Type", "", undefined],
+    ["a body of only whitespace", " \r\n", json],
+  ])("treats %s as no body", (_case, text, type) => {
     expect(parse(text, type)).toBeUndefined();
   });
 
@@ -87,10 +87,10 @@ describe("request body parsing", () => {
 
 describe("comments in JSON", () => {
   it.each([
-    '{/**/"a"/*x*/:/***/1//x\n}//',
-    '/* "b": 2, { */{"a":1/**/}',
-    '// first line\r\n{"a":1 // "\r}',
-  ])("are skipped in the body %j", (text) => {
+    ["appear between any two tokens", '{/**/"a"/*x*/:/***/1//x\n}//'],
+    ["contain JSON syntax", '/* "b": 2, { */{"a":1/**/}'],
+    ["end with CRLF or CR", '// first line\r\n{"a":1 // "\r}'],
+  ])("are skipped if they %s", (_case, text) => {
     expect(parse(text, json)).toEqual({ a: 1 });
   });
 
@@ -99,11 +99,19 @@ describe("comments in JSON", () => {
   });
 
   it.each([
-    ['{"a":1/*', "line 1, column 7: a comment has no end"],
-    ['{"a":1/2}', "line 1, column 7: unexpected `/`; start a comment with"],
-    ['{"a":1 # x\n}', "line 1, column 8: unexpected `#`; remove the comment"],
-    ['{"a":1, /*\n*/ }', "line 2, column 4: unexpected `}`; remove the comma before it"],
-  ])("do not shift the reported position of the syntax error in %j", (text, reason) => {
+    ["an unterminated comment", '{"a":1/*', "line 1, column 7: a comment has no end"],
+    ["a single slash", '{"a":1/2}', "line 1, column 7: unexpected `/`; start a comment with"],
+    [
+      "a comment that starts with #",
+      '{"a":1 # x\n}',
+      "line 1, column 8: unexpected `#`; remove the comment",
+    ],
+    [
+      "a trailing comma before a comment",
+      '{"a":1, /*\n*/ }',
+      "line 2, column 4: unexpected `}`; remove the comma before it",
+    ],
+  ])("the syntax error has the right line and column for %s", (_case, text, reason) => {
     expect(refusal(text, json)).toContain(reason);
   });
 });
@@ -112,22 +120,43 @@ describe("the YAML parser", () => {
   // The expected values come from the parser of OpenSearch 2.19.
   it.each([
     [
+      "booleans such as yes and off",
       "[yes, No, ON, off, TRUE, y, n, yEs, 'yes']",
       '[true,false,true,false,true,"y","n","yEs","yes"]',
     ],
-    ["[~, Null, {a}, [a: 1]]", '[null,null,{"a":null},[{"a":1}]]'],
-    ["", "null"],
-    ["[010, -010, 00, 08, 0o17, -0x1f, 0b101, 0x_]", '[8,-8,0,"08","0o17",-31,5,"0x_"]'],
-    ["[1_000, 0_7, _1, 1_0.5, 09.5, +5, -.5, 5., .]", '[1000,7,"_1",10.5,9.5,5,-0.5,5.0,"."]'],
-    ["0xFFFFFFFFFFFFFFFFFF", "4722366482869645213695"],
-    ["[190:20:30, 2024-01-15]", '["190:20:30","2024-01-15"]'],
-    ["[!!timestamp 2024-01-15, !!binary aGk=, !foo 5]", '["2024-01-15","aGk=","5"]'],
-    ["!!set {a, b}", '{"a":null,"b":null}'],
-    ["!!omap [a: 1, b: 2]", '[{"a":1},{"b":2}]'],
-    ["[!!str 5, !!int '5', !!int x, !!float 5, ! 5]", '["5",5,"x",5.0,5]'],
-    ["[!!bool 'y', !!bool x, !!null x]", '[true,"x",null]'],
-    ["{yes: 1, 010: 2, ~: 3, <<: {a: 1}}", '{"yes":1,"010":2,"~":3,"<<":{"a":1}}'],
-  ])("reads %j as %s, like OpenSearch", (value, expected) => {
+    ["null values", "[~, Null, {a}, [a: 1]]", '[null,null,{"a":null},[{"a":1}]]'],
+    ["an empty value", "", "null"],
+    [
+      "octal, hexadecimal and binary numbers",
+      "[010, -010, 00, 08, 0o17, -0x1f, 0b101, 0x_]",
+      '[8,-8,0,"08","0o17",-31,5,"0x_"]',
+    ],
+    [
+      "numbers with underscores, signs and dots",
+      "[1_000, 0_7, _1, 1_0.5, 09.5, +5, -.5, 5., .]",
+      '[1000,7,"_1",10.5,9.5,5,-0.5,5.0,"."]',
+    ],
+    ["a hexadecimal number above 64 bits", "0xFFFFFFFFFFFFFFFFFF", "4722366482869645213695"],
+    ["times and dates", "[190:20:30, 2024-01-15]", '["190:20:30","2024-01-15"]'],
+    [
+      "timestamp, binary and custom tags",
+      "[!!timestamp 2024-01-15, !!binary aGk=, !foo 5]",
+      '["2024-01-15","aGk=","5"]',
+    ],
+    ["the !!set tag", "!!set {a, b}", '{"a":null,"b":null}'],
+    ["the !!omap tag", "!!omap [a: 1, b: 2]", '[{"a":1},{"b":2}]'],
+    [
+      "string and number tags",
+      "[!!str 5, !!int '5', !!int x, !!float 5, ! 5]",
+      '["5",5,"x",5.0,5]',
+    ],
+    ["boolean and null tags", "[!!bool 'y', !!bool x, !!null x]", '[true,"x",null]'],
+    [
+      "keys that look like booleans, numbers or merge keys",
+      "{yes: 1, 010: 2, ~: 3, <<: {a: 1}}",
+      '{"yes":1,"010":2,"~":3,"<<":{"a":1}}',
+    ],
+  ])("reads %s as OpenSearch does", (_case, value, expected) => {
     expect(JSON.stringify(parse(`v: ${value}`, yaml))).toBe(`{"v":${expected}}`);
   });
 
@@ -148,7 +177,7 @@ describe("the YAML parser", () => {
     );
   });
 
-  it.each([1, 62, 63, 64, 65, 128])("detects a syntax error after %i valid items", (count) => {
+  it.each([1, 62, 63, 64, 65, 128])("detects a syntax error after list item %i", (count) => {
     const start = `v: [${"1,".repeat(count)}`;
     expect(parse(`${start}]`, yaml)).toEqual({ v: Array.from({ length: count }, () => 1) });
     for (const end of [",1]", '"a" "b"]', "1", ".inf]", "{[a]: 1}]", "]]", "]\n---\nb: 1"]) {
@@ -194,7 +223,7 @@ describe("parsing of a large body", () => {
   const map = Object.fromEntries(list.v.map((one, at) => [at.toString(36), one]));
 
   it.each(["json", "cbor", "smile", "yaml"] as const)(
-    "yields many times while it reads %s",
+    "yields to the event loop many times while it reads %s",
     (format) => {
       for (const value of [list, map]) {
         const bytes =

@@ -45,11 +45,26 @@ describe("PUT /_cluster/settings", () => {
   });
 
   it.each([
-    [{}, "action_request_validation_exception", "no settings to update"],
-    [{ persistant: {} }, "action_request_validation_exception", "no settings to update"],
-    [{ persistent: { foo: 1 } }, "illegal_argument_exception", "persistent setting [foo], not rec"],
-    [{ persistent: { [enable]: "some" } }, "illegal_argument_exception", "Illegal value [some]"],
-  ])("rejects the body %j", async (body, type, reason) => {
+    ["an empty body", {}, "action_request_validation_exception", "no settings to update"],
+    [
+      "a misspelled `persistent` key",
+      { persistant: {} },
+      "action_request_validation_exception",
+      "no settings to update",
+    ],
+    [
+      "an unknown setting",
+      { persistent: { foo: 1 } },
+      "illegal_argument_exception",
+      "persistent setting [foo], not rec",
+    ],
+    [
+      "an invalid setting value",
+      { persistent: { [enable]: "some" } },
+      "illegal_argument_exception",
+      "Illegal value [some]",
+    ],
+  ])("rejects %s", async (_case, body, type, reason) => {
     const { status, json } = await http.sendJson("PUT /_cluster/settings", body);
     expect({ status, json }).toMatchObject({ status: 400, json: { error: { type } } });
     expect(JSON.stringify(json)).toContain(reason);
@@ -119,18 +134,28 @@ describe("POST /_cluster/reroute", () => {
   });
 
   it.each([
-    [{ commands: {} }, "[commands] must be a list"],
-    [{ commands: [{ mvoe: {} }] }, "unknown command [mvoe] in [commands[0]]"],
-    [{ commands: [{ move: { index: "logs" } }] }, "[commands[0].move.shard] is required"],
+    ["`commands` is not a list", { commands: {} }, "[commands] must be a list"],
     [
+      "a command is unknown",
+      { commands: [{ mvoe: {} }] },
+      "unknown command [mvoe] in [commands[0]]",
+    ],
+    [
+      "a move has no shard",
+      { commands: [{ move: { index: "logs" } }] },
+      "[commands[0].move.shard] is required",
+    ],
+    [
+      "a shard is not a number",
       { commands: [{ move: { index: "logs", shard: "a", from_node: "a", to_node: "b" } }] },
       '[commands[0].move.shard] must be a number, not [\\"a\\"]',
     ],
     [
+      "a command has an unknown key",
       { commands: [{ cancel: { index: "logs", shard: 0, node: "a", force: true } }] },
       "unknown key [force] in [commands[0].cancel]",
     ],
-  ])("rejects %j and names the invalid field", async (body, text) => {
+  ])("names the invalid field if %s", async (_case, body, text) => {
     const { status, json } = await http.sendJson("POST /_cluster/reroute", body);
     expect([status, JSON.stringify(json)]).toEqual([400, expect.stringContaining(text)]);
   });

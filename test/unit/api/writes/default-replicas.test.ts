@@ -41,14 +41,18 @@ function useGoNodes(): void {
 
 describe("the replica count in REST requests", () => {
   it.each([
-    [undefined, 1],
-    [{}, 1],
-    [{ settings: { number_of_shards: 2 } }, 1],
-    [{ settings: { number_of_replicas: null } }, 1],
-    [{ settings: { index: { number_of_replicas: null } } }, 1],
-    [{ settings: { number_of_replicas: 0 } }, 0],
-    [{ settings: { "index.number_of_replicas": "2" } }, 2],
-  ])("creating an index with the body %j sets number_of_replicas to %i", async (body, replicas) => {
+    ["the request has no body", undefined, 1],
+    ["the body is empty", {}, 1],
+    ["the body sets only number_of_shards", { settings: { number_of_shards: 2 } }, 1],
+    ["number_of_replicas is null", { settings: { number_of_replicas: null } }, 1],
+    [
+      "the nested index.number_of_replicas is null",
+      { settings: { index: { number_of_replicas: null } } },
+      1,
+    ],
+    ["number_of_replicas is 0", { settings: { number_of_replicas: 0 } }, 0],
+    ['number_of_replicas is the string "2"', { settings: { "index.number_of_replicas": "2" } }, 2],
+  ])("is $2 for a new index if %s", async (_case, body, replicas) => {
     await ask(`PUT /a${now}`, body);
     expect(replicasOf("a")).toBe(replicas);
   });
@@ -101,7 +105,7 @@ describe("the replica count in REST requests", () => {
     expect(replicasOf("a")).toBe(0);
   });
 
-  describe("with peer recovery in the hot tier but not in the cold tier", () => {
+  describe("when only the hot tier supports replicas", () => {
     const preference = "index.routing.allocation.include._tier_preference";
     beforeEach(() => {
       const attributes = { ...nodeRegister("go").attributes, storageTier: "cold" };
@@ -109,10 +113,10 @@ describe("the replica count in REST requests", () => {
     });
 
     it.each([
-      [{ [preference]: "cold" }, 0],
-      [{ [preference]: "warm,cold,hot" }, 0],
-      [{ [preference]: "hot,cold" }, 1],
-    ])("the settings %j give a default replica count of %i", async (settings, replicas) => {
+      ["cold", { [preference]: "cold" }, 0],
+      ["warm,cold,hot", { [preference]: "warm,cold,hot" }, 0],
+      ["hot,cold", { [preference]: "hot,cold" }, 1],
+    ])("defaults to $2 if the tier preference is %s", async (_case, settings, replicas) => {
       await ask(`PUT /new${now}`, { settings });
       await ask(`PUT /reset${now}`, { settings: { ...settings, number_of_replicas: 2 } });
       await ask("PUT /reset/_settings", { number_of_replicas: null });
@@ -122,26 +126,23 @@ describe("the replica count in REST requests", () => {
     });
 
     it.each([
-      ["cold", {}, 0],
-      ["warm,cold", {}, 0],
-      ["cold", { [preference]: "hot" }, 1],
-    ])(
-      "the default tier %j with the settings %j gives a replica count of %i",
-      (defaultTier, named, replicas) => {
-        const fields = { tiering: { defaultTier, tierRules: {} } };
-        const { settings } = newIndexSettings({ fields, named }, http.controlPlane.state);
-        expect(settings.numberOfReplicas).toBe(replicas);
-      },
-    );
+      ["the default tier is cold", "cold", {}, 0],
+      ["the default tier is warm,cold", "warm,cold", {}, 0],
+      ["a preference for hot overrides the default tier", "cold", { [preference]: "hot" }, 1],
+    ])("defaults to $3 if %s", (_case, defaultTier, named, replicas) => {
+      const fields = { tiering: { defaultTier, tierRules: {} } };
+      const { settings } = newIndexSettings({ fields, named }, http.controlPlane.state);
+      expect(settings.numberOfReplicas).toBe(replicas);
+    });
 
-    it("a reset to the default ignores a tier preference that is reset with it", async () => {
+    it("returns to 1 if one request resets both it and the tier preference", async () => {
       await ask(`PUT /a${now}`, { settings: { [preference]: "cold" } });
       await ask("PUT /a/_settings", { [preference]: null, number_of_replicas: null });
       expect(replicasOf("a")).toBe(1);
     });
   });
 
-  it("an empty setting value is rejected, and does not select the default", async () => {
+  it("cannot be an empty string", async () => {
     await ask(`PUT /a${now}`);
     for (const settings of [{ number_of_replicas: "" }, { "blocks.write": "" }]) {
       expect((await http.sendJson("PUT /a/_settings", settings)).status).toBe(400);
@@ -154,10 +155,14 @@ describe("the replica count in REST requests", () => {
 
 describe("the replica count of a QuidditchIndex", () => {
   it.each([
-    [{ shards: 1 }, 1],
-    [{ shards: 1, replicas: 0 }, 0],
-    [{ shards: 1, settings: { "index.number_of_replicas": "2" } }, 2],
-  ])("the spec %j sets number_of_replicas to %i", (spec, replicas) => {
+    ["omits `replicas`", { shards: 1 }, 1],
+    ["sets `replicas` to 0", { shards: 1, replicas: 0 }, 0],
+    [
+      "sets index.number_of_replicas to 2",
+      { shards: 1, settings: { "index.number_of_replicas": "2" } },
+      2,
+    ],
+  ])("is $2 if the spec %s", (_case, spec, replicas) => {
     const object = { metadata: { name: "a" }, name: "a", spec } as unknown as IndexObject;
     const { command } = creationOf(object, new StateFixture().state);
     expect(command.settings.numberOfReplicas).toBe(replicas);

@@ -29,24 +29,38 @@ function store(template: "index" | "component" | "legacy", name: string, body: o
 }
 
 describe("an invalid template that an earlier release stored", () => {
-  const parts: readonly (readonly [part: object, stored: object])[] = [
-    [{ aliases: { x: { filter: { unknown: {} } } } }, { aliases: { x: '{"unknown":{}}' } }],
-    [{ aliases: { x: { filter: "tenant=1" } } }, { aliases: { x: "tenant=1" } }],
-    [{ aliases: { x: { routing: "" } } }, { aliases: { x: "" } }],
-    [{ mappings: { dynamic: "maybe" } }, { mappings: '{"dynamic":"maybe"}' }],
+  const parts: readonly (readonly [fault: string, part: object, stored: object])[] = [
     [
+      "an unknown query in an alias filter",
+      { aliases: { x: { filter: { unknown: {} } } } },
+      { aliases: { x: '{"unknown":{}}' } },
+    ],
+    [
+      "an alias filter that is not an object",
+      { aliases: { x: { filter: "tenant=1" } } },
+      { aliases: { x: "tenant=1" } },
+    ],
+    ["an empty alias routing", { aliases: { x: { routing: "" } } }, { aliases: { x: "" } }],
+    [
+      "an invalid value of `dynamic`",
+      { mappings: { dynamic: "maybe" } },
+      { mappings: '{"dynamic":"maybe"}' },
+    ],
+    [
+      "an invalid value of `ignore_above`",
       { mappings: { properties: { "a.b": { type: "keyword", ignore_above: "x" } } } },
       {
         mappings: '{"properties":{"a":{"properties":{"b":{"ignore_above":"x","type":"keyword"}}}}}',
       },
     ],
     [
+      "invalid setting values",
       { settings: { index: { codec: "fast", refresh_interval: "often" } } },
       { settings: { refreshInterval: "often", custom: { "index.codec": "fast" } } },
     ],
   ];
 
-  it.each(parts)("is applied to new indices although it contains %j", async (part, stored) => {
+  it.each(parts)("applies to new indices despite %s", async (_case, part, stored) => {
     await http.start();
     store("index", "composed", { index_patterns: ["a*"], template: part });
     store("legacy", "legacy", { index_patterns: ["b*"], order: 0, ...part });
@@ -124,7 +138,7 @@ describe("a cluster setting that an earlier release stored", () => {
     expect(http.controlPlane.state.settings).toEqual({ [enable]: "none" });
   });
 
-  it("after the upgrade, a reset through `transient` warns to use `persistent`", async () => {
+  it("causes a warning if it is reset through `transient` after the upgrade", async () => {
     await http.start();
     set({ [enable]: "none" });
     const reset = { transient: { [enable]: null } };

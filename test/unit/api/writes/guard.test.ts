@@ -18,20 +18,30 @@ import { HttpHarness } from "../../../support/api/http-harness.js";
 
 describe("isFromThisHost", () => {
   it.each([
-    ["127.0.0.1", "localhost:9400", true],
-    ["127.0.0.1", "localhost", true],
-    ["::1", "[::1]:9400", true],
-    ["::1", "[::1]", true],
-    ["::ffff:127.0.0.1", "127.0.0.1:9400", true],
-    ["10.0.0.9", "localhost:9400", false],
-    ["::ffff:10.0.0.9", "127.0.0.1:9400", false],
-    ["127.0.0.1", "master-1:9400", false],
-    ["127.0.0.1", "evil.example:9400", false],
-    ["127.0.0.1", "localhost.evil.example", false],
-    ["127.0.0.1", "127.0.0.1.evil.example:9400", false],
-    ["127.0.0.1", undefined, false],
-    ["", "localhost", false],
-  ])("given the peer %j and the Host header %j, returns %s", (peer, host, expected) => {
+    ["a loopback client with Host: localhost:9400", "127.0.0.1", "localhost:9400", true],
+    ["a loopback client with Host: localhost", "127.0.0.1", "localhost", true],
+    ["an IPv6 loopback client with Host: [::1]:9400", "::1", "[::1]:9400", true],
+    ["an IPv6 loopback client with Host: [::1]", "::1", "[::1]", true],
+    ["an IPv4-mapped loopback client", "::ffff:127.0.0.1", "127.0.0.1:9400", true],
+    ["a remote client with Host: localhost:9400", "10.0.0.9", "localhost:9400", false],
+    ["an IPv4-mapped remote client", "::ffff:10.0.0.9", "127.0.0.1:9400", false],
+    [
+      "a loopback client with a host name other than localhost",
+      "127.0.0.1",
+      "master-1:9400",
+      false,
+    ],
+    ["a loopback client with a foreign domain in Host", "127.0.0.1", "evil.example:9400", false],
+    ["a Host header with localhost as a subdomain", "127.0.0.1", "localhost.evil.example", false],
+    [
+      "a Host header with 127.0.0.1 as a subdomain",
+      "127.0.0.1",
+      "127.0.0.1.evil.example:9400",
+      false,
+    ],
+    ["a request without a Host header", "127.0.0.1", undefined, false],
+    ["a client whose address is unknown", "", "localhost", false],
+  ])("is $3 for %s", (_case, peer, host, expected) => {
     expect(isFromThisHost({ peer, headers: { host } })).toBe(expected);
   });
 
@@ -43,17 +53,37 @@ describe("isFromThisHost", () => {
 
 describe("isOwnPage (same-origin check)", () => {
   it.each([
-    ["http://localhost:9400", "localhost:9400", true],
-    ["http://10.1.2.3:9400", "10.1.2.3:9400", true],
-    ["http://[fd00::1]:9400", "[fd00::1]:9400", true],
-    ["http://master-1:9400", "master-1:9400", true],
-    ["https://M1.Example.org", "m1.example.org", true],
-    ["http://evil.example:9400", "evil.example:9400", false],
-    ["http://evil.example", "localhost:9400", false],
-    ["http://localhost:8080", "localhost:9400", false],
-    ["null", "localhost:9400", false],
-    ["http://localhost:9400", undefined, false],
-  ])("given the Origin %j and the Host header %j, returns %s", (origin, host, expected) => {
+    ["Origin and Host are both localhost", "http://localhost:9400", "localhost:9400", true],
+    ["Origin and Host are the same IPv4 address", "http://10.1.2.3:9400", "10.1.2.3:9400", true],
+    ["Origin and Host are the same IPv6 address", "http://[fd00::1]:9400", "[fd00::1]:9400", true],
+    [
+      "Origin and Host are the same name without a domain",
+      "http://master-1:9400",
+      "master-1:9400",
+      true,
+    ],
+    [
+      "Origin and Host are the advertised host, in any letter case",
+      "https://M1.Example.org",
+      "m1.example.org",
+      true,
+    ],
+    [
+      "Origin and Host are the same foreign domain",
+      "http://evil.example:9400",
+      "evil.example:9400",
+      false,
+    ],
+    [
+      "Origin is a foreign domain and Host is localhost",
+      "http://evil.example",
+      "localhost:9400",
+      false,
+    ],
+    ["Origin and Host have different ports", "http://localhost:8080", "localhost:9400", false],
+    ['Origin is "null"', "null", "localhost:9400", false],
+    ["the Host header is missing", "http://localhost:9400", undefined, false],
+  ])("is $3 if %s", (_case, origin, host, expected) => {
     expect(isOwnPage(origin, host, { advertiseHost: "m1.example.org" })).toBe(expected);
   });
 });
@@ -163,7 +193,7 @@ describe("DNS rebinding protection of the HTTP port", () => {
   });
 });
 
-it("a change over HTTP records the caller's name and address as its origin", async () => {
+it("the master records the caller's name and address for a change over HTTP", async () => {
   const ann = { name: "ann", via: "token", roles: ["admin"] } as const;
   const tokenOf = (): TokenVerdict => ({ kind: "caller", caller: ann });
   const http = new HttpHarness(undefined, new Admission({ plainRoles: [], tokenOf }));

@@ -35,7 +35,7 @@ function logsOf(days: number): string {
   return `logs-${date.slice(0, 10).replaceAll("-", ".")}`;
 }
 
-describe("aliases in index expressions (`both` is an alias of a and b, `one` of c)", () => {
+describe("aliases in index expressions", () => {
   beforeEach(async () => {
     for (const name of ["a", "b", "c"]) http.controlPlane.accept(indexCreate(name));
     const add = [
@@ -46,13 +46,13 @@ describe("aliases in index expressions (`both` is an alias of a and b, `one` of 
   });
 
   it.each([
-    ["both", ["a", "b"]],
-    ["both,c", ["a", "b", "c"]],
-    ["bo*", ["a", "b"]],
-    ["*,-bo*", ["c"]],
-    ["*,-on*", ["a", "b"]],
-    ["one", ["c"]],
-  ])("requests to /%s apply to the indices %j", async (expression, indices) => {
+    ["an alias selects all of its indices", "both", ["a", "b"]],
+    ["a list can mix aliases and indices", "both,c", ["a", "b", "c"]],
+    ["a wildcard matches alias names", "bo*", ["a", "b"]],
+    ["an exclusion pattern removes all indices of an alias", "*,-bo*", ["c"]],
+    ["an exclusion pattern removes the only index of an alias", "*,-on*", ["a", "b"]],
+    ["an alias selects its only index", "one", ["c"]],
+  ])("%s (/%s)", async (_case, expression, indices) => {
     await ok(`PUT /${expression}/_settings`, { "index.refresh_interval": "7s" });
     await ok(`PUT /${expression}/_mapping`, { properties: { at: { type: "date" } } });
     const changed = names().filter((name) => {
@@ -74,7 +74,7 @@ describe("aliases in index expressions (`both` is an alias of a and b, `one` of 
     expect(states()).toEqual([]);
   });
 
-  it("an alias is rejected in place of the index when deleting it or adding an alias", async () => {
+  it("requests that need a concrete index, such as DELETE, reject an alias", async () => {
     const actions = [{ remove_index: { index: "one" } }];
     const refused: readonly (readonly [string, unknown])[] = [
       ["DELETE /one", undefined],
@@ -163,16 +163,16 @@ describe("alias requests", () => {
     ["POST /_aliases/x", { index: "a" }],
     ["PUT /a/_alias", { alias: "x", routing: "1" }],
     ["PUT /a/_aliases/x", undefined],
-  ])("%s with the body %j adds the alias", async (request, body) => {
+  ])("%s adds an alias", async (request, body) => {
     http.controlPlane.accept(indexCreate("a"));
     await ok(request, body);
     expect(http.controlPlane.state.indices.get("a")?.aliases).toEqual({ x: "" });
   });
 
   it.each([
-    { remove_index: { index: "gone", must_exist: false } },
-    { add: { index: "a", alias: "x", must_exist: true } },
-  ])("must_exist is rejected in the action %j, as in OpenSearch", async (action) => {
+    ["remove_index", { remove_index: { index: "gone", must_exist: false } }],
+    ["add", { add: { index: "a", alias: "x", must_exist: true } }],
+  ])("the %s action rejects must_exist, as in OpenSearch", async (_case, action) => {
     http.controlPlane.accept(indexCreate("a"));
     const { status, json } = await http.sendJson("POST /_aliases", { actions: [action] });
     expect(status).toBe(400);

@@ -70,44 +70,91 @@ describe("PUT /{index}", () => {
   });
 
   it.each([
-    ["/-x", {}, "invalid_index_name_exception", "must not start with [_]"],
-    ["/Logs", {}, "invalid_index_name_exception", "must be lowercase"],
-    ["/there", {}, "resource_already_exists_exception", "index [there/"],
-    ["/a", { setings: {} }, "parse_exception", "unknown key [setings]"],
-    [
-      "/a",
-      { settings: { shards: 1 } },
-      "illegal_argument_exception",
-      "unknown setting [index.shards]",
-    ],
-    [
-      "/a",
-      { settings: { number_of_shards: "x" } },
-      "illegal_argument_exception",
-      "Failed to parse value [x]",
-    ],
-    ["/a", { mappings: { properties: { f: {} } } }, "mapper_parsing_exception", "field [f]"],
-    [
-      "/a",
-      { mappings: { properties: { f: { type: "txt" } } } },
-      "mapper_parsing_exception",
-      "No handler for type [txt] declared on field [f]",
-    ],
-    [
-      "/a",
-      { mappings: { properties: { f: { type: "text", analyser: "x" } } } },
-      "mapper_parsing_exception",
-      "unknown parameter [analyser] on mapper [f] of type [text]",
-    ],
-    [
-      "/a?wait_for_active_shards=3",
-      { settings: { number_of_replicas: 0 } },
-      "illegal_argument_exception",
-      "has 1 copy",
-    ],
-    ["/a?wait_for_active_shards=x", {}, "illegal_argument_exception", "[wait_for_active_shards]"],
-    ["/a?wait=1", {}, "illegal_argument_exception", "unrecognized parameter: [wait]"],
-  ])("PUT %s with the body %j fails with %s", async (path, body, type, reason) => {
+    {
+      fault: "a name that starts with a dash",
+      path: "/-x",
+      body: {},
+      type: "invalid_index_name_exception",
+      reason: "must not start with [_]",
+    },
+    {
+      fault: "a name with an uppercase letter",
+      path: "/Logs",
+      body: {},
+      type: "invalid_index_name_exception",
+      reason: "must be lowercase",
+    },
+    {
+      fault: "the name of an existing index",
+      path: "/there",
+      body: {},
+      type: "resource_already_exists_exception",
+      reason: "index [there/",
+    },
+    {
+      fault: "an unknown key in the body",
+      path: "/a",
+      body: { setings: {} },
+      type: "parse_exception",
+      reason: "unknown key [setings]",
+    },
+    {
+      fault: "an unknown setting",
+      path: "/a",
+      body: { settings: { shards: 1 } },
+      type: "illegal_argument_exception",
+      reason: "unknown setting [index.shards]",
+    },
+    {
+      fault: "a non-numeric number_of_shards",
+      path: "/a",
+      body: { settings: { number_of_shards: "x" } },
+      type: "illegal_argument_exception",
+      reason: "Failed to parse value [x]",
+    },
+    {
+      fault: "a field without a type",
+      path: "/a",
+      body: { mappings: { properties: { f: {} } } },
+      type: "mapper_parsing_exception",
+      reason: "field [f]",
+    },
+    {
+      fault: "an unknown field type",
+      path: "/a",
+      body: { mappings: { properties: { f: { type: "txt" } } } },
+      type: "mapper_parsing_exception",
+      reason: "No handler for type [txt] declared on field [f]",
+    },
+    {
+      fault: "an unknown mapping parameter",
+      path: "/a",
+      body: { mappings: { properties: { f: { type: "text", analyser: "x" } } } },
+      type: "mapper_parsing_exception",
+      reason: "unknown parameter [analyser] on mapper [f] of type [text]",
+    },
+    {
+      fault: "a wait for more copies than the index has",
+      path: "/a?wait_for_active_shards=3",
+      body: { settings: { number_of_replicas: 0 } },
+      type: "illegal_argument_exception",
+      reason: "has 1 copy",
+    },
+    {
+      fault: "a non-numeric wait_for_active_shards",
+      path: "/a?wait_for_active_shards=x",
+      body: {},
+      type: "illegal_argument_exception",
+      reason: "[wait_for_active_shards]",
+    },
+    {
+      fault: "an unknown query parameter",
+      path: "/a?wait=1",
+      body: {},
+      type: "illegal_argument_exception",
+      reason: "unrecognized parameter: [wait]",
+    },
+  ])("rejects $fault ($type)", async ({ path, body, type, reason }) => {
     await create("there");
     const { status, json } = await http.sendJson(`PUT ${path}`, body);
     expect({ status, json }).toMatchObject({ status: 400, json: { status: 400, error: { type } } });
@@ -135,14 +182,18 @@ describe("a cluster that has not finished its upgrade", () => {
 
 describe("DELETE /{index}", () => {
   it.each([
-    ["a1", ["a2", "b", "c"]],
-    ["a1,b", ["a2", "c"]],
-    ["a*", ["b", "c"]],
-    ["*,-b", ["b"]],
-    ["_all", []],
-    ["none,b?ignore_unavailable=true", ["a1", "a2", "c"]],
-    ["x*", ["a1", "a2", "b", "c"]],
-  ])("given the indices a1, a2, b and c, DELETE /%s leaves %j", async (expression, left) => {
+    ["one index by name", "a1", ["a2", "b", "c"]],
+    ["a list of indices", "a1,b", ["a2", "c"]],
+    ["the indices that match a pattern", "a*", ["b", "c"]],
+    ["all indices except an excluded one", "*,-b", ["b"]],
+    ["all indices", "_all", []],
+    [
+      "the existing index and ignores the missing one",
+      "none,b?ignore_unavailable=true",
+      ["a1", "a2", "c"],
+    ],
+    ["nothing if a pattern has no match", "x*", ["a1", "a2", "b", "c"]],
+  ])("deletes %s (/%s)", async (_case, expression, left) => {
     await create("a1", "a2", "b", "c");
     const { status, json } = await http.sendJson(`DELETE /${expression}`);
     expect({ status, json }).toEqual({ status: 200, json: { acknowledged: true } });
@@ -252,29 +303,51 @@ describe("changes to existing indices", () => {
   });
 
   it.each([
-    ["null_value", { type: "keyword", null_value: "a" }, { type: "keyword", null_value: "b" }],
-    ["index_phrases", { type: "text" }, { type: "text", index_phrases: true }],
-    ["doc_values", { type: "binary" }, { type: "binary", doc_values: true }],
-    ["doc_values", { type: "binary", doc_values: true }, { type: "binary" }],
-    ["doc_values", { type: "wildcard" }, { type: "wildcard", doc_values: true }],
-  ])(
-    "PUT _mapping rejects a change of %s in a field or multi-field that is mapped as %j",
-    async (key, before, after) => {
-      const both = (field: object, raw: object): object => ({
-        properties: { field, title: { type: "text", fields: { raw } } },
-      });
-      await http.sendJson(`PUT /a${now}`, { mappings: both(before, before) });
-      expect((await http.sendJson("PUT /a/_mapping", both(before, before))).status).toBe(200);
-      for (const [name, mapping] of [
-        ["field", both(after, before)],
-        ["title.raw", both(before, after)],
-      ] as const) {
-        const { status, text } = await http.send("PUT /a/_mapping", JSON.stringify(mapping));
-        expect([status, text]).toEqual([400, expect.stringContaining(`Mapper for [${name}]`)]);
-        expect(text).toContain(`Cannot update parameter [${key}]`);
-      }
-    },
-  );
+    [
+      "change null_value of a keyword field",
+      "null_value",
+      { type: "keyword", null_value: "a" },
+      { type: "keyword", null_value: "b" },
+    ],
+    [
+      "enable index_phrases on a text field",
+      "index_phrases",
+      { type: "text" },
+      { type: "text", index_phrases: true },
+    ],
+    [
+      "enable doc_values on a binary field",
+      "doc_values",
+      { type: "binary" },
+      { type: "binary", doc_values: true },
+    ],
+    [
+      "disable doc_values on a binary field",
+      "doc_values",
+      { type: "binary", doc_values: true },
+      { type: "binary" },
+    ],
+    [
+      "enable doc_values on a wildcard field",
+      "doc_values",
+      { type: "wildcard" },
+      { type: "wildcard", doc_values: true },
+    ],
+  ])("PUT _mapping cannot %s", async (_case, key, before, after) => {
+    const both = (field: object, raw: object): object => ({
+      properties: { field, title: { type: "text", fields: { raw } } },
+    });
+    await http.sendJson(`PUT /a${now}`, { mappings: both(before, before) });
+    expect((await http.sendJson("PUT /a/_mapping", both(before, before))).status).toBe(200);
+    for (const [name, mapping] of [
+      ["field", both(after, before)],
+      ["title.raw", both(before, after)],
+    ] as const) {
+      const { status, text } = await http.send("PUT /a/_mapping", JSON.stringify(mapping));
+      expect([status, text]).toEqual([400, expect.stringContaining(`Mapper for [${name}]`)]);
+      expect(text).toContain(`Cannot update parameter [${key}]`);
+    }
+  });
 
   it("PUT _mapping adds new fields, but rejects a change of a field's type", async () => {
     await http.sendJson(`PUT /a${now}`, { mappings: { properties: { id: { type: "keyword" } } } });

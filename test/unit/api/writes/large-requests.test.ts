@@ -54,7 +54,7 @@ it.each([
   ...["/logs", "/logs/_mapping?filter_path=**.type", "/logs/_mapping/field/x*", "/logs/_alias"],
   ...["/_cat/aliases/x*", "/_cluster/state/metadata/logs", "/_template/t"],
   "/_cluster/state/metadata?filter_path=metadata.templates",
-])("GET %s yields to the event loop while it lists one large index or template", async (path) => {
+])("a read of large metadata yields to the event loop: GET %s", async (path) => {
   await http.sendJson(create, { mappings, aliases });
   await http.sendJson("PUT /_template/t", { index_patterns: ["x"], mappings });
   expect(await pausesOf(`GET ${path}`)).toBeGreaterThanOrEqual(count);
@@ -82,25 +82,38 @@ const tooManyAliases = { a: 1, ...record(limits.aliasesPerIndexCountMax, {}) };
 const filter = { unknown: "x".repeat(limits.aliasFilterLengthMax) };
 
 it.each([
-  [create, { settings }, "has 1001 settings"],
-  ["PUT /_settings", settings, "has 1001 settings"],
-  ["PUT /_cluster/settings", { transient: settings }, "has 1001 settings"],
-  ["PUT /_template/t", { index_patterns: ["x"], settings }, "has 1001 settings"],
-  ["PUT /_component_template/t", { template: { aliases: tooManyAliases } }, "aliases has"],
-  [create, { aliases: { a: { filter } } }, "an alias filter has more than"],
-  ["PUT /logs/_alias/a", { filter }, "an alias filter has more than"],
+  ["too many settings", create, { settings }, "has 1001 settings"],
+  ["too many settings", "PUT /_settings", settings, "has 1001 settings"],
+  ["too many settings", "PUT /_cluster/settings", { transient: settings }, "has 1001 settings"],
   [
+    "too many settings",
+    "PUT /_template/t",
+    { index_patterns: ["x"], settings },
+    "has 1001 settings",
+  ],
+  [
+    "too many aliases",
+    "PUT /_component_template/t",
+    { template: { aliases: tooManyAliases } },
+    "aliases has",
+  ],
+  [
+    "an oversized alias filter",
+    create,
+    { aliases: { a: { filter } } },
+    "an alias filter has more than",
+  ],
+  ["an oversized alias filter", "PUT /logs/_alias/a", { filter }, "an alias filter has more than"],
+  [
+    "an oversized alias filter",
     "POST /_aliases",
     { actions: [{ add: { index: "logs", alias: "a", filter } }] },
     "an alias filter has more than",
   ],
-])(
-  '%s rejects an oversized body before it validates the content (error text: "$2")',
-  async (request, body, message) => {
-    const { status, text } = await http.send(request, JSON.stringify(body));
-    expect([status, text]).toEqual([400, expect.stringContaining(message)]);
-  },
-);
+])("$1 rejects %s before other checks", async (_case, request, body, message) => {
+  const { status, text } = await http.send(request, JSON.stringify(body));
+  expect([status, text]).toEqual([400, expect.stringContaining(message)]);
+});
 
 it("only the first 10 unknown parameters get a 'did you mean' suggestion", async () => {
   const names = Object.keys(record(50, "")).map((name) => `pretty${name}`);

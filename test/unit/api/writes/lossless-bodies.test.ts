@@ -162,7 +162,7 @@ describe("a duplicate key in a JSON object", () => {
     ["POST /_cluster/reroute", '{"commands":[],"commands":[]}', 16, "commands"],
     ["POST /_cluster/allocation/explain", '{"index":"a","index":"b"}', 14, "index"],
     ["POST /_search", '{"size":0,"size":0}', 11, "size"],
-  ])('is rejected by %s (key "$3")', async (request, body, column, key) => {
+  ])('is rejected by %s (duplicate key: "$3")', async (request, body, column, key) => {
     const place = `line 1, column ${String(column)}: the key [${key}] appears twice`;
     expect(await refusal(request, body)).toContain(`400 the request body is not JSON: ${place}`);
   });
@@ -198,7 +198,7 @@ describe("a compressed body", () => {
     ["zlib", "deflate", deflateSync(body)],
     ["raw deflate", "deflate", deflateRawSync(body)],
     ["plain", "identity", Buffer.from(body)],
-  ])("is accepted as %s data with Content-Encoding: %s", async (_format, encoding, bytes) => {
+  ])("is accepted in %s format with Content-Encoding: %s", async (_format, encoding, bytes) => {
     const { status } = await http.send(`PUT /a?${now}`, bytes, encoded(encoding));
     expect(status).toBe(200);
     expect(http.controlPlane.state.indices.get("a")?.settings.numberOfShards).toBe(2);
@@ -217,7 +217,7 @@ describe("a compressed body", () => {
 });
 
 it.each([",", "a, b,", " ", '[","]'])(
-  "the value %j of an analysis setting is returned as a string, not a list",
+  "a string in an analysis setting is not converted to a list: %j",
   async (text) => {
     const analysis = {
       tokenizer: { t: { type: "pattern", pattern: text } },

@@ -84,7 +84,7 @@ it("a master at its memory limit rejects new metadata, but accepts deletions", a
 });
 
 it.each([1, 100, 400])(
-  "a deleted index is not purged for a new index that needs the same mapping (shards: %i)",
+  "low memory does not purge a deleted index whose mapping a new %i-shard index needs",
   async (shardsCount) => {
     const put = (name: string, count: number): ReturnType<HttpHarness["sendJson"]> =>
       http.sendJson(`PUT /${name}?wait_for_active_shards=0`, {
@@ -139,37 +139,52 @@ it("the memory limit counts the replicas that index.auto_expand_replicas adds", 
 const long = (length: number): Record<string, string> =>
   Object.fromEntries(Array.from({ length: 50 }, (_, at) => [`k${String(at)}`, "x".repeat(length)]));
 
-it.each<Command>([
-  indexAliases(
-    ...Object.entries(long(1000)).map(([alias, text]) =>
-      aliasAdd("a", alias, { indexRouting: text, searchRouting: text }),
+it.each<[string, Command]>([
+  [
+    "long routing values of aliases",
+    indexAliases(
+      ...Object.entries(long(1000)).map(([alias, text]) =>
+        aliasAdd("a", alias, { indexRouting: text, searchRouting: text }),
+      ),
     ),
-  ),
-  indexAliases(...Object.keys(long(0)).map((alias) => aliasAdd("a", alias.padEnd(200, "x")))),
-  indexCreate("b", { tiering: { defaultTier: "", tierRules: long(8000) } }),
-  {
-    kind: "index.settings",
-    name: "a",
-    patch: { tiering: { defaultTier: "", tierRules: long(8000) } },
-  },
-  { kind: "index.settings", name: "a", patch: { custom: long(8000) } },
-  indexAdopt("b", ["n1"], { mappings: `{"_meta":{"pad":"${pad}"}}` }),
-  { kind: "index.mappings", name: "a", mapping: `{"_meta":{"pad":"${pad}"}}` },
-])(
-  "the memory estimates include the bytes that a large $kind command adds (example %#)",
-  (command) => {
-    const { controlPlane } = http;
-    const storedLength = (): number => [...itemsOf(controlPlane.state)].join("").length;
-    controlPlane.accept(indexCreate("a"));
-    const before = { state: controlPlane.state, length: storedLength() };
-    controlPlane.accept(command);
-    const added = storedLength() - before.length;
-    expect(growthBytes(before.state, command)).toBeGreaterThan(0.9 * added);
-    expect(stateBytes(controlPlane.state) - stateBytes(before.state)).toBeGreaterThan(0.9 * added);
-  },
-);
+  ],
+  [
+    "long alias names",
+    indexAliases(...Object.keys(long(0)).map((alias) => aliasAdd("a", alias.padEnd(200, "x")))),
+  ],
+  [
+    "the tier rules of a new index",
+    indexCreate("b", { tiering: { defaultTier: "", tierRules: long(8000) } }),
+  ],
+  [
+    "tier rules that are added to an index",
+    {
+      kind: "index.settings",
+      name: "a",
+      patch: { tiering: { defaultTier: "", tierRules: long(8000) } },
+    },
+  ],
+  ["long custom settings", { kind: "index.settings", name: "a", patch: { custom: long(8000) } }],
+  [
+    "the mapping of an imported dangling index",
+    indexAdopt("b", ["n1"], { mappings: `{"_meta":{"pad":"${pad}"}}` }),
+  ],
+  [
+    "a large mapping update",
+    { kind: "index.mappings", name: "a", mapping: `{"_meta":{"pad":"${pad}"}}` },
+  ],
+])("the memory estimate counts %s", (_case, command) => {
+  const { controlPlane } = http;
+  const storedLength = (): number => [...itemsOf(controlPlane.state)].join("").length;
+  controlPlane.accept(indexCreate("a"));
+  const before = { state: controlPlane.state, length: storedLength() };
+  controlPlane.accept(command);
+  const added = storedLength() - before.length;
+  expect(growthBytes(before.state, command)).toBeGreaterThan(0.9 * added);
+  expect(stateBytes(controlPlane.state) - stateBytes(before.state)).toBeGreaterThan(0.9 * added);
+});
 
-it("growthBytes is 0 for a moved alias, and counts a repeated removal only once", () => {
+it("growthBytes is 0 if an alias moves from one index to another", () => {
   const { controlPlane } = http;
   for (const name of ["a", "b", "c"]) controlPlane.accept(indexCreate(name));
   controlPlane.accept(indexAliases(aliasAdd("a", "x")));
@@ -220,11 +235,11 @@ it("indices with equal mappings share one object after a restart", () => {
 });
 
 it.each([
-  { heap: 280, cgroup: 512, capacity: 64 },
-  { heap: 1048, cgroup: 2048, capacity: 693 },
-  { heap: 280, cgroup: 256, capacity: 16 },
-  { heap: 4120, cgroup: 0, capacity: 2844 },
-])("the state size limit is $capacity MiB for a $heap MiB heap and a $cgroup MiB cgroup", (one) => {
+  { heap: 280, cgroup: 512, capacity: 64, container: "a 512 MiB cgroup" },
+  { heap: 1048, cgroup: 2048, capacity: 693, container: "a 2048 MiB cgroup" },
+  { heap: 280, cgroup: 256, capacity: 16, container: "a 256 MiB cgroup" },
+  { heap: 4120, cgroup: 0, capacity: 2844, container: "no cgroup limit" },
+])("the state size limit is $capacity MiB for a $heap MiB heap and $container", (one) => {
   const limits = { heapBytes: one.heap * mebibyte, cgroupBytes: one.cgroup * mebibyte };
   expect(Math.abs(stateCapacityBytes(limits) / mebibyte - one.capacity)).toBeLessThan(1);
 });

@@ -32,32 +32,42 @@ it("a component update is rejected if an index template would then exceed a limi
 });
 
 it.each([
-  [{ tokenizer: "standart" }, "tokenizer [standart]"],
-  [{ tokenizer: "standard", filter: ["lowercase", "x", "y"] }, "filter [x], filter [y]"],
-  [{ tokenizer: "standard", char_filter: "stored" }, "char_filter [stored]"],
   [
+    "warns if an analyzer uses an undefined tokenizer",
+    { tokenizer: "standart" },
+    "tokenizer [standart]",
+  ],
+  [
+    "warns if an analyzer uses undefined token filters",
+    { tokenizer: "standard", filter: ["lowercase", "x", "y"] },
+    "filter [x], filter [y]",
+  ],
+  [
+    "warns if an analyzer uses an undefined character filter",
+    { tokenizer: "standard", char_filter: "stored" },
+    "char_filter [stored]",
+  ],
+  [
+    "does not warn if all parts of an analyzer are defined",
     { tokenizer: "icu_tokenizer", filter: ["own", "stored"], char_filter: ["html_strip"] },
     undefined,
   ],
-])(
-  "index creation warns about undefined tokenizers and filters, if any, in the analyzer %j",
-  async (analyzer, missing) => {
-    const settings = { "analysis.filter.stored.type": "stop" };
-    await http.sendJson("PUT /_template/t", { index_patterns: ["a"], settings });
-    const analysis = { analyzer: { analyzer }, filter: { own: { type: "stop" } } };
-    const { status, headers } = await http.sendJson("PUT /a?wait_for_active_shards=0", {
-      settings: { analysis },
-    });
-    expect(status).toBe(200);
-    expect(/no definition of ([^;]*)/.exec(headers.get("warning") ?? "")?.[1]).toBe(missing);
-  },
-);
+])("index creation %s", async (_case, analyzer, missing) => {
+  const settings = { "analysis.filter.stored.type": "stop" };
+  await http.sendJson("PUT /_template/t", { index_patterns: ["a"], settings });
+  const analysis = { analyzer: { analyzer }, filter: { own: { type: "stop" } } };
+  const { status, headers } = await http.sendJson("PUT /a?wait_for_active_shards=0", {
+    settings: { analysis },
+  });
+  expect(status).toBe(200);
+  expect(/no definition of ([^;]*)/.exec(headers.get("warning") ?? "")?.[1]).toBe(missing);
+});
 
 it.each([
   { name: "a-high", source: "legacy template [high]" },
   { name: "a-own", source: "the request" },
 ])(
-  "if $source causes a field type conflict, the error names it as the source",
+  "the error for a field type conflict says that $source changed the type",
   async ({ name, source }) => {
     const mappingsOf = (f: object): object => ({ properties: { o: { properties: { f } } } });
     const [text, keyword] = [{ type: "text", analyzer: "english" }, { type: "keyword" }].map(

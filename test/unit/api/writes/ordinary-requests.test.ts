@@ -95,12 +95,12 @@ it.each([
 });
 
 it.each([
-  { name: "zone", value: "a", kept: ["a,b"] },
-  { name: "zone.value", value: "a", kept: ["a,b"] },
-  { name: "zone.values", value: "", kept: [] },
-  { name: "zone.values", value: [], kept: [] },
+  { fault: "no .values suffix", name: "zone", value: "a", kept: ["a,b"] },
+  { fault: "a misspelled suffix", name: "zone.value", value: "a", kept: ["a,b"] },
+  { fault: "an empty string", name: "zone.values", value: "", kept: [] },
+  { fault: "an empty list", name: "zone.values", value: [], kept: [] },
 ])(
-  "awareness.force.$name='$value' is not stored, and the response warns that it is unset",
+  "an awareness.force setting with $fault is not stored, and causes a warning",
   async ({ name, value, kept }) => {
     const put = (key: string, given: unknown): ReturnType<HttpHarness["sendJson"]> =>
       http.sendJson("PUT /_cluster/settings", {

@@ -44,7 +44,7 @@ it.each([
   { name: "read_only", layer: "persistent", deletion: blocked },
   { name: "read_only", layer: "transient", deletion: blocked },
   { name: "read_only_allow_delete", layer: "persistent", deletion: "200" },
-])("cluster.blocks.$name, set as $layer, blocks changes", async ({ name, layer, deletion }) => {
+])("the $layer setting cluster.blocks.$name blocks changes", async ({ name, layer, deletion }) => {
   await start();
   const key = `cluster.blocks.${name}`;
   await set({ [key]: true }, layer);
@@ -83,7 +83,7 @@ it.each([
   ["cluster.blocks.read_only_allow_delete", "true"],
   ["cluster.blocks.create_index", "true"],
   ["cluster.max_shards_per_node", "1"],
-])("a value of %s from before the upgrade is ignored until set again", async (key, value) => {
+])("%s must be set again after the upgrade to take effect", async (key, value) => {
   await start(featureVersions.protections - 1);
   const { headers } = await http.sendJson("PUT /_cluster/settings", {
     persistent: { [key]: value },
@@ -177,7 +177,7 @@ it.each([
   ["read_only", "6"],
   ["create_index", "10"],
   ["read_only_allow_delete", "13"],
-])("/_cluster/state lists %s as the global block %s", async (name, id) => {
+])("/_cluster/state lists the global block %s under the ID %s", async (name, id) => {
   await start();
   await set({ [`cluster.blocks.${name}`]: true });
   const { json } = await http.sendJson("GET /_cluster/state/blocks");

@@ -12,12 +12,15 @@ describe("parsing of index settings", () => {
   const same = { "index.number_of_shards": "2", "index.blocks.write": "true" };
 
   it.each([
-    [{ index: { number_of_shards: 2, blocks: { write: true } } }],
-    [{ index: { number_of_shards: "2", "blocks.write": "true" } }],
-    [{ number_of_shards: 2, "blocks.write": true }],
-    [{ number_of_shards: 2, blocks: { write: true } }],
-    [{ "index.number_of_shards": "2", index: { "blocks.write": true } }],
-  ])("normalizes %j to flat index.* keys", (given) => {
+    ["nested objects", { index: { number_of_shards: 2, blocks: { write: true } } }],
+    ["dotted keys inside `index`", { index: { number_of_shards: "2", "blocks.write": "true" } }],
+    ["dotted keys without the index prefix", { number_of_shards: 2, "blocks.write": true }],
+    ["nested objects without the index prefix", { number_of_shards: 2, blocks: { write: true } }],
+    [
+      "a mix of dotted and nested keys",
+      { "index.number_of_shards": "2", index: { "blocks.write": true } },
+    ],
+  ])("converts %s to flat index.* keys", (_case, given) => {
     expect(Object.fromEntries(indexSettingsOf(given, "settings"))).toEqual(same);
   });
 
@@ -46,14 +49,23 @@ describe("parsing of index settings", () => {
 
   it.each([
     [
+      "a setting that appears with and without the index prefix",
       { number_of_shards: 1, index: { number_of_shards: 2 } },
       "[index.number_of_shards] is given twice",
     ],
-    [{ "a.b": 1, a: { b: 2 } }, "[a.b] is given twice"],
-    [{ sort: [{ field: 1 }] }, 'setting [sort] does not take [{"field":1}]'],
-    [[], "[settings] must be an object, not [[]]"],
-    ["x", '[settings] must be an object, not ["x"]'],
-  ])("rejects the settings %j, and names the invalid part", (given, text) => {
+    [
+      "a setting that appears in both dotted and nested form",
+      { "a.b": 1, a: { b: 2 } },
+      "[a.b] is given twice",
+    ],
+    [
+      "a list of objects as a value",
+      { sort: [{ field: 1 }] },
+      'setting [sort] does not take [{"field":1}]',
+    ],
+    ["a list in place of the settings object", [], "[settings] must be an object, not [[]]"],
+    ["a string in place of the settings object", "x", '[settings] must be an object, not ["x"]'],
+  ])("rejects %s", (_case, given, text) => {
     expect(() => indexSettingsOf(given, "settings")).toThrow(text);
   });
 });
@@ -92,7 +104,7 @@ describe("setting names", () => {
 });
 
 describe("settings in responses", () => {
-  it("are nested objects, but a.b.c keeps a dotted key if a.b also has a value", () => {
+  it("are nested, except for a key whose prefix is also a setting", () => {
     const flat = { "a.b": "1", "a.b.c": "2", "a.d.e": "3", f: "4" };
     expect(nestedSettings(flat)).toEqual({ a: { b: "1", "b.c": "2", d: { e: "3" } }, f: "4" });
   });

@@ -64,7 +64,7 @@ it.each([
   { featureVersion: featureVersions.mappingReferences, isShort: true, verb: "omits" },
   { featureVersion: featureVersions.mappingReferences - 1, isShort: false, verb: "repeats" },
 ])(
-  "at feature version $featureVersion, a new index's log entry $verb an already stored mapping",
+  "the log entry of a new index $verb a shared mapping (feature version $featureVersion)",
   async (one) => {
     await http.start(one.featureVersion);
     await putTemplate("a");
@@ -74,12 +74,15 @@ it.each([
   },
 );
 
-it.each<Command>([
-  { kind: "index.delete", name: "logs-1" },
-  { kind: "index.mappings", name: "logs-1", mapping: '{"properties":{"b":{"type":"long"}}}' },
+it.each<[string, Command]>([
+  ["deleted", { kind: "index.delete", name: "logs-1" }],
+  [
+    "changed",
+    { kind: "index.mappings", name: "logs-1", mapping: '{"properties":{"b":{"type":"long"}}}' },
+  ],
 ])(
-  "a new index gets the right mapping if $kind races on the index that shares the mapping",
-  async (change) => {
+  "a new index gets the right mapping if an index that shares it is %s concurrently",
+  async (_case, change) => {
     await http.start();
     await putTemplate("a");
     await create("logs-1");
@@ -120,7 +123,7 @@ it("random changes keep the size estimate exact and each shared mapping correct"
 });
 
 it.each(["text", "fields"])(
-  "equal mappings share memory after a restart, even if others have the same size (%s form)",
+  "equal mappings share memory after a restart (mappings stored as %s)",
   async (form) => {
     await http.start();
     const random = createRandom(3);

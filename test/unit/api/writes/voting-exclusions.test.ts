@@ -31,7 +31,7 @@ async function listed(): Promise<unknown> {
 }
 
 it.each(["?node_names=m2", "?node_ids=102", "/m2", "?node_names=m1"])(
-  "with one of three masters excluded, a second voting exclusion (%s) is rejected",
+  "a voting exclusion is rejected if one of three masters is already excluded (%s)",
   async (second) => {
     expect(await statusOf(`POST ${path}?node_names=m3`)).toBe(200);
     expect(await statusOf(`POST ${path}?node_ids=103`)).toBe(200);
@@ -58,7 +58,7 @@ it("an exclusion that fails on an overlong name does not block the next request"
   expect(await statusOf(`POST ${path}?node_names=m3`)).toBe(200);
 });
 
-it("an excluded master that has not joined is listed with _absent_, as in OpenSearch", async () => {
+it("the unknown ID or name of an excluded master is _absent_, as in OpenSearch", async () => {
   await http.sendJson(`POST ${path}?node_names=a`);
   await http.sendJson(`POST ${path}?node_ids=b`);
   expect(await listed()).toEqual([
