@@ -24,7 +24,7 @@ function isAllowed(from: string, to: string): boolean {
 
 const raft = "src/cluster/raft-backend";
 
-describe("the import table", () => {
+describe("the dependency rules", () => {
   it.each([
     [`${raft}/replica/replica.ts`, `${raft}/recovery/healing.ts`],
     [`${raft}/replica/reads.ts`, `${raft}/membership/leader-admin.ts`],
@@ -36,7 +36,7 @@ describe("the import table", () => {
     ["src/placement/assignment/moves.ts", "src/placement/explain/explain.ts"],
     ["src/net/http2/server-connection.ts", "src/net/grpc/server-call.ts"],
     ["src/state/commands.ts", "src/raft/types.ts"],
-  ])("forbids %s to import %s", (from, to) => {
+  ])("do not allow %s to import %s", (from, to) => {
     expect(isAllowed(from, to)).toBe(false);
   });
 
@@ -45,7 +45,7 @@ describe("the import table", () => {
     [`${raft}/running-member.ts`, `${raft}/recovery/self-check.ts`],
     [`${raft}/replica/replica.ts`, "src/cluster/machine/machine.ts"],
     ["src/net/grpc/server-call.ts", "src/net/http2/server-connection.ts"],
-  ])("allows %s to import %s", (from, to) => {
+  ])("allow %s to import %s", (from, to) => {
     expect(isAllowed(from, to)).toBe(true);
   });
 });

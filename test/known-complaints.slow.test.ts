@@ -53,7 +53,8 @@ const gibibyte = 2 ** 30;
 const patient = { timeout: minuteMs };
 
 describe("shard placement", patient, () => {
-  it("new shards do not pile on a new node (es#17213, es#45851, es#38629, es#90118)", async () => {
+  // Reported in es#17213, es#45851, es#38629, es#90118.
+  it("new shards are not all placed on a new node", async () => {
     const harness = await withDocs(4, 60);
     harness.recoveryMs = hourMs;
     await harness.join(harness.addNode("n5", true));
@@ -66,7 +67,8 @@ describe("shard placement", patient, () => {
     expect(harness.primariesPerNode("new")).toEqual([2, 2, 2, 2, 2]);
   });
 
-  it("balancing considers shard size and CPU load (os#1316, os#15520, es#7155)", async () => {
+  // Reported in os#1316, os#15520, es#7155.
+  it("balancing considers shard size and CPU load", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     const isLarge = ({ shard }: { readonly shard: number }): boolean => shard < 4;
     const bytesOf = (shard: ReportedShard): number => (isLarge(shard) ? 50 * gibibyte : 1_000);
@@ -96,7 +98,8 @@ describe("shard placement", patient, () => {
     expect(harness.perNode("new")).toEqual([0, 1, 1, 1]);
   });
 
-  it("a returning node regains primaries (os#12250, os#16470, os#17373, os#22467)", async () => {
+  // Reported in os#12250, os#16470, os#17373, os#22467.
+  it("a returning node regains primaries", async () => {
     const harness = await withDocs(3, 30);
     const places = placesOf(harness);
     harness.node("n1").kill();
@@ -112,7 +115,8 @@ describe("shard placement", patient, () => {
 });
 
 describe("node maintenance", patient, () => {
-  it("a rolling restart moves no shards (es#8313, es#14387, es#10493, es#85052)", async () => {
+  // Reported in es#8313, es#14387, es#10493, es#85052.
+  it("a rolling restart moves no shards", async () => {
     const harness = await withDocs(6, 60);
     const places = placesOf(harness);
     for (const id of ["n1", "n2", "n3", "n4", "n5", "n6"]) {
@@ -127,7 +131,8 @@ describe("node maintenance", patient, () => {
     expect(actionsOf(harness)).not.toContain("relocate");
   });
 
-  it("several nodes can restart together without making the cluster RED (es#107909)", async () => {
+  // Reported in es#107909.
+  it("several nodes can restart together without making the cluster RED", async () => {
     const harness = await withDocs(6, 6);
     const places = placesOf(harness);
     const { view, leaderStats } = leaderQueriesOf(harness);
@@ -145,7 +150,8 @@ describe("node maintenance", patient, () => {
     expect(placesOf(harness)).toEqual(places);
   });
 
-  it("a drain reports only the stuck copies, with the cause (es#58030, es#89486)", async () => {
+  // Reported in es#58030, es#89486.
+  it("a drain reports only the stuck copies, with the cause", async () => {
     const harness = await withDocs(3, 20);
     await harness.createIndex("wide", { numberOfReplicas: 2 });
     await harness.clock.advance(5_000);
@@ -165,7 +171,8 @@ describe("node maintenance", patient, () => {
     expect(progressOf(harness)).toMatchObject({ isEmpty: true, fractionDone: 1 });
   });
 
-  it("applying explain's advice assigns the copy (es#83983, es#56010, es#127060)", async () => {
+  // Reported in es#83983, es#56010, es#127060.
+  it("following the advice of an allocation explanation assigns the copy", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     const changes = { "cluster.routing.allocation.exclude._name": "n3" };
     await harness.propose({ kind: "cluster.settings", changes });
@@ -192,7 +199,8 @@ describe("node maintenance", patient, () => {
 });
 
 describe("shard recovery", patient, () => {
-  it("a stalled recovery restarts elsewhere (es#9344, es#9226, es#57708, es#22043)", async () => {
+  // Reported in es#9344, es#9226, es#57708, es#22043.
+  it("a stalled recovery restarts elsewhere", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     harness.recoveryMs = Infinity;
     await harness.createIndex("docs", { numberOfReplicas: 1 });
@@ -206,7 +214,8 @@ describe("shard recovery", patient, () => {
     expect(harness.node(nodeId).shards).toEqual([]);
   });
 
-  it("a slow recovery does not time out while it makes progress (pd#4136)", async () => {
+  // Reported in pd#4136.
+  it("a slow recovery does not time out while it makes progress", async () => {
     const harness = await withDocs(3, 4);
     const node = harness.addNode("n4", true);
     node.bytesOf = () => harness.clock.nowMs;
@@ -218,7 +227,8 @@ describe("shard recovery", patient, () => {
     expect(harness.plane.appliedCommands.some(({ kind }) => kind === "shard.failed")).toBe(false);
   });
 
-  it("rebalancing does not delay a new index (pd#5465, tikv/tikv#14214)", async () => {
+  // Reported in pd#5465, tikv/tikv#14214.
+  it("rebalancing does not delay a new index", async () => {
     const harness = await withDocs(4, 40);
     harness.recoveryMs = 10 * hourMs;
     await harness.join(harness.addNode("n5", true));
@@ -231,7 +241,8 @@ describe("shard recovery", patient, () => {
     expect(harness.states("docs")).toContain("RELOCATING");
   });
 
-  it("rebalancing leaves no extra copies if delete requests are lost (druid#12881)", async () => {
+  // Reported in druid#12881.
+  it("rebalancing leaves no extra copies if delete requests are lost", async () => {
     const harness = await withDocs(3, 12);
     for (const id of ["n1", "n2", "n3"]) {
       // Every first order to drop a copy is lost on its way.
@@ -251,7 +262,8 @@ describe("shard recovery", patient, () => {
 });
 
 describe("the rebalancing planner", patient, () => {
-  it("fills new nodes, and moves no copy twice (es#128021, es#105832, pd#4990)", () => {
+  // Reported in es#128021, es#105832, pd#4990.
+  it("fills new nodes, and moves no copy twice", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(3);
     for (let i = 0; i < 1_500; i += 1) cluster.addIndex(`i${String(i)}`, 10);
@@ -276,7 +288,8 @@ describe("the rebalancing planner", patient, () => {
     expect([...cluster.copiesPerNode().values()]).toEqual([5000, 5000, 5000, 5000, 5000, 5000]);
   });
 
-  it("does not delay new indices or primary failover (os#14848, os#15872, es#53559)", async () => {
+  // Reported in os#14848, os#15872, es#53559.
+  it("does not delay new indices or primary failover", async () => {
     // It has all of its work before it and never gets a turn.
     const startPlanner = (): InlinePlanner => new InlinePlanner(() => undefined);
     const harness = await LeaderFixture.start({ capable: 4, startPlanner });
@@ -293,7 +306,8 @@ describe("the rebalancing planner", patient, () => {
     expect(harness.primariesPerNode("docs").reduce((a, b) => a + b)).toBe(20);
   });
 
-  it("moves no shards because of load jitter (pingcap/tidb#18012, pd#7248)", async () => {
+  // Reported in pingcap/tidb#18012, pd#7248.
+  it("moves no shards because of load jitter", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await createMany(harness, 20);
     const random = createRandom(1);
@@ -324,7 +338,8 @@ describe("the masters", patient, () => {
     await last?.close();
   });
 
-  it("limit the number of queued proposals (es#21568, es#9018, es#21439, es#26610)", async () => {
+  // Reported in es#21568, es#9018, es#21439, es#26610.
+  it("limit the number of queued proposals", async () => {
     members = await SimCluster.formed({ size: 3 });
     const at = members.others(await members.leader())[0] ?? 0;
     const plane = members.plane(at);
@@ -343,7 +358,8 @@ describe("the masters", patient, () => {
     await members.settle(plane.propose(indexCreate("after"), more));
   });
 
-  it("can replace stopped voters many times in a row (es#47990, es#53455)", async () => {
+  // Reported in es#47990, es#53455.
+  it("can replace stopped voters many times in a row", async () => {
     members = await SimCluster.formed({ size: 3 });
     for (let round = 0; round < 11; round += 1) {
       const leader = await members.leader();
@@ -363,7 +379,8 @@ describe("the masters", patient, () => {
     expect(votersOf(members, await members.leader())).toHaveLength(3);
   });
 
-  it("need little CPU time for a leader change with 20,000 shards (os#7002)", async () => {
+  // Reported in os#7002.
+  it("need little CPU time for a leader change with 20,000 shards", async () => {
     members = await SimCluster.formed({ size: 3 });
     const call = { origin: "test", budgetMs: 8_000 };
     for (let n = 0; n < 20; n += 1) {
@@ -390,7 +407,8 @@ describe("the masters", patient, () => {
     expect(Math.min(...cpuMicros)).toBeLessThan(150_000);
   });
 
-  it("do not split if restarted with peers: [] (es#10935, es#18573, es#108920)", async () => {
+  // Reported in es#10935, es#18573, es#108920.
+  it("remain one cluster if they restart with an empty peers list", async () => {
     members = await SimCluster.formed({ size: 3 });
     const call = { origin: "test", budgetMs: 5_000 };
     await members.settle(members.plane(0).propose(indexCreate("before"), call));
@@ -411,7 +429,8 @@ describe("the masters", patient, () => {
 });
 
 describe("a large cluster state", patient, () => {
-  it("does not make small changes slow (os#22659, os#22660, os#14164)", () => {
+  // Reported in os#22659, os#22660, os#14164.
+  it("does not make small changes slow", () => {
     const small = costOfChange(largeState({ indices: 10, shardsPerIndex: 10, nodes: 5 }));
     const large = costOfChange(largeState({ indices: 5_000, shardsPerIndex: 10, nodes: 5 }));
     expect(large.items).toBe(small.items);
@@ -420,7 +439,8 @@ describe("a large cluster state", patient, () => {
     expect(large.cpuMicros).toBeLessThan(20 * small.cpuMicros);
   });
 
-  it("can be polled without overloading the master (os#494, es#9375, es#50241)", async () => {
+  // Reported in os#494, es#9375, es#50241.
+  it("can be polled without overloading the master", async () => {
     const clock = new VirtualClock();
     const plane = new FakeControlPlane(clock);
     plane.state = largeState({ indices: 3_000, shardsPerIndex: 50, nodes: 100 });

@@ -79,7 +79,7 @@ describe("conformance files for quorums", () => {
       lines: ["vote cfg=(1) cfgj=zero votes=(n)", "----", "VoteLost"],
     },
     {
-      name: "fewer log indexes than voters",
+      name: "an input with fewer log indexes than voters",
       lines: [
         "committed cfg=(1,2) idx=(4)",
         "----",
@@ -98,7 +98,7 @@ describe("conformance files for quorums", () => {
       [...chart.slice(0, 2), "      0    (id=2)", ">     3    (id=5)", "3"],
     ],
     ["a chart of log indexes that lacks one voter", [...chart.slice(0, 3), "3"]],
-    ["a mismatch reported by the symmetry check", [...chart, "4 <-- via symmetry", "3"]],
+    ["an extra line from the symmetry check", [...chart, "4 <-- via symmetry", "3"]],
     ["empty output", []],
   ])("fail if they expect %s", (_, expected) => {
     const lines = ["committed cfg=(1,2,5) idx=(4,_,3)", "----", ...expected];
@@ -230,28 +230,28 @@ describe("conformance files for Raft interactions", () => {
   });
 
   it.each([
-    ["MustSync=true", "MustSync=false"],
-    ["StateCandidate", "StateFollower"],
-    ["Commit:4", "Commit:5"],
-    ["Vote:1 ", ""],
-    ["  CommittedEntries:", "  Entries:"],
-    ['1/5 EntryNormal ""', '1/5 EntryNormal "x"'],
-    ["> 1 handling Ready", "> 1 receiving messages"],
-    ["Lead:1 State:StateLeader", "Lead:0 State:StateLeader"],
-  ])("fail if %j is changed to %j in a passing one-member file", (was, is) => {
+    ["a wrong MustSync flag", "MustSync=true", "MustSync=false"],
+    ["a follower instead of a candidate", "StateCandidate", "StateFollower"],
+    ["a wrong commit index", "Commit:4", "Commit:5"],
+    ["a hard state without the vote", "Vote:1 ", ""],
+    ["committed entries to be uncommitted", "  CommittedEntries:", "  Entries:"],
+    ["wrong data in an entry", '1/5 EntryNormal ""', '1/5 EntryNormal "x"'],
+    ["a wrong kind of step", "> 1 handling Ready", "> 1 receiving messages"],
+    ["a wrong leader ID", "Lead:1 State:StateLeader", "Lead:0 State:StateLeader"],
+  ])("fail if they expect %s (cluster of one member)", (_, was, is) => {
     const blocks = alone.map((lines) => lines.map((line) => line.replace(was, is)));
     expect(run(interactionSuite, ...blocks).failures.length).toBeGreaterThan(0);
   });
 
   it.each([
-    ["1->2 MsgApp", "2->1 MsgApp"],
-    ["MsgApp Term:1", "MsgApp Term:2"],
-    ["Log:1/4", "Log:1/3"],
-    ["Commit:4 Entries", "Entries"],
-    ["inflight=1", "inflight=2"],
-    ["StateProbe match=4 next=5", "StateProbe match=4 next=6"],
-    ["no messages", "ok"],
-  ])("fail if %j is changed to %j in a passing two-member file", (was, is) => {
+    ["a message in the wrong direction", "1->2 MsgApp", "2->1 MsgApp"],
+    ["a message with a wrong term", "MsgApp Term:1", "MsgApp Term:2"],
+    ["a message with a wrong log index", "Log:1/4", "Log:1/3"],
+    ["a message without its commit index", "Commit:4 Entries", "Entries"],
+    ["a wrong number of messages in flight", "inflight=1", "inflight=2"],
+    ["a wrong next index for a follower", "StateProbe match=4 next=5", "StateProbe match=4 next=6"],
+    ["the output 'ok' instead of 'no messages'", "no messages", "ok"],
+  ])("fail if they expect %s (cluster of two members)", (_, was, is) => {
     const blocks = two.map((lines) => lines.map((line) => line.replace(was, is)));
     expect(run(interactionSuite, ...blocks).failures.length).toBeGreaterThan(0);
   });
@@ -311,7 +311,7 @@ describe("conformance files for Raft interactions", () => {
     expect(describeReport(report).at(-1)).toContain("line 4 stopped with Error: no");
   });
 
-  it.each(leftOutFeatures)("are skipped, with a reason, if they need $name", ({ name, reason }) => {
+  it.each(leftOutFeatures)("are skipped if they need the feature $name", ({ name, reason }) => {
     const members = (setting: string): readonly string[] => {
       return [`add-nodes 1 voters=(1) ${setting}`, "----"];
     };
@@ -334,8 +334,8 @@ describe("conformance files for Raft interactions", () => {
   );
 });
 
-describe("the rules for comparing output", () => {
-  it("leave out log lines and nothing else", () => {
+describe("the rules for comparing expected and actual output", () => {
+  it("ignore log lines, and keep all other lines", () => {
     const kept = ["1->2 MsgApp Term:1 Log:0/0", "  HardState Term:1 Commit:2"];
     const logged = ["INFO 1 is here", "  DEBUG 2 is there", "WARN x", "ERROR y", "ok"];
     expect(comparable([...logged, ...kept])).toEqual(kept);

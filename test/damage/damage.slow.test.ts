@@ -37,7 +37,7 @@ it(
   },
 );
 
-it("the damage checker does not count a state store rebuild as the repair of a log", () => {
+it("the damage checker does not treat a rebuilt state store as a repaired log", () => {
   const event = "state-rebuild";
   const said = [{ event, reason: "state store: it is not known how the last run ended" }];
   expect(judgeRunning(said, logFlip)).toBeUndefined();

@@ -63,14 +63,14 @@ const leaders: readonly State[] = [
 const copies: readonly State[] = [
   nothing,
   {
-    name: "a lost node with replicas elsewhere",
+    name: "a lost node whose shards have other copies",
     heading: "attention",
     change: ({ scene }) => {
       scene.loseNode("n2");
     },
   },
   {
-    name: "a lost node with the only copy of an index",
+    name: "a lost node that had the only copy of an index",
     heading: "act now",
     change: ({ scene }) => {
       scene.createStartedIndex("single", ["n3"]);
@@ -104,7 +104,7 @@ const others: readonly State[] = [
     },
   },
   {
-    name: "a long-announced node restart",
+    name: "a node restart that was announced long ago",
     heading: "attention",
     change: ({ scene }) => {
       const words = { owner: "ann", reason: "", replacementId: "", expiresAtMs: 0 };
@@ -132,7 +132,7 @@ const rows = copies.flatMap((copy, row) =>
     const states = [other, copy, leaders[(row + column) % leaders.length] ?? nothing];
     const rank = Math.max(...states.map(({ heading }) => ranks.indexOf(heading)));
     const names = states.map(({ name }) => name).filter((name) => name !== "");
-    const name = names.length === 0 ? "a healthy cluster" : names.join(" + ");
+    const name = names.length === 0 ? "a healthy cluster" : names.join("; ");
     return { name, states, heading: ranks[rank] ?? "ok" };
   }),
 );
@@ -189,7 +189,7 @@ async function headingOfMetric(httpPort: number): Promise<string> {
   return countOf("warning") > 0 ? "attention" : "ok";
 }
 
-it.for(titledRows)("CLI, metrics and UI agree on health with %s", async ([, row], context) => {
+it.for(titledRows)("CLI, metrics and UI show the same health (%s)", async ([, row], context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const { states, heading } = row;
   const { port, httpPort } = await arrange(states);

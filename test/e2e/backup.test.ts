@@ -164,8 +164,8 @@ afterAll(async () => {
   await cluster.close();
 });
 
-describe(page, { timeout: 120_000 }, () => {
-  it("creates a backup under load, and reports its contents", async () => {
+describe(`the commands in ${page}`, { timeout: 120_000 }, () => {
+  it("create a backup under load, and report its contents", async () => {
     const timer = await runBlock("docs/backup.md", "quidditch-backup.timer", { before: machine });
     expect(timer.stdout).toContain("systemctl start quidditch-backup.service");
     await runBlock("docs/backup.md", "--keep 48", here(""));
@@ -178,7 +178,7 @@ describe(page, { timeout: 120_000 }, () => {
     expect(looked.stdout).toContain('"template/');
   });
 
-  it("refuses to restore over data, beside a running master, or from a damaged backup", async () => {
+  it("refuse a restore if data exists, a master is running or the backup is damaged", async () => {
     await expect(restore()).rejects.toThrow(/is not empty .*Nothing was changed/);
     await cluster.master(0).kill();
     rmSync(cluster.config(0).dataDir, { recursive: true });
@@ -192,7 +192,7 @@ describe(page, { timeout: 120_000 }, () => {
     await expect(restore("damaged.backup")).rejects.toThrow(/damaged\.backup.* \d+/);
   });
 
-  it("restores the state after all masters are lost, and clones the cluster", async () => {
+  it("restore the state after all masters are lost, and clone the cluster", async () => {
     for (const at of [1, 2]) {
       await cluster.master(at).kill();
       rmSync(cluster.config(at).dataDir, { recursive: true });
@@ -215,7 +215,7 @@ describe(page, { timeout: 120_000 }, () => {
     }
   });
 
-  it("promotes or discards the dangling copies of a node that joins after a restore", async () => {
+  it("promote or discard the dangling copies of a node that joins after a restore", async () => {
     const late = join(cluster.directory, "data-3");
     cpSync(join(cluster.directory, "n1"), late, { recursive: true });
     for (const folder of readdirSync(join(late, "shards"))) {

@@ -269,7 +269,7 @@ async function atTerminal(line: string, variables: Record<string, string> = {}):
 }
 
 describe("error handling of quidditch-admin", () => {
-  it.each(unknownNames)("refuses the command '%s' and prints the reason", async (line, says) => {
+  it.each(unknownNames)("explains why it cannot use an argument of '%s'", async (line, says) => {
     const { exit, text } = await run(line);
     expect({ exit, text }).toEqual({
       exit: refusedExit,
@@ -362,7 +362,7 @@ describe("error handling of quidditch-admin", () => {
   );
 
   it(
-    "'cluster revive' from docs/members.md recovers after most masters lose their data",
+    "'cluster revive' restarts a cluster in which most masters have lost their data",
     { timeout: patienceMs },
     async () => {
       const { stdout } = await runBlock("docs/members.md", "cluster revive", {

@@ -275,7 +275,7 @@ describe("nodes that imitate the Go data node (--mode go)", () => {
     expect(orders).toBeNull();
   }, 120_000);
 
-  it("accept an index with a deleted index's name once the old files are removed", async () => {
+  it("can reuse the name of a deleted index only after its files are removed", async () => {
     const { made, asked, nodes } = await start(1, ["--mode", "go"]);
     const node = nodes[0];
     if (node === undefined) throw new Error("no node");

@@ -177,7 +177,7 @@ describe("a full disk", () => {
   }, 120_000);
 });
 
-describe("a member whose log ends in damage that a power cut cannot cause", () => {
+describe("a member with garbage bytes after the end of its log", () => {
   it("sets its data aside, rejoins with a new identity, and votes", async () => {
     const made = await ProcessCluster.create(3);
     cluster = made;
@@ -280,7 +280,7 @@ describe.runIf(runsSlowScenarios)("a cluster in which most logs have a damaged t
 });
 
 describe("a data directory", () => {
-  it("causes exit status 79 and one fatal message if its log is corrupt mid-file", async () => {
+  it("makes the master exit with status 79 if the middle of the log is corrupt", async () => {
     const { made } = await withIndices(20);
     await made.master(0).kill();
     const { file, end } = logEnd(dataPaths(made.config(0).dataDir));

@@ -224,7 +224,7 @@ describe("quidditch-admin member", () => {
 });
 
 describe("a master that waits to be added", () => {
-  it("shows the health 'attention' and the leader's name in quidditch-admin status", async () => {
+  it("reports 'attention' and names the leader in the output of 'status'", async () => {
     const { made, leader } = await started();
     const place = await newcomer(made, "m4");
     const shown = await eventually("it has reached the leader", async () => {

@@ -131,7 +131,7 @@ describe("data nodes with TLS", () => {
     }
   });
 
-  it("requests are forwarded with the caller's role, unless it is a master or node", async () => {
+  it("a node forwards a request with the caller's role, except for masters and nodes", async () => {
     const master = secured.cluster.master();
     for (const client of clients) {
       const isPassedOn = !client.hasCertificate || !["master", "node"].includes(client.role ?? "");
@@ -164,7 +164,7 @@ describe("data nodes with TLS", () => {
     }
   });
 
-  it("a forwarded request gets 401 if only the master has revoked the certificate", async () => {
+  it("a forwarded request gets 401 once the master has revoked the certificate", async () => {
     const client = secured.client("leaver", true, "admin");
     expect((await sendAs(client, node, "GET /_cat/indices")).status).toBe(200);
     secured.revoke("leaver");
@@ -209,7 +209,7 @@ describe("data nodes whose masters accept both TLS and plain text", () => {
   };
 
   it.each(Object.entries(cases))(
-    "a TLS node with --plain-text-roles %s allows only that role's calls in plain text",
+    "a TLS node accepts only the plain-text calls that '--plain-text-roles %s' allows",
     async (role, expected) => {
       const flags = role === "none" ? [] : ["--plain-text-roles", role];
       const node = await secured.addNode(`for-${role}`, true, flags);
@@ -249,11 +249,14 @@ describe("data nodes without TLS", () => {
     }
   });
 
-  const remoteHeaders = [{ "x-forwarded-for": "192.0.2.1" }, { host: "search.example.org" }];
+  const remoteHeaders = [
+    ["an X-Forwarded-For header", { "x-forwarded-for": "192.0.2.1" }],
+    ["a remote Host header", { host: "search.example.org" }],
+  ] as const;
 
   it.each(remoteHeaders)(
-    "a client that appears remote (headers %o) cannot create an index via a master or node",
-    async (headers) => {
+    "a request with %s counts as remote, and cannot create an index",
+    async (_, headers) => {
       const client = { agent: undefined, headers };
       expect((await sendAs(client, secured.cluster.master(), "PUT /remote")).status).toBe(403);
       for (const line of ["PUT /remote", "PUT /remote/_doc/1"]) {

@@ -116,7 +116,7 @@ async function crashDuring(node: StartedNode, step: number, work: Promise<unknow
 
 describe("kill -9 during index creation, writes, recovery or deletion", patience, () => {
   it.each(isLongRun ? [1, 2, 3, 4, 5, 6, 7, 8] : [2])(
-    "loses no document if the node is killed after %i change(s) to its files",
+    "loses no document (killed at file change number %i of each operation)",
     async (step) => {
       const index = `crash-${step}`;
       const [steady, crashing] = [cluster.node(0), cluster.node(1)];

@@ -101,7 +101,7 @@ it("a query error never says 'not found', which Go clients read as a missing doc
 it.each([
   ["objects", '{"a":', "}"],
   ["arrays", "[", "]"],
-])("returns the deepest of 100 nested %s as a JSON string", async (name, open, close) => {
+])("deeply nested %s are returned as a JSON string", async (name, open, close) => {
   const nested = (count: number): string => `${open.repeat(count)}1${close.repeat(count)}`;
   await cluster.createIndex(name, {});
   expect((await send(cluster.node(), `PUT /${name}/_doc/1`, `{"a":${nested(99)}}`)).status).toBe(

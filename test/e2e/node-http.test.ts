@@ -61,7 +61,10 @@ describe("a document", () => {
     }
   });
 
-  it.each([[["other"]], [{ name: "other" }]])("gets 400 in _mget if _index is %j", async (name) => {
+  it.each([
+    ["an array", ["other"]],
+    ["an object", { name: "other" }],
+  ])("cannot be read with _mget if _index is %s instead of a string", async (_, name) => {
     const docs = [{ _index: name, _id: "1" }];
     expect((await send(cluster.node(), "POST /exact/_mget", { docs })).status).toBe(400);
   });
@@ -161,16 +164,16 @@ describe("a search", () => {
 });
 
 describe("an unsupported feature", () => {
-  const requests: readonly (readonly [string, object | undefined, number, string])[] = [
-    ["POST /_search", { aggs: {} }, 400, "[aggs] is not supported"],
-    ["POST /_search?scroll=1m", undefined, 400, "search_after"],
-    ["PUT /a/_doc/1?routing=r", {}, 400, "[routing] is not supported"],
-    ["POST /a/_update/1", { script: "" }, 400, "[script] is not supported"],
-    ["POST /a/_delete_by_query", {}, 501, "[_bulk]"],
-    ["DELETE /_search/scroll/x", undefined, 501, "search_after"],
+  const requests: readonly (readonly [string, string, object | undefined, number, string])[] = [
+    ["an aggregation", "POST /_search", { aggs: {} }, 400, "[aggs] is not supported"],
+    ["a scroll search", "POST /_search?scroll=1m", undefined, 400, "search_after"],
+    ["custom routing", "PUT /a/_doc/1?routing=r", {}, 400, "[routing] is not supported"],
+    ["a scripted update", "POST /a/_update/1", { script: "" }, 400, "[script] is not supported"],
+    ["_delete_by_query", "POST /a/_delete_by_query", {}, 501, "[_bulk]"],
+    ["clearing a scroll", "DELETE /_search/scroll/x", undefined, 501, "search_after"],
   ];
 
-  it.each(requests)("causes an explanatory error for %s", async (line, body, status, words) => {
+  it.each(requests)("is explained in the error for %s", async (_, line, body, status, words) => {
     const response = await send(cluster.node(), line, body);
     expect([response.status, JSON.stringify(response.body)]).toEqual([
       status,

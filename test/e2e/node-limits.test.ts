@@ -20,32 +20,79 @@ const match = (options: object): object => ({
 const fields = (count: number): string[] => Array.from({ length: count }, (_, at) => `f${at}`);
 
 describe("an unsupported or oversized request", () => {
-  const requests: readonly (readonly [words: string, line: string, body: unknown])[] = [
-    ["_shards:0", "GET /a/_search?preference=_shards:0", undefined],
-    ["_only_local", "GET /a/_doc/1?preference=_only_local", undefined],
-    ["[asc] or [desc]", "GET /a/_search?sort=n:down", undefined],
-    ["[search_type]", "GET /a/_search?search_type=dfs_query_then_fetch", undefined],
-    ["[index.search.default_pipeline]", "GET /piped/_search", undefined],
-    ["[require_alias]", "PUT /a/_doc/1?require_alias=true", {}],
-    ["[wait_for_active_shards]", "PUT /a/_doc/1?wait_for_active_shards=all", {}],
-    ["[_source]", "POST /a/_update/1?_source=true", { doc: {} }],
-    ["[detect_noop]", "POST /a/_update/1", { doc: {}, detect_noop: false }],
-    ["[routing]", "POST /a/_mget", { docs: [{ _id: "1", routing: "r" }] }],
-    ["[explain]", "POST /a/_search", { explain: true }],
-    ["[lenient]", "POST /a/_search", match({ lenient: true })],
-    ["[fuzziness]", "POST /none*/_search", match({ fuzziness: 1 })],
-    ["[from]", "POST /a/_search", { sort: "n", search_after: [1], from: 1 }],
-    ["next line", "POST /a/_bulk", jsonLines([{ index: {} }, {}, { index: {} }])],
-    ["more than 16384 bytes", "POST /a/_bulk", `{"delete":{"_id":"1"}}${" ".repeat(20_000)}\n`],
-    ["too many values", "POST /a/_search", { query: { terms: { n: Array(250_000).fill(1) } } }],
+  type Row = readonly [name: string, words: string, line: string, body: unknown];
+  const requests: readonly Row[] = [
+    ["preference=_shards:0", "_shards:0", "GET /a/_search?preference=_shards:0", undefined],
+    ["preference=_only_local", "_only_local", "GET /a/_doc/1?preference=_only_local", undefined],
+    ["an unknown sort order", "[asc] or [desc]", "GET /a/_search?sort=n:down", undefined],
     [
+      "search_type=dfs_query_then_fetch",
+      "[search_type]",
+      "GET /a/_search?search_type=dfs_query_then_fetch",
+      undefined,
+    ],
+    [
+      "a target index with a search pipeline",
+      "[index.search.default_pipeline]",
+      "GET /piped/_search",
+      undefined,
+    ],
+    ["require_alias=true", "[require_alias]", "PUT /a/_doc/1?require_alias=true", {}],
+    [
+      "wait_for_active_shards=all",
+      "[wait_for_active_shards]",
+      "PUT /a/_doc/1?wait_for_active_shards=all",
+      {},
+    ],
+    ["_source=true in an update", "[_source]", "POST /a/_update/1?_source=true", { doc: {} }],
+    [
+      "detect_noop=false in an update",
+      "[detect_noop]",
+      "POST /a/_update/1",
+      { doc: {}, detect_noop: false },
+    ],
+    [
+      "custom routing in _mget",
+      "[routing]",
+      "POST /a/_mget",
+      { docs: [{ _id: "1", routing: "r" }] },
+    ],
+    ["explain=true in a search", "[explain]", "POST /a/_search", { explain: true }],
+    ["a lenient match query", "[lenient]", "POST /a/_search", match({ lenient: true })],
+    ["a fuzzy match query", "[fuzziness]", "POST /none*/_search", match({ fuzziness: 1 })],
+    [
+      "both from and search_after",
+      "[from]",
+      "POST /a/_search",
+      { sort: "n", search_after: [1], from: 1 },
+    ],
+    [
+      "a bulk action without its document",
+      "next line",
+      "POST /a/_bulk",
+      jsonLines([{ index: {} }, {}, { index: {} }]),
+    ],
+    [
+      "a bulk action line longer than 16 KiB",
+      "more than 16384 bytes",
+      "POST /a/_bulk",
+      `{"delete":{"_id":"1"}}${" ".repeat(20_000)}\n`,
+    ],
+    [
+      "a terms query with 250,000 values",
+      "too many values",
+      "POST /a/_search",
+      { query: { terms: { n: Array(250_000).fill(1) } } },
+    ],
+    [
+      "a long multi_match query on 1000 fields",
       "so many [fields]",
       "POST /a/_search",
       { query: { multi_match: { query: "x".repeat(10_000), fields: fields(1000) } } },
     ],
   ];
 
-  it.each(requests)("gets status 400 and an error that mentions %j", async (words, line, body) => {
+  it.each(requests)("gets status 400 if it has %s", async (_, words, line, body) => {
     const response = await send(cluster.node(), line, body);
     expect([response.status, JSON.stringify(response.body)]).toEqual([
       400,
@@ -65,7 +112,7 @@ describe("an unsupported or oversized request", () => {
   });
 });
 
-it("a bulk request fails only for its invalid updates and overlong IDs", async () => {
+it("a bulk request rejects only the items with an invalid update or an overlong ID", async () => {
   const large = JSON.stringify({ doc: {}, more: "x".repeat(9 * 2 ** 20) });
   const updates = ["{no", "{}", '{"script":""}', large].map(
     (one) => `{"update":{"_id":"1"}}\n${one}\n`,

@@ -15,9 +15,14 @@ beforeAll(async () => {
 
 afterAll(() => cluster.close());
 
-it.each(recordedParts)(
-  "quidditch-node returns the recorded OpenSearch responses (request sequence: %s)",
-  async (part) => {
+const namedParts = recordedParts.map((part) => ({
+  name: part === "listed" ? "the requests in requests.txt" : `random requests (seed ${part})`,
+  part,
+}));
+
+it.each(namedParts)(
+  "quidditch-node responds like OpenSearch to $name",
+  async ({ part }) => {
     const expected = readFileSync(recordingUrl(part), "utf8").trimEnd().split("\n");
     const exchanges = await transcriptOf(
       cluster.nodes.map(({ url }) => url),

@@ -33,7 +33,7 @@ beforeAll(async () => {
 afterAll(() => build.close());
 
 it.each(readdirSync(folder))(
-  "keeps all routes, fields, metrics, flags and JSON keys of an earlier release (%s)",
+  "the build keeps all routes, fields, metrics and flags of an earlier release (recorded in %s)",
   async (file) => {
     const lines = readFileSync(new URL(file, folder), "utf8").trimEnd().split("\n");
     expect(lines.length).toBeGreaterThan(20);

@@ -82,7 +82,7 @@ it("the upgrade script in the docs restarts the leader last, and no call fails",
   expect(load?.failures).toEqual([]);
 }, 180_000);
 
-it("the Compose upgrade script covers each master, and 'upgrade finish' works", async () => {
+it("the Docker Compose script upgrades each master, and 'upgrade finish' works", async () => {
   const before = `${admin()}\ndocker() { echo "docker $*"; }`;
   const { stdout } = await runBlock("docs/upgrade.md", "docker compose", { before, timeoutMs });
   expect(stdout.match(/^docker compose up --detach --no-deps m[123]$/gm)).toHaveLength(3);

@@ -81,7 +81,7 @@ describe("authorization of composite requests", () => {
   });
 
   it.each(callsOfCalls)(
-    "%s requires the permissions of the calls whose effect it can have (%s)",
+    "%s requires the permissions of all calls with the same effect (%s)",
     (call, calls) => {
       expect(widened(permissionOf(call), calls)).toEqual([]);
     },
@@ -141,16 +141,37 @@ describe("authorization of composite HTTP requests", () => {
   const parts = { settings: { number_of_shards: 1 }, mappings: {}, aliases: { x: {} } };
   const singles = ["PUT /none/_alias/x", "PUT /none/_mapping", "PUT /none/_settings"];
   it.each([
-    ["POST /_aliases", { actions: [{ remove_index: { index: "none" } }] }, ["DELETE /none"]],
     [
+      "deleting an index through POST /_aliases",
+      "POST /_aliases",
+      { actions: [{ remove_index: { index: "none" } }] },
+      ["DELETE /none"],
+    ],
+    [
+      "adding and removing an alias in one request",
       "POST /_aliases",
       { actions: [{ add: alias }, { remove: alias }] },
       ["PUT /none/_alias/x", "DELETE /none/_alias/x"],
     ],
-    ["PUT /made?wait_for_active_shards=0", parts, singles],
-    ["PUT /_index_template/t", { index_patterns: ["t*"], template: parts }, singles],
-    ["PUT /_component_template/c", { template: parts }, singles],
-  ])("%s with body %j needs the same permissions as %j", async (request, body, alone) => {
+    [
+      "creating an index with settings, mappings and aliases",
+      "PUT /made?wait_for_active_shards=0",
+      parts,
+      singles,
+    ],
+    [
+      "an index template with settings, mappings and aliases",
+      "PUT /_index_template/t",
+      { index_patterns: ["t*"], template: parts },
+      singles,
+    ],
+    [
+      "a component template with settings, mappings and aliases",
+      "PUT /_component_template/c",
+      { template: parts },
+      singles,
+    ],
+  ])("%s needs the same permissions as separate requests", async (_, request, body, alone) => {
     for (const role of accessRoles) {
       const taken = await Promise.all(alone.map((one) => isTaken(role, one, {})));
       expect([role, await isTaken(role, request, body)]).toEqual([role, !taken.includes(false)]);

@@ -131,7 +131,7 @@ describe("an index expression in an HTTP request", () => {
   });
 });
 
-describe("an HTTP request with an empty index name", () => {
+describe("an HTTP request that names no valid index", () => {
   let http: HttpHarness;
 
   beforeEach(async () => {
@@ -156,7 +156,7 @@ describe("an HTTP request with an empty index name", () => {
     ["DELETE /,", 400],
     ["DELETE /,?ignore_unavailable=true", 400],
     ["DELETE /-*", 200],
-  ])("%s changes nothing and returns %i", async (request, expected) => {
+  ])("'%s' changes nothing and returns %i", async (request, expected) => {
     const { state } = http.controlPlane;
     const bodies: Readonly<Record<string, object>> = {
       "PUT //_settings": { number_of_replicas: 3 },

@@ -58,7 +58,9 @@ async function open(
   return socket;
 }
 
-describe.each(kinds)("TLS on the %s port", (kind) => {
+const ports = kinds.map((kind) => [kind === "members" ? "Raft" : kind, kind] as const);
+
+describe.each(ports)("TLS on the %s port", (_, kind) => {
   // They all have the same way in.
   const count = kind === "gRPC" ? 2000 : 200;
   it(`${String(count)} stalled handshakes block no other client`, async () => {
@@ -123,7 +125,7 @@ describe.each(kinds)("TLS on the %s port", (kind) => {
 
 describe("the Raft port", () => {
   it.each(["client", "node"] as const)(
-    "rejects a %s certificate, even if the caller tries to resume a TLS session of the gRPC port",
+    "rejects a %s's certificate, even with a TLS session from the gRPC port",
     async (holder) => {
       const api = await listener("gRPC");
       const allowed = await open(api, holder);

@@ -61,12 +61,12 @@ describe("REST request parsers", () => {
 
   const text = Buffer.from(JSON.stringify(index));
   it.each([
-    ["application/json", text],
-    ["application/yaml", text],
-    ["application/cbor", encodedWhole(index, "cbor", false)],
-    ["application/smile", encodedWhole(index, "smile", false)],
-    [undefined, text],
-  ])("accept or cleanly reject fuzzed bytes (Content-Type: %s)", async (type, sample) => {
+    ["as JSON", "application/json", text],
+    ["as YAML", "application/yaml", text],
+    ["as CBOR", "application/cbor", encodedWhole(index, "cbor", false)],
+    ["as Smile", "application/smile", encodedWhole(index, "smile", false)],
+    ["without a Content-Type", undefined, text],
+  ])("accept or cleanly reject fuzzed bytes sent %s", async (_, type, sample) => {
     await fuzzDecoder({
       inputs: corrupted(fc.constant(sample)),
       read: (bytes) => runToEnd(bodySteps(bytes, type)),

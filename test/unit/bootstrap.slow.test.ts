@@ -105,12 +105,28 @@ it.each<[string, (started: Started) => void]>([
 });
 
 it.each([
-  [[], "fast run --testTimeout=30000"],
-  [["--reporter=dot"], "fast run --testTimeout=30000 --reporter=dot"],
-  [["--long", "forecast"], "long run --testTimeout=30000 forecast"],
-  [["--all", "--reporter=dot"], "all run --testTimeout=30000 --reporter=dot"],
-  [["test/e2e/masters.test.ts"], "named run --testTimeout=30000 test/e2e/masters.test.ts"],
-])("npm test maps the arguments %j to the suite and vitest arguments '%s'", (args, expected) => {
+  ["runs the fast suite by default", [], "fast run --testTimeout=30000"],
+  [
+    "passes an option on to vitest",
+    ["--reporter=dot"],
+    "fast run --testTimeout=30000 --reporter=dot",
+  ],
+  [
+    "--long runs the long suite, and passes a filter on to vitest",
+    ["--long", "forecast"],
+    "long run --testTimeout=30000 forecast",
+  ],
+  [
+    "--all runs all suites, and passes an option on to vitest",
+    ["--all", "--reporter=dot"],
+    "all run --testTimeout=30000 --reporter=dot",
+  ],
+  [
+    "runs only the named file if it is given a path",
+    ["test/e2e/masters.test.ts"],
+    "named run --testTimeout=30000 test/e2e/masters.test.ts",
+  ],
+])("npm test %s", (_, args, expected) => {
   const command = [join(folder, "src/bootstrap.mjs"), "test", ...args];
   expect(execFileSync(process.execPath, command, { encoding: "utf8" }).trim()).toBe(expected);
 });

@@ -41,7 +41,7 @@ function calls(): string[] {
   return readFileSync(join(folder, "calls"), "utf8").trim().split("\n");
 }
 
-it("installs each version once, from conda-forge only", () => {
+it("conda-program.sh installs each version once, from conda-forge only", () => {
   provideMicromamba(0);
   const paths = ["tools=1", "tools=1", "tools=2"].map((one) => run("tool", one).stdout.trim());
   expect(paths.map((path) => existsSync(path))).toEqual([true, true, true]);
@@ -52,7 +52,7 @@ it("installs each version once, from conda-forge only", () => {
   ]);
 });
 
-it("repeats an installation that failed halfway", () => {
+it("conda-program.sh repeats an installation that failed halfway", () => {
   provideMicromamba(1);
   expect(run("tool", "tools")).toMatchObject({ status: 1, stdout: "" });
   provideMicromamba(0);
@@ -60,14 +60,14 @@ it("repeats an installation that failed halfway", () => {
   expect(calls()).toHaveLength(2);
 });
 
-it("fails if the packages do not contain the program", () => {
+it("conda-program.sh fails if the packages do not contain the program", () => {
   provideMicromamba(0);
   const { status, stderr } = run("other", "tools");
   expect(status).toBe(1);
   expect(stderr).toContain("there is no program other in tools");
 });
 
-it("fails without micromamba", () => {
+it("conda-program.sh fails without micromamba", () => {
   const { status, stderr } = run("tool", "tools");
   expect(status).toBe(1);
   expect(stderr).toContain("micromamba is not on the PATH");

@@ -160,34 +160,56 @@ describe("ListMembers", () => {
 describe("membership changes", () => {
   it.each([
     [
+      "add a voter",
       "AddMember",
       { peer_address: "m4:9300" },
       { kind: "add", peerAddress: "m4:9300", suffrage: "voter" },
       201,
     ],
     [
+      "add a learner with an IPv6 address",
       "AddMember",
       { peer_address: "[fd00::4]:9300", learner: true },
       { kind: "add", peerAddress: "[fd00::4]:9300", suffrage: "learner" },
       201,
     ],
-    ["PromoteMember", { member_id: 103 }, { kind: "promote", memberId: 103 }, 103],
-    ["RemoveMember", { member_id: 103 }, { kind: "remove", memberId: 103 }, 103],
     [
+      "promote a member",
+      "PromoteMember",
+      { member_id: 103 },
+      { kind: "promote", memberId: 103 },
+      103,
+    ],
+    ["remove a member", "RemoveMember", { member_id: 103 }, { kind: "remove", memberId: 103 }, 103],
+    [
+      "replace a member",
       "ReplaceMember",
       { member_id: 103, peer_address: "m4:9300" },
       { kind: "replace", memberId: 103, peerAddress: "m4:9300" },
       201,
     ],
     [
+      "change a member's address",
       "UpdateMember",
       { member_id: 103, peer_address: "m3:9400" },
       { kind: "update", memberId: 103, peerAddress: "m3:9400" },
       103,
     ],
-    ["TransferLeadership", { member_id: 103 }, { kind: "transfer", memberId: 103 }, 103],
-    ["TransferLeadership", {}, { kind: "transfer", memberId: 0 }, 102],
-  ] as const)("%s executes and logs the request %j", async (method, request, expected, id) => {
+    [
+      "transfer leadership to a named member",
+      "TransferLeadership",
+      { member_id: 103 },
+      { kind: "transfer", memberId: 103 },
+      103,
+    ],
+    [
+      "transfer leadership to any member",
+      "TransferLeadership",
+      {},
+      { kind: "transfer", memberId: 0 },
+      102,
+    ],
+  ] as const)("a call to %s is executed and logged", async (_, method, request, expected, id) => {
     const response = await call(method, request);
     expect(admin.operations).toEqual([expected]);
     expect(response.member_id).toBe(id);
@@ -208,23 +230,39 @@ describe("membership changes", () => {
   });
 
   it.each([
-    ["AddMember", {}],
-    ["AddMember", { peer_address: "m4" }],
-    ["AddMember", { peer_address: "m4:0" }],
-    ["AddMember", { peer_address: "m4:65536" }],
-    ["AddMember", { peer_address: "fd00::4:9300" }],
-    ["AddMember", { peer_address: "http://m4:9300" }],
-    ["AddMember", { peer_address: "m4 :9300" }],
-    ["AddMember", { peer_address: `${"m".repeat(300)}:9300` }],
-    ["PromoteMember", {}],
-    ["RemoveMember", {}],
-    ["RemoveMember", { member_id: -1 }],
-    ["RemoveMember", { member_id: "18446744073709551615" }],
-    ["ReplaceMember", { peer_address: "m4:9300" }],
-    ["ReplaceMember", { member_id: 103 }],
-    ["UpdateMember", { member_id: 103 }],
-    ["TransferLeadership", { member_id: "9007199254740993" }],
-  ] as const)("%s returns INVALID_ARGUMENT for %j", async (method, request) => {
+    ["AddMember without an address", "AddMember", {}],
+    ["AddMember with an address that has no port", "AddMember", { peer_address: "m4" }],
+    ["AddMember with port 0", "AddMember", { peer_address: "m4:0" }],
+    ["AddMember with port 65536", "AddMember", { peer_address: "m4:65536" }],
+    [
+      "AddMember with an IPv6 address that has no brackets",
+      "AddMember",
+      { peer_address: "fd00::4:9300" },
+    ],
+    ["AddMember with a URL as the address", "AddMember", { peer_address: "http://m4:9300" }],
+    ["AddMember with a space in the address", "AddMember", { peer_address: "m4 :9300" }],
+    [
+      "AddMember with a host name of 300 characters",
+      "AddMember",
+      { peer_address: `${"m".repeat(300)}:9300` },
+    ],
+    ["PromoteMember without a member ID", "PromoteMember", {}],
+    ["RemoveMember without a member ID", "RemoveMember", {}],
+    ["RemoveMember with a negative member ID", "RemoveMember", { member_id: -1 }],
+    [
+      "RemoveMember with the member ID 2^64 - 1",
+      "RemoveMember",
+      { member_id: "18446744073709551615" },
+    ],
+    ["ReplaceMember without a member ID", "ReplaceMember", { peer_address: "m4:9300" }],
+    ["ReplaceMember without an address", "ReplaceMember", { member_id: 103 }],
+    ["UpdateMember without an address", "UpdateMember", { member_id: 103 }],
+    [
+      "TransferLeadership with a member ID above 2^53",
+      "TransferLeadership",
+      { member_id: "9007199254740993" },
+    ],
+  ] as const)("%s fails with INVALID_ARGUMENT", async (_, method, request) => {
     expect(await refused(method, request)).toMatchObject({
       code: status.INVALID_ARGUMENT,
       text: expect.stringMatching(/member_id|peer_address/) as string,
@@ -240,7 +278,7 @@ describe("membership changes", () => {
     ["leader_lost", status.UNAVAILABLE],
     ["deadline", status.DEADLINE_EXCEEDED],
     ["overloaded", status.RESOURCE_EXHAUSTED],
-  ] as const)("RemoveMember logs the error %s and returns it to the caller", async (code, grpc) => {
+  ] as const)("RemoveMember logs and returns the error code '%s'", async (code, grpc) => {
     const text = "removing m3 leaves the voters m1, m2: 2 of 2 are required, only m1 is reachable";
     admin.failures.push(new MasterError(code, text));
     expect(await refused("RemoveMember", { member_id: 103 })).toEqual({

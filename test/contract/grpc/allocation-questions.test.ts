@@ -237,7 +237,7 @@ describe("SafeToRestart", () => {
   });
 });
 
-describe("the owner field", () => {
+describe("the owner name in a request", () => {
   async function planDrain(): Promise<string> {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
@@ -254,12 +254,12 @@ describe("the owner field", () => {
   it.each([
     ["letters", "e".repeat(128), "e".repeat(119)],
     ["surrogate pairs", "🦉".repeat(64), "🦉".repeat(59)],
-  ])("is truncated in ListMoves if ApplyPlan sets it to many %s", async (_, owner, shown) => {
+  ])("is truncated in ListMoves if ApplyPlan sends a long name of %s", async (_, owner, shown) => {
     await client.ok("ApplyPlan", { plan_id: await planDrain(), owner });
     expect(await lastOrigin()).toBe(`operator ${shown}`);
   });
 
-  it("is truncated in ListMoves if Reroute sets it to a long name", async () => {
+  it("is truncated in ListMoves if Reroute sends a long name", async () => {
     await planDrain();
     const move = { index_name: "logs", shard_id: 0, from_node: "n1", to_node: "n2" };
     await client.ok("Reroute", { commands: [{ move }], owner: "e".repeat(1_024) });
@@ -302,7 +302,7 @@ describe("an allocation plan", () => {
     expect(again.text).toContain("[logs][0]");
   });
 
-  it("changes the cluster settings that it assumes only when it is applied", async () => {
+  it("changes cluster settings only when it is applied, not when it is created", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     const key = "cluster.routing.allocation.enable";

@@ -92,14 +92,17 @@ describe("AdoptIndex", () => {
     expect(scene.copiesOf("books")).toEqual(["primary UNASSIGNED n2", "replica UNASSIGNED "]);
   });
 
-  it.each([0, 2])("accepts two node_ids for two shards with number_of_shards=%i", async (count) => {
+  it.each([
+    ["not set", 0],
+    ["2", 2],
+  ])("accepts one node ID for each of two shards if number_of_shards is %s", async (_, count) => {
     show("n1", { "books/0": copy(), "books/1": copy() });
     const settings = { number_of_shards: count };
     const request = { index_name: "books", node_ids: ["n1", "n1"], settings };
     expect((await client.ok("AdoptIndex", request)).shards).toHaveLength(2);
   });
 
-  it("finds dangling shards that the size-limited list in the cluster state omits", async () => {
+  it("finds dangling shards even if their list in the cluster state is truncated", async () => {
     scene.commit(nodeRegister("g1", { capabilities: [] }));
     const nameless = copy({ indexUuid: "", allocationId: "", primaryTerm: 0 });
     show("g1", { "books/0": nameless, "books/2": nameless }, fullList);

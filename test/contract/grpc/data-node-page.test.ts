@@ -48,7 +48,7 @@ describe("docs/data-nodes.md", () => {
     expect(answer).toMatchObject({ ok: true, value: { nodeId: "mine" } });
   });
 
-  it("is right that a client with two addresses fails over when a master stops", async () => {
+  it("correctly states that a client fails over to a second master address", async () => {
     expect(page).toContain("dns:///");
     const first = new GrpcHarness();
     await first.start();

@@ -165,7 +165,7 @@ describe("a member that is not the leader", () => {
     expect(refused.text).toContain("it runs an older release");
   });
 
-  it("rejects a waiting call late in its shutdown, even if a leader is then known", async () => {
+  it("stops forwarding waiting calls once its shutdown has lasted too long", async () => {
     const member = new GrpcHarness();
     await member.start();
     const direct = new AllocationOutcomeClient(member.port);

@@ -124,7 +124,7 @@ describe("CreateIndex", () => {
     ["cluster.routing.allocation.enable", "none", 1],
     ["cluster.routing.allocation.enable", "new_primaries", 2],
     ["index.routing.allocation.enable", "none", 1],
-  ])("returns at once if %s=%s prevents %i active shard copies", async (key, value, copies) => {
+  ])("does not wait for copies that cannot start because of %s=%s", async (key, value, copies) => {
     harness.controlPlane.accept(nodeRegister("n1"));
     const isOfIndex = key.startsWith("index.");
     if (!isOfIndex) {

@@ -215,7 +215,7 @@ describe("read consistency", () => {
     expect(harness.controlPlane.waitingCount).toBe(0);
   });
 
-  it("shortens the wait for a leader from 2 s to 100 ms until a leader is back", async () => {
+  it("waits 2 s for a missing leader on the first read, and 100 ms on later reads", async () => {
     harness.controlPlane.hasLeader = false;
     const first = harness.call("GetIndexMetadata", { index_name: "logs" });
     await harness.controlPlane.untilCallWaits();

@@ -145,12 +145,12 @@ describe.each(["raft", "kubernetes"] as const)("migration to the %s control plan
   });
 });
 
-it("a change rejected by the state machine during a migration gets UNAVAILABLE", async () => {
+it("a write fails with UNAVAILABLE during a migration to another control plane", async () => {
   move("kubernetes", "closed");
   expect((await old.refused("CreateIndex", creation)).code).toBe(status.UNAVAILABLE);
 });
 
-it("a retired master sends GOAWAY on an idle connection", async () => {
+it("after a migration, an old master sends GOAWAY on an idle connection", async () => {
   const session = connectHttp2(`http://127.0.0.1:${String(old.port)}`);
   onTestFinished(() => {
     session.destroy();
@@ -165,7 +165,7 @@ it("a retired master sends GOAWAY on an idle connection", async () => {
   expect(code).toBe(0);
 });
 
-it("quidditch-admin reads progress from a retired master, but writes to the new one", async () => {
+it("the CLI reads migration progress from an old master, but writes to a new one", async () => {
   const successor = await startSuccessor();
   const endpoints = [old, successor].map(({ port }) => `127.0.0.1:${String(port)}`);
   const client = new MasterClient(endpoints, systemClock);
@@ -192,7 +192,7 @@ it("quidditch-admin status reports a migration even if a later call times out", 
   await expect(runAdminCommand(args, context)).rejects.toThrow("no longer serve the cluster");
 });
 
-it("an old master answers HTTP writes with 503, and closes connections once retired", async () => {
+it("an old master rejects HTTP writes during a migration, then closes connections", async () => {
   const server = createHttpServer({ host: "127.0.0.1", port: 0 }, old.deps);
   const port = await server.bind();
   const agent = new Agent({ keepAlive: true });

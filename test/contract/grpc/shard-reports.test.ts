@@ -71,13 +71,13 @@ function report(
 }
 
 describe("ReportShardStarted", () => {
-  it.each(["n1", "n2"])(
-    "is accepted from node %s for a replica on n2 whose primary is on n1",
-    async (nodeId) => {
-      await harness.ok("ReportShardStarted", report(nodeId, 1));
-      expect(copy(1).state).toBe("STARTED");
-    },
-  );
+  it.each([
+    ["its primary", "n1"],
+    ["that replica", "n2"],
+  ])("is accepted for a replica if the sender is the node of %s", async (_, nodeId) => {
+    await harness.ok("ReportShardStarted", report(nodeId, 1));
+    expect(copy(1).state).toBe("STARTED");
+  });
 
   it("is rejected from a node that has neither the replica nor its primary", async () => {
     const other = await harness.refused("ReportShardStarted", report("n3", 1));

@@ -150,7 +150,7 @@ describe("snapshots in a watch", () => {
     watch.cancel();
   });
 
-  it("are sent at once if from_version is ahead but belongs to another cluster", async () => {
+  it("are sent at once if the client has a higher version from another cluster", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version + 1_000, cluster_uuid: "another" });
     await watch.untilVersion(version);
@@ -158,7 +158,7 @@ describe("snapshots in a watch", () => {
     watch.cancel();
   });
 
-  it("are sent for another cluster's from_version once the member has a state", async () => {
+  it("are sent to a client of another cluster as soon as the member has a state", async () => {
     const { state } = harness.controlPlane;
     harness.controlPlane.install(initialState());
     const watch = harness.watch({ from_version: state.version + 1_000, cluster_uuid: "another" });

@@ -14,7 +14,7 @@ function standing(p50Ms: number, perSecond: number): Standing {
 describe("performance targets", () => {
   it.each([
     {
-      name: "are all met exactly at the limits",
+      name: "are met if results equal the limits",
       ours: standing(1.5, 2500),
       met: [true, true, true],
     },
@@ -27,7 +27,7 @@ describe("performance targets", () => {
   });
 
   it.each([
-    { name: "are all met exactly at the limits", ours: standing(0.7, 5200), met: [true, true] },
+    { name: "are met if results equal the limits", ours: standing(0.7, 5200), met: [true, true] },
     { name: "fail if latency is too high", ours: standing(0.71, 5200), met: [false, true] },
     { name: "fail below etcd's throughput", ours: standing(0.7, 5199), met: [true, false] },
   ])("read targets $name", ({ ours, met }) => {

@@ -45,13 +45,13 @@ describe("generated requests of the event loop stall benchmark", () => {
     expect(length).toBeLessThanOrEqual(httpBodyBytesMax);
   });
 
-  it.each(["settings.custom: many keys", "mappings.value.properties.value: deep nesting"])(
-    "fill a gRPC message up to the size limit (%s)",
-    (name) => {
-      const request = requestOf(`CreateIndex (${name})`);
-      const length = request !== undefined && "message" in request ? request.message.length : 0;
-      expect(length).toBeGreaterThan(requestBytesMax * 0.99);
-      expect(length).toBeLessThanOrEqual(requestBytesMax);
-    },
-  );
+  it.each([
+    ["many settings", "settings.custom: many keys"],
+    ["deeply nested mappings", "mappings.value.properties.value: deep nesting"],
+  ])("fill a gRPC message up to the size limit with %s", (_, name) => {
+    const request = requestOf(`CreateIndex (${name})`);
+    const length = request !== undefined && "message" in request ? request.message.length : 0;
+    expect(length).toBeGreaterThan(requestBytesMax * 0.99);
+    expect(length).toBeLessThanOrEqual(requestBytesMax);
+  });
 });

@@ -13,14 +13,24 @@ const oneToHundred = Array.from({ length: 100 }, (_, i) => 100 - i);
 
 describe("percentile", () => {
   it.each([
-    { values: [7], percent: 1, expected: 7 },
-    { values: [7], percent: 100, expected: 7 },
-    { values: [3, 1, 2], percent: 50, expected: 2 },
-    { values: [4, 1, 3, 2], percent: 50, expected: 2 },
-    { values: oneToHundred, percent: 99, expected: 99 },
-    { values: oneToHundred, percent: 99.5, expected: 100 },
-    { values: [10, 9, 100], percent: 100, expected: 100 },
-  ])("p$percent of $values.length value(s) is $expected", ({ values, percent, expected }) => {
+    { name: "the only value as p1", values: [7], percent: 1, expected: 7 },
+    { name: "the only value as p100", values: [7], percent: 100, expected: 7 },
+    { name: "the middle of three values as p50", values: [3, 1, 2], percent: 50, expected: 2 },
+    {
+      name: "the second lowest of four values as p50",
+      values: [4, 1, 3, 2],
+      percent: 50,
+      expected: 2,
+    },
+    { name: "99 as p99 of the numbers 1 to 100", values: oneToHundred, percent: 99, expected: 99 },
+    {
+      name: "100 as p99.5 of the numbers 1 to 100",
+      values: oneToHundred,
+      percent: 99.5,
+      expected: 100,
+    },
+    { name: "the largest value as p100", values: [10, 9, 100], percent: 100, expected: 100 },
+  ])("returns $name", ({ values, percent, expected }) => {
     expect(percentile(values, percent)).toBe(expected);
   });
 

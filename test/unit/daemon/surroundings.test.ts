@@ -66,12 +66,12 @@ describe("mode detection", () => {
   });
 
   it.each([
-    [200, "kubernetes", "kubernetes_server is set"],
-    [404, "refused", "kubectl apply -f config/kubernetes/crds"],
-    [403, "refused", "kubectl apply -n search"],
-    [401, "refused", "kubectl create token -n search"],
-    [503, "kubernetes", "kubernetes_server is set"],
-  ])("on HTTP %i from the Kubernetes API, returns the mode '%s'", async (status, mode, why) => {
+    ["chooses Kubernetes", 200, "kubernetes", "kubernetes_server is set"],
+    ["fails", 404, "refused", "kubectl apply -f config/kubernetes/crds"],
+    ["fails", 403, "refused", "kubectl apply -n search"],
+    ["fails", 401, "refused", "kubectl create token -n search"],
+    ["chooses Kubernetes", 503, "kubernetes", "kubernetes_server is set"],
+  ])("%s if the Kubernetes API responds with HTTP %i", async (_, status, mode, why) => {
     const asked: string[] = [];
     const address = await answering(status, asked);
     const choice = await detectMode(

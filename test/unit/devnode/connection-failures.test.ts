@@ -70,18 +70,46 @@ async function failureAt(port: number, shown: Shown, deadlineMs = 5_000): Promis
 }
 
 const apiPort = "set --master to the gRPC port of the master, 9301 by default";
-const rows: readonly (readonly [ListenerKind, TlsMode, Shown, boolean, string])[] = [
-  ["HTTP", "off", "plain text", true, apiPort],
-  ["HTTP", "required", "its certificate", true, apiPort],
-  ["members", "off", "plain text", true, apiPort],
-  ["gRPC", "off", "its certificate", false, "set tls.mode to optional on the masters"],
-  ["gRPC", "required", "plain text", false, "start n1 with --ca, --cert and --key"],
-  ["gRPC", "required", "a foreign certificate", false, "event tls-refused"],
-  ["members", "required", "its certificate", false, "event tls-refused"],
+const rows: readonly (readonly [string, ListenerKind, TlsMode, Shown, boolean, string])[] = [
+  ["calls a master's HTTP port in plain text", "HTTP", "off", "plain text", true, apiPort],
+  ["calls a master's HTTP port with TLS", "HTTP", "required", "its certificate", true, apiPort],
+  ["calls a master's Raft port in plain text", "members", "off", "plain text", true, apiPort],
+  [
+    "uses TLS, but the master does not",
+    "gRPC",
+    "off",
+    "its certificate",
+    false,
+    "set tls.mode to optional on the masters",
+  ],
+  [
+    "uses plain text, but the master requires TLS",
+    "gRPC",
+    "required",
+    "plain text",
+    false,
+    "start n1 with --ca, --cert and --key",
+  ],
+  [
+    "has a certificate from another CA",
+    "gRPC",
+    "required",
+    "a foreign certificate",
+    false,
+    "event tls-refused",
+  ],
+  [
+    "calls a master's Raft port with TLS",
+    "members",
+    "required",
+    "its certificate",
+    false,
+    "event tls-refused",
+  ],
 ];
 
-it.each(rows)("suggests a fix if a node calls the %s port (TLS %s) with %s", async (...row) => {
-  const [kind, mode, shown, isWrongAddress, remedy] = row;
+it.each(rows)("the error suggests a fix if a data node %s", async (...row) => {
+  const [, kind, mode, shown, isWrongAddress, remedy] = row;
   const tls = await certificates.openDaemonTls(mode, { clock: systemClock, log: new FakeLog() });
   const { port } = await startTlsListener(kind, tls, (end) => ends.push(end));
   const failure = await failureAt(port, shown);

@@ -98,7 +98,7 @@ const crashes = (["process", "power"] as const).flatMap((kind) =>
   ]),
 );
 
-it.each(crashes)("a %s failure %s any disk call loses no data", async (kind, _when, isAfter) => {
+it.each(crashes)("no data is lost if the %s fails %s a disk call", async (kind, _when, isAfter) => {
   let hasCrashed = true;
   let at = 0;
   for (; hasCrashed; at += 1) {

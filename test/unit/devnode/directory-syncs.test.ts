@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from "vitest";
 
 import { syncDirectory } from "../../../src/node-library/files.js";
 
-it("syncDirectory joins a queued sync of the same directory, but not a running one", async () => {
+it("syncDirectory calls for one directory share a sync only if it has not started", async () => {
   const directory = mkdtempSync(join(tmpdir(), "directory-syncs-"));
   onTestFinished(() => {
     rmSync(directory, { recursive: true });

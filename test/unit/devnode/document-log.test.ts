@@ -99,7 +99,7 @@ describe("a batch with unwritten disk sectors", () => {
   }
 
   it.each([1, 2, 3, 4, 5, 7, 8, 9, 30, 400])(
-    "counts as a torn write at the end of the file (starts %i B before a sector boundary)",
+    "counts as a torn write if it is the last batch (%i B of it are in its first sector)",
     (before) => {
       const { bytes, secondAt } = file(before);
       expect(decodeFile(bytes)).toMatchObject({ rest: "none", soundBytes: bytes.length });
@@ -126,11 +126,26 @@ describe("a batch with unwritten disk sectors", () => {
 
 describe("versions of a document", () => {
   it.each([
-    { a: [1, 5], b: [1, 4], newer: true },
-    { a: [1, 5], b: [1, 5], newer: false },
-    { a: [2, 1], b: [1, 9], newer: true },
-    { a: [1, 9], b: [2, 1], newer: false },
-  ] as const)("isNewer returns $newer for [term, sequence] $a against $b", ({ a, b, newer }) => {
+    {
+      name: "a higher sequence number in the same term is newer",
+      a: [1, 5],
+      b: [1, 4],
+      newer: true,
+    },
+    { name: "an equal version is not newer", a: [1, 5], b: [1, 5], newer: false },
+    {
+      name: "a higher term is newer, even with a lower sequence number",
+      a: [2, 1],
+      b: [1, 9],
+      newer: true,
+    },
+    {
+      name: "a lower term is not newer, even with a higher sequence number",
+      a: [1, 9],
+      b: [2, 1],
+      newer: false,
+    },
+  ] as const)("$name", ({ a, b, newer }) => {
     const of = ([term, sequence]: readonly [number, number]): {
       term: number;
       sequence: number;
@@ -188,7 +203,7 @@ describe("DocumentLog", () => {
     expect(readFileSync(path)).toEqual(bytes);
   });
 
-  it("durably drops documents not passed to retain(), and keeps concurrent writes", async () => {
+  it("durably removes documents that retain() omits, but keeps concurrent writes", async () => {
     const log = await DocumentLog.open(diskFiles, path);
     await Promise.all(["a", "b", "c"].map((id, index) => log.put(documentOf(id, index))));
     await Promise.all([log.retain(new Set(["b"])), log.put(documentOf("d", 9))]);

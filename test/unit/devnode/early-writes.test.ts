@@ -67,7 +67,7 @@ it("writes to a new primary wait for UpdateShard, then reach the listed replicas
   expect(calls).toEqual(["ReplicateDocument", "ReplicateDocument"]);
 });
 
-it("a write is rejected and not stored without an UpdateShard within earlyWriteMs", async () => {
+it("a write to a new primary is rejected if UpdateShard does not arrive in time", async () => {
   const early = write("a");
   await clock.advance(earlyWriteMs - 1);
   expect(early.outcome).toBeUndefined();

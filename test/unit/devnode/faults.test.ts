@@ -75,7 +75,7 @@ describe("the injected fault crash_at", () => {
     await expect(client.stats()).rejects.toMatchObject(gone);
   });
 
-  it("a crash at 'create-ordered' leaves no copy, but the leader's epoch is stored", async () => {
+  it("a crash at the start of CreateShard stores the leader's epoch, but no copy", async () => {
     await client.setFaults({ crash_at: "create-ordered" });
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject(gone);
     await expect(client.stats()).rejects.toMatchObject(gone);
@@ -84,14 +84,14 @@ describe("the injected fault crash_at", () => {
     expect(await client.stats()).toMatchObject({ total_shards: 0, epoch: 1 });
   });
 
-  it("a crash at 'create-done' fails CreateShard, but leaves the copy", async () => {
+  it("a crash at the end of CreateShard fails the call, but leaves the copy", async () => {
     await client.setFaults({ crash_at: "create-done" });
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject(gone);
     await restart();
     expect(await client.shard()).toMatchObject({ allocation_id: "a1" });
   });
 
-  it("a crash at 'delete-ordered' leaves the copy until DeleteShard is repeated", async () => {
+  it("a crash at the start of DeleteShard leaves the copy until the call is repeated", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     await client.setFaults({ crash_at: "delete-ordered" });
     const request = { index_name: "books", shard_id: 0, order: shardOrder("a1") };
@@ -103,10 +103,20 @@ describe("the injected fault crash_at", () => {
   });
 
   it.each([
-    ["recovery-filled", "SHARD_STATE_INITIALIZING", 0],
-    ["recovery-recorded", "SHARD_STATE_STARTED", 0],
-    ["recovery-reported", "SHARD_STATE_STARTED", 1],
-  ])("a recovery resumes after a crash at '%s'", async (step, state, reportsCount) => {
+    ["after it has copied all documents", "recovery-filled", "SHARD_STATE_INITIALIZING", 0],
+    [
+      "before it reports the recovery to the masters",
+      "recovery-recorded",
+      "SHARD_STATE_STARTED",
+      0,
+    ],
+    [
+      "after it has reported the recovery to the masters",
+      "recovery-reported",
+      "SHARD_STATE_STARTED",
+      1,
+    ],
+  ])("a recovery resumes if the node crashes %s", async (_, step, state, reportsCount) => {
     await client.create(emptyPrimaryRequest("a1"));
     await client.update(updateRequest("a1", 1, []));
     await client.put("d1", "x");

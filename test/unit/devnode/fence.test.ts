@@ -19,7 +19,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-describe("Fence (rejects requests of stale leaders)", () => {
+describe("the fencing of stale leaders on a data node", () => {
   it("adopts the first request's cluster UUID, and accepts equal or higher epochs", async () => {
     const fence = await Fence.open(diskFiles, directory);
     await fence.admit({ clusterUuid: "one", epoch: 3 });
@@ -29,10 +29,10 @@ describe("Fence (rejects requests of stale leaders)", () => {
   });
 
   it.each([
-    [{ clusterUuid: "two", epoch: 9 }, status.FAILED_PRECONDITION],
-    [{ clusterUuid: "one", epoch: 2 }, status.FAILED_PRECONDITION],
-    [{ clusterUuid: "", epoch: 9 }, status.INVALID_ARGUMENT],
-  ])("rejects %j after accepting epoch 3 of cluster 'one' and restarting", async (order, code) => {
+    ["from another cluster", { clusterUuid: "two", epoch: 9 }, status.FAILED_PRECONDITION],
+    ["with a lower epoch", { clusterUuid: "one", epoch: 2 }, status.FAILED_PRECONDITION],
+    ["without a cluster UUID", { clusterUuid: "", epoch: 9 }, status.INVALID_ARGUMENT],
+  ])("rejects a request %s, even after a restart", async (_, order, code) => {
     await (await Fence.open(diskFiles, directory)).admit({ clusterUuid: "one", epoch: 3 });
     const fence = await Fence.open(diskFiles, directory);
     await expect(fence.admit(order)).rejects.toMatchObject({ code });
@@ -40,7 +40,7 @@ describe("Fence (rejects requests of stale leaders)", () => {
   });
 
   it.each(["{", "[]", '{"clusterUuid":"one"}'])(
-    "fails to open if fence.json has the invalid content '%s'",
+    "refuses to load an invalid fence.json: %s",
     async (text) => {
       writeFileSync(join(directory, "fence.json"), text);
       await expect(Fence.open(diskFiles, directory)).rejects.toMatchObject({

@@ -43,7 +43,7 @@ async function start(plan: FleetPlan, changes: Partial<DevNodeOptions> = {}): Pr
   return fleet;
 }
 
-describe("a fleet", () => {
+describe("a fleet of data nodes in one process", () => {
   it("starts many nodes, each with its own port and folder, spread over the zones", async () => {
     const made = await start({ count: 20, zones: ["a", "b", "c"] });
     await Promise.all(made.nodes.map((node) => node.registered()));

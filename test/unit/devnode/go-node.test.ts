@@ -93,12 +93,12 @@ describe("a node that imitates the Go data node (--mode go)", () => {
   });
 
   it.each([
-    ["", 0],
-    ["books", -1],
-    ["../escape", 0],
-    ["a/b", 0],
-    ["..", 0],
-  ])("rejects CreateShard for index '%s' and shard %i", async (indexName, shard) => {
+    ["an empty index name", "", 0],
+    ["a negative shard ID", "books", -1],
+    ["an index name that starts with '../'", "../escape", 0],
+    ["a slash in the index name", "a/b", 0],
+    ["the index name '..'", "..", 0],
+  ])("rejects CreateShard with %s", async (_, indexName, shard) => {
     await expect(client.create({ index_name: indexName, shard_id: shard })).rejects.toMatchObject({
       code: status.INVALID_ARGUMENT,
     });

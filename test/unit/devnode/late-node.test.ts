@@ -96,8 +96,8 @@ async function propose(command: Command): Promise<void> {
   expect(result).toMatchObject({ ok: true });
 }
 
-describe("a node with an old primary that returns after a backup was restored", () => {
-  it("is never primary in the new primary's term, and its copy can be discarded", async () => {
+describe("a former primary's node that returns after the masters restored a backup", () => {
+  it("never shares a term with the new primary, and its copy can be discarded", async () => {
     const late = await restoreWithout("cut");
     expect(cluster.node(late).heldShards()).toMatchObject([{ role: "primary" }]);
     expect(cluster.duplicatePrimaries()).toEqual([]);

@@ -22,7 +22,7 @@ const record = {
   source: null,
 } as const;
 
-it("a write also persists pending shard metadata, even during folder creation", async () => {
+it("a write persists pending shard metadata, even while the folder is created", async () => {
   const lost: number[] = [];
   // Each microtask continues the creation by one step at most.
   for (let steps = 0; steps < 100; steps += 1) {

@@ -43,7 +43,7 @@ describe("GetNodeStats with a leader epoch", () => {
     expect(await client.stats()).toMatchObject({ epoch: 7, shards: [] });
   });
 
-  it("succeeds, but does not store an outdated epoch or that of another cluster", async () => {
+  it("succeeds, but ignores the epoch if it is outdated or from another cluster", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     const { cluster_uuid = "", epoch } = shardOrder("a1");
     for (const leader of [

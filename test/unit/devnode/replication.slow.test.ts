@@ -169,20 +169,20 @@ describe("a write", () => {
     expect(harness.master.failed).toHaveLength(1);
   });
 
-  it.each([status.ABORTED, status.NOT_FOUND])(
-    "fails, as do later writes, if ReportShardFailed for a dead replica gets gRPC status %i",
-    async (code) => {
-      await addReplica();
-      await second.kill();
-      harness.master.responses.failed = code;
-      await expect(primary.put("d1", "one")).rejects.toMatchObject({ code: status.UNAVAILABLE });
-      harness.master.responses.failed = "ok";
-      await expect(primary.put("d2", "two")).rejects.toMatchObject({ code: status.UNAVAILABLE });
-      expect(await primary.shard()).toMatchObject({ shard_version: 0 });
-      await primary.update(updateRequest("a1", 4, []));
-      await primary.put("d3", "three");
-    },
-  );
+  it.each([
+    ["ABORTED", status.ABORTED],
+    ["NOT_FOUND", status.NOT_FOUND],
+  ])("fails if the master rejects the report of a dead replica with %s", async (_, code) => {
+    await addReplica();
+    await second.kill();
+    harness.master.responses.failed = code;
+    await expect(primary.put("d1", "one")).rejects.toMatchObject({ code: status.UNAVAILABLE });
+    harness.master.responses.failed = "ok";
+    await expect(primary.put("d2", "two")).rejects.toMatchObject({ code: status.UNAVAILABLE });
+    expect(await primary.shard()).toMatchObject({ shard_version: 0 });
+    await primary.update(updateRequest("a1", 4, []));
+    await primary.put("d3", "three");
+  });
 
   it("is rejected by the replica if its term is outdated, and the old primary stops", async () => {
     await addReplica();

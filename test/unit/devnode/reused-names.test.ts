@@ -15,10 +15,16 @@ async function createLogs(cluster: DevNodeCluster): Promise<void> {
   expect(await cluster.untilComplete("logs")).toBe(true);
 }
 
-describe.each([false, true])("a write to a reused index name (node restarted: %s)", (restarts) => {
-  it.each([false, true])(
-    "reaches the index that currently has the name (backup restored: %s)",
-    async (restores) => {
+describe.each([
+  ["running", false],
+  ["restarted", true],
+])("a write to a reused index name on a %s node", (_, restarts) => {
+  it.each([
+    ["the new index, not the deleted one", false],
+    ["the original index if that was restored from a backup", true],
+  ])(
+    "reaches %s",
+    async (_name, restores) => {
       const cluster = await DevNodeCluster.withNodes(1, 0);
       const { clock, plane } = cluster;
       await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });

@@ -128,7 +128,7 @@ describe("a stale copy that an operator forces to be primary", () => {
     expect(cluster.plane.fixture.state.nodes.get(stale.nodeId)?.dangling).toHaveLength(1);
   });
 
-  it("leads to identical copies even if its node restarts unnoticed by the leader", async () => {
+  it("ends with identical copies even if the leader misses a restart of its node", async () => {
     const { complete, stale } = await lose();
     const node = cluster.node(stale.nodeId);
     node.setFaults({ crashAt: "create-done" });
@@ -155,10 +155,13 @@ describe("a stale copy that an operator forces to be primary", () => {
   });
 });
 
-describe("an empty primary that an operator forces", () => {
-  it.each(["stale", "third"] as const)(
-    "replaces all old copies (placed on the %s node; 'stale' has an old copy, 'third' has none)",
-    async (which) => {
+describe("a forced empty primary", () => {
+  it.each([
+    ["a stale copy", "stale"],
+    ["no copy", "third"],
+  ] as const)(
+    "replaces all old copies if it is placed on a node that has %s",
+    async (_, which) => {
       const lost = await lose();
       const nodeId = which === "third" ? lost.third : lost.stale.nodeId;
       await force("emptyPrimary", nodeId);

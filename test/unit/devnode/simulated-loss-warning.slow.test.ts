@@ -58,7 +58,7 @@ async function unassignedAfterLoss(cluster: DevNodeCluster): Promise<number | un
   return cluster.controller.leader().view()?.unassigned.size;
 }
 
-describe("the warning that the cluster could not absorb the loss of a zone", () => {
+describe("the warning about too little capacity to survive a zone loss", () => {
   it("predicts the first day on which losing a zone leaves copies unassigned", async () => {
     const cluster = await zonedCluster();
     // An hour of the checks passes whenever the nodes have reported their sizes.

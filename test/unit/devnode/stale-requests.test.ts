@@ -271,7 +271,7 @@ describe("a delayed CreateShard for a copy that was already replaced", () => {
   }
 
   it.each(Object.entries(lateOrders))(
-    "is rejected if its recovery source is '%s'",
+    "is rejected (recovery source: %s)",
     async (_, late) => {
       const other = await nodeWithSecondCopy();
       await expect(other.create({ ...late(), shard_version: 6 })).rejects.toMatchObject({
@@ -281,7 +281,7 @@ describe("a delayed CreateShard for a copy that was already replaced", () => {
     },
   );
 
-  it("is also rejected if the same leader has deleted the copy", async () => {
+  it("is rejected if the leader that sent it has since deleted the copy", async () => {
     const other = await nodeWithSecondCopy();
     await other.remove({ index_name: "books", shard_id: 0, order: shardOrder("b2") });
     await expect(other.create(replicaRequest("b2", node))).rejects.toMatchObject({

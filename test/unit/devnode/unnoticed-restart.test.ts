@@ -44,7 +44,7 @@ function contents(cluster: DevNodeCluster): string[] {
 }
 
 it.each([1, 2, 3, 4, 5, 6])(
-  "a write after several primary restarts replaces unacknowledged writes on replicas (seed %i)",
+  "after a primary restarts, a new write replaces unacknowledged writes on replicas (seed %i)",
   async (seed) => {
     const cluster = await started(seed, 1);
     const random = createRandom(seed);

@@ -59,9 +59,9 @@ it("the .proto parser uses only the comment directly above a declaration", () =>
 });
 
 it.each([
-  "message A {\n  bool b = 1 [deprecated = true];\n}",
-  "service S {\n  rpc Call(stream A) returns (B);\n}",
-  "extend A {\n}",
-])("the .proto parser rejects an unsupported declaration: %j", (source) => {
+  ["a field option", "message A {\n  bool b = 1 [deprecated = true];\n}"],
+  ["a streaming request", "service S {\n  rpc Call(stream A) returns (B);\n}"],
+  ["an extend block", "extend A {\n}"],
+])("the .proto parser rejects %s as unsupported", (_, source) => {
   expect(() => protoDeclarations(source)).toThrow("unsupported line");
 });

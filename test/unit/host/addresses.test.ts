@@ -6,13 +6,38 @@ const patient = { patience: () => new Promise<void>(() => undefined) };
 
 describe("the advertised address", () => {
   it.each([
-    { named: ["127.0.1.1", "10.0.0.5"], interfaces: ["10.9.9.9", "10.0.0.5"], found: "10.0.0.5" },
-    { named: ["127.0.1.1"], interfaces: ["127.0.0.1", "10.9.9.9"], found: "10.9.9.9" },
-    { named: [], interfaces: ["fd00::1", "10.9.9.9"], found: "10.9.9.9" },
-    { named: [], interfaces: ["::1", "fe80::1", "fd00::1"], found: "fd00::1" },
-    { named: ["::1"], interfaces: ["127.0.0.1", "169.254.1.1"], found: undefined },
+    {
+      name: "is the host name's address if an interface has that address",
+      named: ["127.0.1.1", "10.0.0.5"],
+      interfaces: ["10.9.9.9", "10.0.0.5"],
+      found: "10.0.0.5",
+    },
+    {
+      name: "comes from an interface if the host name resolves only to a loopback address",
+      named: ["127.0.1.1"],
+      interfaces: ["127.0.0.1", "10.9.9.9"],
+      found: "10.9.9.9",
+    },
+    {
+      name: "is IPv4 if the interfaces have both IPv4 and IPv6 addresses",
+      named: [],
+      interfaces: ["fd00::1", "10.9.9.9"],
+      found: "10.9.9.9",
+    },
+    {
+      name: "is IPv6 if the interfaces have no IPv4 address",
+      named: [],
+      interfaces: ["::1", "fe80::1", "fd00::1"],
+      found: "fd00::1",
+    },
+    {
+      name: "is not found if the host has only loopback and link-local addresses",
+      named: ["::1"],
+      interfaces: ["127.0.0.1", "169.254.1.1"],
+      found: undefined,
+    },
   ])(
-    "is $found if the host name resolves to $named and the interfaces have $interfaces",
+    "$name",
     async ({ named, interfaces, found }) => {
       const host = {
         ...patient,
@@ -24,7 +49,7 @@ describe("the advertised address", () => {
     },
   );
 
-  it("is marked as not local if the host name resolves to no interface's address", async () => {
+  it("is marked as not local if no interface has the host name's address", async () => {
     const byName = (): Promise<string[]> => Promise.resolve(["198.51.100.1"]);
     const host = { ...patient, byName, ofInterfaces: () => ["10.0.0.5"] };
     expect(await findAdvertiseAddr(host)).toEqual({ address: "198.51.100.1", isOwn: false });

@@ -5,7 +5,7 @@ import type { LogLevel } from "../../../src/config/model.js";
 import { LogLevels } from "../../../src/host/logger.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-it("a temporary log level replaces an earlier one, and expires to the configured level", () => {
+it("the configured log level returns when the latest temporary level expires", () => {
   const clock = new VirtualClock();
   const set: LogLevel[] = [];
   const log = { setLevel: (level: LogLevel) => void set.push(level), info: () => undefined };

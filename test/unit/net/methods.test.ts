@@ -56,7 +56,7 @@ function namesWith(holds: (facts: MethodFacts) => boolean): string[] {
     .sort();
 }
 
-describe("the table of methods", () => {
+describe("the table of gRPC methods", () => {
   it("has exactly the methods of the three services", () => {
     const services = [wire.MasterService, wire.AllocationAdmin, wire.AdminService];
     const names = services.flatMap(({ service }) => Object.keys(service));
@@ -64,7 +64,7 @@ describe("the table of methods", () => {
   });
 
   it.each(Object.entries(released.permissions))(
-    "lists the same methods as release 0.5 for the permission %s",
+    "requires the permission '%s' for the same methods as release 0.5",
     (needed, list) => {
       expect(namesWith(({ permission }) => permission === needed)).toEqual(namesIn(list));
     },
@@ -87,7 +87,7 @@ describe("the table of methods", () => {
   });
 
   it.each(Object.entries(released.permissions))(
-    "has the audit rules of release 0.5 for methods with the permission %s",
+    "keeps the audit rules of release 0.5 for methods that require the permission '%s'",
     (needed, list) => {
       for (const name of namesIn(list)) {
         const isRecorded = needed !== "read" && !/^(?:List|Get)/.test(name);

@@ -7,17 +7,25 @@ import { ScriptedShard } from "../../support/node-library/scripted-shard.js";
 
 type Event = "fails" | "is deleted" | "crashes" | "is erased";
 
-const cases: readonly (readonly [readonly Event[], boolean])[] = [
-  [["fails"], false],
-  [["fails", "crashes"], false],
-  [["fails", "is deleted"], false],
-  [["fails", "is deleted", "crashes"], false],
-  [["fails", "is erased"], true],
-  [["fails", "is deleted", "is erased"], true],
-  [["is erased", "crashes"], true],
+const cases: readonly (readonly [string, readonly Event[], boolean])[] = [
+  ["not empty after the last copy of a shard fails on it", ["fails"], false],
+  ["not empty after its copy fails and the node crashes", ["fails", "crashes"], false],
+  ["not empty after its copy fails and the index is deleted", ["fails", "is deleted"], false],
+  [
+    "not empty after a copy failure, an index deletion and a crash",
+    ["fails", "is deleted", "crashes"],
+    false,
+  ],
+  ["empty after its copy fails and its disk is erased", ["fails", "is erased"], true],
+  [
+    "empty after a copy failure, an index deletion and a disk wipe",
+    ["fails", "is deleted", "is erased"],
+    true,
+  ],
+  ["empty after its disk is erased and the node crashes", ["is erased", "crashes"], true],
 ];
 
-it.each(cases)("if a drained node's only copy %j, is_empty is %s", async (events, isEmpty) => {
+it.each(cases)("a draining node counts as %s", async (_, events, isEmpty) => {
   const shard = await ScriptedShard.open(1);
   const { cluster, primary } = shard;
   const call = (method: string, request: object): Promise<object> => {

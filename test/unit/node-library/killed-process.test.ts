@@ -55,7 +55,7 @@ async function work(files: NodeFiles, stores: MemoryStore[]): Promise<void> {
   if (copy.record.primaryTerm < 2) await copy.change({ primaryTerm: 2 });
 }
 
-it("the epoch and a copy survive a kill at any disk call and a later power failure", async () => {
+it("the leader epoch and a shard copy survive a kill followed by a power failure", async () => {
   let hasCrashed = true;
   let at = 1;
   for (; hasCrashed; at += 1) {

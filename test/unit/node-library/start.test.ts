@@ -33,7 +33,7 @@ async function start(dataDir: string, kind = "memory-1", tuning = {}): Promise<D
 }
 
 it.each(["fence.json", "shards", "wal", "books"])(
-  "refuses a data directory that contains another program's '%s', and leaves it unchanged",
+  "refuses a data directory with a file '%s' from another program, and changes nothing",
   async (name) => {
     const path = newDirectory();
     writeFileSync(join(path, name), "");
@@ -42,7 +42,7 @@ it.each(["fence.json", "shards", "wal", "books"])(
   },
 );
 
-it("refuses a data directory that is in use, from another engine or has invalid JSON", async () => {
+it("refuses a data directory that is in use, is damaged or belongs to another engine", async () => {
   const path = newDirectory();
   mkdirSync(join(path, "lost+found"));
   const node = await start(path);
@@ -60,7 +60,12 @@ it("a read returns 'unavailable', not 'missing', before any master has responded
   expect(await node.documents.read("books", ["a"])).toMatchObject([{ result: "unavailable" }]);
 });
 
-it.each([0, undefined, NaN, 2 ** 30])("rejects a batch size of %s", async (batchBytesTarget) => {
+it.each([
+  ["0", 0],
+  ["undefined", undefined],
+  ["not a number", NaN],
+  ["above the maximum", 2 ** 30],
+])("a node does not start if the option batchBytesTarget is %s", async (_, batchBytesTarget) => {
   const started = start(newDirectory(), "memory-1", { batchBytesTarget });
   await expect(started).rejects.toThrow("use a number from 1 to 1048576");
 });

@@ -9,7 +9,7 @@ import { VirtualClock } from "../../support/virtual-clock.js";
 import { silentLogger } from "../../support/cluster/silent-logger.js";
 import { indexCreate, keywordFields } from "../../support/state/commands.js";
 
-it("applies a state snapshot of several events only after its last event", async () => {
+it("applies a chunked state snapshot only after its last chunk has arrived", async () => {
   const plane = new FakeControlPlane(new VirtualClock());
   const names = Array.from({ length: 20 }, (_, at) => `i${at}`);
   for (const name of names) plane.accept({ ...indexCreate(name), mappings: keywordFields(900) });

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import type { ShardLog } from "../../../src/node-library/replication/shard-log.js";
 import { WriteBatch } from "../../../src/node-library/replication/write-batch.js";
 
-it("the size limit of a batch includes the documents that no-op updates have read", async () => {
+it("an update that changes nothing still counts towards the size limit of a batch", async () => {
   const stored = { id: "a", sequence: 0, term: 1, version: 1, body: Buffer.alloc(400_000) };
   const log = { progress: { end: {} }, use: () => Promise.resolve([stored]) };
   const batch = new WriteBatch({

@@ -51,12 +51,12 @@ it("continues a document's version after a deletion, and skips no sequence numbe
 });
 
 it.each([
-  [0, 1],
-  [60, 1],
-  [70, 1],
-  [1, 127],
-  [1, 200],
-])("deduplicates a retry after %i other requests of %i writes each", async (count, length) => {
+  ["one other write", 0, 1],
+  ["60 other requests", 60, 1],
+  ["70 other requests", 70, 1],
+  ["a request of 127 writes", 1, 127],
+  ["a request of 200 writes", 1, 200],
+])("a retried write is applied only once, with %s in between", async (_, count, length) => {
   const shard = await ScriptedShard.open(1);
   await shard.write([{ action: "index", id: "earlier", source }]);
   const { primary } = shard;
@@ -95,7 +95,7 @@ it("returns the error of an invalid query at once", async () => {
   expect(shard.cluster.clock.monotonicMs() - startMs).toBeLessThan(100);
 });
 
-it("includes the errors of rejected operations in the size of a request's log entry", async () => {
+it("counts the errors of rejected operations towards the size of a log entry", async () => {
   const shard = await ScriptedShard.open(1, { batchBytesTarget: 2000 });
   const empty = Array.from({ length: 25 }, () => ({ action: "index", id: "a" }) as const);
   await shard.write([{ action: "index", id: "a", source }, ...empty]);

@@ -32,12 +32,17 @@ it.each([
 });
 
 it.each([
-  ["", 78, "no master is given"],
-  ["--master m --cert b", 78, "TLS needs all of"],
-  ["--master m --http-port 70000", 78, "--http-port: http_port"],
-  ["--master m --plain-text-roles admin", 78, "one of coordination, node"],
-  ["--mastre m", 64, "did you mean --master?; see 'quidditch-node --help'"],
-])("rejects the command line '%s' with exit status %d", (flags, exit, words) => {
+  ["no master", "", 78, "no master is given"],
+  ["--cert but no --ca and --key", "--master m --cert b", 78, "TLS needs all of"],
+  ["a port above 65535", "--master m --http-port 70000", 78, "--http-port: http_port"],
+  [
+    "the role admin in --plain-text-roles",
+    "--master m --plain-text-roles admin",
+    78,
+    "one of coordination, node",
+  ],
+  ["a misspelled flag", "--mastre m", 64, "did you mean --master?; see 'quidditch-node --help'"],
+])("quidditch-node rejects a command line with %s", (_, flags, exit, words) => {
   expect(() => load(flags)).toThrow(
     expect.objectContaining({ exit, message: expect.stringContaining(words) as unknown }),
   );

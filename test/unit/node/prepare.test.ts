@@ -66,13 +66,17 @@ describe("preparing a document", () => {
 
   const manyFields = Object.fromEntries(Array.from({ length: 10_001 }, (_, at) => [at, 1]));
   it.each([
-    ["the maximum is 4194304", " ".repeat(sourceBytesMax + 1)],
-    ["not valid UTF-8", Buffer.of(0x7b, 0xff, 0x7d)],
-    ["line 1, column", `{"a":${"[".repeat(5000)}${"]".repeat(5000)}}`],
-    ["longer than 1000 characters", `{"${"a".repeat(600)}":{"${"b".repeat(600)}":1}}`],
-    ["more than 10000 fields", JSON.stringify(manyFields)],
-    ["invalid value [1e999]", '{"a":1e999}'],
-  ])("rejects an invalid source with a reason that contains %j", (reason, source) => {
+    ["more than 4 MiB", "the maximum is 4194304", " ".repeat(sourceBytesMax + 1)],
+    ["invalid UTF-8", "not valid UTF-8", Buffer.of(0x7b, 0xff, 0x7d)],
+    ["5000 nested arrays", "line 1, column", `{"a":${"[".repeat(5000)}${"]".repeat(5000)}}`],
+    [
+      "a field path longer than 1000 characters",
+      "longer than 1000 characters",
+      `{"${"a".repeat(600)}":{"${"b".repeat(600)}":1}}`,
+    ],
+    ["more than 10,000 fields", "more than 10000 fields", JSON.stringify(manyFields)],
+    ["a number that is out of range", "invalid value [1e999]", '{"a":1e999}'],
+  ])("rejects a source with %s, and gives the reason", (_, reason, source) => {
     expect(JSON.stringify(prepare(source))).toContain(reason);
   });
 

@@ -32,7 +32,7 @@ describe("a search", () => {
     expect([...scores]).toEqual([expect.any(Number)]);
   });
 
-  it("matches any type in an unmapped field; a new mapping affects only later writes", async () => {
+  it("matches values of any type that were written while their field was unmapped", async () => {
     const shard = await TestShard.open(engine);
     await shard.put({
       number: { a: 5 },

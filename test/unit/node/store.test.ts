@@ -163,7 +163,7 @@ describe("a damaged store", () => {
     await expect(call(await TestShard.open(engine, folder))).rejects.toThrow(DamagedStoreError);
   });
 
-  it("is searched for damage in several steps per SQLite index if it is large", async () => {
+  it("is checked in several steps if its SQLite indexes are large", async () => {
     const folder = testFolder();
     const shard = await TestShard.open(engine, folder);
     await shard.put(Object.fromEntries(Array.from({ length: 4500 }, (_, n) => [`d${n}`, { n }])));
@@ -222,7 +222,7 @@ describe("the files of a store", () => {
     }
   });
 
-  it("stay small if documents are rewritten with new terms, and shrink on deletion", async () => {
+  it("stay small if documents are rewritten with new words, and shrink on deletion", async () => {
     const folder = testFolder();
     const sizeAfter = async (
       rounds: number,

@@ -72,7 +72,7 @@ describe("documents whose indexing is deferred", () => {
     await shard.store.check();
   });
 
-  it("are invisible to all clauses of a search that began before them", async () => {
+  it("are not found by a search that began before they were written", async () => {
     const { shard, reader } = await shardWithReader();
     await shard.put({ old: { color: "blue" } });
     await shard.find(red);

@@ -29,7 +29,7 @@ it.each<[string, Scene]>([
   ["was rebuilt elsewhere", { activeIds: ["n2", "n3"] }],
   ["has no active copy to recover from", { activeIds: [] }],
   ["belongs to a deleted index of the same name", { activeIds: ["n2"], uuid: "later" }],
-])("readiness after a restart does not wait for a copy that %s", async (_title, scene) => {
+])("a restarted node becomes ready without waiting for a copy that %s", async (_title, scene) => {
   expect(await copiesIn(scene).whyNotBack()).toBeUndefined();
 });
 

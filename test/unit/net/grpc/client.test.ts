@@ -238,7 +238,7 @@ describe("the server's limit on concurrent streams", () => {
     await Promise.all(asked);
   });
 
-  it("causes one retry after REFUSED_STREAM, and a second refusal fails the call", async () => {
+  it("makes the client retry a call only once after REFUSED_STREAM", async () => {
     const refused = (id: number): Buffer => resetFrame(id, errorCode.refusedStream);
     server.reply = (id) => (id === 1 ? refused(id) : echoed(id));
     expect(await ask("taken")).toBe("taken");
@@ -248,8 +248,8 @@ describe("the server's limit on concurrent streams", () => {
   });
 });
 
-describe("a server that shuts down", () => {
-  it("finishes started calls, and the client sends the rest on a new connection", async () => {
+describe("when the server shuts down", () => {
+  it("started calls finish, and the client sends the others on a new connection", async () => {
     const asked = [ask("a"), ask("b")];
     await settled();
     const [first] = server.connections;
@@ -264,7 +264,7 @@ describe("a server that shuts down", () => {
     expect(first?.socket.destroyed).toBe(true);
   });
 
-  it("causes no failure between calls, because the client reconnects", async () => {
+  it("an idle client reconnects, and its next call succeeds", async () => {
     server.reply = echoed;
     expect(await ask("a")).toBe("a");
     server.connection.socket.push(null);
@@ -275,7 +275,7 @@ describe("a server that shuts down", () => {
     expect(server.connections).toHaveLength(3);
   });
 
-  it("fails the running call at once with UNAVAILABLE if it resets the connection", async () => {
+  it("a running call fails at once with UNAVAILABLE if the connection is reset", async () => {
     const asked = ask();
     await settled();
     server.connection.socket.destroy(new Error("read ECONNRESET"));

@@ -119,7 +119,7 @@ describe("the grpc-timeout header", () => {
     ["2S", 2000],
     ["1500m", 1500],
     ["3000000u", 3000],
-  ])("ends an unanswered call after %s (%i ms)", async (timeout, ms) => {
+  ])("with the value '%s' ends an unanswered call after %i ms", async (timeout, ms) => {
     let over = false;
     const begun = new Promise<void>((resolve) => {
       service.handlers.unary = (call) => {
@@ -146,7 +146,7 @@ describe("the grpc-timeout header", () => {
     ["2M", 120_000],
     ["3H", 10_800_000],
     ["500000n", 0.5],
-  ])("converts %s to %d ms", async (timeout, ms) => {
+  ])("with the value '%s' is read as %d ms", async (timeout, ms) => {
     let deadlineMs: unknown;
     service.handlers.unary = (call, respond) => {
       deadlineMs = call.getDeadline();

@@ -33,7 +33,7 @@ it("after 'cluster revive', an old master is rejected and learns of the new mast
   expect(met).toMatchObject([{ ...original, memberId: 1, address: addressOf(formation, 0) }]);
 });
 
-it("a handshake has the log position, and a probe has its sender and any successor", async () => {
+it("a handshake carries the sender's log position, and a probe carries its identity", async () => {
   const formation = await clusterPeersOf(2);
   const startPosition = { term: 5, vote: 4, logIndex: 30, logTerm: 3, commitLogIndex: 20 };
   const seen: unknown[] = [];

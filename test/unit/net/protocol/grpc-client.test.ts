@@ -115,10 +115,10 @@ function swallow(socket: Socket | undefined): void {
 
 describe.each([
   // The first, its replacement, and one to find out for each call after silence.
-  ["FreshConnection", libraryAsker, 2 + 3],
+  ["the gRPC client FreshConnection", libraryAsker, 2 + 3],
   // The first, its replacement, and another one: the greeting of each was a sign of life.
   ["the client of data nodes", dataNodeAsker, 3],
-] as const)("%s: a silent connection", (_name, askerOf, countWhenHung) => {
+] as const)("an unresponsive connection of %s", (_name, askerOf, countWhenHung) => {
   let asker: Asker;
   beforeEach(() => {
     asker = askerOf();

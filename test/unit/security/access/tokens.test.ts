@@ -59,7 +59,10 @@ it("after a rotation, the old and the new secret are both valid until the overla
 describe("a jump of the wall clock", () => {
   const hourMs = 3_600_000;
 
-  it.each([hourMs, -hourMs])("does not change when secrets expire (jump of %d ms)", (jumpMs) => {
+  it.each([
+    ["forward", hourMs],
+    ["back", -hourMs],
+  ])("does not affect the lifetime of tokens (one hour %s)", (_, jumpMs) => {
     const [old, young, other] = [newSecret(), newSecret(), newSecret()];
     const clock = new VirtualClock();
     const cluster = new StateFixture();

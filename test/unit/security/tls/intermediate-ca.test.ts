@@ -101,7 +101,7 @@ const masters: readonly (readonly [string, IssuedCertificate, chain: string, rea
 ];
 
 it.each(masters)(
-  "a master (certificate %s) logs the reason if a client omits its intermediate certificate",
+  "a master logs that a client omitted its intermediate certificate (master's certificate %s)",
   async (_, own, chain, reason) => {
     const log = new FakeLog();
     const tls = await openMaster(filesWith(rootCa.cert, own, chain), log);

@@ -51,7 +51,11 @@ function shownBy(caller: (typeof callers)[number]): ClientCredentials {
   return certificates.clientCredentials(caller === "no certificate" ? undefined : caller);
 }
 
-describe.each(["members", "gRPC", "HTTP"] as const)("the %s port", (kind) => {
+describe.each([
+  ["Raft", "members"],
+  ["gRPC", "gRPC"],
+  ["HTTP", "HTTP"],
+] as const)("the %s port", (_, kind) => {
   const everybody = ["m2", "node", "client"];
   const rows: readonly (readonly [TlsMode, readonly string[]])[] = [
     ["off", ["plain text"]],
@@ -61,7 +65,7 @@ describe.each(["members", "gRPC", "HTTP"] as const)("the %s port", (kind) => {
     ],
     ["required", kind === "members" ? ["m2"] : ["no certificate", ...everybody]],
   ];
-  it.each(rows)("in TLS mode %s accepts only these credentials: %j", async (mode, served) => {
+  it.each(rows)("accepts only the callers that TLS mode '%s' allows", async (mode, served) => {
     const { port, protocol } = await started(kind, await daemon(mode));
     const outcomes = await Promise.all(
       callers.map(async (caller) => [caller, await tryConnect(port, protocol, shownBy(caller))]),
@@ -130,7 +134,7 @@ describe("TLS between members", () => {
     ["required", "required", "TLS"],
     ["off", "required", "no connection"],
   ];
-  it.each(rows)("two members with the TLS modes '%s' and '%s' use %s", async (mode, other, how) => {
+  it.each(rows)("the TLS modes '%s' and '%s' together result in %s", async (mode, other, how) => {
     const logs = [new FakeLog(), new FakeLog()] as const;
     const one = await certificates.openDaemonTls(mode, { clock: systemClock, log: logs[0] });
     const two = await certificates.openDaemonTls(other, { clock: systemClock, log: logs[1] }, "m2");
@@ -204,7 +208,7 @@ describe("TLS between members", () => {
     ["required", "another CA"],
     ["required", "no TLS"],
     ["optional", "no TLS"],
-  ] as const)("mode %s logs nothing if a peer's old address now has %s", async (mode, other) => {
+  ] as const)("mode '%s' logs nothing if a peer's old address uses %s", async (mode, other) => {
     const strangers = new Certificates();
     ends.push(() => {
       strangers.remove();

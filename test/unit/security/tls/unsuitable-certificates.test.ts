@@ -429,7 +429,7 @@ describe("the certificate in use", () => {
     [365, 30],
   ];
   it.each(lifetimes)(
-    "with a lifetime of %d day(s) causes a warning %d days before it expires",
+    "causes a warning before it expires (%d-day lifetime: %d days in advance)",
     async (days, notice) => {
       write(filesOf(issued({ fromDays: 0, toDays: days })));
       const tls = await open();

@@ -43,15 +43,15 @@ describe("the demo's command line", () => {
   });
 
   it.each([
-    [["--masters", "2"], "--masters '2'"],
-    [["--nodes", "10"], "--nodes '10'"],
-    [["--nodes", "03"], "--nodes '03'"],
-    [["--mode", "etcd"], "--mode 'etcd'"],
-    [["--restart", "0"], "--restart '0'"],
-    [["--restart", "3s"], "--restart '3s'"],
-    [["--twice"], "--twice"],
-    [["extra"], "extra"],
-  ])("rejects the arguments %j", (args, text) => {
+    ["--masters 2", ["--masters", "2"], "--masters '2'"],
+    ["--nodes 10", ["--nodes", "10"], "--nodes '10'"],
+    ["a number with a leading zero", ["--nodes", "03"], "--nodes '03'"],
+    ["an unknown mode", ["--mode", "etcd"], "--mode 'etcd'"],
+    ["--restart 0", ["--restart", "0"], "--restart '0'"],
+    ["a --restart value with a unit", ["--restart", "3s"], "--restart '3s'"],
+    ["an unknown flag", ["--twice"], "--twice"],
+    ["an unexpected argument", ["extra"], "extra"],
+  ])("rejects %s", (_, args, text) => {
     const parse = (): unknown => parseDemoArguments(args, "/");
     expect(parse).toThrow(expect.objectContaining({ exit: exitCode.usage }) as Error);
     expect(parse).toThrow(text);

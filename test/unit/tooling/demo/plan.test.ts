@@ -84,7 +84,7 @@ describe("the folder of a demo", () => {
     expect(await place({ "/d/demo": { kind: "plan", plan } }, [9201])).toMatchObject(fresh);
   });
 
-  it("counts as foreign if it cannot be listed, or has files but no saved plan", async () => {
+  it("counts as another program's if it is unreadable or has files but no plan", async () => {
     const directory = mkdtempSync(join(tmpdir(), "quidditch-demo-"));
     onTestFinished(() => {
       rmSync(directory, { recursive: true });
@@ -97,13 +97,13 @@ describe("the folder of a demo", () => {
       expect(await contentOf(path)).toEqual({ kind: "foreign" });
   });
 
-  it("is undefined if all candidate folders are taken", async () => {
+  it("is not found if all candidate folders are taken", async () => {
     const foreign = (): Promise<FolderContent> => Promise.resolve({ kind: "foreign" });
     expect(await placeDemo(wanted, portsWith([]), foreign)).toBeUndefined();
   });
 });
 
-describe("a saved plan", () => {
+describe("the saved plan of a demo", () => {
   it("is parsed back unchanged", async () => {
     const plan = await makePlan(counts, portsWith([]));
     expect(parsePlan(JSON.parse(JSON.stringify(plan)))).toEqual(plan);

@@ -375,7 +375,7 @@ describe("a direct TCP connection", () => {
     expect(writes).toHaveLength(1);
   });
 
-  it("batches proposals across ticks, and sends them early with a Raft message", async () => {
+  it("delays proposals to batch them, unless a Raft message is sent first", async () => {
     const { connection, writes } = counted();
     for (let id = 1; id <= 3; id += 1) {
       connection.sendWithOthers({ kind: "forward", id, request });
