@@ -7,6 +7,6 @@ it.each([
   ["virtiofs, where bsize is 1 MiB", { bsize: 1_048_576, frsize: 4096 }, 4096],
   ["a system that reports frsize as 0", { bsize: 4096, frsize: 0 }, 4096],
   ["a runtime that does not report frsize", { bsize: 4096 }, 4096],
-])("countedBlockBytes returns the block size for free space on %s", (_name, sizes, bytes) => {
+])("free disk space is counted with the correct block size on %s", (_name, sizes, bytes) => {
   expect(countedBlockBytes(sizes)).toBe(bytes);
 });

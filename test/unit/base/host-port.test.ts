@@ -11,16 +11,16 @@ it.each([
 });
 
 it.each([
-  ["HOST-A.example.:9300", "host-a.example:9300", true],
-  ["[::1]:9300", "[0:0::0:0001]:9300", true],
-  ["[2001:DB8::A:0:1]:9300", "[2001:db8:0:0:0:a:0:1]:9300", true],
-  ["[::ffff:10.0.0.1]:9300", "10.0.0.1:9300", true],
-  ["[::ffff:a00:1]:9300", "10.0.0.1:9300", true],
-  ["[fe80::1%eth0]:9300", "[fe80::1%eth1]:9300", false],
-  ["[::1:0]:9300", "[::1]:9300", false],
-  ["host-a:9300", "host-a:9301", false],
-  ["host-a:9300", "host-b:9300", false],
-])("%s and %s count as the same address: %s", (one, other, isSame) => {
+  ["HOST-A.example.:9300", "host-a.example:9300", "the same address", true],
+  ["[::1]:9300", "[0:0::0:0001]:9300", "the same address", true],
+  ["[2001:DB8::A:0:1]:9300", "[2001:db8:0:0:0:a:0:1]:9300", "the same address", true],
+  ["[::ffff:10.0.0.1]:9300", "10.0.0.1:9300", "the same address", true],
+  ["[::ffff:a00:1]:9300", "10.0.0.1:9300", "the same address", true],
+  ["[fe80::1%eth0]:9300", "[fe80::1%eth1]:9300", "different addresses", false],
+  ["[::1:0]:9300", "[::1]:9300", "different addresses", false],
+  ["host-a:9300", "host-a:9301", "different addresses", false],
+  ["host-a:9300", "host-b:9300", "different addresses", false],
+])("%s and %s count as %s", (one, other, _label, isSame) => {
   expect(comparableAddress(one) === comparableAddress(other)).toBe(isSame);
 });
 

@@ -102,7 +102,7 @@ describe("findJsonFault", () => {
       "line 2, column 7: the key [b] appears twice in one object, first at line 1, column 7; " +
         "remove one of them",
     ],
-  ])("reports the position of the error and a fix for %j", (text, expected) => {
+  ])("locates the error and suggests a fix in the invalid JSON %j", (text, expected) => {
     const fault = findJsonFault(text, levelsMax);
     expect(fault && faultText(fault)).toBe(expected);
   });
@@ -127,7 +127,7 @@ function isJson(text: string): boolean {
   }
 }
 
-it("parseJson agrees with JSON.parse on random JSON that follows the lossless number 1.0", () => {
+it("parseJson agrees with JSON.parse on random JSON, even if the text also contains 1.0", () => {
   const special = '{"__proto__":{"a":1},"b":1,"2":[],"b":{"":"\\\\"}}';
   fc.assert(
     fc.property(fc.json({ stringUnit: "binary" }), (text) => {

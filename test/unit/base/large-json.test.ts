@@ -93,12 +93,17 @@ describe("the check for canonical JSON", () => {
     fc.assert(property, { seed: 1, numRuns: 5_000 });
   }, 60_000);
 
-  it.each(['{"a":1,"a":1}', '{"a":1,"0":1}', '{"10":1,"9":1}', '{"a":01}', '{"a":1}x', "[]", ""])(
-    "rejects the text '%s'",
-    (text) => {
-      expect(canonicalMembers(text, depthMax)).toBeUndefined();
-    },
-  );
+  it.each([
+    ["a duplicate key", '{"a":1,"a":1}'],
+    ["an integer key after a text key", '{"a":1,"0":1}'],
+    ["integer keys that are not in numeric order", '{"10":1,"9":1}'],
+    ["a number with a leading zero", '{"a":01}'],
+    ["text after the closing brace", '{"a":1}x'],
+    ["an array at the top level", "[]"],
+    ["an empty text", ""],
+  ])("rejects %s", (_label, text) => {
+    expect(canonicalMembers(text, depthMax)).toBeUndefined();
+  });
 });
 
 describe("large JSON values", () => {

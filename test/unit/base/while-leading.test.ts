@@ -48,7 +48,7 @@ describe("WhileLeading", () => {
     expect(events).toEqual(expected);
   });
 
-  it("tries again at the next leader change if a session did not start", () => {
+  it("retries a failed session start at the next leader change", () => {
     const leadership = new Leadership();
     leadership.set(true, 2);
     let canStart = false;

@@ -157,7 +157,7 @@ describe("the node commands", () => {
     });
   });
 
-  it("drain, exclude, restart and replace record who set them and can be cancelled", async () => {
+  it("drain, exclude, restart and replace record their user, and can be cancelled", async () => {
     scene.registerNodes("n1", "n2");
     expect(await run("node drain n1")).toBe("draining n1: all copies move to other nodes");
     expect(await run("node exclude n1 --owner bob")).toContain("receives no new copies");
@@ -194,7 +194,7 @@ describe("the node commands", () => {
     },
   );
 
-  it("exclude, undrain, include and intents warn about an unknown node", async () => {
+  it("'exclude', 'undrain', 'include' and 'intents' warn about an unknown node", async () => {
     scene.registerNodes("data-1");
     for (const call of ["exclude", "undrain", "include", "intents"]) {
       terminal.stderr.length = 0;
@@ -458,7 +458,7 @@ describe("the shard commands", () => {
 });
 
 describe("the plan command", () => {
-  it("shows the moves, and plan apply starts them but rejects a second apply", async () => {
+  it("shows the moves, and 'plan apply' starts them only once", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     const text = await run("plan --drain n1");
@@ -684,7 +684,7 @@ describe("command-line validation", () => {
     ["settings set a=", "to reset it, run 'settings unset'"],
     ["settings set", "KEY=VALUE... is missing"],
     ["index close", "INDEX is missing"],
-  ])("rejects '%s' with an error that contains '%s'", (line, text) => {
+  ])("rejects '%s' with an error that contains %j", (line, text) => {
     const parse = (): unknown => parseAdminArguments(line.split(" "));
     expect(parse).toThrow(FatalError);
     expect(parse).toThrow(text);

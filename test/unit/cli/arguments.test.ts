@@ -39,7 +39,7 @@ describe("parsing of member commands", () => {
     ["member transfer", { name: "transfer", member: undefined }],
     ["member transfer m2", { name: "transfer", member: "m2" }],
   ];
-  it.each(rows)("parses '%s' as %j", (line, command) => {
+  it.each(rows)("parses the command '%s' into the expected options", (line, command) => {
     expect(parse(line)).toMatchObject({ kind: "command", options: command, json: false });
   });
 
@@ -112,7 +112,7 @@ describe("parsing of wal and snapshot commands", () => {
     ["wal verify .", { subject: "wal", verb: "verify", path: "." }],
     ["snapshot inspect a.snap", { subject: "snapshot", verb: "inspect", path: "a.snap" }],
     ["snapshot verify a.snap", { subject: "snapshot", verb: "verify", path: "a.snap" }],
-  ] as const)("parses '%s' as %j", (line, options) => {
+  ] as const)("parses '%s' as an offline command with a path", (line, options) => {
     expect(parse(line)).toMatchObject({ isOnline: false, options, json: false });
     expect(parse(`${line} --json`)).toMatchObject({ isOnline: false, options, json: true });
   });
@@ -162,7 +162,7 @@ describe("command-line validation", () => {
     ["member add m4:99999", "ADDRESS: "],
     ["member add http://m4:9300", "ADDRESS: "],
     ["member replace m3 m4:x", "ADDRESS: "],
-  ])("rejects '%s' with an error that contains '%s'", (line, text) => {
+  ])("rejects '%s' with an error that contains %j", (line, text) => {
     const { exit, message } = refusal(line);
     expect(exit).toBe(exitCode.usage);
     expect(message).toContain(text);
@@ -200,13 +200,38 @@ describe("command-line validation", () => {
 
 describe("typographic characters", () => {
   it.each([
-    [["index", "create", "“logs”"], "a left double quotation mark (U+201C)", `use " or ' instead`],
-    [["index", "create", "logs–1"], "an en dash (U+2013)", "use - instead"],
-    [["status", "—json"], "an em dash (U+2014)", "use - instead"],
-    [["status", "--endpoint=m1\u00a0"], "a no-break space (U+00A0)", "use a space instead"],
-    [["settings", "set", "a=‘b’"], "a left single quotation mark (U+2018)", "use"],
-    [["node", "drain", "n1", "–-wait"], "an en dash (U+2013)", "use - instead"],
-  ])("the arguments %j are rejected because they contain %s", (args, name, remedy) => {
+    [
+      "an index name with curly quotes",
+      ["index", "create", "“logs”"],
+      "a left double quotation mark (U+201C)",
+      `use " or ' instead`,
+    ],
+    [
+      "an index name with an en dash",
+      ["index", "create", "logs–1"],
+      "an en dash (U+2013)",
+      "use - instead",
+    ],
+    ["a flag with an em dash", ["status", "—json"], "an em dash (U+2014)", "use - instead"],
+    [
+      "an endpoint with a no-break space",
+      ["status", "--endpoint=m1\u00a0"],
+      "a no-break space (U+00A0)",
+      "use a space instead",
+    ],
+    [
+      "a setting value with curly quotes",
+      ["settings", "set", "a=‘b’"],
+      "a left single quotation mark (U+2018)",
+      "use",
+    ],
+    [
+      "a flag with an en dash",
+      ["node", "drain", "n1", "–-wait"],
+      "an en dash (U+2013)",
+      "use - instead",
+    ],
+  ])("%s is rejected, and the error names the character", (_label, args, name, remedy) => {
     const parse = (): unknown => parseAdminArguments(args);
     expect(parse).toThrow(FatalError);
     expect(parse).toThrow(name);

@@ -71,8 +71,8 @@ describe("backup create", () => {
 
   it.each<readonly [string, RegExp, MasterError | undefined]>([
     ["before 'upgrade finish'", /needs feature version 7, .*upgrade finish/, undefined],
-    ["with no leader", /no leader now$/, new MasterError("no_leader", "there is no leader now")],
-  ])("warns that the backup is not recorded if it is made %s", async (_case, reason, failure) => {
+    ["without a leader", /no leader now$/, new MasterError("no_leader", "there is no leader now")],
+  ])("warns that the cluster cannot record a backup %s", async (_case, reason, failure) => {
     const master = await startMaster();
     if (failure !== undefined) master.controlPlane.failures.push(failure);
     const { stdout, stderr } = await create(master);

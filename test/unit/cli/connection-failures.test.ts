@@ -85,7 +85,7 @@ async function said(call: string, port: Port, withTls: boolean): Promise<string[
 
 const raw = /SSL|error:|EPROTO|ECONN|Resolution|established|\d{2}[0-9A-F]{6}/;
 
-describe.each(["member list", "index create logs", "api get /_cluster/health"])("%s", (call) => {
+describe.each(["member list", "index create logs", "api get /_cluster/health"])("'%s'", (call) => {
   const isHttp = call.startsWith("api");
   const cases: readonly (readonly [Port, withTls: boolean, says: RegExp])[] = [
     ["plain gRPC", true, /does not use TLS: omit --ca, --cert and --key/],
@@ -104,7 +104,9 @@ describe.each(["member list", "index create logs", "api get /_cluster/health"])(
           ["TLS HTTP", true, /use the gRPC port of the master \(9301/],
         ] as const)),
   ];
-  it.each(cases)("says why it cannot use a %s port (--cert: %s)", async (port, withTls, says) => {
+  const rows = cases.map((row) => [row[1] ? "with" : "without", ...row] as const);
+
+  it.each(rows)("says why it fails %s TLS flags on a %s port", async (_, port, withTls, says) => {
     const lines = await said(call, port, withTls);
     expect(lines).toEqual([expect.stringMatching(says)]);
     expect(lines.join()).not.toMatch(raw);

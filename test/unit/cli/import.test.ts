@@ -146,7 +146,7 @@ it("the JSON report of an import keeps the shard names of a node unchanged", () 
   });
 });
 
-it("import reports dangling copies as left_over only if it rejected their index", async () => {
+it("import lists a dangling copy as left over only if its index was rejected", async () => {
   const { harness, run, terminals } = await start([await stateOf(7, "Old", "logs")]);
   await run("--index", "logs");
   const { controlPlane } = harness;

@@ -315,7 +315,7 @@ describe("a membership command", () => {
       exitCode.temporary,
       "may have been made. Before you repeat it, run: quidditch-admin member list",
     ],
-  ] as const)("is not retried after %s, and exits with status %i", async (code, exit, text) => {
+  ] as const)("exits on the error %s with status %i, without a retry", async (code, exit, text) => {
     admin.onList = () => admin.failures.push(new MasterError(code, "the figures"));
     const failed = await failure("member remove m3");
     expect(failed.exit).toBe(exit);
@@ -423,7 +423,7 @@ describe("a membership change during which the leader is lost", () => {
     expect(terminal.stdout).toEqual([]);
   });
 
-  it("is checked via another member if the change removed the contacted member", async () => {
+  it("is verified via another member if it removed the member that the CLI called", async () => {
     harness = await startHarness(admin);
     const other = await startHarness(admin);
     admin.edit(102, { grpcAddress: endpointOf(other) });
@@ -560,7 +560,7 @@ describe("waiting for a new member to become a voter", () => {
     expect(terminal.stdout).toContain("m4 (id 201) is now a voter");
   });
 
-  it("continues on discovered members when the contacted member stops", async () => {
+  it("continues via another member if the contacted member stops", async () => {
     harness = await startHarness(admin);
     const other = await startHarness(admin);
     for (const id of [101, 103]) admin.edit(id, { grpcAddress: "" });
@@ -617,7 +617,7 @@ describe("waiting for a new member to become a voter", () => {
     expect(terminal.stderr.at(-1)).toBe("m4 (id 201) is now a voter; removed m3 permanently");
   });
 
-  it("keeps the message for Ctrl-C up to date on whether the change was made", async () => {
+  it("updates the Ctrl-C message, which says whether the change was made", async () => {
     const notes: string[] = [];
     admin.onList = () => {
       notes.push(terminal.interruptNote);

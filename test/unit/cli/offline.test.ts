@@ -233,10 +233,25 @@ describe("wal verify on a data directory", () => {
   const { memberId, clusterUuid } = identity;
 
   it.each([
-    ["its own", { memberId, clusterUuid }, /verdict +intact$/m],
-    ["another member's", { memberId: 5, clusterUuid }, /expected a log of member 5/],
-    ["another cluster's", { memberId, clusterUuid: "c" }, /expected a log of cluster c/],
-  ])("fails only for a foreign log (the directory's log is %s)", async (whose, owner, text) => {
+    [
+      "accepts the log of the directory's own member",
+      "its own",
+      { memberId, clusterUuid },
+      /verdict +intact$/m,
+    ],
+    [
+      "rejects the log of another member",
+      "another member's",
+      { memberId: 5, clusterUuid },
+      /expected a log of member 5/,
+    ],
+    [
+      "rejects the log of another cluster",
+      "another cluster's",
+      { memberId, clusterUuid: "c" },
+      /expected a log of cluster c/,
+    ],
+  ])("%s", async (_title, whose, owner, text) => {
     const code = whose === "its own" ? exitCode.clean : exitCode.dataRefused;
     belongTo(owner.memberId, owner.clusterUuid);
     writeLog();
@@ -250,9 +265,9 @@ describe("wal verify on a data directory", () => {
   });
 
   it.each([
-    [60, exitCode.clean],
-    [61, exitCode.dataRefused],
-  ])("with last index 60 and applied index %i, exits with status %i", async (logIndex, code) => {
+    ["succeeds if the log ends at the applied index", 60, exitCode.clean],
+    ["fails if the log ends before the applied index", 61, exitCode.dataRefused],
+  ])("%s", async (_title, logIndex, code) => {
     belongTo(memberId, clusterUuid);
     writeLog();
     const place = { disk, directory: "/data/state", bootId: "" };

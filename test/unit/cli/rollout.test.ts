@@ -282,7 +282,7 @@ describe("safety checks of node rollout", () => {
     expect(scene.redShardsCountMax).toBe(1);
   });
 
-  it("restarts Go nodes, which have no replicas, only with --allow-downtime", async () => {
+  it("restarts legacy Go nodes, which have no replicas, only with --allow-downtime", async () => {
     const leader = await LeaderFixture.start({ go: 2 });
     await leader.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 1 });
     await leader.clock.advance(2_000);
@@ -304,7 +304,7 @@ describe("safety checks of node rollout", () => {
     expect(setsOf(allowed)).toEqual(["g1", "g2"]);
   });
 
-  it.each(["n4;reboot", "-oProxyCommand=x", "a b", "$(id)"])("rejects node ID '%s'", async (id) => {
+  it.each(["n4;reboot", "-oProxyCommand=x", "a b", "$(id)"])("rejects the node ID '%s' as unsafe in a shell", async (id) => {
     const scene = await sceneOf({ nodesCount: 0, indicesCount: 0 });
     inBackground(scene.cluster.addNode(id).start());
     await scene.cluster.clock.advance(1_000);
@@ -361,11 +361,11 @@ it.each([
   ["--", "COMMAND is missing"],
   ["--limit 0", "--limit"],
   ["--cancel --dry-run", "--cancel takes no"],
-])("rejects 'node rollout %s' with the error '%s'", (line, text) => {
+])("rejects 'node rollout %s' with an error that contains %j", (line, text) => {
   expect(() => parseAdminArguments(["node", "rollout", ...line.split(" ")])).toThrow(text);
 });
 
-it("a large rollout's state is split over several settings, and rejected if one is missing", () => {
+it("a large rollout is stored in several settings, and is unreadable if one is missing", () => {
   const processes = new Map(Array.from({ length: 1_000 }, (_, n) => [`n${String(n)}`, "12345678"]));
   const counts = { redShardsCount: 0, missingCopiesCount: 2, newestIndexAtMs: 5 };
   const record = { owner: "eve", startedAtMs: 7, downNodes: ["n3"], processes, ...counts };

@@ -190,7 +190,7 @@ it.each([
   ["cluster.routing.allocation.enable", "its previous value", "primaries", "primaries"],
   ["cluster.metadata.note", "no value", undefined, "unset"],
 ])(
-  "'settings get' shows that %s will have %s after its expiry",
+  "'settings get' shows that the temporary setting %s will revert to %s",
   async (key, _outcome, before, shown) => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     if (before !== undefined) await run(`settings set ${key}=${before}`);

@@ -99,7 +99,7 @@ describe("status", () => {
       false,
     ],
     ["indefinitely", undefined, /^ {2}return of m3 with an empty disk; .*, no fixed end\)$/m, true],
-  ])("reports a master with an empty disk that waits %s", async (_, untilMs, line, isManual) => {
+  ])("says that a master with an empty disk waits %s", async (_, untilMs, line, isManual) => {
     scene.registerNodes("n1");
     admin.edit(103, { lastContactMs: 60_000 });
     const waitingMasters = [{ nodeId: "m3", sinceMs: 1_700_000_000_000, untilMs }];
@@ -187,7 +187,7 @@ describe("status", () => {
     expect((await status()).text).toMatch(/^Master m3: Its state differs from that of 2 other/m);
   });
 
-  it("reports a master from before a restore that has returned, and says to stop it", async () => {
+  it("advises stopping an old master that reappears after a backup was restored", async () => {
     const other = new FakeMemberAdmin();
     other.known = () => ({ ...other.view, seenBy: "m3" });
     const oldMasters = [{ nodeId: "m7", address: "10.0.0.7:9300", rejoins: false }];

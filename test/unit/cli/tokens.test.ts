@@ -74,10 +74,15 @@ it("a token works until it is revoked, and its secret is never stored or logged"
 });
 
 it.each([
-  ["token create ci --role reader", 1, /upgrade finish/],
-  ["token create ci --role king", 6, /use admin, operator, coordination, node, reader, metrics/],
-  ["token revoke ci", 6, /there is no token \[ci\]/],
-] as const)("'%s' says why it fails (feature version %i)", async (line, featureVersion, text) => {
+  ["the upgrade is not finished", "token create ci --role reader", 1, /upgrade finish/],
+  [
+    "the role is unknown",
+    "token create ci --role king",
+    6,
+    /use admin, operator, coordination, node, reader, metrics/,
+  ],
+  ["the token does not exist", "token revoke ci", 6, /there is no token \[ci\]/],
+] as const)("a token command reports that %s", async (_label, line, featureVersion, text) => {
   const { run } = await start(featureVersion);
   const refused: unknown = await run(line).catch((thrown: unknown) => thrown);
   expect(refused).toBeInstanceOf(FatalError);

@@ -71,7 +71,7 @@ describe("api get", () => {
     expect(terminal.stdout).toEqual(['{"path":"/ready"}']);
   });
 
-  it("if the HTTP port is closed, says that the environment variable has gRPC ports", async () => {
+  it("explains a refused HTTP connection if the endpoint variable lists gRPC ports", async () => {
     const [port = 0] = await freePorts(1);
     Object.assign(harness.deps.self, { httpAddress: `127.0.0.1:${String(port)}` });
     const asked = run(["/ready"], `127.0.0.1:${String(harness.port)}`);

@@ -180,10 +180,20 @@ describe("data_dir", () => {
   });
 
   it.each([
-    ["~anna/data", env, /"~anna\/data" is not a full path: replace ~ with the directory/],
-    ["$DATA/q", env, /"\$DATA\/q" is not a full path: write \$\{DATA\} in the file/],
-    ["~/data", {}, /HOME is not set/],
-  ])("rejects the path %s if its prefix cannot be expanded", (written, variables, message) => {
+    [
+      "another user's home directory",
+      "~anna/data",
+      env,
+      /"~anna\/data" is not a full path: replace ~ with the directory/,
+    ],
+    [
+      "a variable without braces",
+      "$DATA/q",
+      env,
+      /"\$DATA\/q" is not a full path: write \$\{DATA\} in the file/,
+    ],
+    ["~ if HOME is not set", "~/data", {}, /HOME is not set/],
+  ])("rejects a path that starts with %s", (_label, written, variables, message) => {
     expect(refusal(`data_dir: ${written}`, variables)).toMatch(message);
   });
 

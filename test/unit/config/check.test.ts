@@ -81,9 +81,13 @@ describe("config check", () => {
   });
 
   it.each([
-    [["config"], "the command after 'config' must be check"],
-    [["config", "chek"], "the command after 'config' must be check"],
-  ])("rejects the arguments %j as a usage error", (argv, message) => {
+    ["without a subcommand", ["config"], "the command after 'config' must be check"],
+    [
+      "with a misspelled subcommand",
+      ["config", "chek"],
+      "the command after 'config' must be check",
+    ],
+  ])("'config' %s is a usage error", (_label, argv, message) => {
     const failed = (): unknown => load(argv, "");
     expect(failed).toThrow(message);
     expect(failed).toThrow(expect.objectContaining({ exit: exitCode.usage }));
@@ -165,13 +169,13 @@ describe("an unknown configuration key", () => {
 
   const known = ["peers", "grpc_port", "raft_port", "raft.election_timeout", "cluster.join"];
   it.each([
-    ["grpc-port", "grpc_port"],
-    ["grcp_port", "grpc_port"],
-    ["election_timeout", "raft.election_timeout"],
-    ["raft.electon_timeout", "raft.election_timeout"],
-    ["raft.speed", undefined],
-    ["colour", undefined],
-  ])("nearestKey(%j) returns %s", (written, meant) => {
+    ["grpc_port", "grpc-port", "grpc_port"],
+    ["grpc_port", "grcp_port", "grpc_port"],
+    ["raft.election_timeout", "election_timeout", "raft.election_timeout"],
+    ["raft.election_timeout", "raft.electon_timeout", "raft.election_timeout"],
+    ["no key", "raft.speed", undefined],
+    ["no key", "colour", undefined],
+  ])("nearestKey suggests %s for %j", (_label, written, meant) => {
     expect(nearestKey(written, known)).toBe(meant);
   });
 });

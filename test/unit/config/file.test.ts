@@ -103,15 +103,15 @@ describe("configuration file lookup", () => {
 
 describe("configuration file parser", () => {
   it.each([
-    ["node_id: [a", /^m\.yml:1: not valid YAML: /],
-    ["a: 1\nb: 2\n c: 3", /^m\.yml:2: not valid YAML: /],
-    ["raft_port: 1\nraft_port: 2", /^m\.yml:2: not valid YAML: .*unique/],
-    ["a: 1\n---\nb: 2", /^m\.yml:2: not valid YAML: /],
-    ["- a\n- b", /^m\.yml:1: the file must contain keys/],
-    ["just text", /^m\.yml:1: the file must contain keys/],
-    ["# nothing\nraft: 3", /^m\.yml:2: raft must contain keys/],
-    ["raft: [a]", /^m\.yml:1: raft must contain keys/],
-  ])("rejects the file %j with a line number", (text, message) => {
+    ["an unclosed bracket", "node_id: [a", /^m\.yml:1: not valid YAML: /],
+    ["wrong indentation", "a: 1\nb: 2\n c: 3", /^m\.yml:2: not valid YAML: /],
+    ["a duplicate key", "raft_port: 1\nraft_port: 2", /^m\.yml:2: not valid YAML: .*unique/],
+    ["a second YAML document", "a: 1\n---\nb: 2", /^m\.yml:2: not valid YAML: /],
+    ["a list at the top level", "- a\n- b", /^m\.yml:1: the file must contain keys/],
+    ["plain text without keys", "just text", /^m\.yml:1: the file must contain keys/],
+    ["a number as the raft section", "# nothing\nraft: 3", /^m\.yml:2: raft must contain keys/],
+    ["a list as the raft section", "raft: [a]", /^m\.yml:1: raft must contain keys/],
+  ])("rejects %s, and gives the line number", (_label, text, message) => {
     expect(refusal(() => yaml(text))[0]).toMatch(message);
   });
 
@@ -230,16 +230,17 @@ raft:
   });
 });
 
-describe("variable expansion (A=m1, PORT=77, LIST='a:1, b:2', EMPTY='', NONE unset)", () => {
+describe("environment variables in the configuration file", () => {
   const env = { A: "m1", PORT: "77", EMPTY: "", LIST: "a:1, b:2" };
   it.each([
-    ["node_id: ${A}", { nodeId: "m1" }],
-    ["node_id: ${A:-x}", { nodeId: "m1" }],
-    ["node_id: ${EMPTY:-x}", { nodeId: "x" }],
-    ["node_id: ${NONE-x}", { nodeId: "x" }],
-    ["node_id: '${NONE:-x}-${A}'", { nodeId: "x-m1" }],
-    ["raft_port: ${PORT}", { raftPort: 77 }],
+    ["expands a variable", "node_id: ${A}", { nodeId: "m1" }],
+    ["ignores the default of a variable that is set", "node_id: ${A:-x}", { nodeId: "m1" }],
+    ["uses the default of an empty variable", "node_id: ${EMPTY:-x}", { nodeId: "x" }],
+    ["uses the default of an unset variable", "node_id: ${NONE-x}", { nodeId: "x" }],
+    ["expands two variables in one value", "node_id: '${NONE:-x}-${A}'", { nodeId: "x-m1" }],
+    ["expands a variable to a number", "raft_port: ${PORT}", { raftPort: 77 }],
     [
+      "expands a variable to a list",
       "peers: ${LIST}",
       {
         peers: [
@@ -248,20 +249,32 @@ describe("variable expansion (A=m1, PORT=77, LIST='a:1, b:2', EMPTY='', NONE uns
         ],
       },
     ],
-    ["peers: ['${A}:5']", { peers: [{ host: "m1", port: 5 }] }],
-    ["peers: ${NONE:-}", { peers: [] }],
-    ["data_dir: /a$b", { dataDir: "/a$b" }],
-  ])("reads `%s` as %j", (text, loaded) => {
+    [
+      "expands a variable inside a list item",
+      "peers: ['${A}:5']",
+      { peers: [{ host: "m1", port: 5 }] },
+    ],
+    ["reads an empty default as an empty list", "peers: ${NONE:-}", { peers: [] }],
+    ["keeps a dollar sign without braces", "data_dir: /a$b", { dataDir: "/a$b" }],
+  ])("the parser %s: `%s`", (_label, text, loaded) => {
     expect(yaml(text, env).config).toMatchObject(loaded);
   });
 
   it.each([
-    ["node_id: x-${NONE}", /^m\.yml:1: \$\{NONE\}: NONE is not set/],
-    ["node_id: '${'", /^m\.yml:1: \$\{ is not \$\{NAME\}/],
-    ["node_id: ${1A}", /is not \$\{NAME\} or \$\{NAME:-default\}/],
-    ["node_id: ${A:?gone}", /is not \$\{NAME\} or \$\{NAME:-default\}/],
-    ["node_id: ${EMPTY}", /^m\.yml:1: node_id: "" is not a name/],
-  ])("rejects `%s`", (text, message) => {
+    ["an unset variable", "node_id: x-${NONE}", /^m\.yml:1: \$\{NONE\}: NONE is not set/],
+    ["an unclosed brace", "node_id: '${'", /^m\.yml:1: \$\{ is not \$\{NAME\}/],
+    [
+      "a name that starts with a digit",
+      "node_id: ${1A}",
+      /is not \$\{NAME\} or \$\{NAME:-default\}/,
+    ],
+    ["the shell operator :?", "node_id: ${A:?gone}", /is not \$\{NAME\} or \$\{NAME:-default\}/],
+    [
+      "an empty variable as the node ID",
+      "node_id: ${EMPTY}",
+      /^m\.yml:1: node_id: "" is not a name/,
+    ],
+  ])("the parser rejects %s: `%s`", (_label, text, message) => {
     expect(refusal(() => yaml(text, env))[0]).toMatch(message);
   });
 });
@@ -286,22 +299,31 @@ describe("the error report", () => {
 
 describe("// and /* */ comments", () => {
   it.each([
-    '{\n  "data_dir": "/a//b/*c*/",\n  // the name\n  "node_id": "m1"\n}',
-    '// first line: a "quote\n{"data_dir": "/a//b/*c*/", "node_id": "m1"} // last line',
-    '{"data_dir": "/a//b/*c*/", /* two\r\nlines */ "node_id": /**/ "m1" // name\r\n}',
-    '\ufeff{"data_dir": "/a//b/*c*/",\n// the name\n"node_id": "m1"}',
-  ])("are skipped in the JSON file %j", (text) => {
+    [
+      "with a comment between two keys",
+      '{\n  "data_dir": "/a//b/*c*/",\n  // the name\n  "node_id": "m1"\n}',
+    ],
+    [
+      "that starts and ends with a comment",
+      '// first line: a "quote\n{"data_dir": "/a//b/*c*/", "node_id": "m1"} // last line',
+    ],
+    [
+      "with CRLF line endings",
+      '{"data_dir": "/a//b/*c*/", /* two\r\nlines */ "node_id": /**/ "m1" // name\r\n}',
+    ],
+    ["with a byte order mark", '\ufeff{"data_dir": "/a//b/*c*/",\n// the name\n"node_id": "m1"}'],
+  ])("are skipped in a JSON file %s", (_label, text) => {
     const plain = yaml('{"data_dir": "/a//b/*c*/", "node_id": "m1"}');
     expect(yaml(text).config).toEqual(plain.config);
     expect(yaml(text).warnings).toEqual(plain.warnings);
   });
 
   it.each([
-    '{\n  // the name\n  "node_id": "m1",\n}',
-    "{\n  /* the name */ node_id: m1 }",
-    "data_dir: /a\n/* the name */ node_id: m1",
-    "data_dir: /a\n// the name\nnode_id: m1",
-  ])("are rejected in the YAML file %j", (text) => {
+    ["// in flow style", '{\n  // the name\n  "node_id": "m1",\n}'],
+    ["/* */ in flow style", "{\n  /* the name */ node_id: m1 }"],
+    ["/* */ in block style", "data_dir: /a\n/* the name */ node_id: m1"],
+    ["// in block style", "data_dir: /a\n// the name\nnode_id: m1"],
+  ])("are rejected in a YAML file (%s)", (_label, text) => {
     expect(refusal(() => yaml(text)).join("\n")).toMatch(/m\.yml:2.*start comments with `#`/);
   });
 });

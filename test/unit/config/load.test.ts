@@ -225,18 +225,26 @@ describe.each(raftTable)("the key raft.%s", (...row) => {
 
 describe("log_format", () => {
   it.each([
-    { yaml: "log_format: json" },
-    { yaml: "log_format:" },
-    { env: { QUIDDITCH_LOG_FORMAT: "json" } },
-  ])("accepts the configuration %j without a warning", (given) => {
+    ["json in the file", { yaml: "log_format: json" }],
+    ["an empty value", { yaml: "log_format:" }],
+    ["json in the environment variable", { env: { QUIDDITCH_LOG_FORMAT: "json" } }],
+  ])("accepts %s without a warning", (_label, given) => {
     expect(warnings(given)).toEqual(warnings({}));
   });
 
   it.each([
-    [{ yaml: "# first\nlog_format: text" }, /^m\.yml:2: .*no other format exists/],
-    [{ yaml: "log_format: {a: 1}" }, /^m\.yml:1: .* (a map|this) is not /],
-    [{ env: { QUIDDITCH_LOG_FORMAT: "text" } }, /^QUIDDITCH_LOG_FORMAT: .*no other format exists/],
-  ])("rejects the configuration %j", (given, message) => {
+    [
+      "the value 'text' in the file",
+      { yaml: "# first\nlog_format: text" },
+      /^m\.yml:2: .*no other format exists/,
+    ],
+    ["a map as its value", { yaml: "log_format: {a: 1}" }, /^m\.yml:1: .* (a map|this) is not /],
+    [
+      "the value 'text' in the environment variable",
+      { env: { QUIDDITCH_LOG_FORMAT: "text" } },
+      /^QUIDDITCH_LOG_FORMAT: .*no other format exists/,
+    ],
+  ])("rejects %s", (_label, given, message) => {
     expect(refusal(given)).toEqual([expect.stringMatching(message)]);
   });
 });
@@ -276,15 +284,19 @@ describe("command-line flags", () => {
   );
 
   it.each([
-    [["--no-such"], "there is no flag --no-such"],
-    [["-x"], '"-x" is neither a command nor a flag'],
-    [["serve"], '"serve" is neither a command nor a flag'],
-    [["--node-id"], "--node-id needs a value"],
-    [["--node-id", "--raft-port", "1"], "--node-id needs a value"],
-    [["--node-id", "a", "--node-id", "b"], "--node-id is given twice"],
-    [["--timeout", "1s"], "there is no flag --timeout"],
-    [["health", "--data-dir", "/d"], "there is no flag --data-dir"],
-  ])("the arguments %j are a usage error", (argv, message) => {
+    ["an unknown flag", ["--no-such"], "there is no flag --no-such"],
+    ["an unknown short flag", ["-x"], '"-x" is neither a command nor a flag'],
+    ["an unknown command", ["serve"], '"serve" is neither a command nor a flag'],
+    ["a last flag without its value", ["--node-id"], "--node-id needs a value"],
+    ["a flag in place of a value", ["--node-id", "--raft-port", "1"], "--node-id needs a value"],
+    ["a repeated flag", ["--node-id", "a", "--node-id", "b"], "--node-id is given twice"],
+    ["--timeout without the health command", ["--timeout", "1s"], "there is no flag --timeout"],
+    [
+      "--data-dir with the health command",
+      ["health", "--data-dir", "/d"],
+      "there is no flag --data-dir",
+    ],
+  ])("%s is a usage error", (_label, argv, message) => {
     const failed = failure({ argv });
     expect(failed.exit).toBe(exitCode.usage);
     expect(failed.message).toContain(message);
@@ -472,15 +484,20 @@ function secured(mode: string): string {
   return `tls: {mode: ${mode}, ca_file: /a, cert_file: /b, key_file: /c}\n`;
 }
 
-describe("security.plain_text_roles", () => {
+describe("security.plain_text_roles (the roles of callers without TLS)", () => {
   it.each([
-    ["optional", "", ["coordination", "node"]],
-    ["required", "", ["reader"]],
-    ["optional", "security: {plain_text_roles: [reader]}", ["reader"]],
-    ["optional", "security: {plain_text_roles: []}", []],
-    ["required", "security: {plain_text_roles: none}", []],
-    ["optional", "security: {plain_text_roles: 'node, reader'}", ["node", "reader"]],
-  ])("if TLS is %s, the YAML %j gives callers without TLS the roles %j", (mode, text, roles) => {
+    ["defaults to coordination and node", "optional", "", ["coordination", "node"]],
+    ["defaults to reader", "required", "", ["reader"]],
+    ["accepts a list of roles", "optional", "security: {plain_text_roles: [reader]}", ["reader"]],
+    ["accepts an empty list", "optional", "security: {plain_text_roles: []}", []],
+    ["reads 'none' as no roles", "required", "security: {plain_text_roles: none}", []],
+    [
+      "accepts comma-separated roles",
+      "optional",
+      "security: {plain_text_roles: 'node, reader'}",
+      ["node", "reader"],
+    ],
+  ])("%s if TLS is %s", (_label, mode, text, roles) => {
     expect(serve({ yaml: `${secured(mode)}${text}` }).plainTextRoles).toEqual(roles);
   });
 
@@ -566,8 +583,12 @@ describe("the health subcommand", () => {
 });
 
 it.each([
-  [{ argv: ["--grpc-server", "grpc-js"] }, "--grpc-server"],
-  [{ env: { QUIDDITCH_GRPC_SERVER: "grpc-js" } }, "QUIDDITCH_GRPC_SERVER"],
-])("accepts the obsolete option %j, and warns that it has no effect", (given, origin) => {
+  ["flag --grpc-server", { argv: ["--grpc-server", "grpc-js"] }, "--grpc-server"],
+  [
+    "variable QUIDDITCH_GRPC_SERVER",
+    { env: { QUIDDITCH_GRPC_SERVER: "grpc-js" } },
+    "QUIDDITCH_GRPC_SERVER",
+  ],
+])("accepts the obsolete %s, and warns that it has no effect", (_label, given, origin) => {
   expect(warnings(given)).toMatchObject([{ event: "config-key-without-effect", origin }]);
 });

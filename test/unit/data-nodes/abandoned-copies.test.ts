@@ -56,11 +56,11 @@ describe.each<[string, Command]>([
   ["that was removed", replicas(0)],
   ["of a purged index", { kind: "index.delete", name: "logs" }],
 ])("a copy %s", (_, ending) => {
-  it("is deleted if it never started and its node creates it after the removal", async () => {
+  it("is deleted if a late create request creates it on its node", async () => {
     expect(await isKept(await afterEnd(ending, { starts: false }))).toBe(false);
   });
 
-  it("is kept if it had started and reappears, as an operator may have restored it", async () => {
+  it("is kept if it had been started before and its files reappear", async () => {
     expect(await isKept(await afterEnd(ending, { starts: true }))).toBe(true);
   });
 
@@ -85,7 +85,7 @@ it("removes a deleted index's copy that is created after its node re-registered"
   expect(node.shards).toEqual([]);
 });
 
-it("the leader remembers only the newest abandoned copies that it requested itself", () => {
+it("the leader remembers a limited number of copies that it requested and then abandoned", () => {
   const abandoned = new AbandonedCopies();
   const count = limits.abandonedCopiesCount;
   for (let n = 0; n <= 2 * count; n += 1) {

@@ -45,7 +45,7 @@ function leaderOf({ controller }: LeaderFixture): LeaderContext {
   };
 }
 
-describe("the 35 s delay until Go coordination nodes see a new node", () => {
+describe("the 35 s delay before a new data node gets primaries", () => {
   it("a new node gets replicas at once, and primaries after 35 s", async () => {
     const harness = await withCoordinationNodes(2);
     await create(harness, 12, 1);
@@ -110,7 +110,7 @@ describe("the 35 s delay until Go coordination nodes see a new node", () => {
     expect(harness.primariesPerNode("books")).toEqual([0, 2]);
   });
 
-  it("a planned restart that would promote a new node waits, but a failover does not", async () => {
+  it("postpones a planned restart of the primary's node, but not a failover", async () => {
     const harness = await withCoordinationNodes(1);
     await create(harness, 1, 1);
     await join(harness, "e2");

@@ -77,7 +77,7 @@ describe("a forced primary", () => {
     });
   });
 
-  it("is created empty with acceptDataLoss, unlike the primary of a new index", () => {
+  it("is requested with the flag acceptDataLoss, unlike the primary of a new index", () => {
     const forced = force("emptyPrimary", "n3");
     expect(look(forced, "n3", []).shardRequest).toMatchObject({
       source: "empty",
@@ -169,7 +169,7 @@ describe("a write block", () => {
     },
   };
 
-  it.each(Object.entries(blockers))("is sent to a primary that is back in %s", (_, blocker) => {
+  it.each(Object.entries(blockers))("is sent to a returning primary in %s", (_, blocker) => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const lost = reportedCopy(cluster, "logs", 0, { writeBlocked: false });
@@ -198,7 +198,7 @@ describe("a write block", () => {
     });
   });
 
-  it("is set by closing an index, but not changed by creating or deleting an index", () => {
+  it("is set when an index is closed, but not when one is created or deleted", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const before = cluster.index("logs");

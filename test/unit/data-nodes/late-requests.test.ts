@@ -31,7 +31,7 @@ function kindOn(cluster: StateFixture, nodeId: string, entry: ReportedShard): st
   return shardDispositionOf(nodeContextOf(cluster, nodeId, [entry]), entry).kind;
 }
 
-it.each(["initializing", "started"] as const)("deletes a cancelled copy in state %s", (phase) => {
+it.each(["initializing", "started"] as const)("deletes a cancelled copy that a node reports as %s", (phase) => {
   const { cluster, late } = afterCancellation();
   expect(kindOn(cluster, "n2", { ...late, phase })).toBe("delete");
 });
@@ -42,7 +42,7 @@ it("keeps a cancelled copy while no in-sync copy is active", () => {
   expect(kindOn(cluster, "n2", late)).toBe("keep");
 });
 
-it("treats an unknown copy as dangling if no cancellation is recorded for its node", () => {
+it("treats an unknown copy as dangling unless it was cancelled on that node", () => {
   const { cluster, late } = afterCancellation();
   expect(kindOn(cluster, "n2", { ...late, allocationId: "unknown" })).toBe("dangling");
   expect(kindOn(cluster, "n1", late)).toBe("dangling");

@@ -50,7 +50,7 @@ describe("change detection for statistics", () => {
     expect(isCpuLoadChanged(told, now)).toBe(isNews);
   });
 
-  it("reports 8 changes while a shard size doubles in steps of one byte", () => {
+  it("reports only 8 changes while a shard grows from 1000 to 2000 bytes", () => {
     expect(isSizeChanged(0, 0)).toBe(false);
     expect(isSizeChanged(0, 1)).toBe(true);
     let news = 0;
@@ -59,7 +59,7 @@ describe("change detection for statistics", () => {
     expect(news).toBe(8);
   });
 
-  it("delivers changes in one batch, when statsQuietMs have passed since the first change", () => {
+  it("delivers changes in one batch, a fixed delay after the first change", () => {
     const news = new ChangedStats();
     expect(news.isDue(0)).toBe(false);
     news.noteNode("n1", 100);
@@ -95,7 +95,7 @@ describe("the disk watermark level", () => {
     [700, "free-byte", absolute, "low"],
     [800, "free-byte", absolute, "high"],
     [900, "free-byte", absolute, "flood"],
-  ] as const)("is '$3' at %i of 1000 bytes (%s watermarks)", (usedBytes, _, settings, stage) => {
+  ] as const)("is '$3' if %i of 1000 bytes are used (%s watermarks)", (usedBytes, _, settings, stage) => {
     expect(diskStage({ totalBytes: 1_000, usedBytes }, settings)).toBe(stage);
   });
 });

@@ -106,7 +106,7 @@ describe("the health status of a data node", () => {
     expect(verdictOf(initialLiveness(7, "offline"), capable, 7).status).toBe("offline");
   });
 
-  it("is reachable after an answer, but not after a refusal, a timeout or a wrong node", () => {
+  it("is 'reachable' only if the node itself answered the last probe", () => {
     expect(after().reachable).toBe(false);
     expect(after([0, "answered"]).reachable).toBe(true);
     for (const kind of ["refused", "silent", "stranger"] as const) {
@@ -115,7 +115,7 @@ describe("the health status of a data node", () => {
     expect(after([0, "answered"], [1, "heartbeat"]).reachable).toBe(true);
   });
 
-  it("is updated if the status or reason changes, except the reason of an offline node", () => {
+  it("is updated for a new reason, unless the node is already offline", () => {
     const healthy = { status: "healthy", statusReason: "" } as const;
     expect(isNewVerdict(healthy, { status: "healthy", reason: "" })).toBe(false);
     expect(isNewVerdict(healthy, { status: "offline", reason: "silent" })).toBe(true);

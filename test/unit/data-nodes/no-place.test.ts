@@ -56,7 +56,7 @@ describe("a new index", () => {
     );
   });
 
-  it("without a data node, turns from yellow to red when the feature version rises", async () => {
+  it("turns from yellow to red after `upgrade finish` if there is no data node", async () => {
     const harness = await LeaderFixture.start({ capable: 0 });
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(1_000);
@@ -66,7 +66,7 @@ describe("a new index", () => {
     expect(health(harness)).toBe("RED 2");
   });
 
-  it("turns red without a data node, even if the first shard.noPlace proposal fails", async () => {
+  it("turns red without a data node, even if the leader's first proposal fails", async () => {
     const harness = await LeaderFixture.start({ capable: 0 });
     const { plane } = harness;
     const propose = plane.propose.bind(plane);
@@ -127,7 +127,7 @@ describe("a new index", () => {
     expect(health(harness)).toBe("RED 1");
   });
 
-  it("stays yellow at an old feature version if allocation rules reject every node", async () => {
+  it("stays yellow before `upgrade finish`, even if no node is allowed to hold it", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: "rack" } });
     await harness.createIndex("logs", { numberOfShards: 1 });

@@ -21,7 +21,10 @@ it("keeps the disk usage and CPU load from a probe if a later heartbeat omits th
   expect(tracker).toMatchObject({ lastCpuLoad: cpuLoad, disk });
 });
 
-it.each([60_000, Infinity])("a shard's ban from a node (%d ms) is never shortened", (untilMs) => {
+it.each([
+  ["temporary", 60_000],
+  ["permanent", Infinity],
+])("a later failure does not shorten a %s ban of a shard from a node", (_label, untilMs) => {
   const tracker = newTracker();
   tracker.refuseUntil("logs/0", 10);
   tracker.refuseUntil("logs/0", untilMs);

@@ -95,7 +95,7 @@ describe("a failing data node", () => {
     );
   });
 
-  it("is marked offline later if all nodes stop responding, unless it is a Go node", async () => {
+  it("is marked offline only after an extra delay if all nodes stop responding", async () => {
     const harness = await LeaderFixture.start({ capable: 1, go: 1 });
     await harness.clock.advance(20_000);
     harness.node("n1").condition = "silent";

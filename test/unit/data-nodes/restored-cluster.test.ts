@@ -57,7 +57,7 @@ describe("restoring a shard that had not started at backup time", () => {
     expect(undecidedCount).toBe(1);
   });
 
-  it("takes the index's search engine from a node that started it after the backup", () => {
+  it("takes the index's engine kind from the node that now holds the shard", () => {
     const before = created();
     before.upgrade();
     before.ok(nodeRegister("e1", { engineKind: "sqlite-1" }));
@@ -76,7 +76,7 @@ describe("restoring a shard that had not started at backup time", () => {
   });
 });
 
-it("a restore reverts to the old primary if no node holds the forced new primary", () => {
+it("a backup restore undoes a forced primary if no node holds that copy", () => {
   const before = StateFixture.withNodes(2);
   before.startedIndex("logs", 0);
   const { allocationId } = before.copy("logs", 0);

@@ -91,7 +91,7 @@ describe("the leader, with 4 nodes and an index of 10 shards and 1 replica", () 
   });
 });
 
-describe("a cluster of Go data nodes", () => {
+describe("a cluster of legacy Go data nodes", () => {
   it("stays red and recreates no shard until a lost node returns", async () => {
     const harness = await LeaderFixture.start({ go: 4 });
     await harness.createIndex("logs", { numberOfShards: 8 });

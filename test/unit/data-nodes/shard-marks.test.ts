@@ -258,9 +258,9 @@ it.each(seeds)("no shard is left unreconciled after random faults (seed %i)", as
 });
 
 it.each([
-  ["records the deletion of a copy", true],
-  ["does not record a deletion on a node without fencing", false],
-])("%s if reconciliation takes several iterations", async (_, isFenced) => {
+  ["records that a node has deleted an old copy", true],
+  ["records no deletion for a node that may still obey an earlier leader", false],
+])("a reconciliation in several steps %s", async (_, isFenced) => {
   const plane = FakeControlPlane.withInvariantChecks();
   const { fixture } = plane;
   fixture.ok({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });

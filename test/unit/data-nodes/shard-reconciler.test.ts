@@ -76,7 +76,7 @@ describe("reconciliation of missing copies", () => {
 });
 
 describe("reconciliation of initializing copies", () => {
-  it("starts a Go node's copy only if the node acknowledged this leader's create request", () => {
+  it("starts a copy on a legacy Go node only after an acknowledged create request", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "g1");
@@ -200,7 +200,7 @@ describe("updates of a copy's role, term and peers", () => {
     expect(found).toEqual({ recovering: true });
   });
 
-  it("sends nothing to a Go node", () => {
+  it("sends no update to a legacy Go node", () => {
     const cluster = goCluster(1);
     createIndexOn(cluster, "logs", "g1");
     const picture = nodeContextOf(cluster, "g1", [shardReport("logs", 0)]);
@@ -276,7 +276,7 @@ describe("reconciliation of obsolete copies", () => {
     expect(reconcileShard(picture, "what/3")).toEqual({});
   });
 
-  it("keeps a dangling shard on a Go node after a copy fails there and starts elsewhere", () => {
+  it("does not mistake a dangling shard on a legacy Go node for a failed copy", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "g1");

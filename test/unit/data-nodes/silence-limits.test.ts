@@ -33,7 +33,7 @@ describe("the adaptive failure timeouts of a node", () => {
   it.each([
     ["have their defaults before any response", heard(1000, 0), 5000, 6000],
     ["have their defaults with less than 60 s of history", heard(1000, 59), 5000, 6000],
-    ["are not lowered after only 29 responses", heard(3000, 29), 5000, 9000],
+    ["are not lowered while there are too few responses (29)", heard(3000, 29), 5000, 9000],
     [
       "are at their minimum after 60 s of regular responses",
       heard(1000, 60),
@@ -68,7 +68,7 @@ describe("the adaptive failure timeouts of a node", () => {
     }
   });
 
-  it("are below the default only after two unanswered probes to a node with peer recovery", () => {
+  it("mark a node offline early only after two unanswered probes", () => {
     let liveness = steady(120);
     const silentMs = limits.lostFloorMs + 100;
     const lastMs = liveness.heardAtMs;
@@ -196,10 +196,10 @@ describe("failure detection over many simulated probes", () => {
   });
 
   it.each([
-    ["often", 3, 0.6, 10],
-    ["rarely", 4, 2.5, 2],
-    ["once an hour", 9, 0.1, 3600],
-  ] as const)("keeps a node online if it pauses briefly %s", (_name, seed, shape, every) => {
+    ["frequent", 3, 0.6, 10],
+    ["very frequent, mostly tiny", 4, 2.5, 2],
+    ["hourly", 9, 0.1, 3600],
+  ] as const)("keeps a node online despite short pauses (%s)", (_name, seed, shape, every) => {
     // The interval before a pause and the pause itself stay below the floor, so no history matters.
     const mostMs = limits.lostFloorMs - 1.1 * limits.probeIntervalMs - 2 * limits.tickMs;
     let pausedAt = -1;

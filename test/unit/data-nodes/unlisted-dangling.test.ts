@@ -29,7 +29,7 @@ function learn(cluster: StateFixture, shards: readonly ReportedShard[]): void {
   expect(cluster.state.nodes.get("g1")?.dangling).toHaveLength(listedMax);
 }
 
-describe("a dangling shard that the cluster state omits because of the limit per node", () => {
+describe("a dangling shard that does not fit in its node's dangling list", () => {
   it("is not mistaken for a new copy that an earlier leader requested", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
@@ -52,7 +52,7 @@ describe("a dangling shard that the cluster state omits because of the limit per
     expect(reconcileShard(picture, "logs/0")).toEqual({});
   });
 
-  it("is not deleted after a copy fails on its node and starts on another node", () => {
+  it("is not mistaken for a failed copy and deleted", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "g1");

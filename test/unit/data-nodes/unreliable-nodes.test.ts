@@ -75,7 +75,7 @@ describe("a node that has accepted a higher epoch than the current leader's", ()
   });
 });
 
-describe("a Go node that restarts instantly", () => {
+describe("a legacy Go node that restarts instantly", () => {
   it("is queried for its files again, although it never appeared to be down", async () => {
     const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");

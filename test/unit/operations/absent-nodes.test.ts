@@ -59,9 +59,12 @@ async function cutUnderWrites(
 }
 
 describe("a replica that its primary reports as failed", () => {
-  it.each([[["n1"]], [["n1", "n2"]]])(
-    "gets the reason node_left if the nodes %j are partitioned away",
-    async (lostIds) => {
+  it.each([
+    ["its node is", ["n1"]],
+    ["its node and a second node are", ["n1", "n2"]],
+  ])(
+    "is unassigned with the reason node_left if %s partitioned away",
+    async (_label, lostIds) => {
       const operated = await OperatedCluster.start(6);
       await operated.createIndex("logs", 6, 2);
       await cutUnderWrites(operated, lostIds);
@@ -86,8 +89,8 @@ describe("a replica that its primary reports as failed", () => {
   });
 });
 
-describe.each(["crash", "stop"])("the loss of a data node by a %s", (how) => {
-  it("an undelete does not turn two losses, minutes apart, into a mass loss", async () => {
+describe.each(["crash", "stop"])("data nodes that %s", (how) => {
+  it("two losses minutes apart do not delay the rebuild of an undeleted index", async () => {
     const operated = await OperatedCluster.start(5);
     await operated.createIndex("logs", 5, 2);
     await operated.propose({ kind: "index.delete", name: "logs" });
@@ -101,7 +104,7 @@ describe.each(["crash", "stop"])("the loss of a data node by a %s", (how) => {
     expect(clusterHealth(stateOf(operated)).status).toBe("GREEN");
   });
 
-  it("a new leader keeps delaying rebuilds after a mass loss, even if some are done", async () => {
+  it("a new leader keeps delaying rebuilds after several nodes were lost at once", async () => {
     const operated = await OperatedCluster.start(5);
     const { cluster } = operated;
     await operated.createIndex("three", 1, 2);
@@ -122,7 +125,7 @@ describe.each(["crash", "stop"])("the loss of a data node by a %s", (how) => {
   });
 
   it.each(["before", "after"])(
-    "removing the node %s an index is deleted leaves no tombstone or drain intent",
+    "no tombstone or drain is left if the node is removed %s an index deletion",
     async (when) => {
       const operated = await OperatedCluster.start(3);
       await operated.createIndex("logs", 3, 1);
@@ -227,7 +230,7 @@ it("a clean shutdown of a zone delays rebuilds until its nodes are removed", asy
 });
 
 describe("a deleted index", () => {
-  it("is incomplete after the node with its last copy has returned with an empty disk", async () => {
+  it("is incomplete if the node of its last copy returns with an empty disk", async () => {
     const operated = await OperatedCluster.start(2);
     const { cluster } = operated;
     await operated.createIndex("logs", 2, 0);
@@ -253,7 +256,7 @@ describe("a deleted index", () => {
     ["primary", "starts once without its files"],
     ["replica", "stops"],
     ["replica", "starts once without its files"],
-  ])("can be undeleted if its %s's node is removed and its other node %s", async (role, how) => {
+  ])("can be undeleted without its %s's node, even if the other node %s", async (role, how) => {
     const operated = await OperatedCluster.start(3);
     const { cluster } = operated;
     await operated.createIndex("logs", 1, 1);
@@ -285,7 +288,7 @@ describe("a deleted index", () => {
     expect(await listed()).toMatchObject([{ unavailable_shards_count: 0, lost_shards_count: 0 }]);
   });
 
-  it("is purged without waiting for a removed node that stopped before an upgrade", () => {
+  it("is purged without waiting for a removed node, even across an upgrade", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok({ kind: "cluster.init", clusterUuid: "cluster-uuid-----------", clusterName: "t" });
     cluster.ok({ kind: "cluster.upgrade", featureVersion: 13 });

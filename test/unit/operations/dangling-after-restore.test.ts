@@ -118,9 +118,9 @@ it.each(["stops", "crashes"])("index adopt fails if a node with a copy %s", asyn
 });
 
 it.each([
-  { index: "is newer than the backup", isInBackup: false },
-  { index: "moved to it after the backup", isInBackup: true },
-])("after a restore, a drained node is not empty if its copy $index", async ({ isInBackup }) => {
+  { index: "its index is newer than the backup", isInBackup: false },
+  { index: "it received a copy after the backup", isInBackup: true },
+])("a drained node does not count as empty after a restore if $index", async ({ isInBackup }) => {
   const operated = await OperatedCluster.start(isInBackup ? 1 : 0);
   if (isInBackup) await operated.createIndex("logs", 1, 0);
   await operated.addNode("late");
@@ -163,7 +163,7 @@ it.each([1, 2, 3])(
   },
 );
 
-it("a drained node is not empty if it has the last dangling copy not being discarded", async () => {
+it("a drained node does not count as empty while it has the last dangling copy", async () => {
   const operated = await OperatedCluster.start(2);
   await undo(operated, () => operated.createIndex("logs", 1, 1));
   await operated.admin("node drain n1");
@@ -177,7 +177,7 @@ it("a drained node is not empty if it has the last dangling copy not being disca
   expect((await operated.admin("node intents")).output).toContain("dangling shard of logs");
 });
 
-it("a drained node is not empty if it sends heartbeats but never reports its shards", async () => {
+it("a drained node does not count as empty until it has reported its shards", async () => {
   const operated = await OperatedCluster.start(1);
   const node = operated.cluster.addNode("n2");
   node.handle = () => new Promise(() => undefined);

@@ -20,7 +20,7 @@ it("lists a deleted index as incomplete after a Go data node has lost its files"
   expect((await operated.admin("index deleted")).output).toContain("incomplete");
 });
 
-it("warns of the last copy of a deleted index on a drained node that has stopped", async () => {
+it("warns if a stopped, drained node has the last copy of a deleted index", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.createIndex("logs", 1, 0);
   await operated.addNode("n2");
@@ -33,11 +33,15 @@ it("warns of the last copy of a deleted index on a drained node that has stopped
 });
 
 const losses = ["n1", "n2"].flatMap((gone) =>
-  [true, false].map((isDrained) => ({ gone, isDrained })),
+  [true, false].map((isDrained) => ({
+    gone,
+    isDrained,
+    how: isDrained ? "during a drain" : "without a drain",
+  })),
 );
 
 it.each(losses)(
-  "undelete uses the surviving copy if node $gone has crashed (drained before: $isDrained)",
+  "undelete uses the surviving copy if node $gone has crashed $how",
   async ({ gone, isDrained }) => {
     const operated = await OperatedCluster.start(2);
     const { cluster } = operated;
@@ -71,7 +75,7 @@ it("safe-to-restart ignores the recovery of a deleted index whose name was reuse
 });
 
 it.each([0, 1])(
-  "a primary with %i replicas rejects writes after its node missed the index's deletion",
+  "a primary rejects writes if its index was deleted during a partition (replicas: %i)",
   async (replicasCount) => {
     const operated = await OperatedCluster.start(2);
     const { cluster } = operated;

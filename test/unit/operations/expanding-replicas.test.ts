@@ -81,7 +81,7 @@ it.each([
   },
   { range: "0-all", line: "node drain n1", count: 1 },
   { range: "0-1", line: `index settings logs ${key}=0-all`, count: 2 },
-])("after '$line', the replica count is $count once relocations end", async (one) => {
+])("auto_expand_replicas settles at a replica count of $count after '$line'", async (one) => {
   const operated = await withRange(3, one.range);
   await operated.cluster.clock.advance(5000);
   expect(await operated.admin(one.line)).toMatchObject({ exit: 0 });
@@ -94,7 +94,7 @@ it.each([
   expect(nodeIds()).toEqual(atEnd);
 });
 
-it("auto_expand_replicas set at an old feature version applies only once set again", async () => {
+it("an auto_expand_replicas value from before the upgrade must be set again to apply", async () => {
   const operated = await OperatedCluster.start(2, {}, 1, featureVersions.protections - 1);
   await operated.createIndex("logs", 1, 0);
   await operated.cluster.setCustomSettings("logs", { [key]: "0-1" });

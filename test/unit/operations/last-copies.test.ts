@@ -26,7 +26,7 @@ async function withOneCopy(recoveryMs: number): Promise<OperatedCluster> {
 }
 
 describe("a node that is being drained", () => {
-  it.each(["stops", "crashes"])("is not empty if it %s with a last copy", async (how) => {
+  it.each(["stops", "crashes"])("is not empty if it %s while holding a last copy", async (how) => {
     const operated = await withOneCopy(30_000);
     const { cluster } = operated;
     await operated.setIntent("drain", "n1");
@@ -83,7 +83,7 @@ describe("a node that is being drained", () => {
     expect(await progressOf(operated)).toMatchObject({ is_empty: false });
   });
 
-  it("is not empty if it has a deleted index whose other copy was lost with a disk", async () => {
+  it("is not empty if a disk loss leaves it with the last copy of a deleted index", async () => {
     const operated = await OperatedCluster.start(2);
     await operated.createIndex("books", 1, 1);
     await operated.propose({ kind: "index.delete", name: "books" });

@@ -20,7 +20,7 @@ it.each([2, 3, 4])("starts new primaries although 1 of %i nodes is dead", async 
 });
 
 it.each([200, 500, 1_000])(
-  "a former primary acknowledges no write if it had restarted %i ms into its replica's recovery",
+  "a former primary acknowledges no write (it restarted %i ms after a peer recovery began)",
   async (restartMs) => {
     const operated = await OperatedCluster.start(1);
     const { cluster } = operated;

@@ -28,7 +28,10 @@ async function startWithIndex(nodesCount: number, ageMs = 0): Promise<DevNodeClu
   return operated.cluster;
 }
 
-describe.each([0, 120_000])("a data node with an uptime of %i ms", (ageMs) => {
+describe.each([
+  ["has just started", 0],
+  ["has run for two minutes", 120_000],
+])("a data node that %s", (_label, ageMs) => {
   it("loses its primary to a replica at the first refused connection", async () => {
     const cluster = await startWithIndex(3, ageMs);
     const node = cluster.node(primaryNode(cluster));

@@ -113,7 +113,7 @@ it("does not suggest removing a lost node that has the last copy", async () => {
   expect(JSON.stringify(findings)).not.toContain("node remove");
 });
 
-it("a drained node is not empty while it opens a last copy on a remounted disk", async () => {
+it("a drained node does not count as empty while it is opening a shard's last copy", async () => {
   const operated = await OperatedCluster.start(1);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 0);
@@ -129,7 +129,7 @@ it("a drained node is not empty while it opens a last copy on a remounted disk",
 });
 
 it.each([10, featureVersionMax])(
-  "does not reassign the replica of a restarting node despite writes (feature version %i)",
+  "a replica waits for its restarting node even if it misses writes (feature version %i)",
   async (version) => {
     const operated = await OperatedCluster.start(3, {}, 1, version);
     const { cluster } = operated;
@@ -159,7 +159,7 @@ it("shard explain suggests the placeholder NEW_NODE if no node can take the prim
   expect(output).toContain("shard allocate-empty-primary logs 0 NEW_NODE");
 });
 
-it("a drained node is not empty if its outdated copy is the last copy of a shard", async () => {
+it("a drained node does not count as empty if it has a shard's last, outdated copy", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 1);

@@ -155,7 +155,7 @@ const severities: readonly SeverityCase[] = [
 ];
 
 describe("the combined verdict of the rules", () => {
-  it.each(severities)("is $verdict if the rules return $kinds", ({ kinds, verdict, codes }) => {
+  it.each(severities)("is $verdict if the objections are $kinds", ({ kinds, verdict, codes }) => {
     const question = objectionable(kinds);
     const worst = codes.find((code) =>
       objections(question).some((made) => made.code === code && made.verdict === verdict),
@@ -214,7 +214,7 @@ describe("placement decisions", () => {
     expect(decideRemain(nodeQuestion(cluster, "n1")).verdict).toBe("yes");
   });
 
-  it("an uneven spread gives the verdict not_preferred, and max_shards gives no", () => {
+  it("an uneven spread only makes a node less preferred, but max_shards rejects it", () => {
     const cluster = new StateFixture();
     cluster.ok(register("n1"));
     cluster.ok(register("n2", { maxShards: 1 }));

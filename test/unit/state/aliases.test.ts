@@ -109,7 +109,7 @@ describe("aliases", () => {
       "is the name of an index",
     ],
     [
-      "a removal of a missing alias",
+      "the removal of a nonexistent alias",
       [aliasRemove("a", "x")],
       "alias_not_found",
       "required alias [x]",
@@ -133,7 +133,7 @@ describe("aliases", () => {
       [aliasAdd("a", "x", { indexRouting: "" })],
       ...(["invalid_argument", "index routing must not be empty"] as const),
     ],
-  ])("the whole request is rejected if it has %s", (_, actions, code, text) => {
+  ])("rejects the whole request if it contains %s", (_, actions, code, text) => {
     const cluster = withIndices("a", "b");
     const command = indexAliases(
       ...(actions.length === 0 ? [] : [aliasAdd("b", "fine")]),

@@ -104,12 +104,15 @@ it("the allocation checks for a new index match a brute-force check on random cl
 });
 
 it.each([
-  { tiering: { defaultTier: "warm,cold,hot", tierRules: {} } },
-  {
-    tiering: { defaultTier: "frozen", tierRules: {} },
-    custom: { "index.routing.allocation.include._tier_preference": "warm,cold,hot" },
-  },
-])("a new index with %j uses the first listed tier that has a healthy node", (tiers) => {
+  ["default_tier", { tiering: { defaultTier: "warm,cold,hot", tierRules: {} } }],
+  [
+    "_tier_preference",
+    {
+      tiering: { defaultTier: "frozen", tierRules: {} },
+      custom: { "index.routing.allocation.include._tier_preference": "warm,cold,hot" },
+    },
+  ],
+])("a new index uses the first tier in its %s that has a healthy node", (_label, tiers) => {
   const cluster = new PlannedCluster();
   cluster.addNode("n1", { tier: "warm", status: "offline" });
   cluster.addNode("n2", { tier: "cold" });

@@ -33,7 +33,7 @@ describe("cluster.init", () => {
   });
 });
 
-describe("cluster.move", () => {
+describe("cluster.move (between the Raft and Kubernetes backends)", () => {
   const founded = (): StateFixture => {
     const cluster = new StateFixture();
     cluster.ok({ ...init, featureVersion: featureVersionMax });
@@ -118,7 +118,7 @@ describe("cluster.settings", () => {
 });
 
 describe("feature versions", () => {
-  it.each([0, 2, 3, 4, 5, featureVersionMax + 1])("rejects the version %i", (featureVersion) => {
+  it.each([0, 2, 3, 4, 5, featureVersionMax + 1])("version %i is rejected as unsupported", (featureVersion) => {
     const cluster = new StateFixture();
     const upgrade: Command = { kind: "cluster.upgrade", featureVersion };
     expect(validateCommand(upgrade)).toMatchObject({ code: "invalid_argument" });

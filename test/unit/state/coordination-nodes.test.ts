@@ -83,7 +83,7 @@ describe("the delay before primaries may move to a node that has just joined", (
     expect(waitMs(cluster)).toBe(0);
   });
 
-  it("applies before the upgrade is finished, without storing the new field reachableAtMs", () => {
+  it("applies even before `upgrade finish`, but stores no new field", () => {
     const cluster = new StateFixture();
     configure(cluster, { [setting]: "on" });
     cluster.ok(nodeRegister("n1"));
@@ -121,7 +121,7 @@ describe("the warning that a data node has changed its address", () => {
     expect(textsOf(cluster)).toEqual([]);
   });
 
-  it("is not cleared by a call that an earlier incarnation of the node reported", () => {
+  it("is not cleared by a stale report from before the node re-registered", () => {
     const cluster = moved();
     cluster.ok(register({ bindAddr: "10.0.0.3" }));
     const stale = { epoch: 1, nodeId: "e1", incarnation: 1, ageMs: 0 };
@@ -131,7 +131,7 @@ describe("the warning that a data node has changed its address", () => {
     ]);
   });
 
-  it("clears after a day, on a return to the old address, or with coordination_delays off", () => {
+  it("clears if a day passes, the old address returns, or coordination_delays is off", () => {
     const [back, later, off] = [moved(), moved(), moved()];
     back.ok(register());
     configure(later, { [setting]: "on" });

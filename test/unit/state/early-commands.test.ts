@@ -14,22 +14,44 @@ import {
 import { StateFixture } from "../../support/state/state-fixture.js";
 
 const template = { template: "component", name: "a" } as const;
-const early: readonly (readonly [number, string, Command])[] = [
-  [6, "moving the cluster", { kind: "cluster.move", to: "kubernetes" }],
-  [11, "moving the cluster", { kind: "cluster.moveStep", event: { step: "request" } }],
-  [6, "an access token", tokenSet("ci", "a")],
-  [6, "an access token", { kind: "token.delete", name: "ci" }],
+const early: readonly (readonly [string, number, string, Command])[] = [
+  ["cluster.move", 6, "moving the cluster", { kind: "cluster.move", to: "kubernetes" }],
   [
+    "cluster.moveStep",
+    11,
+    "moving the cluster",
+    { kind: "cluster.moveStep", event: { step: "request" } },
+  ],
+  ["token.set", 6, "an access token", tokenSet("ci", "a")],
+  ["token.delete", 6, "an access token", { kind: "token.delete", name: "ci" }],
+  [
+    "template.set",
     6,
     "a template",
     { kind: "template.set", ...template, body: '{"template":{}}', mustBeNew: false },
   ],
-  [6, "a template", { kind: "template.delete", template: "component", names: ["a"] }],
-  [6, "a change of aliases", indexAliases(aliasAdd("a", "x"))],
-  [6, "a change of mappings", { kind: "index.mappings", name: "a", mapping: "{}" }],
-  [6, "a mapping in OpenSearch's form", indexCreate("b", {}, { mappings: "{}" })],
-  [6, "taking over an index with its documents", indexAdopt("b", ["n1"])],
   [
+    "template.delete",
+    6,
+    "a template",
+    { kind: "template.delete", template: "component", names: ["a"] },
+  ],
+  ["index.aliases", 6, "a change of aliases", indexAliases(aliasAdd("a", "x"))],
+  [
+    "index.mappings",
+    6,
+    "a change of mappings",
+    { kind: "index.mappings", name: "a", mapping: "{}" },
+  ],
+  [
+    "index.create with a JSON mapping",
+    6,
+    "a mapping in OpenSearch's form",
+    indexCreate("b", {}, { mappings: "{}" }),
+  ],
+  ["index.adopt", 6, "taking over an index with its documents", indexAdopt("b", ["n1"])],
+  [
+    "index.discard",
     6,
     "deleting dangling shards",
     {
@@ -39,8 +61,13 @@ const early: readonly (readonly [number, string, Command])[] = [
       shards: [{ nodeId: "n1", shard: 0, allocationId: "a" }],
     },
   ],
-  [6, "forcing a primary that replaces active copies", replacing()],
-  [7, "recording a backup", { kind: "cluster.backedUp", version: 1 }],
+  [
+    "forcing a primary in place of active copies",
+    6,
+    "forcing a primary that replaces active copies",
+    replacing(),
+  ],
+  ["cluster.backedUp", 7, "recording a backup", { kind: "cluster.backedUp", version: 1 }],
   ...[
     indexCreate("b", {}, { mappings: '{"_meta":{"n":1.0}}' }),
     { ...indexAdopt("b", ["n1"]), mappings: '{"_meta":{"n":1.0}}' },
@@ -49,8 +76,9 @@ const early: readonly (readonly [number, string, Command])[] = [
       ...({ kind: "template.set", ...template } as const),
       ...{ body: '{"template":{},"version":1.0}', mustBeNew: false },
     },
-  ].map((command) => [7, "the number 1.0", command] as const),
+  ].map((command) => [`the number 1.0 in ${command.kind}`, 7, "the number 1.0", command] as const),
   [
+    "index.create with a hidden alias",
     ...([6, "an alias with more than a filter"] as const),
     indexCreate("b", {}, { aliases: { x: "" }, aliasOptions: { x: { isHidden: true } } }),
   ],
@@ -66,7 +94,7 @@ function replacing(): Command {
 }
 
 describe("feature gates before `upgrade finish`", () => {
-  it.each(early)("feature version %i is required for %s (example %#)", (needed, what, command) => {
+  it.each(early)("%s requires feature version %i", (_label, needed, what, command) => {
     const cluster = new StateFixture();
     const featureVersion = needed === 6 ? 1 : needed - 1;
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion });
@@ -95,7 +123,7 @@ describe("feature gates before `upgrade finish`", () => {
   it("a command that needs a newer feature version leaves the state unchanged", () => {
     const cluster = new StateFixture();
     const context = { nowMs: 1, uuid: "u".repeat(22), epoch: 1 };
-    for (const [, , command] of early) {
+    for (const [, , , command] of early) {
       expect(apply(cluster.state, command, context).state).toBe(cluster.state);
     }
   });

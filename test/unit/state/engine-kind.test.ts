@@ -74,7 +74,7 @@ describe("node.register with a storage engine kind", () => {
   });
 });
 
-describe("the engine kind of an index", () => {
+describe("the storage engine kind of an index", () => {
   it("is stored when the first shard is assigned, without changing the index version", () => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs"));
@@ -92,9 +92,9 @@ describe("the engine kind of an index", () => {
   });
 
   it.each([
-    ["e1", "n1", "sqlite-1"],
-    ["n1", "e1", undefined],
-  ])("comes from the first of two nodes in one command (%s, then %s)", (first, second, kind) => {
+    ["is set if the first node of a batch has an engine", "e1", "n1", "sqlite-1"],
+    ["stays unset if the first node of a batch has no engine", "n1", "e1", undefined],
+  ])("%s", (_title, first, second, kind) => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs", { numberOfShards: 2 }));
     const command = cluster.assignCommand("logs", assignment(first));
@@ -158,7 +158,7 @@ describe("the engine kind of an index", () => {
     expect(cluster.index("logs").engineKind).toBe("sqlite-1");
   });
 
-  it("is enforced by index.undelete, which unassigns copies on nodes of another kind", () => {
+  it("makes index.undelete unassign the copies on nodes with another engine", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 1);
     const { uuid } = cluster.index("logs");

@@ -42,7 +42,7 @@ describe("numbers with more digits than JavaScript keeps", () => {
     }
   });
 
-  it("are kept in alias filters even at feature version 6", () => {
+  it("are accepted in alias filters even at an old feature version (6)", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 6 });
     cluster.ok(indexCreate("a", {}, { aliases: { x: `{"id":${id}}` } }));

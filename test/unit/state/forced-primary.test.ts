@@ -319,7 +319,10 @@ describe("shard.assign with the action cancel", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n2", allocationId }]);
   });
 
-  it.each([0, 1])("aborts relocating copy %i, and marks the target for deletion", (slot) => {
+  it.each([
+    ["primary", 0],
+    ["replica", 1],
+  ])("aborts the relocation of a %s, and marks the target for deletion", (_role, slot) => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const started = cluster.copies("logs");

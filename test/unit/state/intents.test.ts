@@ -164,7 +164,7 @@ describe("node.intentClear", () => {
 });
 
 describe("node.intentNoted", () => {
-  it("records a node's initial shard and byte counts once, only from the current leader", () => {
+  it("records once how many copies and bytes a node held when its drain began", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.unchanged(noted("n1", 1, 2));
     cluster.ok(intentSet("n1"));

@@ -186,7 +186,7 @@ describe("stateFromItems", () => {
     }
   });
 
-  it("fails if an item is missing, unless it is a node, an intent or a tombstone", () => {
+  it("fails if a required key-value item is missing", () => {
     const items = [...itemsOf(rich().state)];
     for (const [key] of items) {
       const without = items.filter(([other]) => other !== key);

@@ -32,7 +32,7 @@ it.each([
   [513, 0, {}],
   [1024, 0, { missing: {} }],
   [100, 32, { missing: { n2: [1, 2], 'ä"': [3], shards: [] } }],
-] as const)("encodes a deleted index (%d shards, %d replicas) losslessly in chunks", (...given) => {
+] as const)("encodes a large tombstone (%d shards, %d replicas) correctly in chunks", (...given) => {
   const { state, tombstone } = withDeletedIndex(given[0], given[1], given[2]);
   const text = tombstoneText(tombstone);
   const pieces = [...(text.pieces?.() ?? [])];
@@ -46,6 +46,6 @@ it.each([
   expect(chunks.reduce((sum, { itemsCount }) => sum + itemsCount, 0)).toBe(items.length);
 });
 
-it("encodes a small deleted index without chunks", () => {
+it("encodes the tombstone of a small index in one piece", () => {
   expect(tombstoneText(withDeletedIndex(5, 1).tombstone).pieces).toBeUndefined();
 });

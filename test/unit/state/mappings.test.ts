@@ -88,22 +88,48 @@ describe("mappings in OpenSearch's JSON format", () => {
   });
 
   const conflict = "conflicts with existing mapper: Cannot update parameter";
-  it.each<readonly [object, string]>([
+  it.each<readonly [string, object, string]>([
     [
+      "change a text field to a keyword",
       { title: { type: "keyword" } },
       "mapper [title] cannot be changed from type [text] to [keyword]",
     ],
-    [{ title: { properties: {} } }, "[title] cannot be changed from type [text] to [object]"],
-    [{ parts: { properties: {} } }, "[parts] cannot be changed from type [nested] to [object]"],
-    [{ "author.name": { type: "long" } }, "[author.name] cannot be changed from type [keyword]"],
-    [{ title: { type: "text" } }, `[title] ${conflict} [analyzer] from [english] to [default]`],
-    [{ "author.name": { type: "keyword" } }, `[author.name] ${conflict} [index] from [false]`],
-    [{ author: { enabled: false } }, `[author] ${conflict} [enabled] from [true] to [false]`],
     [
+      "change a text field to an object",
+      { title: { properties: {} } },
+      "[title] cannot be changed from type [text] to [object]",
+    ],
+    [
+      "change a nested field to an object",
+      { parts: { properties: {} } },
+      "[parts] cannot be changed from type [nested] to [object]",
+    ],
+    [
+      "change a field's type through its dotted name",
+      { "author.name": { type: "long" } },
+      "[author.name] cannot be changed from type [keyword]",
+    ],
+    [
+      "reset the analyzer of a field",
+      { title: { type: "text" } },
+      `[title] ${conflict} [analyzer] from [english] to [default]`,
+    ],
+    [
+      "reset the `index` parameter of a field",
+      { "author.name": { type: "keyword" } },
+      `[author.name] ${conflict} [index] from [false]`,
+    ],
+    [
+      "disable an object field",
+      { author: { enabled: false } },
+      `[author] ${conflict} [enabled] from [true] to [false]`,
+    ],
+    [
+      "change the type of a multi-field",
       { title: { type: "text", analyzer: "english", fields: { raw: { type: "text" } } } },
       "mapper [title.raw] cannot be changed from type [keyword] to [text]",
     ],
-  ])("the conflicting field update %j is rejected", (properties, text) => {
+  ])("an update cannot %s", (_label, properties, text) => {
     const { message } = withMapping(books).rejects(put({ properties }), "invalid_argument");
     expect(message).toContain(text);
   });

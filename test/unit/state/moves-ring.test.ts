@@ -65,22 +65,37 @@ describe("the history of shard moves", () => {
     });
   });
 
-  const causes: readonly (readonly [string, string, string, (c: StateFixture) => Command])[] = [
-    ["lost", "node n2 is offline: no answer", "leader", (): Command => nodeOffline("n2")],
-    ["lost", "node n2 is offline", "leader", (): Command => nodeOffline("n2", { reason: "" })],
+  const causes: readonly (readonly [string, string, string, string, (c: StateFixture) => Command])[] = [
     [
+      "its node goes offline",
+      "lost",
+      "node n2 is offline: no answer",
+      "leader",
+      (): Command => nodeOffline("n2"),
+    ],
+    [
+      "its node goes offline for no stated reason",
+      "lost",
+      "node n2 is offline",
+      "leader",
+      (): Command => nodeOffline("n2", { reason: "" }),
+    ],
+    [
+      "its node unregisters",
       "lost",
       "node n2 unregistered",
       "node n2",
       (): Command => ({ kind: "node.unregister", nodeId: "n2" }),
     ],
     [
+      "its node reports it as missing",
       "lost",
       "the node does not have the copy: disk full",
       "node n2",
       (c): Command => failure(c, { reason: "copy_missing" }),
     ],
     [
+      "the primary cannot write to it",
       "failed",
       "the primary could not write to the copy",
       "primary",
@@ -91,6 +106,7 @@ describe("the history of shard moves", () => {
       },
     ],
     [
+      "the number of replicas is lowered",
       "removed",
       "the number of replicas was changed from 1 to 0",
       "operator",
@@ -98,8 +114,8 @@ describe("the history of shard moves", () => {
     ],
   ];
   it.each(causes)(
-    "records a %s copy with the reason %j and the origin %j",
-    (event, reason, origin, command) => {
+    "records why a copy was lost or removed if %s",
+    (_label, event, reason, origin, command) => {
       const cluster = StateFixture.withNodes(2);
       cluster.startedIndex("logs", 1);
       const { allocationId } = cluster.copy("logs", 1);

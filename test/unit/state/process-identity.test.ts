@@ -64,7 +64,7 @@ describe("the process UUID of a data node", () => {
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("a shard report is rejected if its node is unknown or did not register its UUID", () => {
+  it("a shard report is rejected if it comes from an unregistered node or process", () => {
     const cluster = creating();
     cluster.rejects(started(cluster, { nodeId: "n9", processUuid: "first" }), "node_not_found");
     cluster.rejects(started(cluster, { nodeId: "n2", processUuid: "first" }), "wrong_state");

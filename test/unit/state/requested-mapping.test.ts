@@ -55,10 +55,10 @@ describe("merging the mappings of two templates", () => {
   });
 
   it.each([
-    [keyword, { properties: { a: keyword } }, "[keyword] and [object]"],
-    [{ type: "nested" }, keyword, "[nested] and [keyword]"],
-    [{ type: "nested" }, { type: "object" }, "[nested] and [object]"],
-  ])("fails if a field is %j in one template and %j in the other", (below, above, types) => {
+    ["keyword and object", keyword, { properties: { a: keyword } }, "[keyword] and [object]"],
+    ["nested and keyword", { type: "nested" }, keyword, "[nested] and [keyword]"],
+    ["nested and object", { type: "nested" }, { type: "object" }, "[nested] and [object]"],
+  ])("fails if they give one field the types %s", (_label, below, above, types) => {
     const within = (field: object): object => ({ properties: { o: { properties: { f: field } } } });
     expect(() => runToEnd(overlaid(within(below) as never, within(above) as never))).toThrow(
       `templates define field [o.f] with the types ${types}`,

@@ -276,14 +276,14 @@ it.each([
 });
 
 it.each([
-  ["index.hidden", "true", false],
-  ["index.mapping.total_fields.limit", "5", false],
-  ["index.mapping.depth.limit", "5", false],
-  ["index.mapping.nested_fields.limit", "5", false],
-  ["index.mapping.field_name_length.limit", "5", false],
-  ["index.mapping.nested_objects.limit", "5", true],
-  ["hidden", "true", true],
-])("the index setting %s=%s is accepted ('no effect' warning: %s)", (name, value, warned) => {
+  ["index.hidden", "true", "without", false],
+  ["index.mapping.total_fields.limit", "5", "without", false],
+  ["index.mapping.depth.limit", "5", "without", false],
+  ["index.mapping.nested_fields.limit", "5", "without", false],
+  ["index.mapping.field_name_length.limit", "5", "without", false],
+  ["index.mapping.nested_objects.limit", "5", "with", true],
+  ["hidden", "true", "with", true],
+])("the index setting %s=%s is accepted %s a 'no effect' warning", (name, value, _, warned) => {
   expect(give("index", name, value)).toMatchObject({ refused: false, warned });
 });
 

@@ -83,7 +83,7 @@ describe("a temporary cluster setting", () => {
     expect(cluster.state.settings).toEqual({ [enable]: value });
   });
 
-  it("blocks a disk watermark change that would become invalid when the setting expires", () => {
+  it("blocks a change of another watermark that would be invalid after the expiry", () => {
     const cluster = upgraded();
     cluster.ok(set({ [high]: "94%" }, hourMs));
     for (const command of [set({ [low]: "92%" }), set({ [low]: "92%" }, 2 * hourMs)]) {
@@ -93,11 +93,11 @@ describe("a temporary cluster setting", () => {
     cluster.ok(set({ [low]: "92%" }, hourMs / 2));
   });
 
-  it.each([999, limits.settingExpiryMsMax + 1])("is rejected with a lifetime of %i ms", (ms) => {
+  it.each([999, limits.settingExpiryMsMax + 1])("rejects the out-of-range lifetime %i ms", (ms) => {
     expect(upgraded().rejects(set({ a: "1" }, ms), "invalid_argument").message).toContain("1000");
   });
 
-  it("restores both the transient and the persistent value at expiry, unless set again", () => {
+  it("gets its old transient and persistent values back at its expiry", () => {
     for (const isChanged of [false, true]) {
       const cluster = upgraded();
       cluster.ok(set(layeredChanges({}, { persistent: { a: "p" }, transient: { a: "t" } })));
@@ -130,9 +130,12 @@ describe("cluster.revertSettings", () => {
     expect(cluster.rejects(revert(9), "invalid_argument").message).toContain("settings history");
   });
 
-  it.each([0, 2 * hourMs])(
-    "restores a temporary value with its original 1-hour expiry (reverted after %i ms)",
-    (ms) => {
+  it.each([
+    ["restores a temporary value with its original expiry", 0],
+    ["does not restore a temporary value whose expiry has passed", 2 * hourMs],
+  ])(
+    "%s",
+    (_title, ms) => {
       const cluster = upgraded();
       cluster.ok(set({ [enable]: "none" }, hourMs));
       cluster.ok(set({ [enable]: "primaries" }));

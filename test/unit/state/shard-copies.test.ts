@@ -60,7 +60,7 @@ describe("the state transition table of a shard copy", () => {
     expect(drawn).toEqual(rows);
   });
 
-  it("agrees with the functions stageOf and isLegal for a copy in each state", () => {
+  it("agrees with the functions that classify copies and check transitions", () => {
     for (const stage of copyStages) {
       const copy = copies[stage];
       if (copy === undefined) continue;

@@ -214,7 +214,7 @@ describe("shard.failed, sent by a primary about a failed replica", () => {
     cluster.ok(primaryFails(cluster, 2));
   });
 
-  it("ignores a report about an unknown copy, but rejects it from a former primary", () => {
+  it("is ignored for an unknown copy, but rejected if the sender is no longer primary", () => {
     const cluster = started();
     const gone = (): ReturnType<typeof failure> => {
       const { items, ...command } = primaryFails(cluster, 1);

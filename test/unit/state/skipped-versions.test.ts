@@ -23,20 +23,23 @@ function riseAtReopening(featureVersion: number, acceptsDataLoss: boolean, atMs:
   return cluster.state.version - version;
 }
 
-it("moving back to Raft with data loss adds the time in microseconds to the state version", () => {
+it("a lossy move back to Raft raises the state version by the Unix time in microseconds", () => {
   const aheadCount = riseAtReopening(skippedVersions, true, nowMs) - nowMs * 1000;
   expect(aheadCount).toBeGreaterThan(0);
   expect(aheadCount).toBeLessThan(1_000_000);
 });
 
-it.each([2000, 9e15])(
-  "moving back to Raft adds 10^9 to the state version if the clock is implausible (%d ms)",
-  (atMs) => {
+it.each([
+  ["past", 2000],
+  ["future", 9e15],
+])(
+  "a lossy move back to Raft skips 10^9 state versions if the clock is far in the %s",
+  (_label, atMs) => {
     expect(riseAtReopening(skippedVersions, true, atMs)).toBe(1_000_000_001);
   },
 );
 
-it("moving back to Raft skips no state versions if lossless, or before `upgrade finish`", () => {
+it("a move back to Raft skips no state versions without data loss or before an upgrade", () => {
   expect(riseAtReopening(skippedVersions, false, nowMs)).toBe(1);
   expect(riseAtReopening(skippedVersions - 1, true, nowMs)).toBe(1);
 });

@@ -73,21 +73,63 @@ describe("templates", () => {
     expect(cluster.state.templates.size).toBe(0);
   });
 
-  it.each<readonly [TemplateKind, string, unknown, string]>([
-    ["index", "x", {}, "[index_patterns] must be"],
-    ["index", "x", { index_patterns: [] }, "[index_patterns] must be"],
-    ["index", "x", { index_patterns: ["a", 1] }, "[index_patterns] must be"],
-    ["index", "x", { index_patterns: ["a"], template: 1 }, "[template] must be an object"],
-    ["index", "x", { index_patterns: ["a"], priority: -1 }, "[priority] must be"],
-    ["index", "x", { index_patterns: ["a"], composed_of: [{}] }, "[composed_of] must be"],
-    ["legacy", "x", { index_patterns: ["a"], order: "1" }, "[order] must be"],
-    ["component", "x", {}, "[template] is missing"],
-    ["component", "x", [], "canonical JSON of an object"],
-    ["component", "_x", base, "must not start with [_]"],
-    ["component", "a/b", base, "must not contain [/]"],
-    ["component", "X", base, "lowercase; use [x]"],
-    ["component", "", base, "empty"],
-  ])("the %s template named %j with the body %j is rejected", (kind, name, body, text) => {
+  it.each<readonly [string, TemplateKind, string, unknown, string]>([
+    ["an index template without index_patterns", "index", "x", {}, "[index_patterns] must be"],
+    [
+      "an index template with empty index_patterns",
+      "index",
+      "x",
+      { index_patterns: [] },
+      "[index_patterns] must be",
+    ],
+    [
+      "a number as an index pattern",
+      "index",
+      "x",
+      { index_patterns: ["a", 1] },
+      "[index_patterns] must be",
+    ],
+    [
+      "a number as the `template` section",
+      "index",
+      "x",
+      { index_patterns: ["a"], template: 1 },
+      "[template] must be an object",
+    ],
+    [
+      "a negative priority",
+      "index",
+      "x",
+      { index_patterns: ["a"], priority: -1 },
+      "[priority] must be",
+    ],
+    [
+      "an object as a name in composed_of",
+      "index",
+      "x",
+      { index_patterns: ["a"], composed_of: [{}] },
+      "[composed_of] must be",
+    ],
+    [
+      "a string as the order of a legacy template",
+      "legacy",
+      "x",
+      { index_patterns: ["a"], order: "1" },
+      "[order] must be",
+    ],
+    [
+      "a component template without a `template` section",
+      "component",
+      "x",
+      {},
+      "[template] is missing",
+    ],
+    ["an array as the body of a template", "component", "x", [], "canonical JSON of an object"],
+    ["a template name that starts with _", "component", "_x", base, "must not start with [_]"],
+    ["a template name with a slash", "component", "a/b", base, "must not contain [/]"],
+    ["an uppercase template name", "component", "X", base, "lowercase; use [x]"],
+    ["an empty template name", "component", "", base, "empty"],
+  ])("%s is rejected", (_label, kind, name, body, text) => {
     const { message } = upgraded().rejects(set(kind, name, body), "invalid_argument");
     expect(message).toContain(text);
   });

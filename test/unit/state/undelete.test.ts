@@ -66,17 +66,27 @@ describe("a deleted index", () => {
   });
 
   it.each([
-    [["n1"], ["0 replica UNASSIGNED n1 node_left", "1 primary STARTED n2"]],
-    [["n2"], ["0 primary STARTED n1", "1 replica UNASSIGNED n2 node_left"]],
     [
+      "the primary's node is offline",
+      ["n1"],
+      ["0 replica UNASSIGNED n1 node_left", "1 primary STARTED n2"],
+    ],
+    [
+      "the replica's node is offline",
+      ["n2"],
+      ["0 primary STARTED n1", "1 replica UNASSIGNED n2 node_left"],
+    ],
+    [
+      "both nodes went offline, the replica's first",
       ["n2", "n1"],
       ["0 primary UNASSIGNED n1 node_left", "1 replica UNASSIGNED n2 node_left"],
     ],
     [
+      "both nodes went offline, the primary's first",
       ["n1", "n2"],
       ["0 replica UNASSIGNED n1 node_left", "1 primary UNASSIGNED n2 node_left"],
     ],
-  ])("is restored with unassigned copies if the nodes %j are now offline", (lost, copies) => {
+  ])("is restored with unassigned copies if %s", (_label, lost, copies) => {
     const cluster = withLogs();
     const { indexUuid } = cluster.ok(remove);
     for (const nodeId of lost) cluster.ok(nodeOffline(nodeId));

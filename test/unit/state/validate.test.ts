@@ -25,6 +25,13 @@ function keys(count: number): Record<string, string> {
 }
 
 describe("validation of index names", () => {
+  /** Describes a name in a test title. A long name consists of one repeated character. */
+  function labelOf(name: string): string {
+    if (name.length < 100) return `the name ${JSON.stringify(name)}`;
+    const character = String.fromCodePoint(name.codePointAt(0) ?? 0);
+    return `a name of ${String(Buffer.byteLength(name))} bytes ("${character}" repeated)`;
+  }
+
   const good = [
     "logs",
     "a",
@@ -35,7 +42,7 @@ describe("validation of index names", () => {
     "a_b-c+d",
     "é".repeat(127),
   ];
-  it.each(good)("accepts the name %j", (name) => {
+  it.each(good.map((name) => [labelOf(name), name] as const))("accepts %s", (_label, name) => {
     expect(problem(indexCreate(name))).toBeUndefined();
     expect(problem(indexCreate("other", {}, { aliases: { [name]: "" } }))).toBeUndefined();
   });
@@ -69,7 +76,7 @@ describe("validation of index names", () => {
     ["é".repeat(128), "256 bytes"],
     ["😀".repeat(64), "256 bytes"],
   ];
-  it.each(bad)("rejects the name %j", (name, text) => {
+  it.each(bad.map((row) => [labelOf(row[0]), ...row] as const))("rejects %s", (_, name, text) => {
     expect(problem(indexCreate(name))).toContain(text);
     const withAlias = indexCreate("other", {}, { aliases: { [name]: "" } });
     expect(validateCommand(withAlias, 1)?.message).toContain(text);
@@ -94,15 +101,15 @@ describe("validation of index names", () => {
 });
 
 describe("validation of index settings", () => {
-  const good: readonly Parameters<typeof indexCreate>[1][] = [
-    { numberOfShards: 1, numberOfReplicas: 0 },
-    { numberOfShards: 1_024, numberOfReplicas: 32 },
-    { delayedTimeoutMs: 0 },
-    { refreshInterval: "" },
-    { custom: { "index.routing.allocation.require.zone": "a\nb" } },
-    { compression: { codec: "", level: -1 } },
+  const good: readonly (readonly [string, Parameters<typeof indexCreate>[1]])[] = [
+    ["1 shard with 0 replicas", { numberOfShards: 1, numberOfReplicas: 0 }],
+    ["1024 shards with 32 replicas", { numberOfShards: 1_024, numberOfReplicas: 32 }],
+    ["a delayed_timeout of 0", { delayedTimeoutMs: 0 }],
+    ["an empty refresh_interval", { refreshInterval: "" }],
+    ["a newline in a value", { custom: { "index.routing.allocation.require.zone": "a\nb" } }],
+    ["an empty codec with compression level -1", { compression: { codec: "", level: -1 } }],
   ];
-  it.each(good)("accepts the settings %j", (settings) => {
+  it.each(good)("accepts %s", (_label, settings) => {
     expect(problem(indexCreate("logs", settings))).toBeUndefined();
   });
 
@@ -209,13 +216,16 @@ describe("validation of mappings", () => {
 
 describe("validation of node commands", () => {
   const attributes = nodeRegister("n1").attributes;
-  const good: readonly Parameters<typeof nodeRegister>[] = [
-    ["data-1"],
-    ["node 1.example.com:9300"],
-    ["n1", { bindAddr: "fd00::1", grpcPort: 65_535 }],
-    ["n1", { bindAddr: "data-1.internal", attributes: { ...attributes, labels: keys(64) } }],
+  const good: readonly (readonly [string, Parameters<typeof nodeRegister>])[] = [
+    ["a plain node ID", ["data-1"]],
+    ["a space and a colon in the node ID", ["node 1.example.com:9300"]],
+    ["an IPv6 address and port 65535", ["n1", { bindAddr: "fd00::1", grpcPort: 65_535 }]],
+    [
+      "a host name and 64 labels",
+      ["n1", { bindAddr: "data-1.internal", attributes: { ...attributes, labels: keys(64) } }],
+    ],
   ];
-  it.each(good)("accepts a valid registration of node %j (example %#)", (id, overrides) => {
+  it.each(good)("accepts a registration with %s", (_label, [id, overrides]) => {
     expect(problem(nodeRegister(id, overrides))).toBeUndefined();
   });
 

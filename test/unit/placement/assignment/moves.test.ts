@@ -204,9 +204,12 @@ describe("copies that must leave their node", () => {
     expect(shardsOf(made.planAndApplyAll())).toEqual([2, 3]);
   });
 
-  it.each(["must_leave", "balance"] as const)(
-    "move although thousands of other copies cannot be placed (cause of the move: %s)",
-    (cause) => {
+  it.each([
+    ["for a drain", "must_leave"],
+    ["for balance", "balance"],
+  ] as const)(
+    "a move %s is not blocked by thousands of unplaceable copies",
+    (_label, cause) => {
       if (cause === "must_leave") drain(made, "n2");
       const custom = { "index.routing.allocation.require.zone": "nowhere" };
       const tiering = { defaultTier: "", tierRules: {} };

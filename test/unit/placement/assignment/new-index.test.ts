@@ -137,7 +137,7 @@ describe("the nodes chosen when an index is created", () => {
     expect(perNode).toEqual([2, 2, 2]);
   });
 
-  it("are none if the index is large, so that the allocation loop places it", () => {
+  it("are left to the allocation loop if the index is large", () => {
     const world = new PlacementCluster();
     world.ok(nodeRegister("n1", { capabilities: all }));
     expect(placesNow(world, indexCreate("new", { numberOfShards: 201 }))).toEqual([]);

@@ -66,9 +66,9 @@ describe("copies that must leave their node", () => {
   });
 
   it.each([
-    [40, 2, 0],
-    [1, 3, 1],
-  ])("are stuck only if moving the %i B copies frees too little", (bytes, moved, stranded) => {
+    ["are not reported as stuck if moving smaller copies frees enough disk space", 40, 2, 0],
+    ["are reported as stuck if moving smaller copies frees too little disk space", 1, 3, 1],
+  ])("%s", (_title, bytes, moved, stranded) => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);
     cluster.addIndex("a", 4, { replicas: 0 });
@@ -171,7 +171,7 @@ describe("an unassigned copy", () => {
     expect(primariesPerNode(cluster)).toEqual([2, 2, 3, 3]);
   });
 
-  it("is deferred to the next plan if the plan has reached placesListedCountMax", () => {
+  it("is deferred to the next plan if the current plan has reached its size limit", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(20);
     for (let i = 0; i < 12; i += 1) cluster.addIndex(`i${String(i)}`, 1_000, { replicas: 0 });

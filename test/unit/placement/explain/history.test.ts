@@ -122,7 +122,7 @@ describe("the allocation records since a version", () => {
     expect(late.moves[0]?.seq).toBe(oldest);
   });
 
-  it("are limited to movesPerPageCountMax per page, even if more are requested", () => {
+  it("are limited to the maximum page size, even if more are requested", () => {
     const page = movesSince(afterSteps(limits.movesPerPageCountMax + 5), 0, 1_000_000);
     expect(page.moves).toHaveLength(limits.movesPerPageCountMax);
     expect(page.nextCursor).toBe(limits.movesPerPageCountMax + 1);

@@ -100,13 +100,13 @@ describe("the simulation of node and zone losses", () => {
     expect(linesOf(clusterOf(layout))).toEqual([]);
   });
 
-  it("reports only an info finding if each remaining zone keeps a copy", () => {
+  it("reports at info level, not as a warning, if each remaining zone keeps a copy", () => {
     expect(linesOf(clusterOf({ zones: "ab", perZone: 4, percent: 55 }))).toEqual([
       "info: If zone a is lost, 24 shards cannot be placed",
     ]);
   });
 
-  it("counts a shard as unplaceable in a warning even if it has a copy in every zone", () => {
+  it("includes shards with a copy in every zone when it counts unplaceable shards", () => {
     const cluster = clusterOf({ percent: 60 });
     for (const key of cluster.addIndex("wide", 4, 2)) cluster.sizes.set(key, 6 * gib);
     const count = String(cluster.unassignedAfterLoss(["a0", "a1"]));
@@ -154,7 +154,7 @@ describe("the simulation of node and zone losses", () => {
     expect(reportOf(cluster).zone?.deletedIndexNames).toEqual([]);
   });
 
-  it.each([0, 1])("does not warn if only a deleted index (%i replicas) is lost", (replicas) => {
+  it.each([0, 1])("ignores the risk to a deleted index (replicas: %i)", (replicas) => {
     const cluster = clusterOf({ zones: "a", settings: {}, replicas, percent: 1 });
     cluster.addZones("b", 2);
     cluster.allocator.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });

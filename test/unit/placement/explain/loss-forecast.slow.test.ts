@@ -159,7 +159,7 @@ async function stay(seed: number): Promise<boolean> {
 describe("the warning that a loss would leave shards unassigned", () => {
   // Faster: unit/devnode/simulated-loss-warning
   it.runIf(runsSlowScenarios)(
-    `precedes the risk in all ${clustersCount} growing clusters, and is too early in at most one`,
+    `comes in time in all ${clustersCount} growing clusters, and too early in at most one`,
     async () => {
       const runs: Filled[] = [];
       for (const seed of seeds) runs.push(await fill(seed));

@@ -33,7 +33,7 @@ function put(cluster: StateFixture, name: string, nodes: readonly string[]): voi
 }
 
 describe("a node that cannot restart with the others", () => {
-  it("is reported as safe to restart alone, with the shard that a joint restart endangers", () => {
+  it("is reported as safe to restart alone, and the advice names the shard at risk", () => {
     const cluster = StateFixture.withNodes(3);
     put(cluster, "logs", ["n1", "n2"]);
     put(cluster, "other", ["n2", "n3"]);
@@ -153,7 +153,7 @@ function randomCluster(random: Random): StateFixture {
 }
 
 describe("the largest set of nodes that can restart together", () => {
-  it("is safe in 80 random clusters, and is maximal whenever isLargest is true", () => {
+  it("is safe in 80 random clusters, and is maximal whenever it is reported as maximal", () => {
     let manyTogether = 0;
     let proven = 0;
     let unsafe = 0;

@@ -96,8 +96,8 @@ describe("a what-if plan", () => {
       "a shard limit for the index",
       { indexSettings: { logs: { "index.routing.allocation.total_shards_per_node": "2" } } },
     ],
-    ["balance", "no other change", {}],
-  ])("labels moves to added nodes as %s, given %s", (cause, _changes, more) => {
+    ["balance", "no shard limit", {}],
+  ])("labels moves to added nodes as '%s' if it sets %s", (cause, _changes, more) => {
     const { view, leaderStats } = settledWorld();
     const addNodes = [{ count: 2, tier: "hot", labels: {}, diskBytes: 10_000 }];
     const hypothetical = { ...nothing, addNodes, ...more };
@@ -213,9 +213,9 @@ describe("applying a plan", () => {
   });
 
   it.each([
-    [0, "resume"],
-    [1, "assign"],
-  ])("with %i replicas, uses '%s' for a returning node's copies", (replicas, expected) => {
+    ["resumes the unreplicated primaries", 0, "resume"],
+    ["reassigns the replicas", 1, "assign"],
+  ])("%s of a node that has returned", (_label, replicas, expected) => {
     const world = settledWorld();
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: replicas } });
     const heldCount = heldBy(world, "n1");
@@ -243,7 +243,7 @@ describe("applying a plan", () => {
     ["2", "a cluster setting and a drain", { settings: { seen: "1" }, drain: ["n1"] }],
     ["0", "a drain", { drain: ["n1"] }],
     ["1", "a drain", { drain: ["n1"] }],
-  ])("sets %s replicas before it assigns copies, given %s", (replicas, _changes, more) => {
+  ])("first sets number_of_replicas to %s if the plan has %s", (replicas, _changes, more) => {
     const world = settledWorld();
     const indexSettings = { logs: { "index.number_of_replicas": replicas } };
     const plan = ask(world, { indexSettings, ...more });

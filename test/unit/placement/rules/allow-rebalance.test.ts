@@ -52,10 +52,30 @@ const primaries = no("primaries", "indices_primaries_active");
 describe("allow_rebalance", () => {
   it.each([
     ["rebalances in every mode if all copies are active", calm, "yes", "yes"],
-    ["an unassigned replica blocks only indices_all_active", replicaMissing, "yes", all],
-    ["a starting replica blocks only indices_all_active", replicaStarting, "yes", all],
-    ["a lost primary blocks every mode except 'always'", primaryMissing, primaries, all],
-    ["a starting primary blocks all modes but 'always'", primaryStarting, primaries, all],
+    [
+      "an unassigned replica blocks rebalancing only in the mode indices_all_active",
+      replicaMissing,
+      "yes",
+      all,
+    ],
+    [
+      "a starting replica blocks rebalancing only in the mode indices_all_active",
+      replicaStarting,
+      "yes",
+      all,
+    ],
+    [
+      "a lost primary blocks rebalancing in every mode except 'always'",
+      primaryMissing,
+      primaries,
+      all,
+    ],
+    [
+      "a starting primary blocks rebalancing in every mode except 'always'",
+      primaryStarting,
+      primaries,
+      all,
+    ],
     ["rebalances in every mode while a primary relocates", primaryMoving, "yes", "yes"],
   ])("%s", (_, setup, whilePrimaries, whileAll) => {
     expect(answer(setup, "always")).toBe("yes");

@@ -19,7 +19,7 @@ function primaryOn(nodeId: string | undefined): StateFixture {
   return cluster;
 }
 
-describe("capabilities", () => {
+describe("the placement rule 'capabilities'", () => {
   it.each([
     ["allows a new primary on a node without peer recovery", undefined, "g1", 0, "yes"],
     ["rejects a replica on a node without peer recovery", "n1", "g1", 1, target],

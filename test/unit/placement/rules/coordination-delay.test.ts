@@ -22,7 +22,7 @@ function cluster(): StateFixture {
   return built;
 }
 
-describe("coordination_delay", () => {
+describe("the placement rule 'coordination_delay'", () => {
   it.each([
     [
       "delays moving a primary to a new node",

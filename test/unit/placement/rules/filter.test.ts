@@ -146,22 +146,22 @@ describe("allocation filters", () => {
   });
 
   it.each([
-    ["node-a1", true],
-    ["*", true],
-    ["**", true],
-    ["node*", true],
-    ["*a1", true],
-    ["*o*e*1", true],
-    ["node-a1*", true],
-    ["n*a*a1", false],
-    ["node", false],
-    ["node-a", false],
-    ["node-a11", false],
-    ["*a", false],
-    ["a1*", false],
-    ["n?de-a1", false],
-    ["node.a1", false],
-  ])("matching the node name node-a1 against the pattern '%s' gives %s", (pattern, matches) => {
+    ["node-a1", "matches", true],
+    ["*", "matches", true],
+    ["**", "matches", true],
+    ["node*", "matches", true],
+    ["*a1", "matches", true],
+    ["*o*e*1", "matches", true],
+    ["node-a1*", "matches", true],
+    ["n*a*a1", "does not match", false],
+    ["node", "does not match", false],
+    ["node-a", "does not match", false],
+    ["node-a11", "does not match", false],
+    ["*a", "does not match", false],
+    ["a1*", "does not match", false],
+    ["n?de-a1", "does not match", false],
+    ["node.a1", "does not match", false],
+  ])("the pattern '%s' %s the node name node-a1", (pattern, _label, matches) => {
     const said = answer(prefixed(cluster, { "include._name": pattern }));
     expect(said === "yes").toBe(matches);
   });

@@ -31,7 +31,7 @@ function over(here: number, share: number): string {
   return `not_preferred index_spread: ${held}; an even spread would give it ${String(share)}`;
 }
 
-describe("index_spread", () => {
+describe("the placement rule 'index_spread'", () => {
   it.each([
     ["accepts a node below its even share of the index", 1, 0, "yes"],
     ["avoids a node that has its even share, rounded up", 2, 0, over(2, 2)],

@@ -29,7 +29,7 @@ const words: Readonly<Record<NodeIntentKind, string>> = {
   replace: `no node_replace: n1 is being replaced by n4${by}`,
 };
 
-describe("node_intent", () => {
+describe("the placement rule 'node_intent'", () => {
   it.each([
     ["drain rejects new copies and evicts existing copies", "drain", words.drain, words.drain],
     ["exclude rejects new copies but keeps existing copies", "exclude", words.exclude, "yes"],

@@ -24,11 +24,11 @@ function no(role: string, value: string, setting = ofCluster): string {
 
 describe("rebalance_enable", () => {
   it.each([
-    ["all", ["yes", "yes"]],
-    ["primaries", ["yes", no("replica", "primaries")]],
-    ["replicas", [no("primary", "replicas"), "yes"]],
-    ["none", [no("primary", "none"), no("replica", "none")]],
-  ])("with the setting '%s', rebalances only the copies that it names", (value, expected) => {
+    ["primaries and replicas", "all", ["yes", "yes"]],
+    ["only primaries", "primaries", ["yes", no("replica", "primaries")]],
+    ["only replicas", "replicas", [no("primary", "replicas"), "yes"]],
+    ["no copies", "none", [no("primary", "none"), no("replica", "none")]],
+  ])("rebalances %s if set to '%s'", (_label, value, expected) => {
     expect(answers(value)).toEqual(expected);
   });
 

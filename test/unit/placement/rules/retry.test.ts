@@ -34,7 +34,7 @@ function limited(tries: number, most: number): string {
   return `no retry_limit: ${what} [${setting}=${String(most)}] (${setting})`;
 }
 
-describe("retry", () => {
+describe("the placement rule 'retry'", () => {
   it("a copy that never failed does not wait", () => {
     expect(answer(failing(0), 0)).toBe("yes");
   });

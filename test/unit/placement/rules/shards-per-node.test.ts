@@ -70,7 +70,7 @@ describe("total_shards_per_node", () => {
     expect(stays(made)).toBe(stay);
   });
 
-  it("a copy that is moving away blocks new copies, but evicts no existing copy", () => {
+  it("a copy that is moving away counts against new copies, but not existing ones", () => {
     const made = cluster("1", "2");
     expect(stays(made)).toMatch(/^no total_shards_per_node/);
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "m1" } as const;

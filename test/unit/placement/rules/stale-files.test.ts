@@ -10,7 +10,7 @@ import {
 import { nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
-describe("stale_files", () => {
+describe("the placement rule 'stale_files'", () => {
   it("rejects a node that has dangling shards with the name of the index", () => {
     const cluster = goCluster(2);
     const dangling = [{ indexName: "logs", indexUuid: "", shard: 9 }];
@@ -25,7 +25,7 @@ describe("stale_files", () => {
     );
   });
 
-  it("rejects a Go node for every index if it has too many dangling shards to list", () => {
+  it("rejects a legacy Go node for every index if its dangling list is full", () => {
     const cluster = goCluster(1);
     const listOf = (count: number): void => {
       const dangling = Array.from({ length: count }, (_, shard) => ({
@@ -53,7 +53,7 @@ describe("stale_files", () => {
     );
   });
 
-  it("rejects a Go node that has files of a deleted index with the same name", () => {
+  it("rejects a legacy Go node that has files of a deleted index with the same name", () => {
     const cluster = goCluster(2);
     createIndexOn(cluster, "logs", "g2");
     cluster.ok({ kind: "index.delete", name: "logs" });

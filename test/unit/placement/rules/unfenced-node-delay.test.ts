@@ -11,11 +11,11 @@ import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
-describe("the wait for a node that may still execute a request of the previous leader", () => {
+describe("the allocation delay for a node that may still obey the previous leader", () => {
   it.each([
-    ["throttles a node without fencing until the wait ends", "n1", 49],
-    ["accepts a node without fencing when the wait ends", "n1", 50],
-    ["accepts a node for which no wait is recorded", "n2", 0],
+    ["throttles allocation to that node until the delay ends", "n1", 49],
+    ["allows allocation to that node when the delay ends", "n1", 50],
+    ["does not affect other nodes", "n2", 0],
   ])("%s", (_, nodeId, nowMs) => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
@@ -30,7 +30,7 @@ describe("the wait for a node that may still execute a request of the previous l
     ).toBe(expected);
   });
 
-  it.each(["stalePrimary", "emptyPrimary"] as const)("delays a %s command", (kind) => {
+  it.each(["stalePrimary", "emptyPrimary"] as const)("also applies to the command %s", (kind) => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1"));

@@ -77,7 +77,7 @@ describe("a what-if request in a worker thread", () => {
 });
 
 describe("the simulation of losses in a thread", () => {
-  it("gives the same report as in the main thread, and yields to a what-if plan", async () => {
+  it("gives the same report as the main thread, and is cancelled by a what-if plan", async () => {
     const state = startedState();
     const threads = new WhatIfThreads(setImmediate);
     const usage = new Map([["hot", { copiesBytes: 600, otherBytes: 50 }]]);

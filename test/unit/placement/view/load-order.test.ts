@@ -60,7 +60,7 @@ describe("LoadOrder", () => {
     }
   });
 
-  it("matches a full sort, with ties by node ID, after every countSorted", () => {
+  it("matches a full sort after every incremental update, with ties by node ID", () => {
     for (let seed = 1; seed <= 8; seed += 1) {
       const counts = new Counts(createRandom(seed));
       const order = LoadOrder.of([...nodes].reverse(), counts.on);

@@ -71,15 +71,36 @@ function finish<T>(steps: Generator<undefined, T>): T {
 
 describe("the longer reallocation delay after many nodes are lost", () => {
   it.each([
-    { name: "3 of 15 nodes", nodes: 15, lost: [2, 3, 4], waiting: 3 },
-    { name: "3 of 16 nodes", nodes: 16, lost: [2, 3, 4], waiting: 0 },
-    { name: "1 of 5 nodes", nodes: 5, lost: [2], waiting: 0 },
-    { name: "2 of 5 nodes", nodes: 5, lost: [2, 3], waiting: 2 },
-    { name: "a small zone", nodes: 16, zone: [2, 3], lost: [2, 3], waiting: 2 },
-    { name: "most of a small zone", nodes: 16, zone: [2, 3, 4], lost: [2, 3], waiting: 0 },
-    { name: "a zone of one node", nodes: 4, zone: [2], lost: [2], waiting: 0 },
-    { name: "a zone and another node", nodes: 16, zone: [2, 3], lost: [2, 3, 4], waiting: 2 },
-  ])("holds back $waiting copies after losing $name", ({ nodes, zone = [], lost, waiting }) => {
+    { effect: "applies", name: "3 of 15 nodes", nodes: 15, lost: [2, 3, 4], waiting: 3 },
+    { effect: "does not apply", name: "3 of 16 nodes", nodes: 16, lost: [2, 3, 4], waiting: 0 },
+    { effect: "does not apply", name: "1 of 5 nodes", nodes: 5, lost: [2], waiting: 0 },
+    { effect: "applies", name: "2 of 5 nodes", nodes: 5, lost: [2, 3], waiting: 2 },
+    { effect: "applies", name: "a small zone", nodes: 16, zone: [2, 3], lost: [2, 3], waiting: 2 },
+    {
+      effect: "does not apply",
+      name: "most of a small zone",
+      nodes: 16,
+      zone: [2, 3, 4],
+      lost: [2, 3],
+      waiting: 0,
+    },
+    {
+      effect: "does not apply",
+      name: "a zone of one node",
+      nodes: 4,
+      zone: [2],
+      lost: [2],
+      waiting: 0,
+    },
+    {
+      effect: "applies only to the zone",
+      name: "a zone and another node",
+      nodes: 16,
+      zone: [2, 3],
+      lost: [2, 3, 4],
+      waiting: 2,
+    },
+  ])("$effect after the loss of $name", ({ nodes, zone = [], lost, waiting }) => {
     const life = lifeOf({ nodes, zoneOf: (n) => (zone.includes(n) ? "b" : "a") });
     lose(life, ...lost);
     expect(missingAfter(life, minuteMs - 1)).toBe(lost.length);
@@ -90,9 +111,9 @@ describe("the longer reallocation delay after many nodes are lost", () => {
   });
 
   it.each([
-    [59_000, 2],
-    [61_000, 0],
-  ])("if two of ten nodes are lost %i ms apart, holds back %i copies", (gapMs, waiting) => {
+    ["applies", 59_000, 2],
+    ["does not apply", 61_000, 0],
+  ])("%s if two of ten nodes are lost %i ms apart", (_label, gapMs, waiting) => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2);
     pass(life, gapMs);
