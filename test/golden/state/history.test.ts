@@ -64,7 +64,7 @@ function replay(history: readonly Entry[]): ClusterState {
 }
 
 describe("replaying recorded commands", () => {
-  it.each(files)("gives the results and state hashes that %s records", (file) => {
+  it.each(files)("gives the results and state hashes recorded in %s", (file) => {
     for (const history of historiesIn(file)) {
       const items = [...itemsOf(replay(history))];
       for (const [key] of items) itemKinds.add(key.split("/")[0] ?? "");

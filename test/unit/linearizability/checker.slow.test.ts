@@ -36,7 +36,7 @@ function cas(
 
 const registerTable: readonly [string, Verdict, readonly RegisterOperation[]][] = [
   ["an empty history", "linearizable", []],
-  ["an empty read before any write", "linearizable", [read(0, 1)]],
+  ["a read that returns nothing before any write", "linearizable", [read(0, 1)]],
   ["a read of a value that was never written", "not-linearizable", [read(0, 1, 7)]],
   ["a read after a write", "linearizable", [write(0, 1, 7), read(2, 3, 7)]],
   ["a lost write", "not-linearizable", [write(0, 1, 7), read(2, 3)]],
@@ -52,7 +52,7 @@ const registerTable: readonly [string, Verdict, readonly RegisterOperation[]][] 
     [write(0, 9, 7), read(1, 2, 7), read(3, 4)],
   ],
   [
-    "reads that see two writes in both orders",
+    "reads that disagree on the order of two writes",
     "not-linearizable",
     [write(0, 9, 1), write(0, 9, 2), read(1, 2, 1), read(3, 4, 2), read(5, 6, 1)],
   ],
@@ -170,7 +170,7 @@ function withOneLie(history: readonly RegisterOperation[], seed: number): Regist
 }
 
 describe("the linearizability checker", () => {
-  it.each(registerTable)("judges %s as %s", (_, verdict, operations) => {
+  it.each(registerTable)("given %s, returns the verdict %s", (_, verdict, operations) => {
     const result = checkLinearizable(registerModel, operations);
     expect(result.verdict).toBe(verdict);
     expect(isLinearizableByForce(registerModel, operations)).toBe(verdict === "linearizable");
@@ -231,7 +231,7 @@ describe("the linearizability checker", () => {
   });
 });
 
-describe("the partitions of a history (one per key)", () => {
+describe("the checker with a history of several keys", () => {
   const put = (key: string, value: string, at: number): Operation<KeyValueInput, object> => ({
     client: 0,
     input: { kind: "put", key, value },
@@ -240,7 +240,7 @@ describe("the partitions of a history (one per key)", () => {
     returnedAt: at + 1,
   });
 
-  it("are checked separately, and the counterexample names the failing partition", () => {
+  it("checks each key separately, and names the failing key in the counterexample", () => {
     const good = [put("a", "1", 0), put("b", "1", 2), put("b", "2", 4)];
     const lie = {
       client: 3,
@@ -255,7 +255,7 @@ describe("the partitions of a history (one per key)", () => {
     expect(result.counterexample?.placed).toHaveLength(2);
   });
 
-  it("keep the check of 20 000 operations by 200 clients below 400 000 steps", () => {
+  it("needs fewer than 400 000 steps for 20 000 operations by 200 clients", () => {
     const shape: HistoryShape<string, KeyValueInput, { value?: string }> = {
       model: keyValueModel,
       clientsCount: 200,
@@ -323,7 +323,7 @@ describe("the checker with a counter whose add() adds either 1 or 2", () => {
     [2, 4, "linearizable"],
     [1, 4, "not-linearizable"],
     [3, 4, "not-linearizable"],
-  ] as const)("judges the history add, read %i, add, read %i as %s", (first, second, verdict) => {
+  ] as const)("reads of %i after one add() and %i after two are %s", (first, second, verdict) => {
     const history = [at("add", 0, 1), at("read", first, 2), at("add", 0, 3), at("read", second, 4)];
     expect(checkLinearizable(coarse, history).verdict).toBe(verdict);
   });

@@ -203,7 +203,7 @@ const bad: readonly Row[] = [
     ],
   ],
   [
-    "an unanswered create that takes effect at a version before its call",
+    "an unanswered create that takes effect before it was called",
     [
       created([0, 1], 5),
       deleted([2, 3], 6),
@@ -221,7 +221,7 @@ const bad: readonly Row[] = [
     [created([0, 1], 6), created([2, 3], 5, "b")],
   ],
   [
-    "a read at a version before an acknowledged write to another index",
+    "a read whose version misses an acknowledged write to another index",
     [created([0, 1], 5), created([2, 3], 6, "b"), got([4, 5], 5, view(5))],
   ],
   [

@@ -62,11 +62,11 @@ describe("a Jepsen log", () => {
   });
 
   it.each([
-    ["rubbish", "rubbish"],
-    [jepsen(0, "invoke", "swap\t4"), "swap"],
-    [jepsen(0, "invoke", "write\tx"), "x"],
-    [jepsen(0, "ok", "read\t1"), "has a call"],
-  ])("is rejected with an error that quotes the invalid line: %j", (text, part) => {
+    ["a line in an unknown format", "rubbish", "rubbish"],
+    ["an unknown operation", jepsen(0, "invoke", "swap\t4"), "swap"],
+    ["a value that is not a number", jepsen(0, "invoke", "write\tx"), "x"],
+    ["a response without a call", jepsen(0, "ok", "read\t1"), "has a call"],
+  ])("is rejected if it contains %s", (_, text, part) => {
     expect(() => parseJepsenLog(text)).toThrow(part);
   });
 });
@@ -85,16 +85,20 @@ describe("a key-value log", () => {
   });
 });
 
-describe("publishedVerdict", () => {
+describe("the table of published verdicts for public test histories", () => {
   it.each([
-    ["etcd_002.log", true],
-    ["etcd_003.log", false],
-    ["etcd_095.log", undefined],
-    ["etcd_103.log", undefined],
-    ["c10-ok.txt", true],
-    ["c10-bad.txt", false],
-    ["README.md", undefined],
-  ])("says whether the public test history %s is linearizable: %s", (name, verdict) => {
+    ["lists etcd_002.log as linearizable", "etcd_002.log", true],
+    ["lists etcd_003.log as not linearizable", "etcd_003.log", false],
+    ["has no verdict for the empty file etcd_095.log", "etcd_095.log", undefined],
+    [
+      "has no verdict for etcd_103.log, which is beyond the published set",
+      "etcd_103.log",
+      undefined,
+    ],
+    ["lists c10-ok.txt as linearizable", "c10-ok.txt", true],
+    ["lists c10-bad.txt as not linearizable", "c10-bad.txt", false],
+    ["has no verdict for README.md, which is not a history", "README.md", undefined],
+  ])("%s", (_, name, verdict) => {
     expect(publishedVerdict(name)).toBe(verdict);
   });
 });

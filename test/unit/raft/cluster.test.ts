@@ -65,7 +65,7 @@ function tick(cluster: RaftCoreCluster, count: number): void {
 }
 
 describe.each(preVoting)(
-  "an election with the options %j (Raft paper 5.2, thesis 9.6)",
+  "an election (pre-vote: $preVote; Raft paper 5.2, thesis 9.6)",
   (config) => {
     const campaigner = config.preVote === true ? "preCandidate" : "candidate";
     it.each([
@@ -103,7 +103,7 @@ describe.each(preVoting)(
       }
     });
 
-    it("overwrites entries of a later term that no majority has (Raft paper 5.4)", () => {
+    it("lets the winner overwrite uncommitted entries of a later term (Raft paper 5.4)", () => {
       // Members 1, 2 and 4 missed the election of 3 in term 2, which wrote to its own disk alone.
       const logs = {
         1: { terms: [1], term: 2 },
@@ -146,7 +146,7 @@ describe("replication in a cluster (Raft paper 5.3)", () => {
     expect(viewOf(cluster, 1).commit).toBe(committed ? 2 : 1);
   });
 
-  it("commits entries of old terms only with one of the current term (Raft paper 5.4.2)", () => {
+  it("commits old-term entries only along with a current-term entry (Raft paper 5.4.2)", () => {
     const cluster = clusterOf(5, { preVote: false, checkQuorum: false });
     campaign(cluster, 1);
     for (const id of [3, 4, 5]) cut(cluster, 1, id);
@@ -327,7 +327,7 @@ describe("a partitioned member (Raft thesis 4.2.3, 6.2, 9.6)", () => {
     expect(cluster.leader?.node.inspect().term).toBeGreaterThan(9);
   });
 
-  it("catches up once pre-vote is on, although it has the highest term and an outdated log", () => {
+  it("catches up although it has the highest term and an outdated log", () => {
     // Member 3 still campaigned without pre-votes, so it is ahead in term and behind in its log.
     const logs = { 1: { terms: [1, 2] }, 2: { terms: [1, 2] }, 3: { terms: [1], term: 7 } };
     const cluster = clusterOf(3, safe, logs);

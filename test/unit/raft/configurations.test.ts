@@ -101,7 +101,7 @@ describe("a membership change", () => {
     ["demoting a voter", "l3", { voters: [1, 2], learners: [3] }],
     ["updating a voter", "u3", { voters: [1, 2, 3], learners: [] }],
     ["removing an unknown ID", "r9", { voters: [1, 2, 3], learners: [] }],
-  ])("leaves the leader tracking exactly the resulting members after %s", (_, words, expected) => {
+  ])("updates the leader's list of tracked members after %s", (_, words, expected) => {
     const solo = settledLeader();
     carryOut(solo, words);
     expect(solo.view.membership).toMatchObject(expected);
@@ -173,7 +173,7 @@ describe("a leader", () => {
 });
 
 describe("a joint configuration", () => {
-  it("is left automatically, exactly once, after the entering change is applied", () => {
+  it("is left automatically, and exactly once, after it takes effect", () => {
     const solo = settledLeader();
     solo.node.proposeMembership(parseChange("v4 r3"));
     solo.propose(1, 1, 1);

@@ -102,7 +102,7 @@ describe("an election timeout (Raft paper 5.2)", () => {
   });
 
   it.each([1, 5, 14])(
-    "never expires if the leader sends heartbeats at a tick interval of %i",
+    "never expires while heartbeats arrive in time (ticks between heartbeats: %i)",
     (ticks) => {
       const solo = inRole("follower", { extraTimeoutTicks: 5 });
       for (let round = 0; round < 5; round += 1) {
@@ -170,39 +170,41 @@ describe("an election timeout (Raft paper 5.2)", () => {
 });
 
 describe("a campaign (Raft paper 5.2)", () => {
-  const rows: readonly (readonly [number, Readonly<Record<number, boolean>>, Role])[] = [
-    [1, {}, "leader"],
-    [2, {}, "candidate"],
-    [2, { 2: true }, "leader"],
-    [2, { 2: false }, "follower"],
-    [3, {}, "candidate"],
-    [3, { 2: true }, "leader"],
-    [3, { 2: true, 3: true }, "leader"],
-    [3, { 2: false }, "candidate"],
-    [3, { 2: false, 3: false }, "follower"],
-    [4, { 2: true }, "candidate"],
-    [4, { 2: true, 3: true }, "leader"],
-    [4, { 2: true, 3: false, 4: false }, "follower"],
-    [5, {}, "candidate"],
-    [5, { 2: true }, "candidate"],
-    [5, { 2: true, 3: true }, "leader"],
-    [5, { 2: true, 3: true, 4: true, 5: true }, "leader"],
-    [5, { 2: false, 3: false }, "candidate"],
-    [5, { 2: false, 3: false, 4: false }, "follower"],
-    [5, { 2: true, 3: false, 4: false, 5: false }, "follower"],
+  const rows: readonly (readonly [string, number, Readonly<Record<number, boolean>>, Role])[] = [
+    ["is won with 1 of 1 votes", 1, {}, "leader"],
+    ["stays undecided with 1 of 2 votes", 2, {}, "candidate"],
+    ["is won with 2 of 2 votes", 2, { 2: true }, "leader"],
+    ["is lost with 1 of 2 votes and 1 rejection", 2, { 2: false }, "follower"],
+    ["stays undecided with 1 of 3 votes", 3, {}, "candidate"],
+    ["is won with 2 of 3 votes", 3, { 2: true }, "leader"],
+    ["is won with 3 of 3 votes", 3, { 2: true, 3: true }, "leader"],
+    ["stays undecided with 1 of 3 votes and 1 rejection", 3, { 2: false }, "candidate"],
+    ["is lost with 1 of 3 votes and 2 rejections", 3, { 2: false, 3: false }, "follower"],
+    ["stays undecided with 2 of 4 votes", 4, { 2: true }, "candidate"],
+    ["is won with 3 of 4 votes", 4, { 2: true, 3: true }, "leader"],
+    ["is lost with 2 of 4 votes and 2 rejections", 4, { 2: true, 3: false, 4: false }, "follower"],
+    ["stays undecided with 1 of 5 votes", 5, {}, "candidate"],
+    ["stays undecided with 2 of 5 votes", 5, { 2: true }, "candidate"],
+    ["is won with 3 of 5 votes", 5, { 2: true, 3: true }, "leader"],
+    ["is won with 5 of 5 votes", 5, { 2: true, 3: true, 4: true, 5: true }, "leader"],
+    ["stays undecided with 1 of 5 votes and 2 rejections", 5, { 2: false, 3: false }, "candidate"],
+    ["is lost with 1 of 5 votes and 3 rejections", 5, { 2: false, 3: false, 4: false }, "follower"],
+    [
+      "is lost with 2 of 5 votes and 3 rejections",
+      5,
+      { 2: true, 3: false, 4: false, 5: false },
+      "follower",
+    ],
   ];
-  it.each(rows)(
-    "in a %i-voter cluster where the peers vote %j, the member ends up as %s",
-    (size, votes, role) => {
-      const voters = Array.from({ length: size }, (_, at) => at + 1);
-      const solo = new ScriptedMember({ voters });
-      solo.campaign();
-      for (const [from, granted] of Object.entries(votes)) {
-        solo.receive(Number(from), "voteResponse", { reject: !granted, term: 1 });
-      }
-      expect(solo.view).toMatchObject({ role, term: 1 });
-    },
-  );
+  it.each(rows)("%s", (_, size, votes, role) => {
+    const voters = Array.from({ length: size }, (_, at) => at + 1);
+    const solo = new ScriptedMember({ voters });
+    solo.campaign();
+    for (const [from, granted] of Object.entries(votes)) {
+      solo.receive(Number(from), "voteResponse", { reject: !granted, term: 1 });
+    }
+    expect(solo.view).toMatchObject({ role, term: 1 });
+  });
 
   it("counts only the first response of each member", () => {
     const solo = new ScriptedMember({ voters: [1, 2, 3, 4, 5] });
@@ -287,12 +289,12 @@ describe("a vote (Raft paper 5.2, 5.4.1)", () => {
   it.each([
     { vote: 0, from: 2, reject: false, is: "granted", past: "not voted" },
     { vote: 0, from: 3, reject: false, is: "granted", past: "not voted" },
-    { vote: 2, from: 2, reject: false, is: "granted", past: "voted for 2" },
-    { vote: 3, from: 3, reject: false, is: "granted", past: "voted for 3" },
-    { vote: 2, from: 3, reject: true, is: "refused", past: "voted for 2" },
-    { vote: 3, from: 2, reject: true, is: "refused", past: "voted for 3" },
-    { vote: 1, from: 2, reject: true, is: "refused", past: "voted for 1" },
-  ])("is $is to candidate $from if the member has $past in this term", (row) => {
+    { vote: 2, from: 2, reject: false, is: "granted", past: "voted for member 2" },
+    { vote: 3, from: 3, reject: false, is: "granted", past: "voted for member 3" },
+    { vote: 2, from: 3, reject: true, is: "refused", past: "voted for member 2" },
+    { vote: 3, from: 2, reject: true, is: "refused", past: "voted for member 3" },
+    { vote: 1, from: 2, reject: true, is: "refused", past: "voted for member 1" },
+  ])("is $is to member $from if the voter has $past in this term", (row) => {
     const solo = new ScriptedMember({ term: 1, vote: row.vote });
     const request = { lastLogIndex: 0, lastLogTerm: 0, transfer: false };
     const sent = solo.receive(row.from, "vote", request);
@@ -312,19 +314,74 @@ describe("a vote (Raft paper 5.2, 5.4.1)", () => {
 
   describe.each(voting)("the up-to-date check of a %s request", (kind) => {
     it.each([
-      { terms: [], last: [0, 0], reject: false, does: "accepts" },
-      { terms: [1], last: [1, 1], reject: false, does: "accepts" },
-      { terms: [1], last: [2, 1], reject: false, does: "accepts" },
-      { terms: [1, 1], last: [1, 1], reject: true, does: "rejects" },
-      { terms: [1], last: [1, 2], reject: false, does: "accepts" },
-      { terms: [1], last: [2, 2], reject: false, does: "accepts" },
-      { terms: [1, 1], last: [1, 2], reject: false, does: "accepts" },
-      { terms: [2], last: [1, 1], reject: true, does: "rejects" },
-      { terms: [2], last: [2, 1], reject: true, does: "rejects" },
-      { terms: [2, 2], last: [1, 1], reject: true, does: "rejects" },
-      { terms: [2, 2], last: [1, 3], reject: false, does: "accepts" },
-      { terms: [2], last: [0, 0], reject: true, does: "rejects" },
-    ])("$does last index $last.0, term $last.1 if the voter's log has terms $terms", (row) => {
+      {
+        terms: [],
+        last: [0, 0],
+        reject: false,
+        does: "accepts an empty log if the voter's log is also empty",
+      },
+      { terms: [1], last: [1, 1], reject: false, does: "accepts a log that equals the voter's" },
+      {
+        terms: [1],
+        last: [2, 1],
+        reject: false,
+        does: "accepts a longer log with the same last term",
+      },
+      {
+        terms: [1, 1],
+        last: [1, 1],
+        reject: true,
+        does: "rejects a shorter log with the same last term",
+      },
+      {
+        terms: [1],
+        last: [1, 2],
+        reject: false,
+        does: "accepts an equally long log with a higher last term",
+      },
+      {
+        terms: [1],
+        last: [2, 2],
+        reject: false,
+        does: "accepts a longer log with a higher last term",
+      },
+      {
+        terms: [1, 1],
+        last: [1, 2],
+        reject: false,
+        does: "accepts a shorter log with a higher last term",
+      },
+      {
+        terms: [2],
+        last: [1, 1],
+        reject: true,
+        does: "rejects an equally long log with a lower last term",
+      },
+      {
+        terms: [2],
+        last: [2, 1],
+        reject: true,
+        does: "rejects a longer log with a lower last term",
+      },
+      {
+        terms: [2, 2],
+        last: [1, 1],
+        reject: true,
+        does: "rejects a shorter log with a lower last term",
+      },
+      {
+        terms: [2, 2],
+        last: [1, 3],
+        reject: false,
+        does: "accepts a shorter log that ends in the voter's current term",
+      },
+      {
+        terms: [2],
+        last: [0, 0],
+        reject: true,
+        does: "rejects an empty log if the voter has entries",
+      },
+    ])("$does", (row) => {
       const { terms, last, reject } = row;
       const solo = new ScriptedMember({ terms, term: 3 });
       const [lastLogIndex = 0, lastLogTerm = 0] = last;
@@ -461,7 +518,7 @@ describe("a pre-vote (Raft thesis 9.6)", () => {
     },
   );
 
-  it("is ignored if it was granted for a term that has since started", () => {
+  it("is ignored if the term for which it was granted has already started", () => {
     const solo = preCandidate();
     solo.receiveAppend(3, { term: 5, prev: [1, 4] });
     solo.campaign();
@@ -535,7 +592,7 @@ describe("a member in contact with a leader (Raft thesis 4.2.3)", () => {
     expect(solo.role).toBe("candidate");
   });
 
-  it.each(["leader", "candidate"] as const)("ignores forgetLeader as %s", (role) => {
+  it.each(["leader", "candidate"] as const)("ignores forgetLeader if it is a %s", (role) => {
     const solo = inRole(role);
     const { leader, term } = solo.view;
     solo.node.stepLocal({ kind: "forgetLeader" });
@@ -561,7 +618,7 @@ describe("a message from the leader of an old term", () => {
     }
   });
 
-  it("gets a reply from a candidate with a higher term, and the old leader steps down", () => {
+  it("gets a reply from a candidate, which makes the old leader step down", () => {
     const leader = inRole("leader", { config: { checkQuorum: true } });
     const stuck = new ScriptedMember({ id: 3, term: 6, config: { checkQuorum: true } });
     stuck.campaign();
@@ -583,11 +640,11 @@ describe("a leader that does not check its quorum", () => {
 
 describe("a leader that checks its quorum (Raft thesis 6.2)", () => {
   it.each([
-    { who: "no member", answers: [], role: "follower" },
-    { who: "only a learner", answers: [4], role: "follower" },
-    { who: "one of two followers", answers: [2], role: "leader" },
-    { who: "each follower", answers: [2, 3], role: "leader" },
-  ])("is a $role afterwards if $who replies within an election timeout", ({ answers, role }) => {
+    { does: "steps down", who: "no member", answers: [], role: "follower" },
+    { does: "steps down", who: "only a learner", answers: [4], role: "follower" },
+    { does: "stays leader", who: "one of two followers", answers: [2], role: "leader" },
+    { does: "stays leader", who: "each follower", answers: [2, 3], role: "leader" },
+  ])("$does if $who replies within an election timeout", ({ answers, role }) => {
     const solo = ScriptedMember.leader({ learners: [4], config: { checkQuorum: true } });
     solo.acknowledgeAll();
     solo.tick(10);

@@ -113,18 +113,51 @@ describe("appending to a follower's log", () => {
 
 describe("findConflictByTerm", () => {
   it.each([
-    { terms: [1, 3, 3, 3, 5, 5], from: 6, term: 2, expected: 1 },
-    { terms: [1, 3, 3, 4, 4, 5, 5, 5, 6], from: 8, term: 3, expected: 3 },
-    { terms: [2, 2, 5], from: 3, term: 4, expected: 2 },
-    { terms: [2, 2, 5], from: 3, term: 5, expected: 3 },
-    { terms: [2, 2, 5], from: 3, term: 1, expected: 0 },
-    { terms: [2, 2, 5], from: 9, term: 1, expected: 9 },
-  ])(
-    "returns index $expected for term $term, searching back from index $from in log $terms",
-    ({ terms, from, term, expected }) => {
-      expect(logOf(terms).findConflictByTerm(from, term).logIndex).toBe(expected);
+    {
+      name: "skips back over several higher terms",
+      terms: [1, 3, 3, 3, 5, 5],
+      from: 6,
+      term: 2,
+      expected: 1,
     },
-  );
+    {
+      name: "returns the last entry of the given term",
+      terms: [1, 3, 3, 4, 4, 5, 5, 5, 6],
+      from: 8,
+      term: 3,
+      expected: 3,
+    },
+    {
+      name: "returns the last entry of a lower term if the given term is absent",
+      terms: [2, 2, 5],
+      from: 3,
+      term: 4,
+      expected: 2,
+    },
+    {
+      name: "returns the start index if that entry has the given term",
+      terms: [2, 2, 5],
+      from: 3,
+      term: 5,
+      expected: 3,
+    },
+    {
+      name: "returns 0 if all entries have higher terms",
+      terms: [2, 2, 5],
+      from: 3,
+      term: 1,
+      expected: 0,
+    },
+    {
+      name: "returns the start index if it is beyond the log",
+      terms: [2, 2, 5],
+      from: 9,
+      term: 1,
+      expected: 9,
+    },
+  ])("$name", ({ terms, from, term, expected }) => {
+    expect(logOf(terms).findConflictByTerm(from, term).logIndex).toBe(expected);
+  });
 
   it("gives the same result as a linear search", () => {
     const terms = fc.array(fc.integer({ min: 1, max: 6 }), { maxLength: 12 });
@@ -141,26 +174,35 @@ describe("findConflictByTerm", () => {
   });
 });
 
-describe("slice() of four 10-byte entries", () => {
+describe("reading entries with slice()", () => {
   it.each([
-    { from: 1, count: 2, bytes: 100, expected: [1, 2] },
-    { from: 2, count: 9, bytes: 100, expected: [2, 3, 4] },
-    { from: 1, count: 9, bytes: 25, expected: [1, 2] },
-    { from: 1, count: 9, bytes: 3, expected: [1] },
-    { from: 5, count: 9, bytes: 3, expected: [] },
-  ])(
-    "returns entries $expected from position $from, limited to $count entries and $bytes bytes",
-    ({ from, count, bytes, expected }) => {
-      const log = logOf([]);
-      log.append(entriesOf(1, [1, 1, 1, 1], 10));
-      const slice = log.slice(from, count, bytes);
-      expect(slice.map(({ logIndex }) => logIndex)).toEqual(expected);
+    { name: "stops at the count limit", from: 1, count: 2, bytes: 100, expected: [1, 2] },
+    { name: "stops at the end of the log", from: 2, count: 9, bytes: 100, expected: [2, 3, 4] },
+    { name: "stops at the byte limit", from: 1, count: 9, bytes: 25, expected: [1, 2] },
+    {
+      name: "returns one entry even if it exceeds the byte limit",
+      from: 1,
+      count: 9,
+      bytes: 3,
+      expected: [1],
     },
-  );
+    {
+      name: "returns nothing if it starts after the last entry",
+      from: 5,
+      count: 9,
+      bytes: 3,
+      expected: [],
+    },
+  ])("$name", ({ from, count, bytes, expected }) => {
+    const log = logOf([]);
+    log.append(entriesOf(1, [1, 1, 1, 1], 10));
+    const slice = log.slice(from, count, bytes);
+    expect(slice.map(({ logIndex }) => logIndex)).toEqual(expected);
+  });
 });
 
 describe("compaction", () => {
-  it("drops entries up to the new base, keeps the base's term, and never moves back", () => {
+  it("drops entries up to the given index, and remembers the term at that index", () => {
     const log = logOf([1, 1, 2, 2], { commit: 4, applied: 3 });
     log.compact(snapshotAt(3, 2), 2);
     expect([log.firstLogIndex, log.lastLogIndex, log.bytes]).toEqual([3, 4, 2]);
@@ -196,7 +238,7 @@ describe("compaction", () => {
     }).toThrow(message);
   });
 
-  it("discards more than requested, up to the snapshot, if too many bytes would remain", () => {
+  it("drops more entries than requested if the remaining log would be too large", () => {
     const quarter = compactedLogBytesMax / 4;
     const large = (count: number, applied: number): RaftLog => {
       const log = logOf([]);
@@ -216,7 +258,7 @@ describe("compaction", () => {
     expect([early.firstLogIndex, early.snapshot.logIndex]).toEqual([4, 3]);
   });
 
-  it("forgets the terms of dropped entries, so appends before the base do not match", () => {
+  it("makes appends fail to match if they start before the compaction point", () => {
     const log = logOf([1, 1, 2], { commit: 3, applied: 3 });
     log.compact(snapshotAt(3, 2), 3);
     expect(log.maybeAppend(0, 0, [entry(1, 1)])).toBeUndefined();
@@ -259,7 +301,7 @@ describe("the durable position", () => {
     expect(log.stable).toBe(3);
   });
 
-  it("requires an overwritten suffix to be persisted again from the first change", () => {
+  it("requires overwritten entries to be persisted again", () => {
     const log = logOf([1]);
     log.append([entry(2, 1), entry(3, 1)]);
     expect(log.takeToPersist(1, []).entries.map(({ logIndex }) => logIndex)).toEqual([2, 3]);
@@ -283,7 +325,7 @@ describe("the durable position", () => {
 });
 
 describe("a snapshot", () => {
-  it("replaces the log, holds entries back until it is durable, and then counts as applied", () => {
+  it("replaces the log, and must be durable before later entries are applied", () => {
     const log = logOf([1, 1, 1], { commit: 1 });
     log.install(snapshotAt(10, 4));
     expect([log.firstLogIndex, log.lastLogIndex, log.lastTerm, log.commit]).toEqual([

@@ -90,7 +90,7 @@ describe("changeMembership", () => {
     ["enters joint consensus with autoLeave", "jointImplicit", "v4", "(1 2 3 4)&&(1 2 3) auto"],
     ["enters joint consensus without autoLeave", "jointExplicit", "v4", "(1 2 3 4)&&(1 2 3)"],
     ["refuses an empty change outside joint consensus", "auto", "", "notJoint"],
-  ] as const)("%s (transition %s)", (_, transition, steps, expected) => {
+  ] as const)("%s if the transition mode is %s", (_, transition, steps, expected) => {
     const change = { transition, steps: stepsOf(steps), context };
     expect(show(changeMembership(three, change))).toBe(expected);
   });

@@ -80,7 +80,7 @@ function appendOf(
 }
 
 describe("a campaign", () => {
-  it("requests votes, and counts the candidate's own vote, only after that vote is durable", () => {
+  it("sends vote requests only after the candidate's own vote is durable", () => {
     const node = nodeOf([1, 2, 3], { preVote: false });
     node.stepLocal({ kind: "hup" });
     const ready = node.ready();
@@ -247,7 +247,7 @@ describe("committed entries", () => {
 });
 
 describe("a follower's commit position", () => {
-  it("never exceeds the position that the append has shown to match", () => {
+  it("never exceeds the last entry that is known to match the leader's log", () => {
     const node = nodeOf([1, 2, 3]);
     node.step(appendOf(0, 0, [1, 1, 1]));
     settle(node);
@@ -259,7 +259,7 @@ describe("a follower's commit position", () => {
 });
 
 describe("a read", () => {
-  it("is refused without a leader and forwarded with one", () => {
+  it("is forwarded to the leader, or refused if there is no leader", () => {
     const node = nodeOf([1, 2, 3]);
     expect(node.readIndex(1)).toEqual({ ok: false, reason: "noLeader" });
     node.step({ kind: "heartbeat", from: 2, to: 1, term: 1, commit: 0, readRound: 0 });
@@ -338,12 +338,20 @@ describe("an invalid message", () => {
 describe("assertConfig", () => {
   const config = defaultRaftConfig(1, createRandom(1));
   it.each([
-    [{ memberId: 0 }, "positive"],
-    [{ electionTimeoutTicks: 1 }, "more frequent"],
-    [{ inflightBytesMax: 1 }, "fits into"],
-    [{ appendEntriesCountMax: 0 }, "at least one entry"],
-    [{ uncommittedBytesMax: -1 }, "not negative"],
-  ])("rejects a configuration with %j", (change, message) => {
+    ["member ID 0", { memberId: 0 }, "positive"],
+    [
+      "an election timeout that does not exceed the heartbeat interval",
+      { electionTimeoutTicks: 1 },
+      "more frequent",
+    ],
+    [
+      "an in-flight byte limit that is smaller than one append",
+      { inflightBytesMax: 1 },
+      "fits into",
+    ],
+    ["a limit of zero entries per append", { appendEntriesCountMax: 0 }, "at least one entry"],
+    ["a negative limit for uncommitted bytes", { uncommittedBytesMax: -1 }, "not negative"],
+  ])("rejects %s", (_, change, message) => {
     expect(() => {
       assertConfig({ ...config, ...change });
     }).toThrow(message);

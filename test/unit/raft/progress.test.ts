@@ -71,18 +71,47 @@ describe("a follower in the probe state", () => {
   });
 
   it.each([
-    { match: 0, next: 10, rejected: 9, hint: 5, expected: 6, changed: true },
-    { match: 0, next: 10, rejected: 9, hint: 20, expected: 9, changed: true },
-    { match: 7, next: 10, rejected: 9, hint: 2, expected: 8, changed: true },
-    { match: 0, next: 10, rejected: 8, hint: 5, expected: 10, changed: false },
-  ])(
-    "has next index $expected after it rejects index $rejected (hint $hint, match index $match)",
-    (row) => {
-      const progress = progressOf(row.match, row.next);
-      expect(progress.maybeDecrementTo(row.rejected, row.hint)).toBe(row.changed);
-      expect(progress.next).toBe(row.expected);
+    {
+      name: "is probed just after the index that its rejection hints at",
+      match: 0,
+      next: 10,
+      rejected: 9,
+      hint: 5,
+      expected: 6,
+      changed: true,
     },
-  );
+    {
+      name: "is probed one entry earlier if its rejection hints at too high an index",
+      match: 0,
+      next: 10,
+      rejected: 9,
+      hint: 20,
+      expected: 9,
+      changed: true,
+    },
+    {
+      name: "is never probed below its match index, even if its rejection hints lower",
+      match: 7,
+      next: 10,
+      rejected: 9,
+      hint: 2,
+      expected: 8,
+      changed: true,
+    },
+    {
+      name: "keeps its next index after a stale rejection",
+      match: 0,
+      next: 10,
+      rejected: 8,
+      hint: 5,
+      expected: 10,
+      changed: false,
+    },
+  ])("$name", (row) => {
+    const progress = progressOf(row.match, row.next);
+    expect(progress.maybeDecrementTo(row.rejected, row.hint)).toBe(row.changed);
+    expect(progress.next).toBe(row.expected);
+  });
 });
 
 describe("a follower in the replicate state", () => {
@@ -97,9 +126,14 @@ describe("a follower in the replicate state", () => {
   });
 
   it.each([
-    { what: "a stale", rejected: 4, changed: false, next: 9 },
-    { what: "a current", rejected: 8, changed: true, next: 5 },
-  ])("has next position $next after $what rejection of position $rejected", (row) => {
+    { name: "keeps its next index after a stale rejection", rejected: 4, changed: false, next: 9 },
+    {
+      name: "falls back to its match index after a current rejection",
+      rejected: 8,
+      changed: true,
+      next: 5,
+    },
+  ])("$name", (row) => {
     const progress = replicating(4, 9);
     expect(progress.maybeDecrementTo(row.rejected, 2)).toBe(row.changed);
     expect(progress.next).toBe(row.next);

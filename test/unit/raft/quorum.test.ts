@@ -12,23 +12,80 @@ function ackedOf(acked: Readonly<Record<number, number>>): (member: number) => n
 
 describe("committedIndex", () => {
   const rows = [
-    { voters: [], outgoing: [], acked: {}, expected: infinite },
-    { voters: [1], outgoing: [], acked: {}, expected: 0 },
-    { voters: [1], outgoing: [], acked: { 1: 12 }, expected: 12 },
-    { voters: [1, 2], outgoing: [], acked: { 1: 12, 2: 5 }, expected: 5 },
-    { voters: [1, 2, 3], outgoing: [], acked: { 1: 5, 3: 12 }, expected: 5 },
-    { voters: [1, 2, 3], outgoing: [], acked: { 1: 100, 2: 101, 3: 102 }, expected: 101 },
-    { voters: [1, 2, 3, 4], outgoing: [], acked: { 1: 9, 2: 8, 3: 7, 4: 6 }, expected: 7 },
-    { voters: [1, 2, 3, 4, 5], outgoing: [], acked: { 1: 1, 2: 2, 3: 3 }, expected: 1 },
-    { voters: [1, 2, 3], outgoing: [3, 4, 5], acked: { 1: 9, 2: 9, 3: 1, 4: 5 }, expected: 1 },
-    { voters: [], outgoing: [1], acked: { 1: 4 }, expected: 4 },
-  ];
-  it.each(rows)(
-    "is $expected for voters $voters, outgoing voters $outgoing, acks $acked",
-    (row) => {
-      expect(committedIndex(row.voters, row.outgoing, ackedOf(row.acked))).toBe(row.expected);
+    {
+      name: "is infinite if there are no voters",
+      voters: [],
+      outgoing: [],
+      acked: {},
+      expected: infinite,
     },
-  );
+    {
+      name: "is 0 if the only voter has acknowledged nothing",
+      voters: [1],
+      outgoing: [],
+      acked: {},
+      expected: 0,
+    },
+    {
+      name: "is the index that the only voter has acknowledged",
+      voters: [1],
+      outgoing: [],
+      acked: { 1: 12 },
+      expected: 12,
+    },
+    {
+      name: "is the lower acknowledged index of two voters",
+      voters: [1, 2],
+      outgoing: [],
+      acked: { 1: 12, 2: 5 },
+      expected: 5,
+    },
+    {
+      name: "is the lower acknowledged index if only 2 of 3 voters have responded",
+      voters: [1, 2, 3],
+      outgoing: [],
+      acked: { 1: 5, 3: 12 },
+      expected: 5,
+    },
+    {
+      name: "is the median acknowledged index of three voters",
+      voters: [1, 2, 3],
+      outgoing: [],
+      acked: { 1: 100, 2: 101, 3: 102 },
+      expected: 101,
+    },
+    {
+      name: "is the highest index that 3 of 4 voters have acknowledged",
+      voters: [1, 2, 3, 4],
+      outgoing: [],
+      acked: { 1: 9, 2: 8, 3: 7, 4: 6 },
+      expected: 7,
+    },
+    {
+      name: "is the lowest acknowledged index if only 3 of 5 voters have responded",
+      voters: [1, 2, 3, 4, 5],
+      outgoing: [],
+      acked: { 1: 1, 2: 2, 3: 3 },
+      expected: 1,
+    },
+    {
+      name: "is the lower result of the two halves of a joint configuration",
+      voters: [1, 2, 3],
+      outgoing: [3, 4, 5],
+      acked: { 1: 9, 2: 9, 3: 1, 4: 5 },
+      expected: 1,
+    },
+    {
+      name: "depends only on the outgoing voters if there are no incoming voters",
+      voters: [],
+      outgoing: [1],
+      acked: { 1: 4 },
+      expected: 4,
+    },
+  ];
+  it.each(rows)("$name", (row) => {
+    expect(committedIndex(row.voters, row.outgoing, ackedOf(row.acked))).toBe(row.expected);
+  });
 
   it("agrees with a naive implementation for random voters and acknowledgements", () => {
     const members = fc.uniqueArray(fc.integer({ min: 1, max: 12 }), { maxLength: 9 });
@@ -46,40 +103,88 @@ describe("committedIndex", () => {
 
 describe("voteResult", () => {
   const rows: readonly {
+    when: string;
     voters: number[];
     outgoing: number[];
     votes: Readonly<Record<number, boolean>>;
     expected: VoteOutcome;
   }[] = [
-    { voters: [], outgoing: [], votes: {}, expected: "won" },
-    { voters: [1], outgoing: [], votes: {}, expected: "pending" },
-    { voters: [1], outgoing: [], votes: { 1: false }, expected: "lost" },
-    { voters: [1, 2], outgoing: [], votes: { 1: true }, expected: "pending" },
-    { voters: [1, 2], outgoing: [], votes: { 1: true, 2: false }, expected: "lost" },
-    { voters: [1, 2, 3], outgoing: [], votes: { 1: true, 2: true }, expected: "won" },
+    { when: "there are no voters", voters: [], outgoing: [], votes: {}, expected: "won" },
     {
+      when: "the only voter has not voted",
+      voters: [1],
+      outgoing: [],
+      votes: {},
+      expected: "pending",
+    },
+    {
+      when: "the only voter votes no",
+      voters: [1],
+      outgoing: [],
+      votes: { 1: false },
+      expected: "lost",
+    },
+    {
+      when: "1 of 2 voters votes yes and the other has not voted",
+      voters: [1, 2],
+      outgoing: [],
+      votes: { 1: true },
+      expected: "pending",
+    },
+    {
+      when: "two voters split 1:1",
+      voters: [1, 2],
+      outgoing: [],
+      votes: { 1: true, 2: false },
+      expected: "lost",
+    },
+    {
+      when: "2 of 3 voters vote yes",
+      voters: [1, 2, 3],
+      outgoing: [],
+      votes: { 1: true, 2: true },
+      expected: "won",
+    },
+    {
+      when: "the last of four voters can still complete a majority",
       voters: [1, 2, 3, 4],
       outgoing: [],
       votes: { 1: true, 2: true, 3: false },
       expected: "pending",
     },
     {
+      when: "2 of 4 voters vote no",
       voters: [1, 2, 3, 4],
       outgoing: [],
       votes: { 1: true, 2: false, 3: false },
       expected: "lost",
     },
-    { voters: [1, 2, 3], outgoing: [4], votes: { 1: true, 2: true }, expected: "pending" },
-    { voters: [1, 2, 3], outgoing: [4], votes: { 1: true, 2: true, 4: false }, expected: "lost" },
-    { voters: [1, 2, 3], outgoing: [4], votes: { 1: true, 2: true, 4: true }, expected: "won" },
-  ];
-  it.each(rows)(
-    "is $expected for voters $voters, outgoing voters $outgoing, votes $votes",
-    (row) => {
-      const voteOf = (member: number): boolean | undefined => row.votes[member];
-      expect(voteResult(row.voters, row.outgoing, voteOf)).toBe(row.expected);
+    {
+      when: "only one half of a joint configuration has voted",
+      voters: [1, 2, 3],
+      outgoing: [4],
+      votes: { 1: true, 2: true },
+      expected: "pending",
     },
-  );
+    {
+      when: "one half of a joint configuration votes no",
+      voters: [1, 2, 3],
+      outgoing: [4],
+      votes: { 1: true, 2: true, 4: false },
+      expected: "lost",
+    },
+    {
+      when: "both halves of a joint configuration vote yes",
+      voters: [1, 2, 3],
+      outgoing: [4],
+      votes: { 1: true, 2: true, 4: true },
+      expected: "won",
+    },
+  ];
+  it.each(rows)("is '$expected' if $when", (row) => {
+    const voteOf = (member: number): boolean | undefined => row.votes[member];
+    expect(voteResult(row.voters, row.outgoing, voteOf)).toBe(row.expected);
+  });
 
   it("agrees with committedIndex for random voters and votes", () => {
     const members = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 7 });
@@ -106,7 +211,7 @@ describe("majorityCount", () => {
     [3, 2],
     [4, 3],
     [5, 3],
-  ])("says that the majority of %i is %i", (count, expected) => {
+  ])("for a cluster of %i, returns %i", (count, expected) => {
     expect(majorityCount(count)).toBe(expected);
   });
 

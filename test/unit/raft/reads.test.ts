@@ -32,13 +32,13 @@ describe("a read at a leader", () => {
   });
 
   it.each([
-    { size: 2, from: [], answered: false, does: "keeps waiting" },
-    { size: 2, from: [2], answered: true, does: "completes" },
-    { size: 3, from: [2], answered: true, does: "completes" },
-    { size: 4, from: [2], answered: false, does: "keeps waiting" },
-    { size: 5, from: [2], answered: false, does: "keeps waiting" },
-    { size: 5, from: [2, 5], answered: true, does: "completes" },
-  ])("$does in a $size-voter cluster if $from.length of the followers confirm", (row) => {
+    { size: 2, from: [], confirmed: 1, answered: false, does: "keeps waiting" },
+    { size: 2, from: [2], confirmed: 2, answered: true, does: "completes" },
+    { size: 3, from: [2], confirmed: 2, answered: true, does: "completes" },
+    { size: 4, from: [2], confirmed: 2, answered: false, does: "keeps waiting" },
+    { size: 5, from: [2], confirmed: 2, answered: false, does: "keeps waiting" },
+    { size: 5, from: [2, 5], confirmed: 3, answered: true, does: "completes" },
+  ])("$does with confirmation from $confirmed of $size voters, counting the leader", (row) => {
     const solo = settledLeader({ voters: Array.from({ length: row.size }, (_, at) => at + 1) });
     solo.node.readIndex(1);
     solo.settle();
@@ -116,7 +116,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates.at(-1)).toEqual({ requestId: 5, logIndex: 2 });
   });
 
-  it("is dropped when leadership is lost, and its late responses confirm no later read", () => {
+  it("is dropped when leadership is lost, and late confirmations are ignored", () => {
     const solo = settledLeader();
     solo.node.readIndex(1);
     solo.settle();
@@ -196,7 +196,7 @@ describe("a read at a non-leader", () => {
     },
     { what: "a learner", options: { learners: [4] }, from: 4, atOnce: false, needs: "a" },
     {
-      what: "the learner of a sole voter",
+      what: "a learner in a single-voter cluster",
       options: { voters: [1], learners: [2] },
       from: 2,
       atOnce: true,
@@ -228,7 +228,7 @@ describe("a read at a non-leader", () => {
     expect(settled.readStates).toEqual([]);
   });
 
-  it("is not forwarded without a leader, and an answer of an old term is ignored", () => {
+  it("is refused without a leader, and ignores a response from an old term", () => {
     const solo = new ScriptedMember({ term: 3 });
     expect(solo.node.readIndex(1)).toEqual({ ok: false, reason: "noLeader" });
     solo.heartbeat(2);

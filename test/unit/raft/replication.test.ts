@@ -54,17 +54,17 @@ describe("a leader's proposal (Raft paper 5.3)", () => {
   });
 
   it.each([
-    { size: 1, from: [], committed: true, is: "is" },
-    { size: 3, from: [], committed: false, is: "is not" },
-    { size: 3, from: [2], committed: true, is: "is" },
-    { size: 3, from: [2, 3], committed: true, is: "is" },
-    { size: 4, from: [2], committed: false, is: "is not" },
-    { size: 4, from: [2, 3], committed: true, is: "is" },
-    { size: 5, from: [], committed: false, is: "is not" },
-    { size: 5, from: [2], committed: false, is: "is not" },
-    { size: 5, from: [2, 3], committed: true, is: "is" },
-    { size: 5, from: [2, 3, 4, 5], committed: true, is: "is" },
-  ])("$is committed in a $size-voter cluster if $from.length of the followers have it", (row) => {
+    { size: 1, from: [], stored: 1, committed: true, is: "is" },
+    { size: 3, from: [], stored: 1, committed: false, is: "is not" },
+    { size: 3, from: [2], stored: 2, committed: true, is: "is" },
+    { size: 3, from: [2, 3], stored: 3, committed: true, is: "is" },
+    { size: 4, from: [2], stored: 2, committed: false, is: "is not" },
+    { size: 4, from: [2, 3], stored: 3, committed: true, is: "is" },
+    { size: 5, from: [], stored: 1, committed: false, is: "is not" },
+    { size: 5, from: [2], stored: 2, committed: false, is: "is not" },
+    { size: 5, from: [2, 3], stored: 3, committed: true, is: "is" },
+    { size: 5, from: [2, 3, 4, 5], stored: 5, committed: true, is: "is" },
+  ])("$is committed if it is stored on $stored of $size voters", (row) => {
     const voters = Array.from({ length: row.size }, (_, at) => at + 1);
     const solo = settledLeader({ voters });
     solo.propose(1);
@@ -112,12 +112,12 @@ describe("a leader's proposal (Raft paper 5.3)", () => {
 
 describe("a new leader (Raft paper 5.4.2)", () => {
   it.each([
-    { terms: [] },
-    { terms: [2] },
-    { terms: [1, 2] },
-    { terms: [1] },
-    { terms: [1, 1, 2, 2, 2] },
-  ])("commits inherited entries (terms $terms) together with its first entry", ({ terms }) => {
+    { log: "is empty", terms: [] },
+    { log: "has one entry of the previous term", terms: [2] },
+    { log: "has one entry from each of two terms", terms: [1, 2] },
+    { log: "has one entry of an older term", terms: [1] },
+    { log: "has several entries from each of two terms", terms: [1, 1, 2, 2, 2] },
+  ])("commits its whole log along with its first entry if the inherited log $log", ({ terms }) => {
     const solo = ScriptedMember.leader({ terms, term: 2 });
     expect(solo.terms).toEqual([...terms, 3]);
     expect(solo.view.commit).toBe(0);
@@ -126,20 +126,25 @@ describe("a new leader (Raft paper 5.4.2)", () => {
   });
 
   it.each([
-    { logIndex: 1, commit: 0 },
-    { logIndex: 2, commit: 0 },
-    { logIndex: 3, commit: 3 },
-    { logIndex: 4, commit: 4 },
-  ])(
-    "has commit index $commit if a quorum has index $logIndex and its own entries start at 3",
-    (row) => {
-      const solo = ScriptedMember.leader({ terms: [1, 2], term: 2 });
-      solo.propose(1);
-      solo.settle();
-      solo.acknowledge(2, row.logIndex);
-      expect(solo.view.commit).toBe(row.commit);
+    {
+      name: "commits nothing if a quorum has only some of the inherited entries",
+      logIndex: 1,
+      commit: 0,
     },
-  );
+    {
+      name: "commits nothing if a quorum has all inherited entries, but none of the new term",
+      logIndex: 2,
+      commit: 0,
+    },
+    { name: "commits up to its first entry once a quorum has that entry", logIndex: 3, commit: 3 },
+    { name: "commits up to its second entry once a quorum has that entry", logIndex: 4, commit: 4 },
+  ])("$name", (row) => {
+    const solo = ScriptedMember.leader({ terms: [1, 2], term: 2 });
+    solo.propose(1);
+    solo.settle();
+    solo.acknowledge(2, row.logIndex);
+    expect(solo.view.commit).toBe(row.commit);
+  });
 
   it("does not count its own entries toward a quorum until they are durable", () => {
     const solo = settledLeader();
@@ -186,7 +191,7 @@ describe("a new leader (Raft paper 5.4.2)", () => {
     expect(solo.takeReady().committed.map(({ logIndex }) => logIndex)).toEqual([3]);
   });
 
-  it("counts a late sync from its earlier term as durable if the entries still exist", () => {
+  it("treats entries from its earlier term as durable when their sync completes late", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
     solo.takeReady();
@@ -236,41 +241,101 @@ describe("a follower that receives an append (Raft paper 5.3)", () => {
   });
 
   it.each([
-    { prev: [2, 2], terms: [3], after: [1, 2, 3], written: [3] },
-    { prev: [1, 1], terms: [3, 4], after: [1, 3, 4], written: [3, 4] },
-    { prev: [0, 0], terms: [1], after: [1, 2], written: [] },
-    { prev: [0, 0], terms: [3], after: [3], written: [3] },
-    { prev: [1, 1], terms: [2], after: [1, 2], written: [] },
-    { prev: [0, 0], terms: [1, 2, 2], after: [1, 2, 2], written: [2] },
-  ] as const)(
-    "has log terms $after after it receives terms $terms behind index $prev.0 of log [ 1, 2 ]",
-    ({ prev, terms, after, written }) => {
-      const solo = new ScriptedMember({ terms: [1, 2], term: 2 });
-      const from = solo.readys.length;
-      solo.receiveAppend(2, { term: 4, prev, terms });
-      expect(solo.terms).toEqual(after);
-      const entries = solo.readys.slice(from).flatMap((ready) => ready.entries);
-      expect(entries.map(({ term }) => term)).toEqual(written);
+    {
+      name: "adds a new entry at the end of its log",
+      prev: [2, 2],
+      terms: [3],
+      after: [1, 2, 3],
+      written: [3],
     },
-  );
+    {
+      name: "replaces a conflicting last entry",
+      prev: [1, 1],
+      terms: [3, 4],
+      after: [1, 3, 4],
+      written: [3, 4],
+    },
+    {
+      name: "changes nothing if the append repeats its first entry",
+      prev: [0, 0],
+      terms: [1],
+      after: [1, 2],
+      written: [],
+    },
+    {
+      name: "replaces its whole log if the first entry conflicts",
+      prev: [0, 0],
+      terms: [3],
+      after: [3],
+      written: [3],
+    },
+    {
+      name: "changes nothing if the append repeats its last entry",
+      prev: [1, 1],
+      terms: [2],
+      after: [1, 2],
+      written: [],
+    },
+    {
+      name: "writes only the new entry if the append overlaps its log",
+      prev: [0, 0],
+      terms: [1, 2, 2],
+      after: [1, 2, 2],
+      written: [2],
+    },
+  ] as const)("$name", ({ prev, terms, after, written }) => {
+    const solo = new ScriptedMember({ terms: [1, 2], term: 2 });
+    const from = solo.readys.length;
+    solo.receiveAppend(2, { term: 4, prev, terms });
+    expect(solo.terms).toEqual(after);
+    const entries = solo.readys.slice(from).flatMap((ready) => ready.entries);
+    expect(entries.map(({ term }) => term)).toEqual(written);
+  });
 
   it.each([
-    { prev: [0, 0], terms: [1], commit: 1, expected: 1 },
-    { prev: [0, 0], terms: [1, 1], commit: 2, expected: 2 },
-    { prev: [0, 0], terms: [1, 1], commit: 1, expected: 1 },
-    { prev: [0, 0], terms: [1, 1], commit: 9, expected: 2 },
-    { prev: [0, 0], terms: [], commit: 3, expected: 0 },
-  ] as const)(
-    "commits up to index $expected if the append has commit index $commit and entry terms $terms",
-    (row) => {
-      const solo = new ScriptedMember({ term: 1 });
-      solo.receiveAppend(2, row);
-      expect(solo.view.commit).toBe(row.expected);
-      expect(solo.applied.length).toBe(row.expected);
+    {
+      name: "commits a single entry that the leader has committed",
+      prev: [0, 0],
+      terms: [1],
+      commit: 1,
+      expected: 1,
     },
-  );
+    {
+      name: "commits two entries that the leader has committed",
+      prev: [0, 0],
+      terms: [1, 1],
+      commit: 2,
+      expected: 2,
+    },
+    {
+      name: "does not commit beyond the leader's commit index",
+      prev: [0, 0],
+      terms: [1, 1],
+      commit: 1,
+      expected: 1,
+    },
+    {
+      name: "does not commit beyond the last entry of the append",
+      prev: [0, 0],
+      terms: [1, 1],
+      commit: 9,
+      expected: 2,
+    },
+    {
+      name: "commits nothing if both its log and the append are empty",
+      prev: [0, 0],
+      terms: [],
+      commit: 3,
+      expected: 0,
+    },
+  ] as const)("$name", (row) => {
+    const solo = new ScriptedMember({ term: 1 });
+    solo.receiveAppend(2, row);
+    expect(solo.view.commit).toBe(row.expected);
+    expect(solo.applied.length).toBe(row.expected);
+  });
 
-  it("commits no more than the append has shown to match, however long its own log is", () => {
+  it("commits only entries that are known to match the leader's log", () => {
     const solo = new ScriptedMember({ terms: [1, 1, 1], term: 1 });
     solo.receiveAppend(2, { term: 2, prev: [1, 1], commit: 3 });
     expect(solo.view.commit).toBe(1);
@@ -364,7 +429,7 @@ describe("repairing a follower's log (Raft paper 5.3)", () => {
     { name: "has a conflicting end", terms: [1, 1, 1, 4, 4, 4, 4] },
     { name: "conflicts from the middle on", terms: [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3] },
     { name: "has no matching entry", terms: [2, 2, 2, 2] },
-  ])("yields the leader's log if the follower's log $name (figure 7)", ({ terms }) => {
+  ])("makes both logs equal if the follower's log $name (figure 7)", ({ terms }) => {
     const { leader, follower } = repair(figure7, terms);
     expect(follower.terms).toEqual([...figure7, 8, 8]);
     expect(follower.terms).toEqual(leader.terms);
@@ -374,12 +439,37 @@ describe("repairing a follower's log (Raft paper 5.3)", () => {
 
   const many = (term: number, count: number): number[] => new Array<number>(count).fill(term);
   it.each([
-    { leader: [...many(1, 2), ...many(5, 50)], follower: [...many(1, 2), ...many(3, 60)], max: 2 },
-    { leader: [...many(1, 50), ...many(5, 5)], follower: many(1, 10), max: 1 },
-    { leader: many(6, 40), follower: [...many(2, 10), ...many(3, 10), ...many(4, 10)], max: 2 },
-    { leader: [1, 2, 2, 4, 4, 4, 4], follower: [1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3], max: 2 },
-    { leader: [1, 2, 2, 5, 5, 5], follower: [1, 2, 2, 3, 4, 4, 4, 4], max: 2 },
-  ])("limits rejected appends to $max for a follower log of $follower.length entries", (row) => {
+    {
+      fault: "60 conflicting entries of one term",
+      leader: [...many(1, 2), ...many(5, 50)],
+      follower: [...many(1, 2), ...many(3, 60)],
+      max: 2,
+    },
+    {
+      fault: "45 missing entries",
+      leader: [...many(1, 50), ...many(5, 5)],
+      follower: many(1, 10),
+      max: 1,
+    },
+    {
+      fault: "30 conflicting entries of three terms",
+      leader: many(6, 40),
+      follower: [...many(2, 10), ...many(3, 10), ...many(4, 10)],
+      max: 2,
+    },
+    {
+      fault: "8 conflicting entries of one term",
+      leader: [1, 2, 2, 4, 4, 4, 4],
+      follower: [1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3],
+      max: 2,
+    },
+    {
+      fault: "5 conflicting entries of two terms",
+      leader: [1, 2, 2, 5, 5, 5],
+      follower: [1, 2, 2, 3, 4, 4, 4, 4],
+      max: 2,
+    },
+  ])("repairs $fault with few rejected appends (at most $max)", (row) => {
     const { leader, follower, refusals } = repair(row.leader, row.follower);
     expect(follower.terms).toEqual(leader.terms);
     expect(refusals).toBeGreaterThan(0);
@@ -446,7 +536,7 @@ describe("a response to an append", () => {
     expect(solo.view).toEqual(before);
   });
 
-  it("starts pipelining, and the leader probes again if the member becomes unreachable", () => {
+  it("switches the member from probing to pipelining, until it becomes unreachable", () => {
     const solo = ScriptedMember.leader();
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", paused: true });
     solo.acknowledge(2, 1);
@@ -475,7 +565,7 @@ describe("flow control of appends", () => {
     expect(appendTexts(solo.settle(), 2)).toEqual([]);
   });
 
-  it("stops when the window is full by count, and each answer frees one slot", () => {
+  it("pauses at the limit of in-flight appends, and each response frees one slot", () => {
     const solo = settledLeader({ config: { inflightCountMax: 3 } });
     for (let round = 0; round < 5; round += 1) {
       solo.propose(1);

@@ -74,7 +74,7 @@ describe("a leader whose log is compacted", () => {
 });
 
 describe("an offered snapshot", () => {
-  it("pauses the follower in the probe state if the transfer fails", () => {
+  it("returns the follower to the paused probe state if the transfer fails", () => {
     const solo = offeringLeader();
     solo.node.stepLocal({ kind: "snapshotStatus", member: 2, failed: true });
     expect(solo.progressOf(2)).toMatchObject({
@@ -215,7 +215,7 @@ describe("a received snapshot", () => {
     ["a learner", { ...emptyMembership, voters: [2, 3], learners: [1] }],
     ["an outgoing voter", outgoing],
     ["an outgoing voter that becomes a learner", { ...outgoing, learnersNext: [1] }],
-  ])("takes effect only once it is durable if it lists this member as %s", (_, membership) => {
+  ])("changes the membership only once it is durable (this member becomes %s)", (_, membership) => {
     const solo = new ScriptedMember({ term: 3 });
     solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3, membership) });
     expect(solo.view.membership).toEqual(three);
@@ -239,7 +239,7 @@ describe("a received snapshot", () => {
   it.each([
     ["separately", [1, 2]],
     ["together", [2]],
-  ])("is superseded by a second snapshot if the two become durable %s", (_, marks) => {
+  ])("is superseded by a second snapshot (the two are synced %s)", (_, marks) => {
     const solo = new ScriptedMember({ term: 4, terms: [1, 1] });
     const later = { ...emptyMembership, voters: [1, 2, 3, 4] };
     solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3) });

@@ -130,7 +130,7 @@ describe("the data directory", () => {
   });
 
   it.each(["raft", "raft/raft"])(
-    "is refused if %s/ contains a log of the master's Go implementation",
+    "is refused if it contains a Raft log of the earlier Go implementation (in %s/)",
     (folder) => {
       const log = join(directory, folder, "raft-log.db");
       const beside = new MemoryDisk();
@@ -235,7 +235,7 @@ describe("the process lock", () => {
   });
 
   it.each(["No locks available", "Operation not supported", "Function not implemented"])(
-    "reports missing file lock support on the error '%s'",
+    "reports that file locks are unsupported if locking fails with '%s'",
     async (words) => {
       const cause = new Error(`IO error: lock /mnt/q/lock/LOCK: ${words}`);
       const open = new Error("Database failed to open", {

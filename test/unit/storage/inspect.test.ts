@@ -183,7 +183,7 @@ describe("inspecting a log", () => {
     expect(found).toEqual(files.map((file) => [file, "newerFormat"]));
   });
 
-  it("reports a state store ahead of the log, an unreadable sector and a missing segment", () => {
+  it("reports missing applied entries, an unreadable sector and a missing segment", () => {
     const disk = writtenDisk();
     const witnesses = [{ source: "the state store", logIndex: 46 }];
     expect(verifyWal(disk, directory, { identity, witnesses })?.row).toBe("claimBeyondLast");
@@ -255,20 +255,20 @@ describe("inspecting a snapshot", () => {
     }
   });
 
-  it.each([16, 24])(
-    "reports damage if the header has a valid checksum but an impossible number at byte %i",
-    async (at) => {
-      const { disk, file } = await taken();
-      disk.damage(file, (bytes) => {
-        bytes.fill(0xff, at, at + 8);
-        const end = 40 + clusterUuid.length + 2;
-        viewOf(bytes).setUint32(end, checksum(bytes.subarray(0, end), 0), true);
-        return bytes;
-      });
-      const findings = await verifySnapshot(disk, file);
-      expect(findings).toMatchObject([{ fact: "snapshotDamaged", offset: 16 }]);
-    },
-  );
+  it.each([
+    ["log index", 16],
+    ["term", 24],
+  ])("reports damage if the header has a valid checksum but an impossible %s", async (_, at) => {
+    const { disk, file } = await taken();
+    disk.damage(file, (bytes) => {
+      bytes.fill(0xff, at, at + 8);
+      const end = 40 + clusterUuid.length + 2;
+      viewOf(bytes).setUint32(end, checksum(bytes.subarray(0, end), 0), true);
+      return bytes;
+    });
+    const findings = await verifySnapshot(disk, file);
+    expect(findings).toMatchObject([{ fact: "snapshotDamaged", offset: 16 }]);
+  });
 
   it("reports a file name with the wrong log position, but accepts a backup's name", async () => {
     const { disk, file } = await taken();

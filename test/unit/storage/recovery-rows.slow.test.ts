@@ -292,7 +292,7 @@ const situations: readonly Situation[] = [
   },
 ];
 
-describe("the WAL recovery table", () => {
+describe("the diagnosis of a WAL at startup", () => {
   const cases = situations.map(({ name, row, arrange }) => [name, row, arrange] as const);
   it.each(cases)("classifies %s as '%s'", (_, row, arrange) => {
     for (let seed = 0; seed < 12; seed += 1) {
@@ -303,15 +303,15 @@ describe("the WAL recovery table", () => {
     }
   });
 
-  it("has a test case for every row", () => {
+  it("has a test case for every possible diagnosis", () => {
     const meant = new Set(situations.map(({ row }) => row));
     expect([...meant].sort()).toEqual(recoveryTable.map(({ name }) => name).sort());
   });
 });
 
-describe("random damage", () => {
+describe("opening a randomly damaged WAL", () => {
   it(
-    "reaches every row of the recovery table, and never opens a log in a state it never had",
+    "produces every diagnosis, and never returns a state that the log never had",
     { timeout: 120_000 },
     () => {
       const reached = new Map<string, number>(recoveryTable.map(({ name }) => [name, 0]));

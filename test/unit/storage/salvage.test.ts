@@ -256,25 +256,39 @@ describe("salvage of a log with a foreign segment", () => {
 
 describe("salvage of a log that is followed by stale entries", () => {
   it.each([
-    { older: [1, 1, 1, 1, 1], present: [1, 1], last: [5, 1] },
-    { older: [1, 1, 1, 1, 1], present: [1, 2], last: [2, 2], leftOut: [5, 1] },
-    { older: [1, 1, 1, 3, 3], present: [1, 2], last: [2, 2], leftOut: [5, 3] },
-  ])(
-    "recovers up to index $last.0 if log $present was written over an older log $older",
-    ({ older, present, last, leftOut }) => {
-      const disk = writtenDisk(logOf(...present));
-      const [path = ""] = segmentPaths(disk);
-      const stale = writtenDisk(logOf(...older)).bytesOf(path);
-      const end = sector * (present.length + 1);
-      disk.damage(path, (bytes) => {
-        bytes.set(stale.subarray(end), end);
-        return bytes;
-      });
-      const found = salvaged(disk, nothing);
-      expect(found.last).toEqual(markerOf(last));
-      expect(found.leftOut).toEqual(leftOut && markerOf(leftOut));
+    {
+      name: "keeps the stale entries if they continue the log's last term",
+      older: [1, 1, 1, 1, 1],
+      present: [1, 1],
+      last: [5, 1],
     },
-  );
+    {
+      name: "drops the stale entries if they start with an older term",
+      older: [1, 1, 1, 1, 1],
+      present: [1, 2],
+      last: [2, 2],
+      leftOut: [5, 1],
+    },
+    {
+      name: "drops the stale entries after an older term, even if a newer term follows",
+      older: [1, 1, 1, 3, 3],
+      present: [1, 2],
+      last: [2, 2],
+      leftOut: [5, 3],
+    },
+  ])("$name", ({ older, present, last, leftOut }) => {
+    const disk = writtenDisk(logOf(...present));
+    const [path = ""] = segmentPaths(disk);
+    const stale = writtenDisk(logOf(...older)).bytesOf(path);
+    const end = sector * (present.length + 1);
+    disk.damage(path, (bytes) => {
+      bytes.set(stale.subarray(end), end);
+      return bytes;
+    });
+    const found = salvaged(disk, nothing);
+    expect(found.last).toEqual(markerOf(last));
+    expect(found.leftOut).toEqual(leftOut && markerOf(leftOut));
+  });
 });
 
 describe("salvage of a log from a newer release", () => {

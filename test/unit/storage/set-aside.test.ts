@@ -168,7 +168,7 @@ describe("replacing a member's identity", () => {
     }
   });
 
-  it("numbers set-aside folders of the same second, up to setAsideCountMax folders", () => {
+  it("adds a counter to folder names from the same second, up to a limit of folders", () => {
     const disk = grown();
     replaceIdentity(disk, directory, plan);
     for (let next = 2; next <= setAsideCountMax; next += 1) {
@@ -242,8 +242,8 @@ describe("replacing a member's identity", () => {
   });
 });
 
-describe("the suspect marker file", () => {
-  it("keeps the first reason, and reads as mark-damaged if any byte is changed", () => {
+describe("the file that marks a data directory as untrusted", () => {
+  it("keeps the first reason, and is reported as damaged if any byte is changed", () => {
     const disk = new MemoryDisk();
     prepareDataDirectory(disk, directory);
     expect(readSuspicion(disk, directory)).toBeUndefined();

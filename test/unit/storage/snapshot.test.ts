@@ -189,7 +189,7 @@ describe("snapshots", () => {
     expect(disk.openFileCount).toBe(0);
   });
 
-  it("do not count among the two that are kept if they are damaged", async () => {
+  it("do not count toward the retention limit of two if they are damaged", async () => {
     const disk = new MemoryDisk();
     await take(storeOn(disk), 10);
     const { id } = await take(storeOn(disk), 20);
@@ -203,7 +203,7 @@ describe("snapshots", () => {
     expect(store.list().map((file) => file.logIndex)).toEqual([40, 30]);
   });
 
-  it("are not displaced by unused downloads, of which only the newest two are kept", async () => {
+  it("are not deleted in favor of downloads that were never installed", async () => {
     const source = storeOn(new MemoryDisk());
     const disk = new MemoryDisk();
     await take(storeOn(disk), 9);
@@ -222,7 +222,7 @@ describe("snapshots", () => {
     expect(target.list().map((file) => file.logIndex)).toEqual([100, 90]);
   });
 
-  it("survive a power cut if they were listed after an earlier process crash", async () => {
+  it("survive a power cut once a restarted process has listed them", async () => {
     for (let crashAt = 1; ; crashAt += 1) {
       const disk = new MemoryDisk();
       disk.crashAt = crashAt;

@@ -152,7 +152,7 @@ describe("the state store", () => {
     await store.close();
   });
 
-  it("replaces all items with replaceAll, and keeps only one generation", async () => {
+  it("replaces all items with replaceAll, and deletes the old database", async () => {
     const directory = join(scratchDirectory(), "state");
     const store = await filled(directory, manyItems(30));
     const items = manyItems(5000, 20);
@@ -171,7 +171,7 @@ describe("the state store", () => {
     await again.close();
   });
 
-  it("deletes the new generation if replaceAll failed or was killed", async () => {
+  it("deletes the unfinished database if replaceAll failed or was killed", async () => {
     const directory = join(scratchDirectory(), "state");
     const store = await filled(directory, manyItems(4));
     const fullDisk = async function* (): AsyncGenerator<readonly [string, string]> {

@@ -53,8 +53,8 @@ function refusalOf(disk: MemoryDisk, witnesses: readonly LogWitness[] = []): Fat
   return thrown;
 }
 
-describe("the WAL recovery table", () => {
-  it("matches each combination of facts with exactly one row", () => {
+describe("the decision table of WAL recovery", () => {
+  it("has exactly one row for each combination of findings", () => {
     const combinations = 2 ** recoveryFacts.length;
     for (let bits = 0; bits < combinations; bits += 1) {
       const facts = Object.fromEntries(
@@ -89,7 +89,7 @@ function referenceDecision(holding: readonly RecoveryFact[]): RecoveryDecision {
 }
 
 describe("recovery of a log that was closed", () => {
-  it("creates an empty log once", () => {
+  it("creates an empty log at the first start, and reopens it at the next", () => {
     const disk = new MemoryDisk();
     const { recovered, writer } = openSmallLog(disk);
     expect(recovered.finding).toEqual({ kind: "created" });
@@ -239,7 +239,7 @@ describe("truncating a prefix of the log", () => {
     expect(recovered).toMatchObject({ floorLogIndex: 45, lastLogIndex: 45, entries: [] });
   });
 
-  it("makes opening fail if a missing first segment had entries that were not truncated", () => {
+  it("does not hide the loss of a first segment that is still needed", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     appendAll(writer, sampleBatches().slice(0, 8));
@@ -654,7 +654,7 @@ describe("the log under power cuts", () => {
     }
   });
 
-  it("keeps the entries that a restart has read after a failed sync", () => {
+  it("keeps entries whose sync failed, once a restarted process has read them", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 1) }]);

@@ -234,7 +234,7 @@ describe("the log returned by openWal()", () => {
     await again.wal.close();
   });
 
-  it("fails to open a damaged segment, with the exit status dataRefused", async () => {
+  it("fails with exit status 79 if a segment is damaged", async () => {
     const options = optionsIn(temporaryDirectory());
     const { wal } = await openWal(options);
     wal.append({ seq: 1, entries: entriesOf(1, 5) });
@@ -250,7 +250,7 @@ describe("the log returned by openWal()", () => {
     await expect(refused).rejects.toThrow(/refused at byte 512/);
   });
 
-  it("reports a failing append as a failure of the log", async () => {
+  it("reports an invalid append through onError()", async () => {
     const { wal } = await openWal(optionsIn(temporaryDirectory()));
     const failed = new Promise<FatalError>((resolve) => {
       wal.onError(resolve);

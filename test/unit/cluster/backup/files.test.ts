@@ -160,7 +160,7 @@ describe("backup files", () => {
     expect(bytesAt(disk, path)).toEqual(before);
   });
 
-  it("pruning deletes the oldest backups, but skips damaged and other clusters' ones", async () => {
+  it("pruning deletes the oldest backups, unless damaged or from another cluster", async () => {
     const disk = emptyFolder();
     const [own, other] = [stateOf("c1"), stateOf("c2")];
     const at = (version: number, cluster = own): ReadBackupResponse__Output[] =>
@@ -209,7 +209,7 @@ describe("backup files", () => {
     expect(await keptAfter(140)).toEqual([120, 130, 140]);
   });
 
-  it("pruning keeps both the new backup and a later version from another master", async () => {
+  it("pruning keeps the backup just written, even if another has a higher version", async () => {
     const disk = emptyFolder();
     const state = stateOf("c1", 0);
     for (const version of [100, 102, 101]) {
@@ -277,7 +277,7 @@ describe("backup restore", () => {
     ["a directory", { directory: "/copy" }, true, " /copy"],
     ["--new-uuid", { directory: "/copy", isCopy: true }, true, " /copy --new-uuid"],
     ["--endpoint", {}, false, " --endpoint m1:9301 --endpoint m2:9301"],
-  ])("suggests runuser if run as the wrong OS user with %s", async (_, options, isLocal, rest) => {
+  ])("suggests runuser to the wrong OS user (given %s)", async (_, options, isLocal, rest) => {
     const done = restore(emptyFolder(), options, { owner: "q", connection: { isLocal } });
     await expect(done).rejects.toThrow(
       new RegExp(`runuser -u q -- quidditch-admin backup restore ${path}${rest}$`),

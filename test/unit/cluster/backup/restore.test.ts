@@ -135,7 +135,7 @@ function names(members: SimCluster, at: number): string[] {
 
 describe("a restore that was killed", { timeout }, () => {
   it.each(["", "/*", "/*/snapshots", "/*/snapshots/*"])(
-    "must be repeated before the master can start (killed before creating set-aside%s)",
+    "blocks the master's start until it is repeated (path not yet created: set-aside%s)",
     async (pattern) => {
       const members = await formed(1);
       await backUp(members, 0);
@@ -158,7 +158,7 @@ describe("a restore that was killed", { timeout }, () => {
 });
 
 describe("two restores at the same time", { timeout }, () => {
-  it("write the directory only once", async () => {
+  it("end with one success and one error", async () => {
     const members = await formed(1);
     await backUp(members, 0);
     await members.stop(0);
@@ -257,7 +257,7 @@ describe("a restored cluster", { timeout }, () => {
     await members.leader([5]);
   }
 
-  it.each([1, 3])("makes returning masters of the old %i-member cluster exit", async (size) => {
+  it.each([1, 3])("makes old masters exit on their return (old cluster size: %i)", async (size) => {
     const members = await formed(size);
     await backUp(members, 0);
     for (const at of members.members) await members.stop(at);
@@ -276,7 +276,7 @@ describe("a restored cluster", { timeout }, () => {
     await createIndexAt(members, 5, "third");
   });
 
-  it("reports an old master of release 0.5 that exits before it is probed", async () => {
+  it("reports a master from before the restore that connects with release 0.5", async () => {
     const members = await formed(3);
     const old = { memberId: members.idOf(1), nodeId: "m2", address: members.addressOf(1) };
     await backUp(members, 0);
@@ -288,7 +288,7 @@ describe("a restored cluster", { timeout }, () => {
     ]);
   });
 
-  it("is superseded by a second restore of the same backup, with higher versions", async () => {
+  it("is replaced by a later restore of the same backup", async () => {
     const members = await formed(1);
     await backUp(members, 0);
     await members.stop(0);

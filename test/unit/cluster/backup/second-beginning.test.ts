@@ -36,7 +36,7 @@ describe("a cluster that is restored twice from the same data", { timeout: 30_00
 });
 
 describe("a restore that finds the data nodes of another cluster", { timeout: 30_000 }, () => {
-  it("waits, and reports which of the awaited nodes have another cluster's data", async () => {
+  it("waits, and names the data nodes that belong to the other cluster", async () => {
     const cluster = await DevNodeCluster.withNodes(1, 3);
     await cluster.createIndex("logs", 3, 1);
     expect(await cluster.untilComplete("logs")).toBe(true);

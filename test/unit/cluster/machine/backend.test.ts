@@ -25,27 +25,73 @@ function lived(
   return { cluster, leader: { ...noEpochLeader, epoch, ...backendField(leads) } };
 }
 
-describe("mayWrite", () => {
+describe("mayWrite (which storage backend may append to the log)", () => {
   it.each([
-    // Columns: label; backend of the state, last leader, writer; may write first entry, command
-    ["allows all entries", "raft", "raft", "raft", true, true],
-    ["allows no entry", "raft", "raft", "kubernetes", false, false],
-    ["allows all entries", "kubernetes", "raft", "raft", true, true],
-    ["allows only a leader's first entry", "kubernetes", "raft", "kubernetes", true, false],
-    ["allows all entries", "kubernetes", "kubernetes", "kubernetes", true, true],
-    ["allows no entry", "kubernetes", "kubernetes", "raft", false, false],
-    ["allows all entries", "raft", "kubernetes", "kubernetes", true, true],
-    ["allows only a leader's first entry", "raft", "kubernetes", "raft", true, false],
-  ] as const)(
-    "%s if the state's backend is %s, the last leader's is %s and the writer's is %s",
-    (...row) => {
-      const [, home, leads, asks, ...may] = row;
-      const state = lived(home, leads);
-      const kinds = ["epoch", "command"] as const;
-      expect(kinds.map((kind) => mayWrite(state, asks, kind))).toEqual(may);
-      expect(movedTo(state, asks)).toBe(home === asks ? undefined : home);
-    },
-  );
+    // Columns: title; backend of the state, last leader, writer; may write first entry, command
+    ["lets a Raft master write to a cluster in Raft mode", "raft", "raft", "raft", true, true],
+    [
+      "does not let a Kubernetes master write to a cluster in Raft mode",
+      "raft",
+      "raft",
+      "kubernetes",
+      false,
+      false,
+    ],
+    [
+      "lets a Raft master keep writing during a move to Kubernetes mode",
+      "kubernetes",
+      "raft",
+      "raft",
+      true,
+      true,
+    ],
+    [
+      "lets a Kubernetes master write only a leader's first entry during a move to Kubernetes mode",
+      "kubernetes",
+      "raft",
+      "kubernetes",
+      true,
+      false,
+    ],
+    [
+      "lets a Kubernetes master write to a cluster in Kubernetes mode",
+      "kubernetes",
+      "kubernetes",
+      "kubernetes",
+      true,
+      true,
+    ],
+    [
+      "does not let a Raft master write to a cluster in Kubernetes mode",
+      "kubernetes",
+      "kubernetes",
+      "raft",
+      false,
+      false,
+    ],
+    [
+      "lets a Kubernetes master keep writing during a move to Raft mode",
+      "raft",
+      "kubernetes",
+      "kubernetes",
+      true,
+      true,
+    ],
+    [
+      "lets a Raft master write only a leader's first entry during a move to Raft mode",
+      "raft",
+      "kubernetes",
+      "raft",
+      true,
+      false,
+    ],
+  ] as const)("%s", (...row) => {
+    const [, home, leads, asks, ...may] = row;
+    const state = lived(home, leads);
+    const kinds = ["epoch", "command"] as const;
+    expect(kinds.map((kind) => mayWrite(state, asks, kind))).toEqual(may);
+    expect(movedTo(state, asks)).toBe(home === asks ? undefined : home);
+  });
 
   it("allows only a leader's first entry in an empty log, on either backend", () => {
     for (const home of homes) {

@@ -70,7 +70,7 @@ describe("the time budget of a call", () => {
     expect(stopped).toBe(1);
   });
 
-  it("returns true after a full pause, and false if the deadline comes first", async () => {
+  it("lets pause() return false only if the deadline cuts the pause short", async () => {
     const clock = new VirtualClock();
     const budget = new Budget({ deadlineMs: 100 }, clock);
     const short = budget.pause(60);

@@ -17,7 +17,7 @@ describe("the time of the cluster", () => {
     expect(time.nowMs()).toBe(clock.wallMs());
   });
 
-  it("continues from the last timestamp until a clock that was set back catches up", () => {
+  it("advances from the last log timestamp while the wall clock is behind it", () => {
     const clock = new VirtualClock();
     const machine = { state: { timeMs: 0 } };
     const time = new ClusterTime(clock, machine);
@@ -33,11 +33,11 @@ describe("the time of the cluster", () => {
   });
 });
 
-describe("a node's restart intent with an expiry time", () => {
+describe("the time limit of an announced node restart", () => {
   let cluster: SimCluster;
   afterEach(() => cluster.close());
 
-  it("lasts its full duration although the leader's clock was once a day ahead", async () => {
+  it("is not shortened if the leader's clock was a day ahead earlier", async () => {
     cluster = await SimCluster.formed({ size: 1 });
     const plane = cluster.plane(0);
     const options = { origin: "test", budgetMs: 8000 };

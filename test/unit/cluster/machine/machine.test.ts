@@ -183,7 +183,7 @@ describe("the state machine", () => {
     expect(machine.state).toEqual({ ...before, logIndex: 2 });
   });
 
-  it("applies a membership entry to the member list and to the hash that members compare", () => {
+  it("updates the member list and its hash for a membership entry", () => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;
     const add = { memberId: 4, nodeId: "m4", address: "h4:1", promotes: true, replaces: 0 };
@@ -211,7 +211,7 @@ describe("the state machine", () => {
     ],
     ["metadata that is not JSON", membershipEntry(1, "update", 1, "{")],
     ["the removal of the last voter", membershipEntry(1, "remove", 1, { origin: "" })],
-  ])("exits with status 79 instead of applying a membership entry with %s", (_, change) => {
+  ])("exits with status 79 if a membership entry contains %s", (_, change) => {
     const machine = new Machine(emptyMachineState(founders.slice(0, 1)), hashText);
     const before = machine.state;
     let thrown: unknown;
@@ -266,7 +266,7 @@ describe("the state machine", () => {
     expect(machine.state).toBe(before);
   });
 
-  it("treats a skipped, repeated or earlier entry as a bug", () => {
+  it("throws if entries are applied out of order", () => {
     const machine = machineWith(indexCreate("a"));
     expect(() => machine.applyEntry(entry(1, command(indexCreate("b"))))).toThrow("in order");
     expect(() => machine.applyEntry(entry(3, command(indexCreate("b"))))).toThrow("in order");

@@ -59,7 +59,7 @@ describe("a new watch", () => {
     expect(sink.got).toEqual(["4>5", "5>6"]);
   });
 
-  it("receives an empty snapshot, then changes, if it and the member are at version 0", () => {
+  it("receives an empty snapshot, then changes, if the state is still at version 0", () => {
     const { hub, publish } = hubAt(0);
     const sink = new RecordingSink();
     hub.subscribe(0, sink);
@@ -222,7 +222,7 @@ function stateOf(hub: WatchHub): ClusterState | undefined {
 }
 
 describe("the watch hub", () => {
-  it("cancels the current delivery to a watch that another watch's callback closes", () => {
+  it("sends no change to a watch that was just closed by another watch's callback", () => {
     const { hub, publish } = hubAt(1);
     const victim = new RecordingSink();
     const killer = new RecordingSink();
@@ -249,7 +249,7 @@ describe("the watch hub", () => {
     expect(sink.got).toEqual(["once"]);
   });
 
-  it("sends no snapshot to a watch that another watch's snapshot callback closes", () => {
+  it("sends no snapshot to a watch that was just closed by another watch's callback", () => {
     const { hub } = hubAt(1);
     const victim = new RecordingSink();
     const killer = new RecordingSink();

@@ -110,7 +110,7 @@ describe("a lost member", () => {
     expect(roles(leader)).toBe("123|4");
   });
 
-  it("is not replaced early because of time in which all machines were paused", async () => {
+  it("is not replaced early after a long pause of all machines", async () => {
     const members = await formed();
     await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "30s" } });
     await addSpare(3);
@@ -201,7 +201,7 @@ describe("a master with an erased disk", () => {
     },
   );
 
-  it("is replaced at once by an operator, without --join", async () => {
+  it("rejoins at once, without --join, if an operator runs `member replace`", async () => {
     const members = await formed();
     await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "1h" } });
     const leader = await members.leader();
@@ -220,7 +220,7 @@ describe("a master with an erased disk", () => {
     expect(members.status(leader).votersCount).toBe(3);
   });
 
-  it("becomes a spare if a spare has taken its vote", async () => {
+  it("rejoins as a spare if a spare has already replaced it as voter", async () => {
     const members = await formed();
     await addSpare(3);
     const leader = await members.leader();
@@ -234,7 +234,7 @@ describe("a master with an erased disk", () => {
     expect(members.admin(leader).known()?.removed).toHaveLength(1);
   });
 
-  it("does not count toward the majority that lets a damaged member discard its data", async () => {
+  it("does not count as intact, so a damaged member keeps its data", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [erased = 0, damaged = 0] = members.others(leader);
@@ -308,7 +308,7 @@ describe("a master with an erased disk", () => {
   });
 });
 
-describe("a spare", () => {
+describe("a spare (a standby master without a vote)", () => {
   it("is rejected if the cluster's feature version does not support spares", async () => {
     const members = await formed(8);
     await expect(addSpare(3)).rejects.toThrow("a spare needs feature version 9");
@@ -350,7 +350,7 @@ describe("a spare", () => {
   });
 });
 
-describe("zones", () => {
+describe("the availability zones of masters", () => {
   it("are recorded for all members, and updated after a restart", async () => {
     const members = await formed();
     const zones = (): (string | undefined)[] =>

@@ -51,7 +51,7 @@ it("MemberFinder keeps probing a peer address at which a removed member responds
   expect(probed).toEqual([own, connected, removed, removed, removed]);
 });
 
-it("MemberFinder probes former addresses, and flags the probe if the address is now unused", () => {
+it("MemberFinder probes former member addresses, and marks those that are no longer in use", () => {
   const clock = new VirtualClock();
   const probed: unknown[] = [];
   const finder = new MemberFinder({

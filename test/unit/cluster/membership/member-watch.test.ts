@@ -53,18 +53,18 @@ describe("promotion of a learner", () => {
     ["is delayed if it had no entries at first", (check) => (check < 3 ? 0 : 40 + check), 8],
     ["is not allowed if it stops accepting entries", (check) => Math.min(43, 40 + check), -1],
     ["is allowed if it has all entries", (check) => 40 + check, steadyChecksMin],
-  ])("%s, while the leader's log is short", (_, matchAt, expected) => {
+  ])("%s (the leader has only a few entries)", (_, matchAt, expected) => {
     const lastAt = (check: number): number => 40 + check;
     const stateAt = (check: number): State => ({ lagEntriesCount: lastAt(check) - matchAt(check) });
     expect(steadyAt(stateAt, lastAt)).toBe(expected);
   });
 });
 
-describe("the leader's health counters for each member", () => {
+describe("the leader's health tracking of members", () => {
   const leader = { term: 1, lastLogIndex: 10, voters, lostAfterChecks };
   const seen = (watch: MemberWatch): unknown => watch.members.get(4);
 
-  it("raise the absence count while a member is away, and lower it while it keeps up", () => {
+  it("counts missed checks up while a member is away, and down while it keeps up", () => {
     const watch = new MemberWatch();
     const absences = [{}, silent, silent, silent, {}, behind, {}, {}, {}].map((state) => {
       watch.check([observe(4, state)], leader);
@@ -77,7 +77,7 @@ describe("the leader's health counters for each member", () => {
   it.each([
     ["an absent member", silent],
     ["a member that keeps up", {}],
-  ])("are reset for %s when the leader is reelected between two checks", (_, state) => {
+  ])("is reset for %s when the leader is reelected", (_, state) => {
     const [reelected, fresh] = [new MemberWatch(), new MemberWatch()];
     for (let check = 0; check < 20; check += 1) reelected.check([observe(4, state)], leader);
     for (const watch of [reelected, fresh])
@@ -87,9 +87,9 @@ describe("the leader's health counters for each member", () => {
   });
 
   it.each([
-    ["cap the absence count if a member returns after a day", 86_400, [9, 8, 7]],
-    ["cap the absence count if a member returns exactly at the lost-member timeout", 10, [9, 8, 7]],
-    ["keep the absence count if a member returns before the lost-member timeout", 9, [8, 7, 6]],
+    ["caps the count of missed checks if a member returns after a day", 86_400, [9, 8, 7]],
+    ["caps the count of missed checks if a member returns exactly at the timeout", 10, [9, 8, 7]],
+    ["keeps the count of missed checks if a member returns before the timeout", 9, [8, 7, 6]],
   ])("%s", (_, absentChecks, expected) => {
     const watch = new MemberWatch();
     watch.check([observe(4)], leader);
@@ -102,7 +102,7 @@ describe("the leader's health counters for each member", () => {
     expect(absences).toEqual(expected);
   });
 
-  it("restart the absence count when the voters change", () => {
+  it("resets the count of missed checks when the voters change", () => {
     const watch = new MemberWatch();
     for (const at of [1, 2, 3]) {
       watch.check([observe(4, silent)], leader);
@@ -113,7 +113,7 @@ describe("the leader's health counters for each member", () => {
     expect(watch.checksSinceChange).toBe(0);
   });
 
-  it("are reset by forget()", () => {
+  it("is reset by forget()", () => {
     const watch = new MemberWatch();
     for (let check = 0; check < 9; check += 1) watch.check([observe(4)], leader);
     watch.forget();
@@ -121,7 +121,7 @@ describe("the leader's health counters for each member", () => {
     expect(seen(watch)).toMatchObject({ steadyChecks: 0 });
   });
 
-  it("show for how long a member has been joining, whatever progress it makes", () => {
+  it("counts how long a member has been joining, regardless of its progress", () => {
     const watch = new MemberWatch();
     const joining = [0, 5, 4, 4, 0].map((lagEntriesCount, check) => {
       watch.check([observe(4, { lagEntriesCount, isJoining: check > 0 })], leader);

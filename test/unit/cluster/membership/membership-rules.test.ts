@@ -87,7 +87,7 @@ function refusal(plan: Plan): string {
 }
 
 describe("a joining master", () => {
-  it("becomes a learner that records its intended role", () => {
+  it("is added as a learner, and its intended role is recorded", () => {
     expect(withFourth.directory.membership).toMatchObject({ voters: [1, 2, 3], learners: [4] });
     expect(withFourth.directory.members.at(-1)).toEqual({
       memberId: 4,
@@ -173,7 +173,7 @@ describe("a joining master", () => {
     expect(refusal(planAdd(view, answer, { ...addFourth, peerAddress }))).toContain(text);
   });
 
-  it("may reuse the name and address of the member it replaces, even as tenth member", () => {
+  it("may replace a member of a full cluster, and reuse its name and address", () => {
     const nine = { ...three, directory: founders(9) };
     const answer = newcomer(10, { nodeId: "m3" });
     const plan = planReplace(nine, answer, { ...replaceThird, peerAddress: "h3:1" });
@@ -217,7 +217,7 @@ describe("a joining master", () => {
   });
 });
 
-describe("a member that returns under a new id", () => {
+describe("a member that rejoins with a new ID", () => {
   const request: Extract<MemberRequest, { kind: "rejoin" }> = {
     kind: "rejoin",
     memberId: 3,
@@ -229,7 +229,7 @@ describe("a member that returns under a new id", () => {
   const back = newcomer(7, { nodeId: "m3" });
   const waiting = after(three, planRejoin(three, back, request, false));
 
-  it("becomes a learner that replaces its old ID, and a repeated request does nothing", () => {
+  it("is added once as a learner that will replace its old ID", () => {
     expect(waiting.directory.members.at(-1)).toEqual({
       memberId: 7,
       nodeId: "m3",
@@ -240,7 +240,7 @@ describe("a member that returns under a new id", () => {
     expect(planRejoin(waiting, back, request, false)).toEqual({ kind: "done", memberId: 7 });
   });
 
-  it("replaces the learner with its second ID if it returns again under a third ID", () => {
+  it("replaces its own pending learner if it rejoins a second time", () => {
     const again = { ...request, newMemberId: 8 };
     const { directory } = after(waiting, planRejoin(waiting, newcomer(8), again, false));
     expect(directory.membership).toMatchObject({ voters: [1, 2, 3], learners: [8] });
@@ -248,20 +248,20 @@ describe("a member that returns under a new id", () => {
     expect(directory.members.at(-1)?.replaces).toBe(3);
   });
 
-  describe("if its old ID is a placeholder from another restore of the same backup", () => {
+  describe("after the same backup was restored on two masters", () => {
     const self = { memberId: 9, nodeId: "m1", address: "h9:1" };
     const restored = { ...three, directory: restoredDirectory(three.directory, self), selfId: 9 };
     const placeOf = (name: string): number =>
       restored.directory.members.find(({ nodeId }) => nodeId === name)?.memberId ?? 0;
     const misled = { ...request, memberId: placeOf("m2"), reason: restoreReason };
 
-    it("the member replaces the placeholder that has the same name", () => {
+    it("replaces the placeholder member that has its name", () => {
       const { directory } = after(restored, planRejoin(restored, back, misled, false));
       expect(directory.members.map(({ nodeId }) => nodeId).sort()).toEqual(["m1", "m2", "m3"]);
       expect(directory.removed).toContain(placeOf("m3"));
     });
 
-    it("the member is refused if an existing member has the same name", () => {
+    it("is refused if a real member already has its name", () => {
       const plan = planRejoin(restored, back, { ...misled, nodeId: "m1" }, false);
       expect(refusal(plan)).toContain("the member at h9:1 already has node ID m1");
     });
@@ -427,7 +427,7 @@ describe("the quorum check of a membership change", () => {
   });
 });
 
-describe("checking whether a member command took effect after its response was lost", () => {
+describe("the outcome check of a `member` command whose response was lost", () => {
   function described(...members: Partial<MemberDescription>[]): MembersDescription {
     const nobody: MemberDescription = {
       memberId: 1,
@@ -460,115 +460,121 @@ describe("checking whether a member command took effect after its response was l
     { memberId: 7, peerAddress: "h7:1" },
   );
   it.each([
-    ["add is done if the new member is listed", { ...addFourth }, there, true, 4],
-    ["add is not done if the new member is missing", { ...addFourth }, described(), false, 0],
+    ["`add` took effect if the new member is listed", { ...addFourth }, there, true, 4],
+    ["`add` had no effect if the new member is missing", { ...addFourth }, described(), false, 0],
     [
-      "add is not done if the member at the address was listed before",
+      "`add` had no effect if the address belongs to an older member",
       { ...addFourth, peerAddress: "h1:1" },
       first,
       false,
       0,
     ],
     [
-      "replace is done if a successor is recorded",
+      "`replace` took effect if a successor is recorded",
       { ...replaceThird, memberId: 2 },
       there,
       true,
       4,
     ],
-    ["replace is done if the old member is already removed", { ...replaceThird }, there, true, 4],
     [
-      "replace is not done if the new member replaces a different member",
+      "`replace` took effect if the old member is already removed",
+      { ...replaceThird },
+      there,
+      true,
+      4,
+    ],
+    [
+      "`replace` had no effect if the new member replaces a different member",
       { ...replaceThird, memberId: 5 },
       there,
       false,
       4,
     ],
     [
-      "replace is not done if the member at the address was listed before",
+      "`replace` had no effect if the address belongs to an older member",
       { ...replaceThird, peerAddress: "h1:1" },
       first,
       false,
       0,
     ],
     [
-      "replace is done if a successor is recorded at the same address",
+      "`replace` took effect if a successor is recorded at the same address",
       { ...replaceThird, memberId: 7, peerAddress: "h7:1" },
       sameHost,
       true,
       4,
     ],
     [
-      "remove is done if the ID is listed as removed",
+      "`remove` took effect if the ID is listed as removed",
       { kind: "remove", memberId: 3 } as const,
       there,
       true,
       3,
     ],
     [
-      "remove is not done if the member is still listed",
+      "`remove` had no effect if the member is still listed",
       { kind: "remove", memberId: 4 } as const,
       there,
       false,
       4,
     ],
     [
-      "promote is done if the member is a voter",
+      "`promote` took effect if the member is a voter",
       { kind: "promote", memberId: 4 } as const,
       there,
       true,
       4,
     ],
     [
-      "promote is done if the learner is marked for promotion",
+      "`promote` took effect if the learner is marked for promotion",
       { kind: "promote", memberId: 4 } as const,
       wished,
       true,
       4,
     ],
     [
-      "promote is not done if the learner is not marked",
+      "`promote` had no effect if the learner is not marked for promotion",
       { kind: "promote", memberId: 4 } as const,
       learner,
       false,
       4,
     ],
     [
-      "promote is not done if the member is still a spare",
+      "`promote` had no effect if the member is still a spare",
       { kind: "promote", memberId: 4 } as const,
       formerVoter,
       false,
       4,
     ],
     [
-      "transfer is done if the target is the leader",
+      "`transfer` took effect if the target is the leader",
       { kind: "transfer", memberId: 4 } as const,
       there,
       true,
       4,
     ],
     [
-      "transfer is not done if a different member is the leader",
+      "`transfer` had no effect if a different member is the leader",
       { kind: "transfer", memberId: 2 } as const,
       there,
       false,
       4,
     ],
     [
-      "transfer without a target is done if the leader has changed",
+      "`transfer` without a target took effect if the leader has changed",
       { kind: "transfer", memberId: 0 } as const,
       there,
       true,
       4,
     ],
     [
-      "transfer without a target is not done if there is no leader",
+      "`transfer` without a target had no effect if there is no leader",
       { kind: "transfer", memberId: 0 } as const,
       learner,
       false,
       0,
     ],
-  ])("finds that %s", (...row) => {
+  ])("reports that %s", (...row) => {
     const [, request, view, reached, subject] = row;
     const asked = { firstLeader: 1, before: new Set([1, 2, 3, 7]) };
     expect(isGoalReached(request, view, asked)).toBe(reached);

@@ -49,7 +49,7 @@ describe("a cluster whose members change addresses", () => {
     ["all get new addresses", elsewhere],
     ["all three rotate their addresses", ["10.0.0.2:9300", "10.0.0.3:9300", "10.0.0.1:9300"]],
     ["two swap addresses", ["10.0.0.2:9300", "10.0.0.1:9300", "10.0.0.3:9300"]],
-    ["all move, one to another's old address", ["10.0.0.2:9300", elsewhere[1], elsewhere[2]]],
+    ["one member takes another's old address", ["10.0.0.2:9300", elsewhere[1], elsewhere[2]]],
   ])("keeps its data and records the new addresses if %s", async (_, to) => {
     const members = await formed();
     await write(members, "before");

@@ -69,7 +69,7 @@ function removedMember(
 }
 
 describe("a removed member", () => {
-  it("stops without a second check if a known voter rejects its connection", async () => {
+  it("stops at once if a known voter rejects its connection", async () => {
     const [check, observed] = removedMember(() => undefined);
     await check.onRejected(2, "h2:1");
     expect(observed).toEqual({ isStopped: true, probesCount: 0, found: [] });
@@ -98,7 +98,7 @@ describe("a removed member", () => {
     expect(observed.isStopped).toBe(true);
   });
 
-  it("probes a moved member at the address from which the rejection came", async () => {
+  it("verifies a rejection at the sender's new address if the sender has moved", async () => {
     const [check, observed] = removedMember((id, address) =>
       address === "h4:2" ? answerOf(id, [4]) : undefined,
     );
@@ -106,7 +106,7 @@ describe("a removed member", () => {
     expect(observed.isStopped).toBe(true);
   });
 
-  it("connects to known voters at their new addresses, unless they have rejected it", async () => {
+  it("connects to the new address of a voter that has not rejected it yet", async () => {
     const moved = (memberId: number): PeerAddress => ({
       ...peer(memberId),
       address: `h${String(memberId)}:2`,

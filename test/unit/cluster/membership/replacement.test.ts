@@ -74,7 +74,7 @@ function warnings(model: ReplacementModel): string[] {
   );
 }
 
-describe("scenarios of automatic replacement of lost members", () => {
+describe("automatic replacement of lost members", () => {
   const threeLosses = [
     [stop(1), "234 | 1x 5"],
     [start(), "234 | 1x 5"],
@@ -83,14 +83,14 @@ describe("scenarios of automatic replacement of lost members", () => {
     [stop(3), "3x45 | 1x 2x"],
   ] as const;
 
-  it("1: a spare takes the vote of a lost member, which returns as a spare", () => {
+  it("promotes a spare in place of a lost voter, which later returns as a spare", () => {
     expectSteps(prepared([1, 2, 3], [4]), [
       [stop(3), "124 | 3x"],
       [start(3), "124 | 3"],
     ]);
   });
 
-  it("2: the cluster survives the loss of three of five masters, one after the other", () => {
+  it("lets the cluster survive the loss of three of five masters, one after the other", () => {
     const model = prepared([1, 2, 3], [4, 5]);
     expectSteps(model, threeLosses.slice(0, -1));
     expect(warnings(model)).toEqual([]);
@@ -98,7 +98,7 @@ describe("scenarios of automatic replacement of lost members", () => {
     expect(warnings(model)).toEqual([expect.stringContaining("stops if one more master is lost")]);
   });
 
-  it("3: lost founding members that return with empty disks create no second cluster", () => {
+  it("creates no second cluster if the lost founders return with empty disks", () => {
     const model = prepared([1, 2, 3], [4, 5]);
     expectSteps(model, threeLosses);
     model.reinstall(1, 2, 3);
@@ -117,7 +117,7 @@ describe("scenarios of automatic replacement of lost members", () => {
     );
   });
 
-  it("4: nothing changes without a majority", () => {
+  it("changes nothing without a majority", () => {
     const model = prepared([1, 2, 3], [4, 5]);
     model.stop(2, 3);
     model.pass(30);
@@ -128,7 +128,7 @@ describe("scenarios of automatic replacement of lost members", () => {
     expect(model.text).toBe("134 | 2x 5");
   });
 
-  it("5: five voters shrink to three, and grow again only when both members return", () => {
+  it("shrinks five voters to three, and grows back only when both lost voters return", () => {
     expectSteps(prepared([1, 2, 3, 4, 5]), [
       [stop(5), "12345x"],
       [stop(), "12345x"],
@@ -138,7 +138,7 @@ describe("scenarios of automatic replacement of lost members", () => {
     ]);
   });
 
-  it("6: a demoted member that has returned replaces the next voter that is lost", () => {
+  it("uses a former voter that has returned to replace the next lost voter", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     expectSteps(model, [
       [stop(4, 5), "123 | d4x d5x"],
@@ -148,7 +148,7 @@ describe("scenarios of automatic replacement of lost members", () => {
     ]);
   });
 
-  it("7: short absences change nothing, however often they occur", () => {
+  it("ignores short absences, however often they occur", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], lostAfterChecks: 10 });
     model.pass(settling);
     for (const member of [1, 2, 3, 1, 2, 3]) {
@@ -160,7 +160,7 @@ describe("scenarios of automatic replacement of lost members", () => {
     expect(model.changes).toEqual([]);
   });
 
-  it("8: two lost voters of five, including the leader, are demoted until they return", () => {
+  it("demotes two lost voters of five until they return, even if one was the leader", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     expect(model.leader).toBe(1);
     expectSteps(model, [
@@ -169,7 +169,7 @@ describe("scenarios of automatic replacement of lost members", () => {
     ]);
   });
 
-  it("9: a wiped master replaces its lost identity, and its old disk is then rejected", () => {
+  it("lets a wiped master replace its old identity, and then rejects its old disk", () => {
     const model = prepared([1, 2, 3]);
     const oldDisk = { directory: model.directory, selfId: 3 };
     model.reinstall(3);
@@ -185,7 +185,7 @@ describe("scenarios of automatic replacement of lost members", () => {
     expect(canStop(oldDisk, new Set([1]))).toBe(true);
   });
 
-  it("10: a member that an operator replaces is not replaced a second time", () => {
+  it("skips a member that an operator is already replacing", () => {
     const model = prepared([1, 2, 3], [4]);
     model.stop(3);
     const view = { directory: model.directory, selfId: 1, clusterUuid: "c", featureVersion: 9 };
@@ -346,17 +346,17 @@ describe("automatic membership changes", () => {
   });
 });
 
-describe("zones", () => {
+describe("automatic replacement across availability zones", () => {
   const zones = { 1: "a", 2: "b", 3: "c", 4: "a", 5: "c" };
 
-  it("a spare in the zone of the lost member is preferred", () => {
+  it("prefers a spare in the zone of the lost member", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4, 5], zones });
     model.pass(settling);
     stop(3)(model);
     expect(model.text).toBe("125 | 3x 4");
   });
 
-  it("voters are spread across the zones again after a lost zone returns", () => {
+  it("spreads the voters across the zones again after a lost zone returns", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], zones });
     model.pass(settling);
     expectSteps(model, [

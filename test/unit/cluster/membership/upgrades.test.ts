@@ -132,7 +132,7 @@ describe("the feature version", () => {
     );
   });
 
-  it("is still required of joining masters after a later request for a lower version", async () => {
+  it("is not lowered for joining masters by a later request for a lower version", async () => {
     const members = await named();
     const leader = await members.leader();
     await sees(members, leader, []);

@@ -33,7 +33,7 @@ async function refusalOf(members: SimCluster, at: number): Promise<string> {
 }
 
 describe("the error of a failed member list request", () => {
-  it("names the member add command if the member waits to be added", async () => {
+  it("suggests `member add` if the member waits to be added", async () => {
     cluster = await SimCluster.formed({ size: 3 });
     await cluster.startJoining(3);
     expect(await refusalOf(cluster, 3)).toContain(
@@ -50,7 +50,7 @@ describe("the error of a failed member list request", () => {
     expect(said).toBe("this member is in no cluster yet: no response from 10.0.0.2:9300");
   });
 
-  it("reports untrusted data, and that no other member responds", async () => {
+  it("explains that the member's data is untrusted and that no peer responds", async () => {
     cluster = await SimCluster.formed({ size: 3 });
     for (const at of cluster.members) await cluster.stop(at);
     const suspicion = { reason: "state-diverged", detail: "for a test" } as const;

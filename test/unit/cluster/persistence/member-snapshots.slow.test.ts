@@ -168,7 +168,7 @@ describe("a member that is behind the leader's compacted log", () => {
     expect(members.network.snapshotFetchCount).toBe(1);
   });
 
-  it("completes its pending proposals as applied or with leader_lost", async () => {
+  it("ends each pending proposal with success or with the error leader_lost", async () => {
     const members = await formed();
     const leader = await members.leader();
     const cut = assertDefined(members.others(leader)[0], "there is a follower");

@@ -112,17 +112,22 @@ describe("snapshots", () => {
   });
 
   it.each([
-    { bytes: 100, compactedTo: 5 },
-    { bytes: 2 ** 20, compactedTo: 13 },
-  ])(
-    "compact a log of 20 entries up to index $compactedTo if each entry has $bytes bytes",
-    async ({ bytes, compactedTo }) => {
-      const scene = new PersistingMember(15);
-      await scene.applyTen(bytes);
-      await scene.applyTen(bytes);
-      expect(scene.compactedTo.at(-1)).toBe(compactedTo);
+    {
+      name: "keep the configured number of trailing log entries if the entries are small",
+      bytes: 100,
+      compactedTo: 5,
     },
-  );
+    {
+      name: "keep fewer trailing log entries than configured if the entries are large",
+      bytes: 2 ** 20,
+      compactedTo: 13,
+    },
+  ])("$name", async ({ bytes, compactedTo }) => {
+    const scene = new PersistingMember(15);
+    await scene.applyTen(bytes);
+    await scene.applyTen(bytes);
+    expect(scene.compactedTo.at(-1)).toBe(compactedTo);
+  });
 
   it("are retried later if the disk is full, and the process keeps running", async () => {
     const scene = new PersistingMember();

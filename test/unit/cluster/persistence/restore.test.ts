@@ -131,7 +131,7 @@ describe("restoring a member's state at startup", () => {
     );
   });
 
-  it("takes the membership from the newest state, without changing that of the snapshot", () => {
+  it("takes the membership from the state store if it is newer than the snapshot", () => {
     const { raft } = restore(
       states(savedAt(7, 2, [1, 2]), savedAt(5, 2, [1, 2, 3, 4])),
       logOf(3, 9),
@@ -150,9 +150,9 @@ describe("restoring a member's state at startup", () => {
 
   it.each([
     ["no snapshot", states()],
-    ["a snapshot at position 4", states(undefined, savedAt(4, 2))],
+    ["only a snapshot that is too old", states(undefined, savedAt(4, 2))],
     ["a state store but no snapshot", states(savedAt(7, 2))],
-  ])("exits with status 79 if the log is compacted up to 5 and there is %s", (_, saved) => {
+  ])("exits with status 79 if the log is compacted and there is %s", (_, saved) => {
     let thrown: unknown;
     try {
       restore(saved, logOf(5, 9));

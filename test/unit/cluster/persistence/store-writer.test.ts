@@ -120,7 +120,7 @@ describe("the store writer", () => {
     expect(writes).toMatchObject([{ puts: {}, deletes: [] }]);
   });
 
-  it("writes on a flush with sync even if no changes are pending", async () => {
+  it("performs a synced flush even if no changes are pending", async () => {
     const { writer, writes } = harness();
     const flushed = writer.flush({ sync: true });
     await turn();

@@ -28,7 +28,7 @@ function open(disk: MemoryDisk, nonce = 1): BootLedger {
   return BootLedger.open(directory, nonce, { disk, clock, onError });
 }
 
-describe("a member's start counter", () => {
+describe("a member's counter of process starts", () => {
   it("counts from one, is persisted before use, and lists the earlier starts", () => {
     let disk = empty();
     const nonces: number[] = [];
@@ -76,7 +76,7 @@ describe("a member's start counter", () => {
   });
 });
 
-describe("the check of a peer's start count", () => {
+describe("detecting a rolled-back disk from a peer's count of process starts", () => {
   it.each([
     ["admits a peer that connects for the first time", [[5, 1]], true],
     ["admits the same process when it reconnects", [[5, 1], [5, 1]], true], // prettier-ignore

@@ -70,17 +70,27 @@ const otherServices: readonly ProbedAddress[] = [
   { address: "b:1", response: undefined },
 ];
 
-describe("bootstrap of a member that is configured to join", () => {
+describe("bootstrap of a joining member", () => {
   const joiner = { ...self, joining: true };
   const bootstrapRecord = formationOf(7, 8, 9);
   const theirs = { bootstrapRecord, members: [current("voter", 7)] };
   const other = { ...current("voter", 7), nodeId: "m7", address: "b:1" };
 
   it.each([
-    ["joins if unconfigured masters of the same cluster, in a newer term,", "theirs", 9, "adopt"],
-    ["waits if unconfigured masters of the same cluster, in an older term,", "theirs", 2, "wait"],
-    ["waits if masters of another cluster", "another", 9, "wait"],
-  ])("%s have added it", (_, clusterUuid, logTerm, kind) => {
+    [
+      "joins if it was added by a master outside `peers` that has a newer term",
+      "theirs",
+      9,
+      "adopt",
+    ],
+    [
+      "waits if it was added by a master outside `peers` that has an older term",
+      "theirs",
+      2,
+      "wait",
+    ],
+    ["waits if it was added by a master of another cluster", "another", 9, "wait"],
+  ])("%s", (_, clusterUuid, logTerm, kind) => {
     const lineage = { incarnationId: 0, firstTerm: 0, logTerm: 5 };
     const peer = answer(7, { bootstrapRecord, members: [other], lineage });
     const adding = answer(20, {
@@ -115,12 +125,12 @@ describe("bootstrap of a member that is configured to join", () => {
       "has not added this member; add it with `quidditch-admin member add a:1`",
     ],
     [
-      "a member has its node id",
+      "another member already has its node ID",
       probes(answer(7, { bootstrapRecord, members: [other, { ...other, nodeId: "m1" }] })),
       "add it with `quidditch-admin member replace m1 a:1`",
     ],
     [
-      "a member has its address",
+      "another member already has its address",
       probes(answer(7, { bootstrapRecord, members: [{ ...other, address: "a:1" }] })),
       "add it with `quidditch-admin member replace m7 a:1`",
     ],
@@ -373,7 +383,7 @@ describe("bootstrap after probing the peers", () => {
     }
   });
 
-  it("asks to replace its old identity if one peer allows that, even if another peer lags", () => {
+  it("requests to replace its old identity as soon as one peer accepts empty disks", () => {
     const others = [2, 3].map((id) => ({ ...current("voter", id), nodeId: `m${String(id)}` }));
     const members = [...others, current("voter", 9)];
     const bootstrapRecord = formationOf(2, 3, 9);
@@ -404,7 +414,7 @@ describe("bootstrap after probing the peers", () => {
     expect(step).toMatchObject({ kind: "refuse", text: expect.stringContaining(text) as string });
   });
 
-  it("refuses when two addresses name different clusters, whichever answers first", () => {
+  it("fails if two peers belong to different clusters, in either order", () => {
     const mine = formationOf(1, 2, 3);
     const other = { ...formationOf(7), clusterUuid: "another" };
     for (const probed of [
@@ -520,7 +530,7 @@ describe("forming a cluster", () => {
     expect((await outcome).members).toHaveLength(3);
   });
 
-  it("requests to join as a spare, even if a starting member answered first", async () => {
+  it("requests to join as a spare, even if the peer was still starting at first", async () => {
     const clock = new VirtualClock();
     const stopper = new AbortController();
     const bootstrapRecord = formationOf(2);

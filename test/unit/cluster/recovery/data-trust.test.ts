@@ -211,7 +211,7 @@ describe("opening a data directory", () => {
     expect(take(disk)).toMatchObject({ suspicion: undefined, boot: { count: 1 } });
   });
 
-  it("does not mark the directory suspect for failures other than a suspect log tail", () => {
+  it("does not mark the directory suspect for errors unrelated to the log's tail", () => {
     const disk = formed();
     const taken = take(disk);
     const other = new FatalError(exitCode.dataRefused, "a flipped byte", { decision: "refuse" });

@@ -46,7 +46,7 @@ function silent(address: string): ProbedAddress {
   return { address, response: undefined };
 }
 
-describe("a member with suspect data", () => {
+describe("a member whose data may be damaged", () => {
   it("recovers from a leader of its cluster that lists it and has a majority", () => {
     const probed = [at("m3:1"), at("m2:1", { leaderEpoch: 4 })];
     const addresses = ["m1:1", "m2:1", "m3:1"];
@@ -62,7 +62,7 @@ describe("a member with suspect data", () => {
 
   it.each([
     ["does not respond", [leader, silent("m3:1")]],
-    ["is starting, or damaged too", [leader, at("m3:1", { members: [] })]],
+    ["is starting or is also damaged", [leader, at("m3:1", { members: [] })]],
     [
       "belongs to another cluster",
       [leader, at("m3:1", { bootstrapRecord: { clusterUuid: "d", members } })],
@@ -74,7 +74,7 @@ describe("a member with suspect data", () => {
       [leader, { ...leader, address: "master-2:1" }],
     ],
     ["is a learner", [at("m2:1", { leaderEpoch: 4, members: withLearner }), at("m3:1")]],
-  ])("waits despite a leader if the third member %s", (_, probed) => {
+  ])("postpones its recovery if the leader responds but the third member %s", (_, probed) => {
     const step = decideHealing(probed, old);
     expect(step.kind === "wait" && step.why).toMatch(
       /is the leader, but 1 more voter with intact data must respond/,

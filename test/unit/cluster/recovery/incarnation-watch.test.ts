@@ -33,7 +33,7 @@ function watchOfFirst(): IncarnationWatch {
   });
 }
 
-it("a member that receives its own probe from before a revival does not report itself", () => {
+it("a member never reports itself as a master from before `cluster revive`", () => {
   const watch = watchOfFirst();
   expect(watch.meet(master(1, before))).toBeUndefined();
   expect(watch.oldMasters()).toEqual([]);

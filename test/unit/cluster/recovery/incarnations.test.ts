@@ -50,7 +50,7 @@ function acknowledges(at: number): Promise<boolean> {
   );
 }
 
-describe("running cluster revive on two different masters", { timeout: 60_000 }, () => {
+describe("running `cluster revive` on two different masters", { timeout: 60_000 }, () => {
   async function reviveTwice(wallOffsetMs: number): Promise<void> {
     await formAndStop();
     await revive(0);
@@ -84,7 +84,7 @@ describe("running cluster revive on two different masters", { timeout: 60_000 },
   });
 });
 
-describe("an old majority that still runs during cluster revive", { timeout: 60_000 }, () => {
+describe("an old majority that still runs during `cluster revive`", { timeout: 60_000 }, () => {
   async function split(size: number): Promise<void> {
     await formAndStop(size);
     await revive(0);
@@ -132,7 +132,7 @@ describe("an old majority that still runs during cluster revive", { timeout: 60_
     }
   });
 
-  it("is superseded by a revival from one of its members, even with a wrong clock", async () => {
+  it("can be revived in turn and then prevails, even if the clock was set back", async () => {
     await split(3);
     members.network.heal();
     await members.until("m2 has stopped", () => members.member(1).isSuspect);
@@ -145,7 +145,7 @@ describe("an old majority that still runs during cluster revive", { timeout: 60_
   });
 });
 
-describe("cluster revive on a member that is being replaced", { timeout: 60_000 }, () => {
+describe("`cluster revive` on a member that is being replaced", { timeout: 60_000 }, () => {
   it("drops the learner that was to replace the member", async () => {
     members = await SimCluster.formed({ size: 1 });
     await createIndexAt(members, 0, "first");
@@ -160,7 +160,7 @@ describe("cluster revive on a member that is being replaced", { timeout: 60_000 
   });
 });
 
-describe("a master from before cluster revive", { timeout: 60_000 }, () => {
+describe("a master from before `cluster revive`", { timeout: 60_000 }, () => {
   it("rejoins under a new ID even if it had never received a log entry", async () => {
     members = await SimCluster.formed({ size: 1 });
     await createIndexAt(members, 0, "first");

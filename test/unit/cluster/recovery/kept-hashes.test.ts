@@ -7,16 +7,21 @@ import {
 } from "../../../../src/cluster/raft-backend/recovery/self-check.js";
 
 it.each([
-  { entryBytes: 500, reportedLogIndex: 1 },
-  { entryBytes: 500_000, reportedLogIndex: 100 },
-])(
-  "after 100 entries of $entryBytes bytes, state hashes are kept from index $reportedLogIndex",
-  (one) => {
-    const hashes = new StateHashes(1);
-    for (let logIndex = 1; logIndex <= 100; logIndex += 1) {
-      const changesCount = weightOfChanges(one.entryBytes, [{ kind: "settings" }]);
-      hashes.onApplied(logIndex, { changesCount, read: () => "hash" });
-    }
-    expect(hashes.toReport(1).logIndex).toBe(one.reportedLogIndex);
+  {
+    name: "the state hashes of old log positions are kept if the entries are small",
+    entryBytes: 500,
+    reportedLogIndex: 1,
   },
-);
+  {
+    name: "the state hashes of old log positions are dropped if the entries are large",
+    entryBytes: 500_000,
+    reportedLogIndex: 100,
+  },
+])("$name", (one) => {
+  const hashes = new StateHashes(1);
+  for (let logIndex = 1; logIndex <= 100; logIndex += 1) {
+    const changesCount = weightOfChanges(one.entryBytes, [{ kind: "settings" }]);
+    hashes.onApplied(logIndex, { changesCount, read: () => "hash" });
+  }
+  expect(hashes.toReport(1).logIndex).toBe(one.reportedLogIndex);
+});

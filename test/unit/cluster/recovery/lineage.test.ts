@@ -16,21 +16,24 @@ function recorded(id: number, firstTerm: number, logTerm = firstTerm): Lineage {
   return lineageOf({ id, firstTerm, formerAddresses: [] }, logTerm);
 }
 
-describe("the first term of a revived cluster", () => {
-  it.each([0, nowMs - 1e10, nowMs, nowMs + 1e10, 9e15])(
-    "exceeds all known terms if the clock reads %i ms",
-    (wallMs) => {
-      for (const highestKnown of [0, 5, 1e9 + 7, nowMs * 1000]) {
-        const first = firstNumberOf({ highestKnown, wallMs, random: draw() });
-        expect(Number.isSafeInteger(first + 1e15)).toBe(true);
-        expect(isOlderLineage(lineageOf(undefined, highestKnown + 1), recorded(1, first + 1))).toBe(
-          true,
-        );
-      }
-    },
-  );
+describe("the first Raft term after `cluster revive`", () => {
+  it.each([
+    ["at zero", 0],
+    ["months behind", nowMs - 1e10],
+    ["correct", nowMs],
+    ["months ahead", nowMs + 1e10],
+    ["millennia ahead", 9e15],
+  ])("exceeds all known terms if the clock is %s", (_, wallMs) => {
+    for (const highestKnown of [0, 5, 1e9 + 7, nowMs * 1000]) {
+      const first = firstNumberOf({ highestKnown, wallMs, random: draw() });
+      expect(Number.isSafeInteger(first + 1e15)).toBe(true);
+      expect(isOlderLineage(lineageOf(undefined, highestKnown + 1), recorded(1, first + 1))).toBe(
+        true,
+      );
+    }
+  });
 
-  it("is higher for a later revival from older data, even after a chain of revivals", () => {
+  it("exceeds the terms of all earlier revivals, even if it starts from older data", () => {
     let highestKnown = 20;
     for (let n = 0; n < 5; n += 1) {
       highestKnown =
@@ -49,7 +52,7 @@ describe("the first term of a revived cluster", () => {
   });
 });
 
-describe("isOlderLineage", () => {
+describe("isOlderLineage (which side of a `cluster revive` is older)", () => {
   const first = nowMs * 1000;
 
   it.each([
@@ -62,7 +65,7 @@ describe("isOlderLineage", () => {
       lineageOf(undefined, 1e9 + 5),
     ],
     [
-      "a recorded revival before a later, unrecorded revival",
+      "a revival before a later one that is known only by its term",
       recorded(5, first),
       lineageOf(undefined, first + 1e7),
     ],
@@ -83,7 +86,7 @@ describe("isOlderLineage", () => {
       lineageOf(undefined, 0),
       recorded(5, first),
     ],
-  ])("finds no older lineage when comparing %s", (_, one, other) => {
+  ])("finds neither older when comparing %s", (_, one, other) => {
     expect([isOlderLineage(one, other), isOlderLineage(other, one)]).toEqual([false, false]);
   });
 });

@@ -87,7 +87,7 @@ function setAside(members: SimCluster, at: number): string[] {
   return existsSync(place) ? readdirSync(place) : [];
 }
 
-describe("a member with a suspect log tail", () => {
+describe("a member whose log may have lost its last entries", () => {
   it("recovers from the leader under a new ID, and votes again", async () => {
     const members = await formed();
     const oldId = members.idOf(1);
@@ -165,10 +165,10 @@ describe("a member with a suspect log tail", () => {
 
   it.each([
     { what: "tail", named: false, harm: damageTail },
-    { what: "tail (with host names)", named: true, harm: damageTail },
+    { what: "tail, with host names", named: true, harm: damageTail },
     { what: "last batch", named: false, harm: damageLastBatch },
   ])(
-    "exits with status 79 and keeps its files if it is the only member and has a damaged $what",
+    "exits with status 79 and keeps its files if it has no peers (damaged $what)",
     async ({ named, harm }) => {
       const members = await formed({ size: 1, named });
       await members.stop(0);

@@ -21,7 +21,7 @@ function at(term: number, logIndex: number, more: Partial<DurablePosition> = {})
   return { term, vote: 0, logIndex, logTerm: term, commitLogIndex: 0, ...more };
 }
 
-describe("the record of a peer's durable log position", () => {
+describe("the check for peers that have lost durable data", () => {
   const route = { from: 2, to: 1, term: 4 };
   const hints = { hintLogIndex: 0, hintTerm: 0 };
   const acknowledged: Message = {
@@ -52,7 +52,7 @@ describe("the record of a peer's durable log position", () => {
     ["rejects a restarted peer that has forgotten its vote", voted, at(4, 9), false],
     ["admits a restarted peer that has kept its vote", voted, at(4, 0, { vote: 1 }), true],
     [
-      "rejects a restarted peer that has a longer log of an earlier leader",
+      "rejects a restarted peer whose log is longer but ends in an earlier term",
       at(4, 9),
       at(4, 12, { logTerm: 3 }),
       false,
@@ -70,7 +70,7 @@ describe("the record of a peer's durable log position", () => {
       true,
     ],
     [
-      "rejects a restarted peer that lacks a committed entry in a later term",
+      "rejects a restarted peer that lacks a committed entry, even if its term is higher",
       at(4, 9, { commitLogIndex: 7 }),
       at(5, 6),
       false,
@@ -101,7 +101,7 @@ describe("the record of a peer's durable log position", () => {
   });
 
   it.each(["ENOSPC", "EMFILE"] as const)(
-    "is saved in the background, and the process survives if saving fails with %s",
+    "does not crash the process if saving its records fails with %s",
     async (code) => {
       const disk = new MemoryDisk();
       const clock = new VirtualClock();

@@ -134,12 +134,12 @@ describe("a member that cannot be opened", () => {
   });
 });
 
-describe("a disk that is full at any write between start and stop", () => {
+describe("a member whose disk fills up at any write", () => {
   it.each([
     ["first", (): MemoryDisk => new MemoryDisk()],
     ["second", formed],
   ] as const)(
-    "makes a member exit with status 75 on its %s run, and the next start succeeds",
+    "exits with status 75 and can be restarted (disk full during its %s run)",
     async (_, prepare) => {
       const before = await prepare();
       const whole = before.restart();

@@ -19,7 +19,7 @@ async function add(at: number): Promise<void> {
   await members.settle(members.joined(at));
 }
 
-it("a joining master forgets the contacted leader (reachedLeaderId) once it is added", async () => {
+it("a joining master clears its record of the contacted leader once it is added", async () => {
   members = await SimCluster.formed({ size: 1 });
   await createIndexAt(members, 0, "first");
   members.network.drops = () => true;
@@ -27,7 +27,7 @@ it("a joining master forgets the contacted leader (reachedLeaderId) once it is a
   expect(members.member(1).reachedLeaderId).toBeUndefined();
 });
 
-it("a master that must rejoin after a revival does not reuse its old reachedLeaderId", async () => {
+it("a master that rejoins after `cluster revive` does not report the old leader", async () => {
   members = await SimCluster.formed({ size: 1 });
   await createIndexAt(members, 0, "first");
   await add(1);

@@ -125,7 +125,7 @@ async function allVoteAgain(members: SimCluster, those = members.members): Promi
 
 const timeout = 60_000;
 
-describe("cluster revive on a path without data", () => {
+describe("`cluster revive` on a path without data", () => {
   it("says that the directory does not exist, and does not create it", async () => {
     cluster = SimCluster.create({ size: 1 });
     const { directory } = cluster.paths(0);
@@ -145,7 +145,7 @@ describe("cluster revive on a path without data", () => {
   });
 });
 
-describe("a cluster in which most members have a suspect log tail", { timeout }, () => {
+describe("a cluster in which most members have a damaged log tail", { timeout }, () => {
   it("is revived from the intact member, and the others rejoin automatically", async () => {
     const members = await formed();
     await members.waitForAgreement();
@@ -198,7 +198,7 @@ describe("a cluster in which most members have a suspect log tail", { timeout },
     }
   });
 
-  it("can be revived from a suspect member; an intact member with less data rejoins", async () => {
+  it("can be revived from a damaged member that has more data than the intact one", async () => {
     const members = await formed({ snapshot: { entriesCount: 5, logBytes: 2 ** 30 } });
     const trusted = members.idOf(0);
     await members.stop(0);
@@ -239,8 +239,8 @@ describe("a cluster in which most members have a suspect log tail", { timeout },
   });
 });
 
-describe("a cluster whose data nodes may know of newer primaries", { timeout }, () => {
-  it("is revived with the state and epoch that were reconciled with the data nodes", async () => {
+describe("a cluster that restarts after `cluster revive`", { timeout }, () => {
+  it("reconciles its state and leader epoch with the data nodes first", async () => {
     const members = await formed();
     await members.waitForAgreement();
     for (const at of members.members) await members.stop(at);
@@ -280,7 +280,7 @@ describe("a cluster whose members know each other by name", { timeout }, () => {
   });
 });
 
-describe("cluster revive without --accept-data-loss", { timeout }, () => {
+describe("`cluster revive` without --accept-data-loss", { timeout }, () => {
   it.each(["sound", "damaged"])("changes no file of a %s state store", async (how) => {
     const members = await formed();
     await members.waitForAgreement();
@@ -309,7 +309,7 @@ describe("a member that was removed", { timeout }, () => {
   });
 });
 
-describe("a single member whose tail is suspect", { timeout }, () => {
+describe("`cluster revive` on a single member with a damaged log tail", { timeout }, () => {
   it("restarts from the readable data", async () => {
     const members = await formed({ size: 1 });
     await members.stop(0);
@@ -337,7 +337,7 @@ async function restartAsTold(members: SimCluster, said: string): Promise<void> {
   );
 }
 
-describe("a single member whose log is damaged in the middle", { timeout }, () => {
+describe("reviving a single member whose log is damaged in the middle", { timeout }, () => {
   it.each([
     ["a snapshot", 20],
     ["the state store", 1000],
@@ -381,7 +381,7 @@ describe("a single member whose log is damaged in the middle", { timeout }, () =
     expect(namesAt(members, 0).length).toBeGreaterThan(10);
   });
 
-  it("cannot be revived without a log, a snapshot or a trusted state store", async () => {
+  it("fails without a log, a snapshot or a trusted state store", async () => {
     const members = await formed({ size: 1 });
     await members.stop(0);
     simulateUncleanReboot(members.paths(0));
@@ -391,7 +391,7 @@ describe("a single member whose log is damaged in the middle", { timeout }, () =
   });
 });
 
-describe("a member that is prepared for a revival", { timeout }, () => {
+describe("a member that starts after `cluster revive` was run on it", { timeout }, () => {
   it("rejoins without data loss if the cluster still has a leader", async () => {
     const members = await formed();
     await members.stop(1);
@@ -421,7 +421,7 @@ describe("a member that is prepared for a revival", { timeout }, () => {
     expect(await members.settle(Promise.all(ends))).toEqual([refused, refused]);
   });
 
-  it("waits until a second member that is also prepared for a revival is stopped", async () => {
+  it("waits while a second member is also trying to revive the cluster", async () => {
     const members = await formed();
     for (const at of members.members) await members.stop(at);
     for (const at of [0, 1]) await revive(members, at);
@@ -440,7 +440,7 @@ describe("a member that is prepared for a revival", { timeout }, () => {
   });
 });
 
-describe("decideRevival", () => {
+describe("decideRevival (whether to restart the cluster from one member's data)", () => {
   const founders = [1, 2, 3].map((memberId) => ({
     memberId,
     nodeId: `m${String(memberId)}`,
@@ -486,12 +486,12 @@ describe("decideRevival", () => {
       "begin",
     ],
     [
-      "waits if another member is also prepared for a revival",
+      "waits if another member is also trying to revive the cluster",
       [at(3, { bootstrapRecord: undefined, joining: true, replaces })],
       "wait",
     ],
     [
-      "rejoins a leader with a majority even if another member is prepared for a revival",
+      "rejoins a leader with a majority even if another member tries to revive the cluster",
       [
         at(4, { bootstrapRecord: undefined, joining: true, replaces }),
         leader,
@@ -509,7 +509,7 @@ describe("decideRevival", () => {
   });
 });
 
-describe("an interrupted revival", { timeout }, () => {
+describe("an interrupted `cluster revive`", { timeout }, () => {
   const dataDir = "/data";
   const paths = dataPaths(dataDir);
   const options = {

@@ -133,7 +133,7 @@ function watched(): Watched {
 const wrong = stateAt(5, "wrong");
 
 describe("a member's state report", () => {
-  it("is sent at the start and every second until the stop", () => {
+  it("is sent at startup, then every second until shutdown", () => {
     const one = watched();
     one.clock.advanceSync(3000);
     expect(one.sent).toHaveLength(4);
@@ -199,7 +199,7 @@ describe("the state hash check", () => {
     expect(detail).toContain(comparableHash(stateAt(5)));
   });
 
-  it("does not mark the state suspect if two peers differ at different log positions", () => {
+  it("does not combine mismatches at different log positions into a majority", () => {
     const one = watched();
     one.apply(6);
     one.told(2, 5, wrong);

@@ -48,7 +48,7 @@ function setAsideCount(members: SimCluster, at: number): number {
 }
 
 it.each([1, 2, 3, 4, 5, 6, 7, 8])(
-  "if 2 of 3 members are damaged, neither discards its data until one is restored (seed %i)",
+  "two damaged members of three keep their data until an intact majority exists (seed %i)",
   async (seed) => {
     const random = createRandom(seed);
     cluster = await SimCluster.formed({ size: 3, seed });

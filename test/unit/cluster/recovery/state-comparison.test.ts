@@ -65,7 +65,7 @@ describe("comparing state hashes", () => {
       { kind: "selfDiffers", majority: [2, 3, 4] },
     ],
     [
-      "blames the other two if 3 of 5 voters have the local hash",
+      "blames the two differing peers if 3 of 5 voters have the local hash",
       five,
       "1a 2a 3a 4b 5c",
       { kind: "peersDiffer", members: [4, 5] },
@@ -110,7 +110,7 @@ describe("comparing state hashes", () => {
     expect(compareStates({ self: 1, membership, hashes: hashes(known) })).toEqual(verdict);
   });
 
-  it("makes a member suspect itself only if a majority agrees on another hash", () => {
+  it("never blames this member unless a majority agrees on another hash", () => {
     const letters = ["a", "b", "c", "-"];
     for (let picture = 0; picture < 4 ** 5; picture += 1) {
       const known = new Map<number, string>();

@@ -14,7 +14,7 @@ describe("the deduplication tags of appended proposals", () => {
     expect(tags.has({ member: 1, boot: 2, sequence: 4 })).toBe(false);
   });
 
-  it("count as duplicates even after eviction, as do tags with lower sequence numbers", () => {
+  it("still count as duplicates after they are evicted from the cache", () => {
     const tags = new AppendedTags(2);
     for (const sequence of [5, 6, 7, 8]) tags.add({ member: 1, boot: 1, sequence });
     for (const sequence of [4, 5, 6, 7, 8]) {

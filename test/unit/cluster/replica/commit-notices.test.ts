@@ -18,7 +18,7 @@ function opened(): { notices: CommitNotices; clock: VirtualClock; late: Message[
   return { notices: new CommitNotices(clock, (news) => late.push(...news)), clock, late };
 }
 
-it("commit notices are delayed, and only the newest one is sent to each member", () => {
+it("commit index updates are delayed, and each member receives only the newest", () => {
   const { notices, clock, late } = opened();
   expect(notices.filter([append(2, 7), append(3, 7)])).toEqual([]);
   expect(notices.filter([append(2, 8)])).toEqual([]);
@@ -28,7 +28,7 @@ it("commit notices are delayed, and only the newest one is sent to each member",
   expect(late).toHaveLength(2);
 });
 
-it("a delayed commit notice is dropped if entries follow, but sent along with a heartbeat", () => {
+it("a delayed commit index update is sent with the next append or heartbeat", () => {
   const { notices, clock, late } = opened();
   notices.filter([append(2, 8), append(3, 8)]);
   const entries = append(2, 8, [entry]);
@@ -38,7 +38,7 @@ it("a delayed commit notice is dropped if entries follow, but sent along with a 
   expect(late).toEqual([]);
 });
 
-it("a commit notice is sent at once if it covers an entry that the member waits for", () => {
+it("a commit index update is sent at once if the member waits for that entry", () => {
   const { notices } = opened();
   notices.noteAwaited(2, 5);
   notices.noteAwaited(2, 7);
@@ -48,7 +48,7 @@ it("a commit notice is sent at once if it covers an entry that the member waits 
   expect(notices.filter([append(2, 8)])).toEqual([]);
 });
 
-it("a commit notice is sent at once for each awaited entry, in any order of registration", () => {
+it("a commit index update is sent at once for each of several awaited entries", () => {
   const { notices } = opened();
   notices.noteAwaited(2, 7);
   notices.noteAwaited(2, 5);
@@ -57,7 +57,7 @@ it("a commit notice is sent at once for each awaited entry, in any order of regi
   expect(notices.filter([append(2, 8)])).toEqual([]);
 });
 
-it("a delayed commit notice is not sent after close()", () => {
+it("a delayed commit index update is not sent after close()", () => {
   const { notices, clock, late } = opened();
   notices.filter([append(2, 7)]);
   notices.close();

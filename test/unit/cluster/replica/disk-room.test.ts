@@ -50,25 +50,22 @@ function peer(member: number, match: number, rest: Partial<ProgressView> = {}): 
   };
 }
 
-describe("diskLevel with a low watermark of 100 bytes", () => {
+describe("the free-space level of a disk with a low watermark of 100 bytes", () => {
   it.each([
-    ["room", 1000, "room"],
-    ["room", 100, "room"],
-    ["room", 99, "low"],
-    ["room", 50, "low"],
-    ["room", 49, "critical"],
-    ["low", 100, "low"],
-    ["low", 149, "low"],
-    ["low", 150, "room"],
-    ["critical", 60, "low"],
-    ["critical", 149, "low"],
-    ["critical", 150, "room"],
-  ] as const)(
-    "given the previous level '%s' and %i free bytes, returns '%s'",
-    (before, free, after) => {
-      expect(diskLevel(before, free, 100)).toBe(after);
-    },
-  );
+    ["stays normal at 1000 free bytes", "room", 1000, "room"],
+    ["stays normal at 100 free bytes", "room", 100, "room"],
+    ["changes from normal to low at 99 free bytes", "room", 99, "low"],
+    ["changes from normal to low at 50 free bytes", "room", 50, "low"],
+    ["changes from normal to critical at 49 free bytes", "room", 49, "critical"],
+    ["stays low at 100 free bytes", "low", 100, "low"],
+    ["stays low at 149 free bytes", "low", 149, "low"],
+    ["changes from low to normal at 150 free bytes", "low", 150, "room"],
+    ["changes from critical to low at 60 free bytes", "critical", 60, "low"],
+    ["changes from critical to low at 149 free bytes", "critical", 149, "low"],
+    ["changes from critical to normal at 150 free bytes", "critical", 150, "room"],
+  ] as const)("%s", (_, before, free, after) => {
+    expect(diskLevel(before, free, 100)).toBe(after);
+  });
 });
 
 describe("a follower that checks free disk space", () => {
@@ -267,7 +264,7 @@ describe("the disk space monitor", () => {
     entries: [{ logIndex: 1, term: 1, kind: "normal", data: new Uint8Array() }],
   } as unknown as Message;
 
-  it("drops and counts only messages with entries while a follower is low on space", () => {
+  it("drops only entries and snapshots while a follower is low on space", () => {
     const one = watched();
     for (const peer of [2, 3]) one.watch.onReport(peer, roomy);
     one.watch.check();
@@ -309,7 +306,7 @@ describe("the disk space monitor", () => {
     expect(dropsAfter([3, roomy])).toBe(true);
   });
 
-  it("accepts entries at once when a member with free space is lost", () => {
+  it("accepts entries on a low disk as soon as a peer with free space is lost", () => {
     const one = watched();
     for (const peer of [2, 3]) one.watch.onReport(peer, roomy);
     one.freeBytes = 60;

@@ -345,7 +345,7 @@ describe("proposals to a leader", () => {
 });
 
 describe("the commit of a membership change", () => {
-  it("is sent to all members at once, even before the change is durable here", () => {
+  it("is announced at once, even before the change is durable on the leader", () => {
     const { driver, hear, later, sent, fatal } = follower();
     hear({ kind: "timeoutNow" });
     hear({ kind: "voteResponse", term: 2, reject: false });
@@ -374,7 +374,7 @@ describe("the commit of a membership change", () => {
     expect(fatal).toEqual([]);
   });
 
-  it.each([0, 3])("is sent at once by a new leader if %i large entries precede it", (count) => {
+  it.each([0, 3])("is announced at once by a new leader (after %i large entries)", (count) => {
     const { driver, hear, sent, fatal } = follower();
     const { committedBytesMax } = defaultRaftConfig(1, createRandom(1));
     const changes = { "cluster.large": "x".repeat(committedBytesMax) };

@@ -160,7 +160,7 @@ describe("a proposal", () => {
 });
 
 describe("a proposal whose leader is lost", () => {
-  it("is not resent before the new leader's first entry if the old one accepted it", async () => {
+  it("is resent only after the new leader's first entry (old leader accepted it)", async () => {
     const { host, outcome } = await start(other(3));
     host.last.answer(taken);
     await host.lead(undefined);
@@ -200,7 +200,7 @@ describe("a proposal whose leader is lost", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("is not resent before the new leader's first entry if the old one did not reply", async () => {
+  it("is resent only after the new leader's first entry (old leader did not reply)", async () => {
     const { host, outcome } = await start(other(3));
     host.last.lose();
     await host.lead(other(4));
@@ -276,7 +276,7 @@ describe("a proposal with a deadline", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("fails with no_leader if a new epoch shows that it was not committed", async () => {
+  it("fails with no_leader if the next leader's log shows that it was lost", async () => {
     const { host, outcome } = await start(other(3), { deadlineMs: 100 });
     host.last.answer(taken);
     await host.lead(undefined);
@@ -303,7 +303,7 @@ describe("a proposal that is bound to one leader epoch", () => {
     expect([...host.forwards, ...host.appends]).toEqual([]);
   });
 
-  it("is appended locally and not forwarded afterwards", async () => {
+  it("is not forwarded to the next leader after this member loses leadership", async () => {
     const { host, outcome } = await start(self(3), { epoch: 3 });
     expect(host.appends).toHaveLength(1);
     await host.lead(other(4));
