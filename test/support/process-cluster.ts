@@ -7,6 +7,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { devnodeProgram, freePorts, ManagedProcess, masterProgram } from "./processes.js";
 
+const portsPerMaster = 3;
+
 export interface MasterProcessConfig {
   readonly nodeId: string;
   readonly raftPort: number;
@@ -20,7 +22,7 @@ export class ProcessCluster {
   readonly configs: readonly MasterProcessConfig[];
   readonly masters: readonly ManagedProcess[];
   readonly #addedProcesses: ManagedProcess[] = [];
-  /** Program of the data nodes that are added from now on. */
+  /** Path of the executable that `addNode` starts. */
   nodeProgram: string = devnodeProgram;
 
   private constructor(
@@ -34,11 +36,11 @@ export class ProcessCluster {
     this.masters = configs.map((config) => this.#createMaster(config, discoveryFlags ?? peers));
   }
 
-  /** Prepares one more master, which waits to be added to this cluster; it does not run yet. */
+  /** Prepares a master with `--join`, without starting it. It is not added to `masters`. */
   async prepareJoiningMaster(
     nodeId: string,
   ): Promise<{ readonly config: MasterProcessConfig; readonly master: ManagedProcess }> {
-    const [raftPort = 0, grpcPort = 0, httpPort = 0] = await freePorts(3);
+    const [raftPort = 0, grpcPort = 0, httpPort = 0] = await freePorts(portsPerMaster);
     const dataDir = join(this.directory, nodeId);
     const config = { nodeId, raftPort, grpcPort, httpPort, dataDir };
     const master = this.#createMaster(config, ["--peers", this.#peerAddresses(), "--join"]);
@@ -71,14 +73,12 @@ export class ProcessCluster {
     discoveryFlags?: readonly string[],
   ): Promise<ProcessCluster> {
     const directory = mkdtempSync(join(tmpdir(), "quidditch-test-"));
-    const ports = await freePorts(size * 3);
-    const configs = Array.from({ length: size }, (_, i) => ({
-      nodeId: `m${String(i + 1)}`,
-      raftPort: ports[i * 3] ?? 0,
-      grpcPort: ports[i * 3 + 1] ?? 0,
-      httpPort: ports[i * 3 + 2] ?? 0,
-      dataDir: join(dataRoot ?? directory, `m${String(i + 1)}`),
-    }));
+    const ports = await freePorts(size * portsPerMaster);
+    const configs = Array.from({ length: size }, (_, i) => {
+      const nodeId = `m${String(i + 1)}`;
+      const [raftPort = 0, grpcPort = 0, httpPort = 0] = ports.slice(i * portsPerMaster);
+      return { nodeId, raftPort, grpcPort, httpPort, dataDir: join(dataRoot ?? directory, nodeId) };
+    });
     return new ProcessCluster(directory, configs, discoveryFlags);
   }
 
@@ -102,11 +102,11 @@ export class ProcessCluster {
     return `127.0.0.1:${String(this.config(i).grpcPort)}`;
   }
 
-  /** Starts a data node, by default a quidditch-devnode. `port` is its gRPC port. */
-  addNode(nodeId: string, port: number, extraArgs: readonly string[] = []): ManagedProcess {
+  /** Starts a data node, by default a quidditch-devnode. */
+  addNode(nodeId: string, grpcPort: number, extraArgs: readonly string[] = []): ManagedProcess {
     const addresses = this.configs.map((_, i) => this.grpcAddress(i)).join(",");
     const args = [
-      ...["--node-id", nodeId, "--bind-addr", "127.0.0.1", "--grpc-port", String(port)],
+      ...["--node-id", nodeId, "--bind-addr", "127.0.0.1", "--grpc-port", String(grpcPort)],
       ...["--master", addresses, "--data-dir", join(this.directory, nodeId), ...extraArgs],
     ];
     const log = join(this.directory, `${nodeId}.log`);

@@ -28,7 +28,7 @@ export class ManagedProcess {
   program: string;
   readonly #args: readonly string[];
   readonly #log: WriteStream;
-  /** Each value that `program` had at a start. All of them wrote to the same log file. */
+  /** Paths of all executables that were started, and thus have written to `logFile`. */
   readonly #startedPrograms = new Set<string>();
   #child: ChildProcess | undefined;
   #exit: Promise<Exit> = Promise.resolve({ code: null, signal: null });
@@ -85,7 +85,6 @@ export class ManagedProcess {
     this.#child?.stderr?.destroy();
   }
 
-  /** Resolves when the process has exited or was killed. */
   exit(): Promise<Exit> {
     return this.#exit;
   }
@@ -104,12 +103,13 @@ export class ManagedProcess {
     return readFileSync(this.logFile, "utf8");
   }
 
-  /** Returns the malformed log lines. Checks only logs that `masterProgram` alone has written. */
+  /** Returns the malformed log lines. Empty if any program but `masterProgram` was started. */
   logFaults(): readonly string[] {
     const ranOnlyMaster = [...this.#startedPrograms].every((program) => program === masterProgram);
     return ranOnlyMaster && this.#startedPrograms.size > 0 ? logFaults(this.log()) : [];
   }
 
+  /** Closes the log file. Does not stop the process. */
   close(): void {
     this.#log.end();
   }
@@ -121,14 +121,15 @@ const portsPerWorkerCount = 1_300;
 const workersCountMax = 16;
 
 const worker = Number(globalThis.process.env["VITEST_POOL_ID"] ?? 0) % workersCountMax;
-/** Starts at a random offset, because other runs on this machine use the same ranges. */
+const firstPortOfWorker = firstPort + worker * portsPerWorkerCount;
+/** Starts at a random offset, because other test runs on this machine use the same ranges. */
 let nextOffset = Math.floor(Math.random() * portsPerWorkerCount);
 
 /** Returns distinct unused ports. No other test of this run gets them. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   while (ports.length < count) {
-    const port = firstPort + worker * portsPerWorkerCount + (nextOffset % portsPerWorkerCount);
+    const port = firstPortOfWorker + (nextOffset % portsPerWorkerCount);
     nextOffset += 1;
     if (await isFree(port)) ports.push(port);
   }
@@ -174,7 +175,6 @@ export async function eventually<T>(
     const waitedMs = performance.now() - startMs;
     await sleep(Math.min(100, 25 + waitedMs / 20));
   }
-  throw new Error(
-    `not within ${String(timeoutMs)} ms: ${description}; last error: ${String(lastError)}`,
-  );
+  const lastErrorText = `last error: ${String(lastError)}`;
+  throw new Error(`not within ${String(timeoutMs)} ms: ${description}; ${lastErrorText}`);
 }

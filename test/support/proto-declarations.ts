@@ -1,6 +1,6 @@
 /**
- * Reads the declarations of a .proto file with their comments, which the gRPC loader discards. It
- * supports only the layout of the files in proto/: one declaration on each line.
+ * Reads the declarations of a .proto file with their comments, which the gRPC loader discards. This
+ * parser supports only the layout of the files in proto/: one declaration on each line.
  */
 
 export interface ProtoMethod {
@@ -32,6 +32,8 @@ export interface ProtoDeclaration {
   readonly fields: ProtoField[];
 }
 
+/** Matches any number of comment lines, and the line of code below them. */
+const commentedLinePattern = /^((?: *\/\/.*\n)*) *([^\s/].*)$/gm;
 const blockPattern = /^(service|message|enum) (\w+) \{(\})?$/;
 const oneofPattern = /^oneof (\w+) \{$/;
 const methodPattern = /^rpc (\w+)\((\w+)\) returns \((stream )?(\w+)\);$/;
@@ -67,7 +69,7 @@ export function protoDeclarations(source: string): ProtoDeclaration[] {
 
 /** Returns each line of code with the comment directly above it. Omits the header of the file. */
 function statementsOf(source: string): { readonly line: string; readonly comment: string }[] {
-  return [...source.matchAll(/^((?: *\/\/.*\n)*) *([^\s/].*)$/gm)]
+  return [...source.matchAll(commentedLinePattern)]
     .map(([, comment = "", line = ""]) => ({
       line,
       comment: comment.replace(/^ *\/\/ ?/gm, "").trim(),

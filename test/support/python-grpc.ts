@@ -9,14 +9,13 @@ import type { TestContext } from "vitest";
 const run = promisify(execFile);
 const protoc = "/usr/bin/protoc";
 const grpcPlugin = "/usr/bin/grpc_python_plugin";
-const proto = fileURLToPath(new URL("../../proto", import.meta.url));
+const protoFolder = fileURLToPath(new URL("../../proto", import.meta.url));
 
 export const python = "/usr/bin/python3";
 
 /** Folder with the Python programs of the tests. */
 export const pythonPrograms: string = fileURLToPath(new URL("../e2e/python", import.meta.url));
 
-/** Skips a test if protoc, its gRPC plugin or the Python modules are not installed. */
 export async function skipWithoutPythonGrpc(context: TestContext): Promise<void> {
   const hasCompiler = existsSync(protoc) && existsSync(grpcPlugin);
   const hasModules = run(python, ["-c", "import grpc, google.protobuf"]).then(
@@ -28,7 +27,7 @@ export async function skipWithoutPythonGrpc(context: TestContext): Promise<void>
   }
 }
 
-/** Generates the stubs in a new folder in `directory`, and returns that folder. */
+/** Generates stubs for the .proto `files` in a new subfolder of `directory`. Returns its path. */
 export async function makePythonStubs(
   directory: string,
   files: readonly string[],
@@ -36,12 +35,8 @@ export async function makePythonStubs(
   const stubs = join(directory, "stubs");
   mkdirSync(stubs);
   const outputFlags = [`--python_out=${stubs}`, `--grpc_out=${stubs}`];
-  const includeFlags = [`-I${proto}`, `-I${pythonPrograms}`, "-I/usr/include"];
-  await run(protoc, [
-    `--plugin=protoc-gen-grpc=${grpcPlugin}`,
-    ...outputFlags,
-    ...includeFlags,
-    ...files,
-  ]);
+  const includeFlags = [`-I${protoFolder}`, `-I${pythonPrograms}`, "-I/usr/include"];
+  const pluginFlag = `--plugin=protoc-gen-grpc=${grpcPlugin}`;
+  await run(protoc, [pluginFlag, ...outputFlags, ...includeFlags, ...files]);
   return stubs;
 }

@@ -14,17 +14,17 @@ const program = join(import.meta.dirname, "../../dist/tooling/demo/main.js");
 
 /** Plans a demo that avoids the default ports, which the demo of another test could be using. */
 export function planWithFreePorts(masters: number, nodes: number): Promise<DemoPlan> {
-  return makePlan(
-    { mode: "raft", masters, nodes },
-    { isFree: () => Promise.resolve(false), anyFree: async () => (await freePorts(1))[0] ?? 0 },
-  );
+  const isFree = (): Promise<boolean> => Promise.resolve(false);
+  const anyFree = async (): Promise<number> => (await freePorts(1))[0] ?? 0;
+  return makePlan({ mode: "raft", masters, nodes }, { isFree, anyFree });
 }
 
-/** The constructor starts the demo. It is stopped when the current test ends. */
+/** The demo runs from the construction of this object until the current test ends. */
 export class RunningDemo {
   readonly directory: string = mkdtempSync(join(tmpdir(), "quidditch-demo-"));
   readonly exitStatus: Promise<number | null>;
   readonly #child: ChildProcess;
+  /** Standard output and standard error so far. */
   output = "";
 
   constructor(plan: DemoPlan, flags: readonly string[] = []) {

@@ -1,6 +1,6 @@
 /**
  * Background load for tests that restart masters: reads the state, and creates and deletes indices
- * until it is stopped. If a member fails, the call is retried on the next one.
+ * until `stop`. There is one client for each member. A failed call is retried on the next member.
  */
 import { setTimeout as pause } from "node:timers/promises";
 
@@ -15,6 +15,7 @@ type Call = (client: MasterClient, round: number) => Promise<unknown>;
 export class SteadyLoad {
   /** Errors of the calls that were denied, or that failed on every member. */
   readonly failures: string[] = [];
+  /** Number of successful calls. */
   callsCount = 0;
   readonly #clients: readonly MasterClient[];
   readonly #loops: Promise<unknown>;
@@ -49,7 +50,8 @@ export class SteadyLoad {
         } catch (thrown) {
           // A denied call is a failure, even if another member accepts it.
           const isDenied = (thrown as ServiceError).code === status.PERMISSION_DENIED;
-          (isDenied ? this.failures : errors).push(String(thrown));
+          if (isDenied) this.failures.push(String(thrown));
+          else errors.push(String(thrown));
         }
       }
       if (errors.length > 0) this.failures.push(errors.join("; "));

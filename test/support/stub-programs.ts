@@ -17,7 +17,7 @@ cat > /dev/null
 echo quidditchindex/books
 `;
 
-/** Calls `run` with variables that replace `programs` by stubs. Returns each stub call's argv. */
+/** Passes `run` an environment in which `programs` are stubs. Returns the argv of each call. */
 export async function recordCalls(
   programs: readonly string[],
   run: (variables: Readonly<Record<string, string>>) => Promise<unknown>,

@@ -41,9 +41,9 @@ export function makeTestCertificate(): TestCertificate {
     version3,
     serialNumber1,
     algorithm,
-    name,
-    sequence(...dates),
-    name,
+    name, // Issuer.
+    sequence(...dates), // Valid from 2020 to 2049.
+    name, // Subject.
     publicKey.export({ type: "spki", format: "der" }),
     der(extensionsTag, sequence(constraints, altNames)),
   );

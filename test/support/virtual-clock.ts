@@ -17,7 +17,7 @@ export class VirtualClock implements Clock {
   #wallStartMs = Date.now();
   #skipsWaits = false;
   #pausedUntilMs = 0;
-  /** Sorted so that the last timer fires next. Timers with equal times fire in creation order. */
+  /** Latest first, so the last element fires next. Equal times fire in creation order. */
   readonly #timers: Timer[] = [];
   readonly #deferred: (() => void)[] = [];
 
@@ -29,7 +29,7 @@ export class VirtualClock implements Clock {
     return clock;
   }
 
-  /** A clock whose timers fire at once, via `setImmediate`. Each adds its delay to the time. */
+  /** A clock whose timers fire at once, via `setImmediate`, and add their delay to `nowMs`. */
   static skippingWaits(): VirtualClock {
     const clock = new VirtualClock();
     clock.#skipsWaits = true;
@@ -110,7 +110,7 @@ export class VirtualClock implements Clock {
     this.nowMs += byMs;
   }
 
-  /** A view of this clock for one process. A test can {@link pause} it while others continue. */
+  /** A clock with the same time, for a simulated process that a test can {@link pause}. */
   readonly pausable: Clock = {
     wallMs: () => this.wallMs(),
     monotonicMs: () => this.monotonicMs(),
@@ -137,7 +137,7 @@ export class VirtualClock implements Clock {
     this.#pausedUntilMs = Math.max(this.#pausedUntilMs, this.nowMs + durationMs);
   }
 
-  /** Resolves after the pause and its delayed timers: a resumed process also runs timers first. */
+  /** Resolves just after the pause, so that the delayed timers run first, as in a real process. */
   untilResumed(): Promise<void> {
     return new Promise((resolve) => {
       this.pausable.after(this.#pausedUntilMs - this.nowMs + 0.01, resolve);

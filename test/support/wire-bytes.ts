@@ -16,13 +16,13 @@ const numbers = fc.oneof(
 );
 const texts = fc.oneof(fc.constantFrom("", "logs", "n1", "*"), fc.string({ maxLength: 12 }));
 
-/** Mostly 1 to 12, as in real messages. Up to 120, because this project adds fields from 100. */
+/** Mostly 1 to 12, as in real messages. Up to 120, because some field numbers start at 100. */
 const fieldNumber = fc.oneof(
   { weight: 4, arbitrary: fc.integer({ min: 1, max: 12 }) },
   fc.nat(120),
 );
 
-/** Generates one field. The value of a length-delimited field is a text or a `nested` message. */
+/** Generates one field. A length-delimited field contains a text or a `nested` message. */
 function field(nested: fc.Arbitrary<Buffer>): fc.Arbitrary<Buffer> {
   const textBytes = texts.map((text) => Buffer.from(text));
   const eightBytes = fc.uint8Array({ minLength: 8, maxLength: 8 });
@@ -37,13 +37,12 @@ function field(nested: fc.Arbitrary<Buffer>): fc.Arbitrary<Buffer> {
 
 /** Prepends the tag of a field: its number, which cannot be 0, and 3 bits for the wire type. */
 function tagged(number: number, type: number, ...parts: readonly Uint8Array[]): Buffer {
-  return Buffer.concat([varint(BigInt(Math.max(1, number) * 8 + type)), ...parts]);
+  const tag = Math.max(1, number) * 8 + type;
+  return Buffer.concat([varint(BigInt(tag)), ...parts]);
 }
 
-export const anyProtobufMessage: fc.Arbitrary<Buffer> = fc.letrec<{ fields: Buffer }>((tie) => ({
-  fields: fc
-    .array(field(fc.oneof({ depthSize: "small" }, fc.constant(Buffer.alloc(0)), tie("fields"))), {
-      maxLength: 6,
-    })
-    .map((all) => Buffer.concat(all)),
-})).fields;
+export const anyProtobufMessage: fc.Arbitrary<Buffer> = fc.letrec<{ fields: Buffer }>((tie) => {
+  const nested = fc.oneof({ depthSize: "small" }, fc.constant(Buffer.alloc(0)), tie("fields"));
+  const fieldList = fc.array(field(nested), { maxLength: 6 });
+  return { fields: fieldList.map((all) => Buffer.concat(all)) };
+}).fields;

@@ -1,6 +1,6 @@
 /**
- * A cluster for tests of the allocator and its advice: a `StateFixture`, a `ClusterView` that
- * follows every command, and the leader's statistics about the nodes.
+ * A cluster for tests of the allocator and its advice. `fixture` holds the state, `view` is the
+ * allocator's index of that state, and `leaderStats` has the leader's statistics about the nodes.
  */
 import { type Change, commandOf, freeNodeId } from "../../../src/placement/explain/changes.js";
 import {
@@ -22,8 +22,9 @@ const longWaitMs = 10_000_000;
 export class PlacementCluster {
   readonly fixture: StateFixture = new StateFixture();
   readonly view: ClusterView = new ClusterView(this.fixture.state, 0);
+  /** Disk usage by node ID. */
   readonly disks: Map<string, DiskStats> = new Map<string, DiskStats>();
-  /** Bytes by shard key (`index/shard`). */
+  /** Shard sizes in bytes, by `index/shard`. */
   readonly sizes: Map<string, number> = new Map<string, number>();
   /** Nodes that reject every shard until they register again. */
   readonly rejectingNodes: Set<string> = new Set<string>();
@@ -31,29 +32,27 @@ export class PlacementCluster {
   readonly unreportedNodes: Set<string> = new Set<string>();
   nowMs = 0;
 
-  /** The leader's statistics. A node holds a copy's files unless it has reported them missing. */
+  /** `holds` is true for the node of a copy, unless that node has reported the files missing. */
   get leaderStats(): LeaderStats {
     return {
       ...noLeaderStats,
       nowMs: this.nowMs,
       isReady: (nodeId) =>
         this.fixture.state.nodes.has(nodeId) && !this.unreportedNodes.has(nodeId),
-      holds: (nodeId, { indexName, shard, allocationId }) =>
-        this.fixture
-          .shard(indexName, shard)
-          .copies.some(
-            (copy) =>
-              copy.nodeId === nodeId &&
-              copy.allocationId === allocationId &&
-              !(copy.state === "UNASSIGNED" && copy.reason === "copy_missing"),
-          ),
+      holds: (nodeId, { indexName, shard, allocationId }) => {
+        const { copies } = this.fixture.shard(indexName, shard);
+        return copies.some((copy) => {
+          const isMissing = copy.state === "UNASSIGNED" && copy.reason === "copy_missing";
+          return copy.nodeId === nodeId && copy.allocationId === allocationId && !isMissing;
+        });
+      },
       isRefused: (nodeId) => this.rejectingNodes.has(nodeId),
       disk: (nodeId) => this.disks.get(nodeId),
       shardBytes: (key) => this.sizes.get(key) ?? 0,
     };
   }
 
-  /** Applies a command. Returns true if all its items were accepted. */
+  /** Applies a command. Returns true if it was accepted, including each item of a batch. */
   apply(command: Command): boolean {
     this.nowMs += 10;
     const before = this.fixture.state;
@@ -87,7 +86,7 @@ export class PlacementCluster {
     }
   }
 
-  /** Assigns and starts all copies that the rules allow, skipping all delays. Moves none. */
+  /** Assigns and starts all copies that the rules allow, skipping all delays. Relocates no copy. */
   settle(): void {
     for (let round = 0; round < 100; round += 1) {
       this.startAll();
@@ -96,17 +95,17 @@ export class PlacementCluster {
     throw new Error("the allocator still has work after 100 rounds");
   }
 
-  /** Skips all delays and applies the allocator's next decisions. False if it had nothing to do. */
+  /** Skips all delays, and runs the allocator once. Returns false if the allocator had no work. */
   placeOnce(): boolean {
     this.nowMs += longWaitMs;
     const { leaderStats, view } = this;
     const newId = (): string => this.fixture.freshId();
-    const { batches, more } = nextDecisions(view, { leaderStats, newId });
+    const { batches, more: hasMoreWork } = nextDecisions(view, { leaderStats, newId });
     for (const { reason, assignments } of batches) {
       const { epoch } = this.fixture;
       this.ok({ kind: "shard.assign", epoch, reason, plan: "", origin: "planner", assignments });
     }
-    return batches.length > 0 || more;
+    return batches.length > 0 || hasMoreWork;
   }
 
   /** Makes a change that the allocator's advice suggests for a shard, as an operator would. */
@@ -122,6 +121,7 @@ export class PlacementCluster {
         for (let number = 1; number <= change.count; number += 1) {
           const { tier: storageTier, labels, version } = change;
           const nodeId = freeNodeId(this.fixture.state);
+          // The new IDs are "+1", "+2", …, so each node gets a separate host.
           const base = nodeRegister(nodeId, { bindAddr: `10.9.9.${nodeId.slice(1)}` });
           const attributes = { ...base.attributes, storageTier, labels, version };
           this.ok({ ...base, attributes, ...engineKindField(change) });
@@ -150,15 +150,14 @@ export class PlacementCluster {
     const { nodeType, bindAddr, grpcPort, attributes, capabilities } = node;
     this.rejectingNodes.delete(nodeId);
     this.unreportedNodes.delete(nodeId);
-    this.ok(
-      nodeRegister(nodeId, {
-        nodeType,
-        bindAddr,
-        grpcPort,
-        attributes: { ...attributes, ...changes },
-        capabilities,
-        ...engineKindField(node),
-      }),
-    );
+    const command = nodeRegister(nodeId, {
+      nodeType,
+      bindAddr,
+      grpcPort,
+      attributes: { ...attributes, ...changes },
+      capabilities,
+      ...engineKindField(node),
+    });
+    this.ok(command);
   }
 }

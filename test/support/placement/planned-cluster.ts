@@ -1,7 +1,7 @@
 /**
  * A cluster for planner tests. It writes state records directly, without commands, which is fast
- * for large clusters. Moves take effect immediately and are not validated. Methods that change the
- * cluster return `FeedItem`s, which a test passes to the planner's `feed`.
+ * for large clusters. Moves take effect immediately and are not validated. The planner has its own
+ * copy of the state, so methods return their changes as `FeedItem`s for `Planner.feed`.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Random } from "../../../src/base/random.js";
@@ -51,14 +51,15 @@ export interface IndexTraits {
 export class PlannedCluster {
   readonly nodes: Map<string, NodeRecord> = new Map<string, NodeRecord>();
   readonly indices: Map<string, IndexRecord> = new Map<string, IndexRecord>();
+  /** Operators' requests for nodes, such as a drain, by `intentKey`. */
   readonly intents: Map<string, NodeIntent> = new Map<string, NodeIntent>();
   readonly disks: Map<string, DiskStats> = new Map<string, DiskStats>();
   readonly cpuLoad: Map<string, NodeCpuLoad> = new Map<string, NodeCpuLoad>();
-  /** Bytes by shard key (`index/shard`). */
+  /** Shard sizes in bytes, by `index/shard`. */
   readonly sizes: Map<string, number> = new Map<string, number>();
   /** Nodes that have not reported their shards yet. */
   readonly unreportedNodes: Set<string> = new Set<string>();
-  /** Nodes that have rejected the first shard of the index i0. */
+  /** Nodes that reject shard 0 of the index named "i0". They accept all other shards. */
   readonly rejectingNodes: Set<string> = new Set<string>();
   settings: Readonly<Record<string, string>> = {};
   nowMs = 0;
@@ -185,12 +186,12 @@ export class PlannedCluster {
     return items;
   }
 
-  /** Carries out a move. Returns undefined if the move is obsolete. */
+  /** Places or relocates a copy, or swaps the primary. Returns undefined for an obsolete move. */
   execute(move: DesiredMove): FeedItem[] | undefined {
     const shard = this.shard(move.indexName, move.shard);
     const copy = shard.copies.find((other) => other.slot === move.slot);
     if (copy === undefined) return undefined;
-    if (move.kind === "swap") return this.#swap(move, shard);
+    if (move.kind === "swap") return this.#swapPrimary(move, shard);
     if (move.kind === "relocate") {
       if (copy.state !== "STARTED" || copy.nodeId !== move.fromNode) return undefined;
       return this.#putCopy(move, { ...copy, nodeId: move.toNode });
@@ -205,6 +206,7 @@ export class PlannedCluster {
 
   /** Places all copies almost evenly: each on the emptiest of a few random nodes. */
   placeAll(random: Random, nodeIds: readonly string[] = [...this.nodes.keys()]): void {
+    // Nodes are identified by their position in `nodeIds`.
     const counts = new Int32Array(nodeIds.length);
     const drawNode = (taken: readonly number[]): number => {
       let best = -1;
@@ -234,17 +236,17 @@ export class PlannedCluster {
   /** Makes every primary initialize, on nodes chosen round-robin. Replicas stay unassigned. */
   initializePrimaries(): void {
     const nodeIds = [...this.nodes.keys()];
-    let turn = 0;
+    let shardCount = 0;
     for (const [name, index] of this.indices) {
       const shards = index.shards.map((shard) => {
-        const nodeId = assertDefined(nodeIds[turn % nodeIds.length], "there are nodes");
-        turn += 1;
+        const nodeId = assertDefined(nodeIds[shardCount % nodeIds.length], "there are nodes");
+        shardCount += 1;
         const copies = shard.copies.map((copy): ShardCopy => {
           if (copy.role === "replica") return copy;
           const { slot, role } = copy;
           const recovery = { relocatesSlot: -1, sinceMs: 0, failedAttempts: 0 };
-          const placed = { slot, role, nodeId, allocationId: this.#freshId() };
-          return { ...placed, state: "INITIALIZING", source: "empty", ...recovery };
+          const assigned = { slot, role, nodeId, allocationId: this.#freshId() };
+          return { ...assigned, state: "INITIALIZING", source: "empty", ...recovery };
         });
         return { ...shard, copies };
       });
@@ -289,7 +291,7 @@ export class PlannedCluster {
     };
   }
 
-  /** Yields the whole cluster, as a new leader feeds it to the planner. */
+  /** Yields the items for the whole cluster, which a new leader sends to its planner. */
   *feed(): Generator<FeedItem, undefined> {
     yield* feedOfState(this.state, this.nowMs);
     for (const nodeId of this.nodes.keys()) yield* this.statsItems(nodeId);
@@ -322,7 +324,8 @@ export class PlannedCluster {
 
   /** Counts the copies on each node. Unassigned copies are counted under the key "". */
   copiesPerNode(): Map<string, number> {
-    const counts = new Map<string, number>([...this.nodes.keys()].map((nodeId) => [nodeId, 0]));
+    const counts = new Map<string, number>();
+    for (const nodeId of this.nodes.keys()) counts.set(nodeId, 0);
     for (const index of this.indices.values()) {
       for (const shard of index.shards) {
         for (const copy of shard.copies) {
@@ -334,7 +337,7 @@ export class PlannedCluster {
     return counts;
   }
 
-  #swap(move: DesiredMove, shard: ShardRecord): FeedItem[] | undefined {
+  #swapPrimary(move: DesiredMove, shard: ShardRecord): FeedItem[] | undefined {
     const primary = shard.copies.find((copy) => copy.role === "primary");
     const successor = shard.copies.find((copy) => copy.slot === move.slot);
     if (primary?.state !== "STARTED" || successor?.state !== "STARTED") return undefined;
@@ -391,7 +394,7 @@ function startedIdsOf(copies: readonly ShardCopy[]): string[] {
 
 function newShard(number: number, replicas: number): ShardRecord {
   const copies = Array.from({ length: 1 + replicas }, (_, slot) =>
-    unassigned(slot, slot === 0 ? "primary" : "replica", "index_created"),
+    unassignedCopy(slot, slot === 0 ? "primary" : "replica", "index_created"),
   );
   return {
     number,
@@ -405,7 +408,7 @@ function newShard(number: number, replicas: number): ShardRecord {
   };
 }
 
-function unassigned(
+function unassignedCopy(
   slot: number,
   role: ShardCopy["role"],
   reason: UnassignedCopy["reason"],
@@ -414,12 +417,13 @@ function unassigned(
   return { slot, role, reason, state: "UNASSIGNED", ...defaults };
 }
 
+/** Unassigns the node's copy. If that copy was the primary, promotes a started replica. */
 function withoutNode(shard: ShardRecord, nodeId: string): ShardRecord {
   const primary = shard.copies.find(({ role }) => role === "primary");
   const copies = shard.copies.map((copy): ShardCopy => {
     if (copy.nodeId !== nodeId || copy.state === "UNASSIGNED") return copy;
     const { slot, role, allocationId } = copy;
-    return { ...unassigned(slot, role, "node_left"), nodeId, allocationId };
+    return { ...unassignedCopy(slot, role, "node_left"), nodeId, allocationId };
   });
   const successor = copies.find((copy) => copy.state === "STARTED" && copy.role === "replica");
   if (primary?.nodeId !== nodeId || successor === undefined) return { ...shard, copies };

@@ -9,9 +9,12 @@ import type { Planner } from "../../../src/placement/balancer/planner.js";
 import { pick } from "../../sim/seeded.js";
 import { PlannedCluster, type IndexTraits, type NodeTraits } from "./planned-cluster.js";
 
+const workUnitsPerStep = 1_000;
+const roundsMax = 200;
+
 export function planToEnd(planner: Planner, nowMs = 0): PlanResult {
   planner.begin({ nowMs });
-  while (planner.step(1_000) === "more");
+  while (planner.step(workUnitsPerStep) === "more");
   return planner.result();
 }
 
@@ -27,7 +30,7 @@ export function carryOut(
   }
 }
 
-/** Plans and carries out moves until none is left. Returns the relocations. */
+/** Plans and carries out moves until none is left. Returns only the moves of kind `relocate`. */
 export function settle(cluster: PlannedCluster, planner: Planner): DesiredMove[] {
   const relocations: DesiredMove[] = [];
   for (let round = 0; round < roundsMax; round += 1) {
@@ -56,7 +59,7 @@ type EngineKinds = readonly (string | undefined)[];
 
 /**
  * A cluster that uses all placement rules. Some copies are unassigned, and some violate the rules.
- * Nodes and indices get their storage engine from `kinds`, round-robin.
+ * `kinds` are names of storage engines, which nodes and indices get round-robin.
  */
 export function mixedCluster(random: Random, kinds: EngineKinds = [undefined]): PlannedCluster {
   const cluster = new PlannedCluster();
@@ -100,8 +103,6 @@ export function mixedCluster(random: Random, kinds: EngineKinds = [undefined]): 
   }
   return cluster;
 }
-
-const roundsMax = 200;
 
 function nodeTraits(random: Random, i: number, { withTiers }: { withTiers: boolean }): NodeTraits {
   const zone = random.below(12) === 0 ? {} : { zone: `z${String(i % 3)}` };
@@ -148,7 +149,8 @@ function indexTraits(random: Random, { withTiers }: { withTiers: boolean }): Ind
 
 /**
  * Assigns most copies to nodes regardless of the rules, but never two of a shard to one node. With
- * `mustBind`, shard 0 of each index is always assigned, which binds the index to its engine kind.
+ * `mustBind`, shard 0 of each index is always assigned, which binds the index to its storage
+ * engine. If no healthy node has that engine, the index is removed.
  */
 function placeRandomly(
   cluster: PlannedCluster,
@@ -156,7 +158,7 @@ function placeRandomly(
   { mustBind }: { mustBind: boolean },
 ): void {
   const healthy = [...cluster.nodes.values()].filter(({ status }) => status === "healthy");
-  const leavesUnassigned = random.below(4) === 0;
+  const leavesAllUnassigned = random.below(4) === 0;
   for (const index of cluster.indices.values()) {
     const nodeIds = healthy
       .filter(({ engineKind }) => engineKind === index.engineKind)
@@ -167,7 +169,7 @@ function placeRandomly(
     }
     for (const shard of index.shards) {
       const mustAssign = mustBind && shard.number === 0;
-      if (!mustAssign && (leavesUnassigned || random.below(10) === 0)) continue;
+      if (!mustAssign && (leavesAllUnassigned || random.below(10) === 0)) continue;
       const placed = withRandomNodes(shard, nodeIds, random);
       const isRecovering = random.below(8) === 0;
       cluster.putShard(index.name, isRecovering ? withRecovery(placed, nodeIds, random) : placed);
@@ -215,12 +217,8 @@ function withRecovery(shard: ShardRecord, nodeIds: readonly string[], random: Ra
   const relocating: ShardCopy = { ...copy, state: "RELOCATING", targetSlot: slot };
   const allocationId = `t${String(shard.number)}-${String(slot)}`;
   const base = { slot, role: "replica", allocationId, nodeId: pick(random, freeNodeIds) } as const;
-  const target: ShardCopy = {
-    ...base,
-    ...recovery,
-    relocatesSlot: copy.slot,
-    state: "INITIALIZING",
-  };
+  const relocatesSlot = copy.slot;
+  const target: ShardCopy = { ...base, ...recovery, relocatesSlot, state: "INITIALIZING" };
   return { ...shard, copies: [...shard.copies.with(position, relocating), target] };
 }
 

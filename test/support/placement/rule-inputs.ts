@@ -13,10 +13,12 @@ import type { NodeIntentKind } from "../../../src/state/model/model.js";
 import { intentSet, nodeRegister } from "../state/commands.js";
 import type { StateFixture } from "../state/state-fixture.js";
 
-/** The copy to evaluate, and the leader's data outside the state. */
+/** A rule's input is called a question. These options select its copy and the statistics. */
 export interface QuestionOptions {
+  /** Name of the index. */
   readonly name?: string;
   readonly shard?: number;
+  /** Number of the copy within its shard. */
   readonly slot?: number;
   readonly leaderStats?: Partial<LeaderStats>;
   /** Adds the load of copies that the current plan has already placed. */
@@ -82,7 +84,7 @@ export function register(nodeId: string, options: RegistrationOptions = {}): Nod
   });
 }
 
-/** Sets or removes cluster settings. */
+/** Sets cluster settings. A value of null removes a setting. */
 export function configure(
   cluster: StateFixture,
   changes: Readonly<Record<string, string | null>>,

@@ -1,9 +1,9 @@
 /**
  * Seeded random clusters for tests of allocation explanations and advice. Their copies often cannot
- * be placed, because of conflicting settings, node intents, lost nodes and files, or full disks.
+ * be placed, because of conflicting settings, draining nodes, lost nodes and files, or full disks.
  */
 import { createRandom, type Random } from "../../../src/base/random.js";
-import type { NodeIntentKind } from "../../../src/state/model/model.js";
+import { isRelocationTarget, type NodeIntentKind } from "../../../src/state/model/model.js";
 import { pick } from "../../sim/seeded.js";
 import {
   failedItem,
@@ -17,11 +17,14 @@ import { PlacementCluster } from "./placement-cluster.js";
 /** Name of the index whose copies may be impossible to place. */
 export const stuckIndex = "logs";
 
+const nodesCountMax = 6;
+const shardsCountMax = 3;
+/** One more than the default of `index.allocation.max_retries`. */
+const failuresCountMax = 6;
 const gibibyte = 2 ** 30;
 const clusterPrefix = "cluster.routing.allocation";
 const indexPrefix = "index.routing.allocation";
 
-/** Builds a random cluster, and applies random allocation restrictions and faults to it. */
 export function stuckCluster(seed: number): PlacementCluster {
   const random = createRandom(seed);
   const cluster = new PlacementCluster();
@@ -29,7 +32,7 @@ export function stuckCluster(seed: number): PlacementCluster {
   addOtherIndex(cluster, random);
   const restrictsFirst = random.below(3) === 0;
   if (restrictsFirst) addRestrictions(cluster, random);
-  addIndex(cluster, random);
+  addStuckIndex(cluster, random);
   if (!restrictsFirst) {
     cluster.settle();
     addRestrictions(cluster, random);
@@ -41,7 +44,7 @@ export function stuckCluster(seed: number): PlacementCluster {
 }
 
 function addNodes(cluster: PlacementCluster, random: Random): void {
-  const count = 1 + random.below(6);
+  const count = 1 + random.below(nodesCountMax);
   for (let n = 1; n <= count; n += 1) {
     const base = nodeRegister(`n${String(n)}`, {
       bindAddr: `10.0.0.${String(random.below(4) === 0 ? 1 : n)}`,
@@ -63,7 +66,7 @@ function addNodes(cluster: PlacementCluster, random: Random): void {
       cluster.disks.set(`n${String(n)}`, { totalBytes: 100 * gibibyte, usedBytes });
     }
   }
-  for (let shard = 0; shard < 3; shard += 1) {
+  for (let shard = 0; shard < shardsCountMax; shard += 1) {
     if (random.below(2) === 0) cluster.sizes.set(`${stuckIndex}/${String(shard)}`, 3 * gibibyte);
   }
 }
@@ -76,11 +79,11 @@ function addOtherIndex(cluster: PlacementCluster, random: Random): void {
   cluster.settle();
 }
 
-function addIndex(cluster: PlacementCluster, random: Random): void {
+function addStuckIndex(cluster: PlacementCluster, random: Random): void {
   const defaultTier = pick(random, ["", "", "hot", "warm", "warm,hot", "cold"]);
   cluster.ok(
     indexCreate(stuckIndex, {
-      numberOfShards: 1 + random.below(3),
+      numberOfShards: 1 + random.below(shardsCountMax),
       numberOfReplicas: random.below(4),
       tiering: { defaultTier, tierRules: {} },
       delayedTimeoutMs: 60_000,
@@ -94,16 +97,16 @@ function addRestrictions(cluster: PlacementCluster, random: Random): void {
 }
 
 function addRestriction(cluster: PlacementCluster, random: Random): void {
-  const set = (key: string, value: string): void => {
+  const setClusterSetting = (key: string, value: string): void => {
     cluster.ok({ kind: "cluster.settings", changes: { [key]: value } });
   };
   switch (random.below(9)) {
     case 0:
-      set(`${clusterPrefix}.awareness.attributes`, "zone");
+      setClusterSetting(`${clusterPrefix}.awareness.attributes`, "zone");
       return;
     case 1:
-      set(`${clusterPrefix}.awareness.attributes`, "zone");
-      set(`${clusterPrefix}.awareness.force.zone.values`, "a,b,c");
+      setClusterSetting(`${clusterPrefix}.awareness.attributes`, "zone");
+      setClusterSetting(`${clusterPrefix}.awareness.force.zone.values`, "a,b,c");
       return;
     case 2: {
       const action = pick(random, ["include", "require", "exclude"]);
@@ -115,27 +118,28 @@ function addRestriction(cluster: PlacementCluster, random: Random): void {
         _ip: ["10.0.0.1", "10.0.0.*"],
       };
       const value = pick(random, values[attribute] ?? ["none"]);
-      if (random.below(2) === 0) set(`${clusterPrefix}.${action}.${attribute}`, value);
-      else setIndexSetting(cluster, `${indexPrefix}.${action}.${attribute}`, value);
+      const filter = `${action}.${attribute}`;
+      if (random.below(2) === 0) setClusterSetting(`${clusterPrefix}.${filter}`, value);
+      else setIndexSetting(cluster, `${indexPrefix}.${filter}`, value);
       return;
     }
     case 3:
-      set(`${clusterPrefix}.total_shards_per_node`, String(1 + random.below(3)));
+      setClusterSetting(`${clusterPrefix}.total_shards_per_node`, String(1 + random.below(3)));
       return;
     case 4:
       setIndexSetting(cluster, `${indexPrefix}.total_shards_per_node`, "1");
       return;
     case 5: {
       const value = pick(random, ["none", "primaries", "new_primaries"]);
-      if (random.below(2) === 0) set(`${clusterPrefix}.enable`, value);
+      if (random.below(2) === 0) setClusterSetting(`${clusterPrefix}.enable`, value);
       else setIndexSetting(cluster, `${indexPrefix}.enable`, value);
       return;
     }
     case 6:
-      set(`${clusterPrefix}.same_shard.host`, "true");
+      setClusterSetting(`${clusterPrefix}.same_shard.host`, "true");
       return;
     case 7:
-      set(`${clusterPrefix}.node_concurrent_recoveries`, "0");
+      setClusterSetting(`${clusterPrefix}.node_concurrent_recoveries`, "0");
       return;
     default:
       addIntent(cluster, random);
@@ -149,7 +153,7 @@ function setIndexSetting(cluster: PlacementCluster, key: string, value: string):
 
 function addIntent(cluster: PlacementCluster, random: Random): void {
   const intent = pick<NodeIntentKind>(random, ["drain", "exclude", "restart", "replace"]);
-  const nodeId = `n${String(1 + random.below(6))}`;
+  const nodeId = `n${String(1 + random.below(nodesCountMax))}`;
   const other = nodeId === "n1" ? "n2" : "n1";
   const replacementId = intent === "replace" ? other : "";
   cluster.apply(intentSet(nodeId, { intent, replacementId, owner: "ops", reason: "" }));
@@ -204,13 +208,10 @@ function loseFiles(cluster: PlacementCluster, random: Random): void {
 
 /** Fails an initializing copy until the allocator reaches its retry limit. */
 function exhaustRetries(cluster: PlacementCluster): void {
-  for (let tries = 0; tries < 6; tries += 1) {
+  for (let failures = 0; failures < failuresCountMax; failures += 1) {
     cluster.placeOnce();
-    const copy = cluster.fixture
-      .shard(stuckIndex)
-      .copies.find(
-        (candidate) => candidate.state === "INITIALIZING" && candidate.relocatesSlot < 0,
-      );
+    const { copies } = cluster.fixture.shard(stuckIndex);
+    const copy = copies.find((each) => each.state === "INITIALIZING" && !isRelocationTarget(each));
     if (copy === undefined) return;
     const ref = cluster.fixture.ref(stuckIndex);
     const failed = failedItem(ref, copy.allocationId, { detail: "broken" });

@@ -28,10 +28,11 @@ export function explainShard(
 ): ShardExplanation | undefined {
   const options = { plan, nodesMax: Infinity };
   const explanation = runToEnd(explainShardInSteps(view, leaderStats, query, options));
-  const copies = explanation?.copies.map((copy) => {
+  if (explanation === undefined) return undefined;
+  const copies = explanation.copies.map((copy) => {
     return { ...copy, nodes: sortedBy(copy.nodes, ({ nodeId }) => nodeId) };
   });
-  return explanation && { ...explanation, copies: copies ?? [] };
+  return { ...explanation, copies };
 }
 
 export function adviseShard(...args: Parameters<typeof adviseInSteps>): Advice | undefined {

@@ -1,7 +1,7 @@
 /**
  * Injects seeded random faults into a `RaftCoreCluster`, for unit tests and the simulator. Each
- * step runs one action, from reordering a message to a crash within a batch. After the faults end,
- * the cluster must recover.
+ * step runs one action, such as delivering a message out of order or crashing a member. After the
+ * faults end, the cluster must recover.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
@@ -46,12 +46,12 @@ const actions = [
 
 type Action = (typeof actions)[number][1];
 
-/** Each run multiplies each weight by one of these, so that some runs combine rare actions. */
+/** A run scales each frequency by one of these factors, so that some runs combine rare actions. */
 const weightFactors = [0, 1, 1, 1, 4] as const;
-const essentialFactors = [0.2, 1, 1, 1, 3] as const;
 
-/** The cluster needs these actions to make progress. They use `essentialFactors`, never zero. */
+/** The cluster needs these actions to make progress, so their factors are never zero. */
 const essential: ReadonlySet<string> = new Set(["deliver", "tick", "persist", "apply", "restart"]);
+const essentialFactors = [0.2, 1, 1, 1, 3] as const;
 
 /** Chooses random options, so that runs also cover small limits and disabled features. */
 function drawConfig(random: Random): Partial<RaftConfig> {
@@ -74,6 +74,7 @@ export class Chaos {
   readonly counts: ChaosCounts = {};
   readonly #random: Random;
   readonly #ids: readonly MemberId[];
+  /** Frequency of each of `actions` in this run. */
   readonly #weights: readonly number[];
   #payloadCount = 0;
 
@@ -136,6 +137,7 @@ export class Chaos {
     if (inFlight.length > 0) this.cluster.take(this.#random.below(inFlight.length));
   }
 
+  /** Duplicates a message in flight. */
   repeat(): void {
     const message = this.#pick(this.cluster.inFlight);
     if (message !== undefined) this.cluster.inFlight.push(message);
@@ -148,13 +150,13 @@ export class Chaos {
   }
 
   persist(): void {
-    this.#act(this.#randomLiveMember(), (member) => {
+    this.#runOn(this.#randomLiveMember(), (member) => {
       member.persist(1 + this.#random.below(3));
     });
   }
 
   apply(): void {
-    this.#act(this.#randomLiveMember(), (member) => {
+    this.#runOn(this.#randomLiveMember(), (member) => {
       member.apply(1 + this.#random.below(5));
     });
   }
@@ -163,13 +165,13 @@ export class Chaos {
     const member = this.#random.below(4) > 0 ? this.cluster.leader : this.#randomLiveMember();
     const count = 1 + this.#random.below(3);
     const payloads = Array.from({ length: count }, () => this.#nextPayload());
-    this.#act(member, ({ node }) => {
+    this.#runOn(member, ({ node }) => {
       this.#countResult("proposed", node.propose(payloads));
     });
   }
 
   read(): void {
-    this.#act(this.#randomLiveMember(), (member) => this.cluster.read(member.id));
+    this.#runOn(this.#randomLiveMember(), (member) => this.cluster.read(member.id));
   }
 
   crash(): void {
@@ -189,6 +191,7 @@ export class Chaos {
     this.#count("restart");
   }
 
+  /** Cuts the links from one member to some others, usually in both directions. */
   cut(): void {
     const from = this.#randomId();
     const oneWay = this.#random.below(3) === 0;
@@ -201,32 +204,33 @@ export class Chaos {
 
   transfer(): void {
     const to = this.#randomId();
-    this.#act(this.#randomLiveMember(), (member) => {
+    this.#runOn(this.#randomLiveMember(), (member) => {
       this.#countResult("transfer", member.node.transferLeadership(to));
     });
   }
 
+  /** Proposes a random membership change. */
   change(): void {
     const member = this.cluster.leader;
     const change = this.#randomChange(member);
-    this.#act(member, ({ node }) => {
+    this.#runOn(member, ({ node }) => {
       this.#countResult("change", node.proposeMembership(change));
     });
   }
 
   compact(): void {
-    this.#act(this.#randomLiveMember(), (member) => {
+    this.#runOn(this.#randomLiveMember(), (member) => {
       member.compact(this.#random.below(5));
     });
   }
 
-  /** Sometimes starts two campaigns, which compete for one term. */
+  /** Makes one or two members start an election ("hup", like `MsgHup` in etcd). */
   campaign(): void {
     const count = 1 + this.#random.below(2);
     for (let at = 0; at < count; at += 1) this.#stepRandomMember("hup");
   }
 
-  /** Simulates a power loss with an immediate restart. Only unsynced data is lost. */
+  /** Simulates a power loss with an immediate restart. Only pending writes can be lost. */
   crashAndRestart(): void {
     const member = this.#randomLiveMember();
     if (member === undefined) return;
@@ -247,7 +251,7 @@ export class Chaos {
     for (let tick = 0; tick < tickCount; tick += 1) this.cluster.tickAll();
   }
 
-  /** Isolates the leader. It appends diverging entries, while the others elect a new leader. */
+  /** Isolates the leader, which appends diverging entries while the others elect a new leader. */
   isolateLeader(): void {
     const { leader } = this.cluster;
     if (leader === undefined) return;
@@ -265,18 +269,19 @@ export class Chaos {
     const newLeader = this.cluster.leader;
     if (newLeader !== undefined && newLeader !== leader) this.#proposeSeveral(newLeader);
     this.cluster.settle();
-    for (const member of [leader, newLeader]) this.#act(member, ({ id }) => this.cluster.read(id));
+    for (const each of [leader, newLeader]) this.#runOn(each, ({ id }) => this.cluster.read(id));
     this.#count("deposed");
   }
 
   /** Lets two members campaign, while a third repeatedly crashes and loses unsynced data. */
   raceElections(): void {
     this.cluster.settle();
-    const live = [...this.cluster.live];
-    const drawn = Array.from({ length: 3 }, () =>
-      live.splice(this.#random.below(Math.max(1, live.length)), 1),
-    ).flat();
-    const [first, second, victim] = drawn;
+    const remaining = [...this.cluster.live];
+    const takeMember = (): SimMember | undefined => {
+      const position = this.#random.below(Math.max(1, remaining.length));
+      return remaining.splice(position, 1)[0];
+    };
+    const [first, second, victim] = [takeMember(), takeMember(), takeMember()];
     if (first === undefined || second === undefined || victim === undefined) return;
     for (const { node } of this.cluster.live) node.stepLocal({ kind: "forgetLeader" });
     for (const { node } of [first, second]) node.stepLocal({ kind: "hup" });
@@ -292,19 +297,19 @@ export class Chaos {
   }
 
   #tick(member: SimMember | undefined): void {
-    this.#act(member, ({ node }) => {
+    this.#runOn(member, ({ node }) => {
       node.tick();
     });
   }
 
   #stepRandomMember(kind: "hup" | "forgetLeader"): void {
-    this.#act(this.#randomLiveMember(), ({ node }) => {
+    this.#runOn(this.#randomLiveMember(), ({ node }) => {
       node.stepLocal({ kind });
     });
   }
 
   #persistOneOf(members: readonly SimMember[]): void {
-    this.#act(this.#pick(members), (member) => {
+    this.#runOn(this.#pick(members), (member) => {
       member.persist(member.batches.length);
     });
   }
@@ -318,18 +323,20 @@ export class Chaos {
   #proposeSeveral(member: SimMember): void {
     const count = 1 + this.#random.below(8);
     for (let at = 0; at < count; at += 1) {
-      this.#act(member, ({ node }) => node.propose([this.#nextPayload()]));
+      this.#runOn(member, ({ node }) => node.propose([this.#nextPayload()]));
     }
   }
 
   #deliverRandom(): void {
     const { inFlight } = this.cluster;
-    if (inFlight.length > 0)
-      this.cluster.deliver(this.cluster.take(this.#random.below(inFlight.length)));
+    if (inFlight.length === 0) return;
+    const message = this.cluster.take(this.#random.below(inFlight.length));
+    this.cluster.deliver(message);
   }
 
   #randomAction(): Action {
-    let drawn = this.#random.below(this.#weights.reduce((sum, weight) => sum + weight, 0));
+    const totalWeight = this.#weights.reduce((sum, weight) => sum + weight, 0);
+    let drawn = this.#random.below(totalWeight);
     for (const [at, [, name]] of actions.entries()) {
       const weight = this.#weights[at] ?? 0;
       if (drawn < weight) return name;
@@ -367,10 +374,10 @@ export class Chaos {
     return { transition, steps, context: new Uint8Array(0) };
   }
 
-  /** Runs `act` if the member is up, and then checks the invariants. */
-  #act(member: SimMember | undefined, act: (member: SimMember) => void): void {
+  /** Runs `action` if the member is up, and then checks the invariants. */
+  #runOn(member: SimMember | undefined, action: (member: SimMember) => void): void {
     if (member === undefined || !member.isUp) return;
-    act(member);
+    action(member);
     this.cluster.checker.observe(member);
   }
 
@@ -408,7 +415,7 @@ export class Chaos {
       leader.compact(0);
       const { membership, commit, lastLogIndex, transferTarget } = leader.node.inspect();
       const isLeaderVoter = isVoter(membership, leader.id);
-      // A leader that is configured to stay after its removal needs an explicit transfer.
+      // A removed leader may be configured not to step down. It then needs an explicit transfer.
       if (!isLeaderVoter) leader.node.transferLeadership(membership.voters[0] ?? 0);
       else if (isJoint(membership)) this.#leaveJoint(leader);
       else if (commit === lastLogIndex && transferTarget === 0 && tick > 100) {

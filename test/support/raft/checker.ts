@@ -11,10 +11,11 @@ import type { MemberObserver, SimMember } from "./sim-member.js";
 
 interface WrittenEntry {
   readonly data: string;
+  /** Term of the preceding entry, if the log still has it. */
   readonly previousTerm: number | undefined;
 }
 
-/** Use one checker for the whole life of a cluster. */
+/** Remembers all earlier steps, so a cluster must keep one checker across restarts of members. */
 export class ClusterChecker implements MemberObserver {
   readonly #leaderByTerm = new Map<number, MemberId>();
   readonly #entriesByIndexAndTerm = new Map<string, WrittenEntry>();
@@ -102,8 +103,8 @@ export class ClusterChecker implements MemberObserver {
   }
 
   #checkCommit(member: SimMember, view: RaftView, before: RaftView | undefined): void {
-    const from = Math.max(before?.commit ?? 0, view.firstLogIndex - 1);
-    for (let at = from + 1; at <= view.commit; at += 1) {
+    const lastChecked = Math.max(before?.commit ?? 0, view.firstLogIndex - 1);
+    for (let at = lastChecked + 1; at <= view.commit; at += 1) {
       const term = assertDefined(member.node.termAt(at), "committed entries are in the log");
       const known = this.#committedTermByIndex.get(at);
       assert(known === undefined || known === term, `one committed term at ${String(at)}`);
@@ -119,11 +120,9 @@ export class ClusterChecker implements MemberObserver {
   #checkDurable(view: RaftView, logIndex: number): void {
     const term = assertDefined(this.#committedTermByIndex.get(logIndex), "the commit was recorded");
     const { voters, votersOutgoing } = view.membership;
-    const outcome = voteResult(
-      voters,
-      votersOutgoing,
-      (id) => this.#memberOf(id)?.disk.holds(logIndex, term) ?? false,
-    );
+    const hasEntry = (id: MemberId): boolean =>
+      this.#memberOf(id)?.disk.holds(logIndex, term) ?? false;
+    const outcome = voteResult(voters, votersOutgoing, hasEntry);
     assert(outcome === "won", `a quorum has ${String(logIndex)} on disk`);
   }
 }

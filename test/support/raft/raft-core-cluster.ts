@@ -18,7 +18,7 @@ import type {
 import { ClusterChecker } from "./checker.js";
 import { type MemberPort, SimMember } from "./sim-member.js";
 
-/** A ReadIndex request. `commitAtLeast` is the highest commit index when it started. */
+/** A ReadIndex request. `commitAtLeast` is the cluster's highest commit index at its start. */
 interface PendingRead {
   readonly member: MemberId;
   readonly commitAtLeast: number;
@@ -50,7 +50,6 @@ export class RaftCoreCluster {
   readonly events: { readonly member: MemberId; readonly event: RaftEvent }[] = [];
   /** Messages in flight, oldest first. */
   inFlight: Message[] = [];
-  /** Called with every message that a member sends. */
   onSend: (message: Message) => void = () => undefined;
   readonly #cutLinks = new Set<string>();
   readonly #reads = new Map<number, PendingRead>();
@@ -62,7 +61,8 @@ export class RaftCoreCluster {
     for (const id of [...voters, ...learners, ...joiners]) {
       const base = defaultRaftConfig(id, createRandom(seed * 1000 + id));
       const membership = joiners.includes(id) ? emptyMembership : initialMembership;
-      this.members.set(id, new SimMember({ ...base, ...options.config }, membership, this.#port()));
+      const config = { ...base, ...options.config };
+      this.members.set(id, new SimMember(config, membership, this.#callbacks()));
       const log = options.logs?.[id];
       if (log !== undefined) this.#fillDisk(this.member(id), log);
     }
@@ -72,6 +72,7 @@ export class RaftCoreCluster {
     return assertDefined(this.members.get(id), `there is a member ${String(id)}`);
   }
 
+  /** Members that have not crashed, or have restarted. */
   get live(): readonly SimMember[] {
     return [...this.members.values()].filter(({ isUp }) => isUp);
   }
@@ -83,7 +84,6 @@ export class RaftCoreCluster {
     return leaders[0];
   }
 
-  /** Cuts or heals the link from one member to another. */
   setCut(from: MemberId, to: MemberId, state: "cut" | "healed"): void {
     const key = `${String(from)}>${String(to)}`;
     if (state === "cut") this.#cutLinks.add(key);
@@ -110,7 +110,7 @@ export class RaftCoreCluster {
     return assertDefined(message, "there is a message at the position");
   }
 
-  /** Starts a ReadIndex request. Returns its ID, or 0 if it is refused. */
+  /** Starts a ReadIndex request on a member. Returns the request ID, or 0 for a refusal. */
   read(id: MemberId): number {
     this.#requestId += 1;
     const requestId = this.#requestId;
@@ -131,7 +131,6 @@ export class RaftCoreCluster {
     assert(this.inFlight.length === 0, "the cluster comes to rest");
   }
 
-  /** Ticks every member once, and settles. */
   tickAll(): void {
     for (const member of this.live) {
       member.node.tick();
@@ -152,7 +151,7 @@ export class RaftCoreCluster {
     member.restart(0);
   }
 
-  #port(): MemberPort {
+  #callbacks(): MemberPort {
     return {
       checker: this.checker,
       send: (message) => {

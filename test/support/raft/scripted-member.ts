@@ -1,7 +1,7 @@
 /**
  * One Raft core (`RaftNode`), for unit tests that play the part of its peers. The test delivers
- * every message, and decides when a `Ready` becomes durable. Most methods return the messages
- * that the member sends in response.
+ * every message, and decides when a `Ready` (a batch of work, as in etcd) becomes durable. Most
+ * methods return the messages that the member sends in response.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
@@ -28,13 +28,13 @@ import type {
   SnapshotMeta,
 } from "../../../src/raft/types.js";
 
-/** Initial state of the member. By default it is empty, and the voters are 1, 2 and 3. */
+/** Initial state of the member. By default, it has ID 1, an empty log and the voters 1, 2 and 3. */
 export interface ScriptedMemberOptions {
   readonly id?: MemberId;
   readonly voters?: readonly MemberId[];
   readonly learners?: readonly MemberId[];
   readonly membership?: Membership;
-  /** Term of each log entry, starting after the snapshot, or else at index 1. */
+  /** Term of each log entry. The entries start after `snapshot`, or without one at index 1. */
   readonly terms?: readonly number[];
   readonly snapshot?: { readonly logIndex: number; readonly term: number };
   /** The member's current term. Default: the highest term in its log. */
@@ -43,12 +43,12 @@ export interface ScriptedMemberOptions {
   readonly commit?: number;
   readonly applied?: number;
   readonly config?: Partial<RaftConfig>;
-  /** Ticks that are added to the minimum election timeout, in place of a random number. */
+  /** Fixed number of ticks that is added to the minimum election timeout. `random` overrides it. */
   readonly extraTimeoutTicks?: number;
   readonly random?: Random;
 }
 
-/** The message type for a kind. Unlike `Extract`, it also matches a `kind` that is a union. */
+/** The message type for a kind. Unlike `Extract`, it finds types shared by several kinds. */
 export type MessageOf<Kind, Any extends Message = Message> = Any extends { kind: infer Kinds }
   ? Kind extends Kinds
     ? Any
@@ -74,7 +74,7 @@ function entriesAfter(prevLogIndex: number, terms: readonly number[]): readonly 
 }
 
 /**
- * Parses a membership change such as `v4 r1` (add voter 4, remove member 1); see `kinds` below.
+ * Parses a membership change such as `v4 l5 r1 u2`: add voter 4, add learner 5, remove 1, update 2.
  * An empty text is the change that leaves a joint configuration.
  */
 export function parseChange(
@@ -93,7 +93,7 @@ export function parseChange(
 export class ScriptedMember {
   readonly id: MemberId;
   readonly node: RaftNode;
-  /** This list and the next three collect the core's output since its start. */
+  /** `applied`, `readStates`, `events` and `readys` collect all output of the core. */
   readonly applied: Entry[] = [];
   readonly readStates: ReadState[] = [];
   readonly events: RaftEvent[] = [];
@@ -169,6 +169,7 @@ export class ScriptedMember {
     return sent;
   }
 
+  /** Proposes one entry of each size. Processes no `Ready`. */
   propose(...sizesBytes: readonly number[]): ProposeResult {
     return this.node.propose(sizesBytes.map((size) => new Uint8Array(size)));
   }
@@ -230,11 +231,12 @@ export class ScriptedMember {
     return this.receive(from, "appendResponse", { logIndex, reject: true, hintLogIndex, hintTerm });
   }
 
+  /** Receives a heartbeat from the leader `from`. */
   heartbeat(from: MemberId, commit = 0, readRound = 0): readonly Message[] {
     return this.receive(from, "heartbeat", { commit, readRound });
   }
 
-  /** Makes all peers acknowledge the leader's log, so that it is committed and applied. */
+  /** Makes all peers acknowledge this leader's log, so that all entries are applied. */
   acknowledgeAll(): void {
     const { progress, lastLogIndex } = this.view;
     for (const { member } of progress) {
@@ -264,7 +266,7 @@ export class ScriptedMember {
     return ready;
   }
 
-  /** Applies entries, and reports each to the core separately. */
+  /** Applies entries, and notifies the core after each entry. */
   apply(entries: readonly Entry[]): void {
     for (const entry of entries) {
       this.applied.push(entry);

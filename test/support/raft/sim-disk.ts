@@ -1,6 +1,6 @@
 /**
  * The disk of a `SimMember`, with the content of its write-ahead log and snapshot store. Each batch
- * (`Ready`) is written atomically and in order. A crash loses the batches not yet written.
+ * (`Ready`, as in etcd) is written atomically and in order. A crash loses the unwritten batches.
  */
 import { assert } from "../../../src/base/assert.js";
 import type {
@@ -17,7 +17,7 @@ export class SimDisk {
   snapshot: SnapshotMeta;
   /** Log entries. May include some that the snapshot already covers. */
   entries: Entry[] = [];
-  /** Commit index of the last synced batch. A crash may revert to it. */
+  /** Commit index of the last synced batch. A crash may lose any higher commit index. */
   #syncedCommit = 0;
 
   constructor(membership: Membership) {
@@ -62,6 +62,7 @@ export class SimDisk {
     this.hardState = { ...this.hardState, commit: this.#syncedCommit };
   }
 
+  /** Returns the state from which a core starts. `membership` is the one at the index `applied`. */
   restore(applied: number, membership: Membership): RestoredState {
     const { hardState, snapshot } = this;
     const entries = this.entries.filter(({ logIndex }) => logIndex > snapshot.logIndex);

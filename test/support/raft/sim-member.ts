@@ -43,25 +43,25 @@ export class SimMember {
   isUp = true;
   /** Batches that the core has emitted and that are not durable yet, oldest first. */
   batches: Ready[] = [];
-  /** Entries that the core has emitted and that are not applied yet. */
+  /** Committed entries that are not applied yet. */
   toApply: Entry[] = [];
   /** Index of the last entry that the state machine has applied and made durable. */
   applied = 0;
-  /** Applied entries by log index. Those that an installed snapshot covers are missing. */
+  /** Applied entries by log index. Omits the entries that arrived as part of a snapshot. */
   readonly state: Map<number, Entry> = new Map();
   readonly #config: RaftConfig;
-  readonly #port: MemberPort;
+  readonly #cluster: MemberPort;
 
-  constructor(config: RaftConfig, membership: Membership, port: MemberPort) {
+  constructor(config: RaftConfig, membership: Membership, cluster: MemberPort) {
     this.id = config.memberId;
     this.disk = new SimDisk(membership);
     this.#config = config;
-    this.#port = port;
+    this.#cluster = cluster;
     this.node = new RaftNode(config, this.disk.restore(0, membership));
-    if (membership.voters.length > 0) port.checker.configured(0, membership);
+    if (membership.voters.length > 0) cluster.checker.configured(0, membership);
   }
 
-  /** Takes every available `Ready`, sends its immediate messages, and queues its other work. */
+  /** Takes every `Ready`. Sends the messages that need no disk write, and queues the other work. */
   processReadys(): void {
     while (this.isUp && this.node.hasReady()) this.#processReady(this.node.ready());
   }
@@ -74,10 +74,10 @@ export class SimMember {
     for (const batch of done) {
       this.disk.write(batch);
       if (batch.snapshot !== undefined) this.#install(batch.snapshot);
-      for (const message of batch.sendAfterPersist) this.#port.send(message);
+      for (const message of batch.sendAfterPersist) this.#cluster.send(message);
     }
     this.node.persisted(last.mark);
-    this.#port.checker.observe(this);
+    this.#cluster.checker.observe(this);
   }
 
   /** Applies the next `count` entries, and notifies the core. */
@@ -86,7 +86,7 @@ export class SimMember {
     for (const entry of entries) {
       assert(entry.logIndex === this.applied + 1, "entries are applied in order, each once");
       assert(this.disk.holds(entry.logIndex, entry.term), "only durable entries are applied");
-      this.#port.checker.applied(entry);
+      this.#cluster.checker.applied(entry);
       this.applied = entry.logIndex;
       this.state.set(entry.logIndex, entry);
       if (entry.kind === "membership") this.#reportApplied();
@@ -113,7 +113,7 @@ export class SimMember {
     const snapshot = { logIndex, term, membership: this.node.inspect().membership };
     this.disk.keepSnapshot(snapshot);
     this.node.compact(snapshot, Math.max(0, logIndex - keepCount));
-    this.#port.checker.observe(this);
+    this.#cluster.checker.observe(this);
   }
 
   /** Crashes. The oldest `survivingCount` pending batches still reach the disk. */
@@ -122,7 +122,7 @@ export class SimMember {
     this.batches = [];
     this.toApply = [];
     this.isUp = false;
-    this.#port.checker.forget(this.id);
+    this.#cluster.checker.forget(this.id);
   }
 
   /**
@@ -133,37 +133,36 @@ export class SimMember {
     const { snapshot } = this.disk;
     const kept = Math.min(this.applied, this.disk.lastLogIndex) - lostAppliedCount;
     this.applied = Math.max(snapshot.logIndex, kept);
-    const membership =
-      this.applied === snapshot.logIndex
-        ? snapshot.membership
-        : this.#port.checker.membershipAt(this.applied);
+    const { checker } = this.#cluster;
+    const isAtSnapshot = this.applied === snapshot.logIndex;
+    const membership = isAtSnapshot ? snapshot.membership : checker.membershipAt(this.applied);
     this.node = new RaftNode(this.#config, this.disk.restore(this.applied, membership));
     this.isUp = true;
-    this.#port.checker.observe(this);
+    checker.observe(this);
   }
 
   #processReady(ready: Ready): void {
-    for (const entry of ready.entries) this.#port.checker.persisted(this, entry);
-    for (const message of ready.sendNow) this.#port.send(message);
-    for (const read of ready.readStates) this.#port.onReadState(this, read);
-    for (const event of ready.events) this.#port.onEvent(this, event);
+    for (const entry of ready.entries) this.#cluster.checker.persisted(this, entry);
+    for (const message of ready.sendNow) this.#cluster.send(message);
+    for (const read of ready.readStates) this.#cluster.onReadState(this, read);
+    for (const event of ready.events) this.#cluster.onEvent(this, event);
     this.batches.push(ready);
     this.toApply.push(...ready.committed);
-    this.#port.checker.observe(this);
+    this.#cluster.checker.observe(this);
   }
 
   #install(snapshot: SnapshotMeta): void {
     this.toApply = this.toApply.filter(({ logIndex }) => logIndex > snapshot.logIndex);
     assert(this.toApply.length === 0, "no later entry is emitted before a snapshot is installed");
     this.applied = Math.max(this.applied, snapshot.logIndex);
-    this.#port.checker.configured(snapshot.logIndex, snapshot.membership);
+    this.#cluster.checker.configured(snapshot.logIndex, snapshot.membership);
   }
 
   #reportApplied(): void {
     this.node.applied(this.applied);
-    this.#port.checker.observe(this);
+    this.#cluster.checker.observe(this);
     const last = assertDefined(this.state.get(this.applied), "something was applied");
     assert(last.logIndex === this.applied, "the state is at the applied position");
-    this.#port.checker.configured(this.applied, this.node.inspect().membership);
+    this.#cluster.checker.configured(this.applied, this.node.inspect().membership);
   }
 }

@@ -1,8 +1,8 @@
 /**
  * Runs a Raft scenario from a transcript, and records the results in the same format. Lines that
  * begin with `>` are commands, and the lines up to the next blank line are their effects. After
- * each command, every member finishes its local work, unless its disk is slow. Messages stay in
- * flight until a command delivers or drops them.
+ * each command, every member persists and applies its entries, unless `slow` has paused its disk.
+ * Messages stay in flight until a command delivers or drops them.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { isJoint } from "../../../src/raft/membership.js";
@@ -39,10 +39,10 @@ class Transcript {
   /** Members with a slow disk. They neither persist nor apply entries. */
   readonly #slowMembers = new Set<MemberId>();
   #output: string[] = [];
-  /** Last printed log index by member. The next two fields count the printed events and reads. */
+  /** Index of the last applied entry that was printed, by member. */
   readonly #appliedPrinted = new Map<MemberId, number>();
-  #eventsPrinted = 0;
-  #readsPrinted = 0;
+  #printedEventsCount = 0;
+  #printedReadsCount = 0;
 
   readonly #commands: Readonly<Record<string, Command>> = {
     cluster: (words) => {
@@ -81,14 +81,14 @@ class Transcript {
         this.#print(requestId === 0 ? "refused" : `read ${String(requestId)}`);
       }
     },
-    deliver: ([path]) => {
-      this.#deliver(path);
+    deliver: ([link]) => {
+      this.#deliver(link);
     },
-    drop: ([path]) => {
-      for (const message of this.#takeInFlight(path)) this.#print(`drop ${showMessage(message)}`);
+    drop: ([link]) => {
+      for (const message of this.#takeInFlight(link)) this.#print(`drop ${showMessage(message)}`);
     },
-    repeat: ([path]) => {
-      const messages = this.#cluster.inFlight.filter((message) => isOnPath(message, path));
+    repeat: ([link]) => {
+      const messages = this.#cluster.inFlight.filter((message) => isOnLink(message, link));
       this.#cluster.inFlight.push(...messages);
     },
     cut: ([a, b]) => {
@@ -164,9 +164,9 @@ class Transcript {
     return this.#cluster.member(Number(id));
   }
 
-  /** Delivers the messages in flight on a path such as `1->2`, or all if it is omitted. */
-  #deliver(path?: string): void {
-    for (const message of this.#takeInFlight(path)) {
+  /** Delivers the messages in flight on a link such as `1->2`. The default is all links. */
+  #deliver(link?: string): void {
+    for (const message of this.#takeInFlight(link)) {
       if (!this.#cluster.deliver(message)) this.#print(`lost ${showMessage(message)}`);
     }
   }
@@ -198,9 +198,9 @@ class Transcript {
     return ids.length === 0 ? this.#cluster.live : ids.map((id) => this.#member(id));
   }
 
-  #takeInFlight(path: string | undefined): readonly Message[] {
-    const taken = this.#cluster.inFlight.filter((message) => isOnPath(message, path));
-    this.#cluster.inFlight = this.#cluster.inFlight.filter((message) => !isOnPath(message, path));
+  #takeInFlight(link: string | undefined): readonly Message[] {
+    const taken = this.#cluster.inFlight.filter((message) => isOnLink(message, link));
+    this.#cluster.inFlight = this.#cluster.inFlight.filter((message) => !isOnLink(message, link));
     return taken;
   }
 
@@ -214,14 +214,14 @@ class Transcript {
 
   #printNewEffects(): void {
     const { events, completedReads } = this.#cluster;
-    for (const { member, event } of events.slice(this.#eventsPrinted)) {
+    for (const { member, event } of events.slice(this.#printedEventsCount)) {
       this.#print(`${String(member)}: ${event.event} ${showFields(event.fields)}`);
     }
-    this.#eventsPrinted = events.length;
-    for (const { member, requestId, logIndex } of completedReads.slice(this.#readsPrinted)) {
+    this.#printedEventsCount = events.length;
+    for (const { member, requestId, logIndex } of completedReads.slice(this.#printedReadsCount)) {
       this.#print(`${String(member)}: read ${String(requestId)} at ${String(logIndex)}`);
     }
-    this.#readsPrinted = completedReads.length;
+    this.#printedReadsCount = completedReads.length;
     for (const member of this.#cluster.live) this.#printApplied(member);
   }
 
@@ -239,8 +239,8 @@ class Transcript {
   }
 }
 
-function isOnPath(message: Message, path: string | undefined): boolean {
-  return path === undefined || path === `${String(message.from)}->${String(message.to)}`;
+function isOnLink(message: Message, link: string | undefined): boolean {
+  return link === undefined || link === `${String(message.from)}->${String(message.to)}`;
 }
 
 function showFields(values: Readonly<Record<string, unknown>>): string {
@@ -306,9 +306,7 @@ function showOtherBody(
     case "heartbeatResponse":
       return showFields({ readRound: message.readRound });
     case "snapshot":
-      return showFields({
-        at: `${String(message.snapshot.logIndex)}/${String(message.snapshot.term)}`,
-      });
+      return `at=${String(message.snapshot.logIndex)}/${String(message.snapshot.term)}`;
     case "readIndex":
       return showFields({ requestId: message.requestId });
     case "readIndexResponse":

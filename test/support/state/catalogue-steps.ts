@@ -20,49 +20,50 @@ const fieldTypes = ["text", "keyword", "object"] as const;
 const roles = ["reader", "admin"] as const;
 
 export function catalogueCommand(
-  { kind, a, b, c }: CatalogueStep,
+  { kind, a: action, b: nameNumber, c: detail }: CatalogueStep,
   indexNames: readonly string[],
   nowMs: number,
 ): Command {
-  const indexName = indexNames[b % indexNames.length] ?? "";
+  const indexName = indexNames[nameNumber % indexNames.length] ?? "";
   switch (kind) {
     case "alias": {
-      const first = aliasAction({ a, b, c }, indexName);
-      return indexAliases(first, aliasAction({ a: a + 3, b, c: c + 1 }, indexNames[c % 2] ?? ""));
+      const alias = `x${String(nameNumber % 2)}`;
+      const first = aliasAction(indexName, alias, action, detail);
+      const second = aliasAction(indexNames[detail % 2] ?? "", alias, action + 3, detail + 1);
+      return indexAliases(first, second);
     }
     case "mapping": {
-      const type = fieldTypes[a % fieldTypes.length] ?? "text";
-      const mapping = JSON.stringify({ properties: { [`f${String(c)}`]: { type } } });
+      const type = fieldTypes[action % fieldTypes.length] ?? "text";
+      const mapping = JSON.stringify({ properties: { [`f${String(detail)}`]: { type } } });
       return { kind: "index.mappings", name: indexName, mapping };
     }
     case "token": {
-      const name = `t${String(b % 3)}`;
-      if (a === 0) return { kind: "token.delete", name };
-      const expiresAtMs = c < 4 ? 0 : nowMs + 20 * c;
-      const formerUntilMs = nowMs + 30 * (c % 4);
-      const role = roles[c % 2] ?? "reader";
-      return tokenSet(name, a.toString(16), { role, expiresAtMs, formerUntilMs });
+      const name = `t${String(nameNumber % 3)}`;
+      if (action === 0) return { kind: "token.delete", name };
+      const expiresAtMs = detail < 4 ? 0 : nowMs + 20 * detail;
+      const formerUntilMs = nowMs + 30 * (detail % 4);
+      const role = roles[detail % 2] ?? "reader";
+      return tokenSet(name, action.toString(16), { role, expiresAtMs, formerUntilMs });
     }
     case "template": {
-      const isComponent = c % 2 === 0;
+      const isComponent = detail % 2 === 0;
       const template = isComponent ? "component" : "index";
       const name = "t";
-      if (a < 3) return { kind: "template.delete", template, names: [name] };
-      const indexTemplate = { composed_of: [a === 5 ? "none" : "t"], index_patterns: ["x"] };
-      const body = JSON.stringify(isComponent ? { template: {}, version: a } : indexTemplate);
-      return { kind: "template.set", template, name, body, mustBeNew: a === 7 };
+      if (action < 3) return { kind: "template.delete", template, names: [name] };
+      const indexTemplate = { composed_of: [action === 5 ? "none" : "t"], index_patterns: ["x"] };
+      const body = JSON.stringify(isComponent ? { template: {}, version: action } : indexTemplate);
+      return { kind: "template.set", template, name, body, mustBeNew: action === 7 };
     }
   }
 }
 
-function aliasAction({ a, b, c }: Omit<CatalogueStep, "kind">, indexName: string): AliasAction {
-  const alias = `x${String(b % 2)}`;
-  const variant = a % 8;
+function aliasAction(indexName: string, alias: string, draw: number, detail: number): AliasAction {
+  const variant = draw % 8;
   if (variant === 0) return { action: "removeIndex", indexName };
   if (variant < 3) return { action: "remove", indexName, alias, mustExist: variant === 1 };
   const options = {
-    ...(c % 3 === 0 ? {} : { isWriteIndex: c % 3 === 1 }),
-    ...(c === 5 ? { isHidden: true } : {}),
+    ...(detail % 3 === 0 ? {} : { isWriteIndex: detail % 3 === 1 }),
+    ...(detail === 5 ? { isHidden: true } : {}),
   };
   return { action: "add", indexName, alias: variant === 7 ? "books" : alias, filter: "", options };
 }

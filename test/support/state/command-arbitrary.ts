@@ -16,6 +16,7 @@ function dictionary<T>(value: Arbitrary<T>): Arbitrary<Readonly<Record<string, T
   return fc.array(fc.tuple(text, value), { maxLength: 4 }).map((all) => Object.fromEntries(all));
 }
 
+/** Generates a list of up to three values. */
 function few<T>(value: Arbitrary<T>): Arbitrary<readonly T[]> {
   return fc.array(value, { maxLength: 3 });
 }
@@ -25,14 +26,14 @@ function fields<R extends object, O extends object>(
   required: { [K in keyof R]: Arbitrary<R[K]> },
   optional: { [K in keyof O]: Arbitrary<O[K]> },
 ): Arbitrary<R & Partial<O>> {
-  const some = fc.record(optional, { requiredKeys: [] }) as Arbitrary<Partial<O>>;
-  return fc.tuple(fc.record(required), some).map(([all, more]) => ({ ...more, ...(all as R) }));
+  const subset = fc.record(optional, { requiredKeys: [] }) as Arbitrary<Partial<O>>;
+  return fc.tuple(fc.record(required), subset).map(([base, more]) => ({ ...more, ...(base as R) }));
 }
 
 /** Generates only this value, with its literal type. */
 const is = <const T>(value: T): Arbitrary<T> => fc.constant(value);
 const precondition = { expectedVersion: count, expectedUuid: text };
-const ref = { indexName: text, indexUuid: text, shard: count };
+const shardRef = { indexName: text, indexUuid: text, shard: count };
 const intent = fc.constantFrom("drain", "exclude", "restart", "replace");
 const author = fc.record({ owner: text, origin: text });
 const process = fc.record({ nodeId: text, processUuid: text });
@@ -83,7 +84,7 @@ const newIndex = {
   }),
 };
 
-const slotRef = { ...ref, expectedShardVersion: count, slot: count };
+const slotRef = { ...shardRef, expectedShardVersion: count, slot: count };
 const copy = { ...slotRef, nodeId: text, allocationId: text };
 const forcedCopy = { ...copy, acceptDataLoss: flag };
 const assignment: Arbitrary<Assignment> = fc.oneof(
@@ -98,6 +99,12 @@ const assignment: Arbitrary<Assignment> = fc.oneof(
   fc.record({ action: is("cancel"), ...slotRef }),
   fields({ action: is("stalePrimary"), ...forcedCopy }, { replacesActive: flag }),
   fc.record({ action: is("emptyPrimary"), ...forcedCopy }),
+);
+
+const failureReason = fc.constantFrom("allocation_failed", "copy_missing", "primary_failed");
+const failedItem = fields(
+  { ...shardRef, allocationId: text, detail: text, reason: failureReason },
+  { byPrimary: fc.record({ allocationId: text, primaryTerm: count }), process },
 );
 
 type CommandOf<K extends Command["kind"]> = Extract<Command, { readonly kind: K }>;
@@ -168,12 +175,10 @@ export const commandArbitraries: {
       capabilities: few(fc.constantFrom("peer_recovery", "fencing", "tls")),
       processUuid: text,
     })
-    .chain((command) =>
-      fc.oneof(
-        fc.constant(command),
-        text.map((engineKind) => ({ ...command, engineKind })),
-      ),
-    ),
+    .chain((command) => {
+      const withEngineKind = text.map((engineKind) => ({ ...command, engineKind }));
+      return fc.oneof(fc.constant(command), withEngineKind);
+    }),
   "node.unregister": fields(
     { kind: is("node.unregister"), nodeId: text },
     { processUuid: text, incarnation: count },
@@ -197,7 +202,7 @@ export const commandArbitraries: {
     kind: is("node.dangling"),
     epoch: count,
     nodeId: text,
-    dangling: few(fc.record(ref)),
+    dangling: few(fc.record(shardRef)),
   }),
   "node.intent": fc.record({
     kind: is("node.intent"),
@@ -298,33 +303,23 @@ export const commandArbitraries: {
   "shard.noPlace": fc.record({
     kind: is("shard.noPlace"),
     epoch: count,
-    items: few(fc.record({ ...ref, expectedShardVersion: count, hasPlace: flag })),
+    items: few(fc.record({ ...shardRef, expectedShardVersion: count, hasPlace: flag })),
   }),
-  "shard.retry": fc.record({ kind: is("shard.retry"), shards: few(fc.record(ref)) }),
+  "shard.retry": fc.record({ kind: is("shard.retry"), shards: few(fc.record(shardRef)) }),
   "shard.started": fc.record({
     kind: is("shard.started"),
-    items: few(fields({ ...ref, allocationId: text, primaryTerm: count }, { process })),
+    items: few(fields({ ...shardRef, allocationId: text, primaryTerm: count }, { process })),
   }),
   "shard.failed": fc.record({
     kind: is("shard.failed"),
     epoch: count,
-    items: few(
-      fields(
-        {
-          ...ref,
-          allocationId: text,
-          detail: text,
-          reason: fc.constantFrom("allocation_failed", "copy_missing", "primary_failed"),
-        },
-        { byPrimary: fc.record({ allocationId: text, primaryTerm: count }), process },
-      ),
-    ),
+    items: few(failedItem),
   }),
   "shard.cleaned": fc.record({
     kind: is("shard.cleaned"),
     epoch: count,
     nodeId: text,
     tombstones: few(text),
-    superseded: few(fc.record({ ...ref, allocationId: text })),
+    superseded: few(fc.record({ ...shardRef, allocationId: text })),
   }),
 };

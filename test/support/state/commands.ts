@@ -42,7 +42,7 @@ export function indexCreate(
   };
 }
 
-/** Adopts an index that already exists on data nodes. Shard i is on `nodeIds[i]`. */
+/** Adds an index that exists only on data nodes to the state. Shard i is on `nodeIds[i]`. */
 export function indexAdopt(
   name: string,
   nodeIds: readonly string[],
@@ -99,7 +99,7 @@ export function nodeOffline(nodeId: string, overrides: Partial<NodeVerdict> = {}
   };
 }
 
-/** A report that a copy failed while it was created. */
+/** An item of the command `shard.failed`. By default, the creation of the copy has failed. */
 export function failedItem(
   ref: ShardRef,
   allocationId: string,
@@ -144,7 +144,6 @@ export function indexAliases(...actions: readonly AliasAction[]): IndexAliases {
   return { kind: "index.aliases", actions };
 }
 
-/** Gives an index an alias without a filter. */
 export function aliasAdd(
   indexName: string,
   alias: string,
@@ -161,10 +160,9 @@ export function aliasRemove(
   return { action: "remove", indexName, alias, mustExist };
 }
 
-/** Builds a mapping in gRPC's format. Indices share mappings of six or more fields in memory. */
+/** Builds a mapping in gRPC's format. With six or more fields, equal mappings share memory. */
 export function keywordFields(count: number): Record<string, FieldMapping> {
   const field = { type: "keyword", index: true, store: false, analyzer: "", properties: {} };
-  return Object.fromEntries(
-    Array.from({ length: count }, (_, index) => [`k${String(index)}`, field]),
-  );
+  const names = Array.from({ length: count }, (_, index) => `k${String(index)}`);
+  return Object.fromEntries(names.map((name) => [name, field]));
 }

@@ -1,6 +1,7 @@
 /**
  * Checks the invariants of cluster states and their transitions, independently of the production
- * code. Tests run the checks after every command. Each check returns a list of violations.
+ * code. Tests run the checks after every command. Each check returns a list of violations, whose
+ * texts begin with `where`, the name of the checked record.
  */
 import { incarnationGapCountMin } from "../../../src/base/unused-numbers.js";
 import { isEnabled } from "../../../src/state/versions.js";
@@ -62,7 +63,7 @@ export function checkState(state: ClusterState, valid?: ClusterState): string[] 
   return problems;
 }
 
-/** Returns the index's shards in `state`. Empty if its UUID or settings differ there. */
+/** Returns an index's shards in another state. Empty if the UUID or the settings differ there. */
 export function shardsIn(
   state: ClusterState | undefined,
   { name, uuid, settings }: IndexRecord,
@@ -72,6 +73,7 @@ export function shardsIn(
   return isSame ? other.shards : [];
 }
 
+/** The nodes of all copies of an index must have the index's storage engine. */
 function checkEngineKinds(
   { nodes }: ClusterState,
   { name, engineKind, shards }: IndexRecord,
@@ -97,7 +99,7 @@ function checkBackups({ backups, version }: ClusterState): string[] {
   ];
 }
 
-/** Versions grow by one, but jump if a move to another backend is cancelled with data loss. */
+/** Versions grow by one, but jump if a migration between backends is cancelled with data loss. */
 function isNextVersion(before: ClusterState, after: ClusterState): boolean {
   const skipsVersions =
     isEnabled(before, "skippedVersions") &&
@@ -108,16 +110,17 @@ function isNextVersion(before: ClusterState, after: ClusterState): boolean {
     : after.version === before.version + 1;
 }
 
+/** Returns the violated invariants of one transition between two states. */
 export function checkDelta({ before, after, changes }: StateDelta): string[] {
   if (before === after) return unless(changes.length === 0, "no step", "has changes");
   const problems = [
     ...unless(isNextVersion(before, after), "version", "did not grow by one"),
     ...unless(changes.length > 0, "a step", "has no changes"),
   ];
-  // A switch between the backends (Raft and Kubernetes) must be the only change of its step.
+  // A switch between the backends (Raft and Kubernetes) must be the only change of the transition.
   const isSwitch = before.clusterUuid !== "" && backendOf(before) !== backendOf(after);
   problems.push(...unless(!isSwitch || changes.length === 1, "a move", "changed something else"));
-  // `changes` must list each new record of a shard move that the ring buffer still holds.
+  // `state.moves` is a ring buffer of shard moves. `changes` must list each new record in it.
   const addedCount = after.lastMoveSeq - before.lastMoveSeq;
   const moveChanges = changes.filter((change) => change.kind === "move");
   const keptCount = Math.min(addedCount, limits.moveRecordsCountMax);
@@ -196,14 +199,14 @@ function checkCopies(where: string, shard: ShardRecord): string[] {
   const ids = [...copies, ...formerPrimaries(shard), ...superseded]
     .map((copy) => copy.allocationId)
     .filter((id) => id !== "");
-  const placed = copies.filter((copy) => copy.state !== "UNASSIGNED").map((copy) => copy.nodeId);
+  const nodeIds = copies.filter((copy) => copy.state !== "UNASSIGNED").map((copy) => copy.nodeId);
   const primaries = copies.filter((copy) => copy.role === "primary");
   return [
     ...unless(primaries.length === 1, where, "does not have one primary"),
     ...unless(!primaries.some(isRelocationTarget), where, "has a target as primary"),
     ...unless(isAscending(slots), where, "has unsorted or equal slots"),
     ...unless(isUnique(ids), where, "has an allocation id twice"),
-    ...unless(isUnique(placed), where, "has two copies on a node"),
+    ...unless(isUnique(nodeIds), where, "has two copies on a node"),
     ...unless(superseded.length <= limits.supersededPerShardCountMax, where, "has much evidence"),
     ...copies.flatMap((copy) => checkRelocation(where, shard, copy)),
     ...copies.flatMap((copy) => checkSource(where, shard, copy)),
@@ -211,7 +214,7 @@ function checkCopies(where: string, shard: ShardRecord): string[] {
   ];
 }
 
-/** Only a primary that never started can have `noPlace`, which means that no node is allowed. */
+/** `noPlace` means that the rules allow no node. Only a primary that never started can have it. */
 function checkNoPlaceFlag(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
   if (copy.state !== "UNASSIGNED" || copy.noPlace === undefined) return [];
   const isNew = copy.role === "primary" && !shard.everStarted;
@@ -236,7 +239,8 @@ function checkRelocation(where: string, shard: ShardRecord, copy: ShardCopy): st
 
 /**
  * Checks the recovery source. A replica recovers from its primary, unless the shard never started.
- * After the first start, a primary initializes only if an operator forced it, which sets `former`.
+ * After the first start, a primary initializes only if an operator forced it. `former` is then the
+ * lost primary.
  */
 function checkSource(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
   if (copy.state !== "INITIALIZING") return [];
@@ -264,12 +268,10 @@ function checkInSync(where: string, shard: ShardRecord): string[] {
   const primary = primaryOf(shard);
   const active = copies.filter(isActive);
   const mayBeInSync = copies.filter((copy) => isActive(copy) || copy.state === "UNASSIGNED");
-  const known = new Set(
-    [...mayBeInSync, ...formerPrimaries(shard)].map((copy) => copy.allocationId),
-  );
+  const knownIds = [...mayBeInSync, ...formerPrimaries(shard)].map((copy) => copy.allocationId);
   const isPrimaryActive = primary !== undefined && isActive(primary);
   const areActiveInSync = active.every((copy) => inSync.includes(copy.allocationId));
-  const areInSyncKnown = inSync.every((id) => known.has(id));
+  const areInSyncKnown = inSync.every((id) => knownIds.includes(id));
   const hasInSync = inSync.length > 0;
   return [
     ...unless(isAscending(inSync), where, "has an unsorted in-sync set"),
@@ -284,11 +286,11 @@ function checkInSync(where: string, shard: ShardRecord): string[] {
 function checkNodeOfCopy(where: string, copy: ShardCopy, state: ClusterState): string[] {
   if (copy.state === "UNASSIGNED") return [];
   const node = state.nodes.get(copy.nodeId);
-  const what = `has a copy on ${copy.nodeId}, which is`;
+  const prefix = `has a copy on ${copy.nodeId}, which is`;
   return [
-    ...unless(node !== undefined, where, `${what} unknown`),
-    ...unless(node?.status !== "offline", where, `${what} offline`),
-    ...unless(copy.allocationId !== "", where, `${what} given no allocation id`),
+    ...unless(node !== undefined, where, `${prefix} unknown`),
+    ...unless(node?.status !== "offline", where, `${prefix} offline`),
+    ...unless(copy.allocationId !== "", where, `${prefix} given no allocation id`),
   ];
 }
 
@@ -306,8 +308,8 @@ function checkIntent(key: string, intent: NodeIntent): string[] {
 }
 
 /**
- * `state.moves` is a ring buffer of the newest move records. Each record links to the previous one
- * of its shard, and that chain must reach back as far as the ring does.
+ * `state.moves` is a ring buffer of the newest shard moves. Each record links to the previous one
+ * of its shard. This chain of links must have no gap within the buffer.
  */
 function checkMoveRecords(state: ClusterState, valid: ClusterState | undefined): string[] {
   const { moves, lastMoveSeq } = state;
@@ -360,7 +362,7 @@ function checkChain(state: ClusterState, index: IndexRecord, shard: ShardRecord)
 }
 
 /** Each assignment, removal and promotion of a copy must add a move record. */
-function checkRecorded(where: string, before: ShardRecord, after: ShardRecord): string[] {
+function checkHasMoveRecord(where: string, before: ShardRecord, after: ShardRecord): string[] {
   const placementOf = (shard: ShardRecord): string =>
     shard.copies
       .filter((copy) => copy.state !== "UNASSIGNED")
@@ -390,7 +392,7 @@ function checkShardChange(where: string, before: ShardRecord, after: ShardRecord
   const hasNewTerm = after.primaryTerm > before.primaryTerm;
   const wasEligible = wasInSync || isHandedOver;
   return [
-    ...checkRecorded(where, before, after),
+    ...checkHasMoveRecord(where, before, after),
     ...checkForced(where, before, after),
     ...unless(after.primaryTerm >= before.primaryTerm, where, "went back to an earlier term"),
     ...unless(after.everStarted || !before.everStarted, where, "forgot that it was started"),
@@ -417,7 +419,7 @@ function activePrimaryId(shard: ShardRecord): string | undefined {
   return primary !== undefined && isActive(primary) ? primary.allocationId : undefined;
 }
 
-/** Returns the violation if the invariant does not hold. */
+/** Returns a list with one violation, or an empty list if `holds` is true. */
 function unless(holds: boolean, where: string, problem: string): string[] {
   return holds ? [] : [`${where} ${problem}`];
 }
@@ -492,6 +494,7 @@ function checkAliases(state: ClusterState, index: IndexRecord): string[] {
     const hidden = allOptions.filter((options) => options.isHidden === true);
     if (!indexNamesOfAlias(state, alias).includes(name)) problems.push(`${alias} misses ${name}`);
     if (writers.length > 1) problems.push(`alias ${alias} has two write indices`);
+    // An alias must be hidden on all of its indices or on none.
     const isPartlyHidden = hidden.length % allOptions.length !== 0;
     if (isPartlyHidden) problems.push(`alias ${alias} is hidden by half`);
   }

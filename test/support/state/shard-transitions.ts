@@ -1,6 +1,7 @@
 /**
  * Applies every possible event to a shard with two copies, in each of several situations.
- * shard-life.test.ts compares the outcomes, one line of text each, with its tables.
+ * shard-life.test.ts compares the outcomes, one line of text each, with its tables. A slot is the
+ * number of a copy within its shard.
  */
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";
@@ -17,41 +18,42 @@ import { failedItem, indexCreate, nodeOffline } from "./commands.js";
 import { StateFixture } from "./state-fixture.js";
 
 const name = "logs";
+const replicas = 1;
 const newCopy = { nodeId: "n4", allocationId: "new" };
 
-/** Setup of each situation, on the nodes n1 to n5. */
+/** Setup of each situation, on the nodes n1 to n5. Slot 0 starts as the primary. */
 export const situations: Readonly<Record<string, (cluster: StateFixture) => void>> = {
   created: (cluster) => {
-    cluster.ok(indexCreate(name, { numberOfReplicas: 1 }));
+    cluster.ok(indexCreate(name, { numberOfReplicas: replicas }));
   },
   "primary initializing": (cluster) => {
-    cluster.ok(indexCreate(name, { numberOfReplicas: 1 }));
+    cluster.ok(indexCreate(name, { numberOfReplicas: replicas }));
     cluster.assign(name, 0, "n1");
   },
   "replica initializing": (cluster) => {
-    cluster.ok(indexCreate(name, { numberOfReplicas: 1 }));
+    cluster.ok(indexCreate(name, { numberOfReplicas: replicas }));
     cluster.assign(name, 0, "n1");
     cluster.start(name, 0);
     cluster.assign(name, 1, "n2");
   },
   started: (cluster) => {
-    cluster.startedIndex(name, 1);
+    cluster.startedIndex(name, replicas);
   },
   "primary moving": (cluster) => {
-    cluster.startedIndex(name, 1);
-    move(cluster, 0);
+    cluster.startedIndex(name, replicas);
+    startRelocation(cluster, 0);
   },
   "replica moving": (cluster) => {
-    cluster.startedIndex(name, 1);
-    move(cluster, 1);
+    cluster.startedIndex(name, replicas);
+    startRelocation(cluster, 1);
   },
   "replica lost": (cluster) => {
-    cluster.startedIndex(name, 1);
+    cluster.startedIndex(name, replicas);
     cluster.ok(nodeOffline("n2"));
   },
   "all lost": loseBothCopies,
   "last copy missing": (cluster) => {
-    cluster.startedIndex(name, 1);
+    cluster.startedIndex(name, replicas);
     cluster.ok(nodeOffline("n1"));
     cluster.ok(failedReport(cluster, 1, "copy_missing"));
   },
@@ -125,8 +127,8 @@ function inSituation(situation: string): StateFixture {
 }
 
 /**
- * Describes the shard after a command: copies, nodes of the in-sync set, term, superseded copies
- * and new move records. Returns "=" if nothing changed, and "! CODE" for a rejection.
+ * Describes the shard after a command: copies, in-sync nodes, term, copies that await deletion
+ * (superseded) and new move records. Returns "=" if nothing changed, and "! CODE" for a rejection.
  */
 function outcome(cluster: StateFixture, command: Command): string {
   const before = cluster.state;
@@ -154,12 +156,12 @@ function perSlot(
 }
 
 function loseBothCopies(cluster: StateFixture): void {
-  cluster.startedIndex(name, 1);
+  cluster.startedIndex(name, replicas);
   cluster.ok(nodeOffline("n1"));
   cluster.ok(nodeOffline("n2"));
 }
 
-function move(cluster: StateFixture, slot: number): void {
+function startRelocation(cluster: StateFixture, slot: number): void {
   const to = { nodeId: "n3", allocationId: "target" };
   cluster.ok(cluster.assignCommand(name, { action: "relocate", slot, ...to }));
 }
@@ -169,13 +171,9 @@ function forcePrimary(
   action: Extract<Assignment["action"], "stalePrimary" | "emptyPrimary">,
 ): Command {
   const primary = cluster.shard(name).copies.find((copy) => copy.role === "primary");
+  const slot = primary?.slot ?? 0;
   const to = { nodeId: "n3", allocationId: "forced" };
-  return cluster.assignCommand(name, {
-    action,
-    slot: primary?.slot ?? 0,
-    ...to,
-    acceptDataLoss: true,
-  });
+  return cluster.assignCommand(name, { action, slot, ...to, acceptDataLoss: true });
 }
 
 function allocationIdIn(cluster: StateFixture, slot: number): string {
@@ -197,10 +195,8 @@ function failedReport(
   const shard = cluster.shard(name);
   const primary = shard.copies.find((copy) => copy.role === "primary");
   const reporter = { allocationId: primary?.allocationId ?? "", primaryTerm: shard.primaryTerm };
-  const item = failedItem(cluster.ref(name), allocationIdIn(cluster, slot), {
-    reason,
-    ...(reason === "primary_failed" ? { byPrimary: reporter } : {}),
-  });
+  const cause = reason === "primary_failed" ? { reason, byPrimary: reporter } : { reason };
+  const item = failedItem(cluster.ref(name), allocationIdIn(cluster, slot), cause);
   return { kind: "shard.failed", epoch: 0, items: [item] };
 }
 
@@ -255,6 +251,7 @@ function moveRecordText({ event, fromNode, toNode }: MoveRecord): string {
   return `${event} ${fromNode}>${toNode}`;
 }
 
+/** Lists the nodes that still have files of deleted indices. */
 function tombstoneText(state: ClusterState): string {
   const holders = state.tombstones
     .sortedValues()

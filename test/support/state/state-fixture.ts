@@ -1,7 +1,7 @@
 /**
  * A cluster state for unit tests. After each command, it checks the invariants, that `apply` is
  * deterministic, that the codec preserves the command, and that the incremental hash equals the
- * hash of the whole state.
+ * hash of the whole state. A `slot` is the number of a copy within its shard.
  */
 import { expect } from "vitest";
 import { assertDefined } from "../../../src/base/assert.js";
@@ -40,11 +40,12 @@ export type PartialAssignment = DistributiveOmit<
 
 export class StateFixture {
   state: ClusterState = initialState();
+  /** Number of the simulated leader. It increases with each new leader, like a Raft term. */
   epoch = 1;
   /** Consensus backend of the simulated leader. Each command is applied with this value. */
   backend: Backend = "raft";
   nowMs = 1_000;
-  /** False skips the codec and hash checks, and unchanged records. Use it for long histories. */
+  /** If false, checks only changed records, and not the codec or the hash. For long histories. */
   isThorough = true;
   #hash: StateHash = hashState(initialState(), textHash);
   #shardsByNode = Holdings.of(initialState());
@@ -140,9 +141,8 @@ export class StateFixture {
   assign(name: string, slot: number, nodeId: string, shard = 0): string {
     const allocationId = this.freshId();
     const source = this.copy(name, slot, shard).role === "primary" ? "empty" : "peer";
-    this.ok(
-      this.assignCommand(name, { action: "assign", slot, nodeId, allocationId, source }, shard),
-    );
+    const assignment: PartialAssignment = { action: "assign", slot, nodeId, allocationId, source };
+    this.ok(this.assignCommand(name, assignment, shard));
     return allocationId;
   }
 
@@ -188,11 +188,8 @@ export class StateFixture {
   }
 
   copy(name: string, slot: number, shard = 0): ShardCopy {
-    const copies = this.shard(name, shard).copies;
-    return assertDefined(
-      copies.find((copy) => copy.slot === slot),
-      `slot ${String(slot)}`,
-    );
+    const found = this.shard(name, shard).copies.find((copy) => copy.slot === slot);
+    return assertDefined(found, `slot ${String(slot)}`);
   }
 
   /** Describes each copy, sorted by slot: `0 primary STARTED n1`. */
@@ -203,6 +200,7 @@ export class StateFixture {
     });
   }
 
+  /** Returns an unused allocation ID. */
   freshId(): string {
     this.#idsCount += 1;
     return `a${String(this.#idsCount)}`;
@@ -210,7 +208,8 @@ export class StateFixture {
 
   #context(): ApplyContext {
     this.#idsCount += 1;
-    const uuid = `u${String(this.#idsCount)}`.padEnd(22, "_");
+    const uuidLength = 22;
+    const uuid = `u${String(this.#idsCount)}`.padEnd(uuidLength, "_");
     return { nowMs: this.nowMs, uuid, epoch: this.epoch, ...backendField(this.backend) };
   }
 

@@ -1,7 +1,7 @@
 /** Loads all keys and values of a state store without decoding them, for tests that inspect it. */
 import type { LoadedState, StateStore } from "../../../src/storage/state-store.js";
 
-/** Result of `StateStore.load`, plus the items unless the store must be rebuilt. */
+/** Result of `StateStore.load`. If the store was usable, `items` has its values by key. */
 export type LoadedItems =
   | (Extract<LoadedState, { kind: "loaded" }> & { readonly items: Map<string, string> })
   | Extract<LoadedState, { kind: "rebuild" }>;

@@ -16,7 +16,7 @@ import type {
 } from "../../../src/storage/disk.js";
 import { sectorBytes, Sectors } from "./sectors.js";
 
-/** Thrown by every mutating call once `crashAt` is reached. */
+/** Thrown by every mutating call once `MemoryDisk.crashAt` is reached. */
 export class DiskCrash extends Error {
   override readonly name = "DiskCrash";
 }
@@ -25,7 +25,7 @@ export class DiskCrash extends Error {
 export type DiskCall =
   "create" | "write" | "sync" | "syncDirectory" | "rename" | "unlink" | "remove";
 
-/** Makes mutating call number `mutation` fail. If that call is a sync, its data is lost. */
+/** Fails the n-th mutating call, where n is `mutation`. A failed sync loses its data. */
 export interface DiskFailure {
   readonly mutation: number;
   readonly code: "EIO" | "ENOSPC" | "EMFILE";
@@ -76,7 +76,7 @@ export class MemoryDisk implements Disk {
   /** From the mutating call with this number on, all throw `DiskCrash` and have no effect. */
   crashAt: number | undefined;
   failure: DiskFailure | undefined;
-  /** If true, the next file sync fails. As in Linux, later syncs do not retry its sectors. */
+  /** If true, the next file sync fails. As in Linux, later syncs omit the sectors that failed. */
   failNextSync = false;
   /** Maximum total size of all files. */
   capacityBytes: number = 2 ** 40;
@@ -88,6 +88,7 @@ export class MemoryDisk implements Disk {
   #durable: Tree = { files: new Map(), directories: new Set(["/"]) };
   #unsyncedChanges: DirectoryChange[] = [];
   readonly #openFiles = new Map<FileId, OpenFile>();
+  /** As in a process, 0 to 2 are the standard streams. */
   #nextFileId = 3;
 
   constructor() {
@@ -135,7 +136,7 @@ export class MemoryDisk implements Disk {
       if (!this.#current.directories.has(dirname(path))) throw systemError("ENOENT", path);
       this.#beginMutation("create", path);
       inode = { current: new Sectors(), durable: new Sectors(), dirty: new Set() };
-      this.#change({ kind: "link", path, inode });
+      this.#changeDirectory({ kind: "link", path, inode });
     }
     if (inode === undefined) throw systemError("ENOENT", path);
     const file = this.#nextFileId++;
@@ -210,13 +211,13 @@ export class MemoryDisk implements Disk {
     this.#beginMutation("rename", from);
     const exists = this.#current.files.has(from) || this.#current.directories.has(from);
     if (!exists || !this.#current.directories.has(dirname(to))) throw systemError("ENOENT", from);
-    this.#change({ kind: "rename", from, to });
+    this.#changeDirectory({ kind: "rename", from, to });
   }
 
   unlink(path: string): void {
     this.#beginMutation("unlink", path);
     if (!this.#current.files.has(path)) throw systemError("ENOENT", path);
-    this.#change({ kind: "unlink", path });
+    this.#changeDirectory({ kind: "unlink", path });
   }
 
   list(path: string): string[] {
@@ -231,18 +232,17 @@ export class MemoryDisk implements Disk {
   makeDirectory(path: string): void {
     if (this.#current.directories.has(path)) return;
     if (path !== dirname(path)) this.makeDirectory(dirname(path));
-    this.#change({ kind: "directory", path });
+    this.#changeDirectory({ kind: "directory", path });
   }
 
   /** Removes a file, or a directory with its content. */
   remove(path: string): void {
     this.#beginMutation("remove", path);
     const { files, directories } = this.#current;
-    const removed = [...files.keys(), ...directories].filter((entry) =>
-      entry.startsWith(`${path}/`),
-    );
+    const allPaths = [...files.keys(), ...directories];
+    const removed = allPaths.filter((entry) => entry.startsWith(`${path}/`));
     if (files.has(path) || directories.has(path)) removed.push(path);
-    for (const entry of removed) this.#change({ kind: "unlink", path: entry });
+    for (const entry of removed) this.#changeDirectory({ kind: "unlink", path: entry });
   }
 
   stat(path: string): FileStat | undefined {
@@ -292,7 +292,6 @@ export class MemoryDisk implements Disk {
     return after;
   }
 
-  /** Paths of all files, sorted. */
   get paths(): string[] {
     return [...this.#current.files.keys()].sort();
   }
@@ -329,7 +328,7 @@ export class MemoryDisk implements Disk {
     this.#unsyncedChanges = [];
   }
 
-  #change(change: DirectoryChange): void {
+  #changeDirectory(change: DirectoryChange): void {
     applyChange(this.#current, change);
     this.#unsyncedChanges.push(change);
   }

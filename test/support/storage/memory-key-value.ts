@@ -2,7 +2,7 @@
  * A replacement for LevelDB on a `MemoryDisk`, with guarantees that are no stronger than LevelDB's.
  * Reads come from memory. Each batch is appended to one file, which is synced only on request.
  * After a crash, batches with a missing sector are silently skipped, and later ones are kept. There
- * are no checksums: a flipped bit in a value changes the value, and one elsewhere loses the batch.
+ * are no checksums: a flipped bit in a value changes that value. Elsewhere, it discards the batch.
  */
 import { join } from "node:path";
 import { assert, assertDefined } from "../../../src/base/assert.js";
@@ -17,13 +17,15 @@ import {
 } from "../../../src/storage/key-value.js";
 import { sectorBytes } from "./sectors.js";
 
-/** Header: magic number, index in the batch, and the batch's sector count, number and length. */
+/** Offsets in a sector's header. `index` is the sector's position among `count` in its batch. */
+const sectorHeader = { magic: 0, index: 2, count: 4, batchNo: 6, contentLength: 10 } as const;
 const sectorHeaderBytes = 16;
 const sectorContentBytes: number = sectorBytes - sectorHeaderBytes;
 const magic = 0x4b56;
 const changeKinds = { put: 1, delete: 2 } as const;
 const batchSectorsMax = 65_535;
-/** Header of a put or delete: its kind, the key length, and the length of key plus value. */
+/** Offsets in the header of a put or delete. The body is the key followed by the value. */
+const changeHeader = { kind: 0, keyLength: 1, bodyLength: 5 } as const;
 const changeHeaderBytes = 9;
 /** The file is compacted when it exceeds both this and `compactionFactor` times the live data. */
 const compactionBytes: number = 256 * 1024;
@@ -172,11 +174,11 @@ function encodeBatch({ puts, deletes }: KeyValueChanges, batchNo: number): Uint8
   const view = new DataView(bytes.buffer);
   for (let index = 0; index < count; index += 1) {
     const at = index * sectorBytes;
-    view.setUint16(at, magic, true);
-    view.setUint16(at + 2, index, true);
-    view.setUint16(at + 4, count, true);
-    view.setUint32(at + 6, batchNo, true);
-    view.setUint32(at + 10, content.byteLength, true);
+    view.setUint16(at + sectorHeader.magic, magic, true);
+    view.setUint16(at + sectorHeader.index, index, true);
+    view.setUint16(at + sectorHeader.count, count, true);
+    view.setUint32(at + sectorHeader.batchNo, batchNo, true);
+    view.setUint32(at + sectorHeader.contentLength, content.byteLength, true);
     const from = index * sectorContentBytes;
     bytes.set(content.subarray(from, from + sectorContentBytes), at + sectorHeaderBytes);
   }
@@ -193,9 +195,9 @@ function encodeChanges(puts: Iterable<KeyValuePair>, deletes: readonly string[])
   const add = (kind: number, key: string, value: string): void => {
     const keyBytes = content.write(key, end + changeHeaderBytes);
     const valueBytes = content.write(value, end + changeHeaderBytes + keyBytes);
-    content.writeUInt8(kind, end);
-    content.writeUInt32LE(keyBytes, end + 1);
-    content.writeUInt32LE(keyBytes + valueBytes, end + 5);
+    content.writeUInt8(kind, end + changeHeader.kind);
+    content.writeUInt32LE(keyBytes, end + changeHeader.keyLength);
+    content.writeUInt32LE(keyBytes + valueBytes, end + changeHeader.bodyLength);
     end += changeHeaderBytes + keyBytes + valueBytes;
   };
   for (const [key, value] of puts) add(changeKinds.put, key, value);
@@ -209,13 +211,13 @@ interface DecodedBatch {
   readonly byteLength: number;
 }
 
-/** Decodes the first batch in `bytes`. Undefined if it is incomplete or below `batchNoMin`. */
+/** Decodes the first batch. Undefined if it is incomplete or its number is below `batchNoMin`. */
 function decodeBatch(bytes: Uint8Array, batchNoMin: number): DecodedBatch | undefined {
   const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (view.readUInt16LE(0) !== magic) return undefined;
-  const count = view.readUInt16LE(4);
-  const batchNo = view.readUInt32LE(6);
-  const length = view.readUInt32LE(10);
+  if (view.readUInt16LE(sectorHeader.magic) !== magic) return undefined;
+  const count = view.readUInt16LE(sectorHeader.count);
+  const batchNo = view.readUInt32LE(sectorHeader.batchNo);
+  const length = view.readUInt32LE(sectorHeader.contentLength);
   const byteLength = count * sectorBytes;
   if (batchNo < batchNoMin || byteLength > view.byteLength || length > count * sectorContentBytes) {
     return undefined;
@@ -224,10 +226,10 @@ function decodeBatch(bytes: Uint8Array, batchNoMin: number): DecodedBatch | unde
   for (let index = 0; index < count; index += 1) {
     const at = index * sectorBytes;
     const belongsToBatch =
-      view.readUInt16LE(at) === magic &&
-      view.readUInt16LE(at + 2) === index &&
-      view.readUInt16LE(at + 4) === count &&
-      view.readUInt32LE(at + 6) === batchNo;
+      view.readUInt16LE(at + sectorHeader.magic) === magic &&
+      view.readUInt16LE(at + sectorHeader.index) === index &&
+      view.readUInt16LE(at + sectorHeader.count) === count &&
+      view.readUInt32LE(at + sectorHeader.batchNo) === batchNo;
     if (!belongsToBatch) return undefined;
     view.copy(content, index * sectorContentBytes, at + sectorHeaderBytes, at + sectorBytes);
   }
@@ -240,9 +242,9 @@ function decodeChanges(content: Buffer): KeyValueChanges | undefined {
   const deletes: string[] = [];
   for (let at = 0; at < content.byteLength;) {
     if (at + changeHeaderBytes > content.byteLength) return undefined;
-    const kind = content.readUInt8(at);
-    const keyBytes = content.readUInt32LE(at + 1);
-    const bodyBytes = content.readUInt32LE(at + 5);
+    const kind = content.readUInt8(at + changeHeader.kind);
+    const keyBytes = content.readUInt32LE(at + changeHeader.keyLength);
+    const bodyBytes = content.readUInt32LE(at + changeHeader.bodyLength);
     const body = content.subarray(at + changeHeaderBytes, at + changeHeaderBytes + bodyBytes);
     if (body.byteLength < bodyBytes || keyBytes > bodyBytes) return undefined;
     const key = body.subarray(0, keyBytes).toString("utf8");

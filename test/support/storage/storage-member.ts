@@ -40,7 +40,7 @@ export function termAt(logIndex: number): number {
   return logIndex <= 3 ? 1 : 2 + Math.floor(logIndex / 30);
 }
 
-/** The state after all committed entries up to `logIndex`. */
+/** Returns the state (values by key, called items) after the entries up to `logIndex`. */
 export function stateAt(logIndex: number): Map<string, string> {
   const items = new Map<string, string>();
   for (let at = 1; at <= logIndex; at += 1) applyEntry(items, committedEntry(at));
@@ -72,11 +72,8 @@ export async function peerSnapshot(disk: Disk, logIndex: number): Promise<Uint8A
 }
 
 async function writeSnapshot(store: SnapshotStore, logIndex: number): Promise<void> {
-  const writer = await store.create({
-    logIndex,
-    term: termAt(logIndex),
-    meta: new Uint8Array([7]),
-  });
+  const arbitraryMeta = new Uint8Array([7]);
+  const writer = await store.create({ logIndex, term: termAt(logIndex), meta: arbitraryMeta });
   const lines = [...stateAt(logIndex)].map(([key, value]) => `${key}=${value}\n`);
   const half = Math.floor(lines.length / 2);
   await writer.write(Buffer.from(lines.slice(0, half).join("")));
@@ -115,7 +112,7 @@ export class StorageMember {
   #appliedLogIndex: number;
   #commitLogIndex: number;
   readonly #entries: Map<number, Entry>;
-  #seq = 0;
+  #lastAppendSeq = 0;
   #failure: FatalError | undefined;
   /** Number of appends that the log has reported as durable. */
   acknowledgedCount = 0;
@@ -132,7 +129,7 @@ export class StorageMember {
     this.#commitLogIndex = Math.max(storage.recovered.hardState.commit, base.logIndex);
     this.#entries = new Map(storage.recovered.entries.map((entry) => [entry.logIndex, entry]));
     storage.wal.onDurable((seq) => {
-      assert(seq === this.#seq, "appends become durable one by one");
+      assert(seq === this.#lastAppendSeq, "appends become durable one by one");
       this.acknowledgedCount += 1;
     });
     storage.wal.onError((error) => {
@@ -193,10 +190,10 @@ export class StorageMember {
     return this.#commitLogIndex;
   }
 
-  /** Appends one batch and waits for it. Throws if the log fails. */
+  /** Appends one batch, and returns when it is durable. Throws if the log fails. */
   append(batch: Omit<WalBatch, "seq">): void {
-    this.#seq += 1;
-    this.#storage.wal.append({ ...batch, seq: this.#seq });
+    this.#lastAppendSeq += 1;
+    this.#storage.wal.append({ ...batch, seq: this.#lastAppendSeq });
     this.#throwFailure();
     const first = batch.entries[0]?.logIndex;
     for (const logIndex of this.#entries.keys()) {
@@ -222,11 +219,8 @@ export class StorageMember {
     const puts = new Map<string, string>();
     while (this.#appliedLogIndex < this.#commitLogIndex) {
       this.#appliedLogIndex += 1;
-      const entry = assertDefined(
-        this.#entries.get(this.#appliedLogIndex),
-        "committed entries are held",
-      );
-      const key = applyEntry(this.#items, entry);
+      const entry = this.#entries.get(this.#appliedLogIndex);
+      const key = applyEntry(this.#items, assertDefined(entry, "committed entries are held"));
       puts.set(key, this.#items.get(key) ?? "");
     }
     return puts;

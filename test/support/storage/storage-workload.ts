@@ -1,8 +1,8 @@
 /**
  * A fixed workload for a `StorageMember`, which tests interrupt with a crash at every disk call. It
  * has votes, appends, a conflicting suffix, new segments, snapshots (taken, received, deleted and
- * installed), compaction, flushes and restarts. It records the expected log before each append, and
- * marks it durable afterwards.
+ * installed), compaction, flushes and restarts. Before each append, the workload records the
+ * expected content of the log. Afterwards, it marks that content as durable.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Entry, HardState } from "../../../src/raft/types.js";
@@ -18,6 +18,7 @@ export function setBootId(disk: MemoryDisk, name: string): void {
   disk.putFile(bootIdPath, Buffer.from(`${name}\n`));
 }
 
+/** Returns a disk that has only a boot ID. */
 export function bootedDisk(): MemoryDisk {
   const disk = new MemoryDisk();
   setBootId(disk, "boot-0");
@@ -85,7 +86,7 @@ export class StorageWorkload {
     return files;
   }
 
-  /** Undefined while the member opens its storage, and after it was stopped. */
+  /** The open member. Undefined while the member opens its storage, and after a stop. */
   get running(): StorageMember | undefined {
     return this.#running;
   }
@@ -153,11 +154,8 @@ export class StorageWorkload {
     const first = entries[0];
     const kept =
       first === undefined ? last.entries : last.entries.slice(0, first.logIndex - last.floor - 1);
-    this.durability.beginWrite({
-      ...last,
-      ...hardState,
-      entries: [...kept, ...entries.map(entryText)],
-    });
+    const entryTexts = [...kept, ...entries.map(entryText)];
+    this.durability.beginWrite({ ...last, ...hardState, entries: entryTexts });
     this.member.append({ hardState, entries });
     this.durability.markDurable();
   }
@@ -185,10 +183,8 @@ export class StorageWorkload {
   async #receiveSnapshot(logIndex: number): Promise<void> {
     const { last } = this.durability;
     this.durability.beginWrite({ ...last, marker: logIndex, floor: logIndex, entries: [] });
-    await this.member.receive(
-      logIndex,
-      assertDefined(this.#peerSnapshots.get(logIndex), "a peer has it"),
-    );
+    const bytes = this.#peerSnapshots.get(logIndex);
+    await this.member.receive(logIndex, assertDefined(bytes, "a peer has it"));
     this.durability.snapshotLogIndex = logIndex;
   }
 }

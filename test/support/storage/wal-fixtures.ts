@@ -15,8 +15,8 @@ import type {
 } from "../../../src/storage/wal/types.js";
 import { type AppendOutcome, WalWriter } from "../../../src/storage/wal/writer.js";
 import { MemoryDisk } from "./memory-disk.js";
+import { sectorBytes } from "./sectors.js";
 
-/** Identity of the logs that tests write. */
 export const identity: WalIdentity = {
   memberId: 7_000_000_000_001,
   clusterUuid: "0b0e7b54-9d43-4a3f-8f9f-3c2b6d1d9f10",
@@ -25,9 +25,9 @@ export const identity: WalIdentity = {
 export const directory = "/data/wal";
 
 /** Two sectors of header, and space for a few batches. */
-export const smallSegmentBytes: number = 8 * 512;
+export const smallSegmentBytes: number = 8 * sectorBytes;
 
-/** Opens a log with small segments. The log must reach the index of each of `witnesses`. */
+/** Opens a log with small segments. `witnesses` name log indices that the log must reach. */
 export function openSmallLog(
   disk: Disk,
   witnesses: readonly LogWitness[] = [],
@@ -70,6 +70,7 @@ class BlockingWriter {
     return workNow(this.#disk, this.#writer.deleteUnneededSegments());
   }
 
+  /** Preallocates one piece of the next segment. Returns true if pieces remain. */
   prepareStep(): boolean {
     return workNow(this.#disk, this.#writer.prepareStep());
   }

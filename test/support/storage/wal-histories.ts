@@ -26,20 +26,20 @@ const unknownKinds = { record: 7, batch: 9 } as const;
 /** Returns `count` appends, each of which is valid after the previous ones. */
 function randomBatches(random: Random, count: number): WalBatch[] {
   let term = 1;
-  let last = 0;
+  let lastLogIndex = 0;
   let commit = 0;
   const batches: WalBatch[] = [];
   for (let seq = 1; seq <= count; seq += 1) {
     if (random.below(4) === 0) term += 1;
     const overwrittenCount = random.below(5) === 0 ? random.below(4) : 0;
-    const first = Math.max(commit + 1, last + 1 - overwrittenCount);
+    const first = Math.max(commit + 1, lastLogIndex + 1 - overwrittenCount);
     const entriesCount = random.below(6);
     const bytes = 20 + random.below(400);
     const entries = entriesCount === 0 ? [] : entriesOf(first, entriesCount, { term, bytes });
-    if (entriesCount > 0) last = first + entriesCount - 1;
+    if (entriesCount > 0) lastLogIndex = first + entriesCount - 1;
     const vote = random.below(3);
     const hasHardState = entries.length === 0 || random.below(3) === 0;
-    if (hasHardState) commit = Math.min(last, commit + random.below(4));
+    if (hasHardState) commit = Math.min(lastLogIndex, commit + random.below(4));
     batches.push({ seq, entries, hardState: hasHardState ? { term, vote, commit } : undefined });
   }
   return batches;
@@ -91,7 +91,8 @@ export function appendWideBatch(disk: MemoryDisk): number {
 /** Raises the format version of a segment, and updates its checksum. */
 export function raiseHeaderVersion(disk: MemoryDisk, path: string): void {
   // The file name begins with the sequence number, in 16 hexadecimal digits.
-  const sequence = Number.parseInt(path.slice(directory.length + 1, directory.length + 17), 16);
+  const fileName = path.slice(directory.length + 1);
+  const sequence = Number.parseInt(fileName.slice(0, 16), 16);
   disk.damage(path, (bytes) => {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     view.setUint32(headerVersionOffset, view.getUint32(headerVersionOffset, true) + 1, true);
@@ -101,15 +102,12 @@ export function raiseHeaderVersion(disk: MemoryDisk, path: string): void {
   });
 }
 
-/** Appends a batch as a future release might: the batch or its record has an unknown kind. */
+/** Appends a batch of one record, as a future release might. `part` gets an unknown kind. */
 export function appendNewer(disk: MemoryDisk, part: "batch" | "record"): void {
   const scan = scanLog({ disk, directory, identity: undefined, witnesses: [] });
   const segment = assertDefined(scan.segments.at(-1), "a log has segments");
-  const [record = new Uint8Array()] = encodeAppend({
-    seq: 1,
-    hardState: scan.state.hardState,
-    entries: [],
-  });
+  const { hardState } = scan.state;
+  const [record = new Uint8Array()] = encodeAppend({ seq: 1, hardState, entries: [] });
   if (part === "record") {
     const view = new DataView(record.buffer);
     view.setUint16(0, unknownKinds.record, true);
@@ -164,7 +162,8 @@ export const damages: Readonly<Record<string, Damage>> = {
     const path = lastSegment(disk);
     disk.damage(path, (bytes) => {
       const end = writtenEnd(bytes);
-      return bytes.fill(0, Math.max(sectorBytes, end - sectorBytes * (1 + random.below(2))), end);
+      const zeroedBytes = sectorBytes * (1 + random.below(2));
+      return bytes.fill(0, Math.max(sectorBytes, end - zeroedBytes), end);
     });
   },
   foreignSector: (disk, random) => {
@@ -182,9 +181,8 @@ export const damages: Readonly<Record<string, Damage>> = {
     });
   },
   cutFile: (disk, random) => {
-    disk.damage(randomSegment(disk, random), (bytes) =>
-      bytes.slice(0, random.below(bytes.byteLength)),
-    );
+    const path = randomSegment(disk, random);
+    disk.damage(path, (bytes) => bytes.slice(0, random.below(bytes.byteLength)));
   },
   lostSegment: (disk, random) => {
     disk.deleteFile(randomSegment(disk, random));

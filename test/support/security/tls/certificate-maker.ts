@@ -27,6 +27,7 @@ export interface CertificateOptions {
   readonly keyUsages?: readonly (keyof typeof keyUsages)[];
   /** If omitted, the certificate has no extKeyUsage extension, and so allows any purpose. */
   readonly extendedUsages?: readonly (keyof typeof extendedUsages)[] | undefined;
+  /** Subject alternative name, such as `quidditch://c/master/m1`. */
   readonly uri?: string | undefined;
   /** Start and end of the validity, in days from now. */
   readonly fromDays?: number;
@@ -42,6 +43,11 @@ export interface IssuedCertificate {
   readonly keys: KeyPairKeyObjectResult;
 }
 
+/** DER tags of ASN.1 types. */
+const tags = { integer: 0x02, bitString: 0x03, octetString: 0x04, sequence: 0x30, set: 0x31 };
+const utf8StringTag = 0x0c;
+const generalizedTimeTag = 0x18;
+const extensionsTag = 0xa3;
 const dayMs = 86_400_000;
 
 export function newCertificate(options: CertificateOptions): IssuedCertificate {
@@ -50,20 +56,19 @@ export function newCertificate(options: CertificateOptions): IssuedCertificate {
   const issuer = options.issuer ?? { name, keys };
   const { asymmetricKeyType } = issuer.keys.privateKey;
   // The object identifier of sha256WithRSAEncryption or of ecdsa-with-SHA256.
-  const algorithm = sequence(
-    hex(asymmetricKeyType === "rsa" ? "06092a864886f70d01010b0500" : "06082a8648ce3d040302"),
-  );
+  const oid = asymmetricKeyType === "rsa" ? "06092a864886f70d01010b0500" : "06082a8648ce3d040302";
+  const algorithm = sequence(hex(oid));
   const body = sequence(
     hex("a003020102"), // Version 3.
-    der(0x02, Buffer.concat([hex("40"), randomBytes(8)])), // A positive serial number.
+    der(tags.integer, hex("40"), randomBytes(8)), // A positive serial number.
     algorithm,
     distinguishedName(issuer.name),
     sequence(generalizedTime(fromDays), generalizedTime(toDays)),
     distinguishedName(name),
     publicKeyInfo(keys.publicKey),
-    der(0xa3, sequence(...extensions(options, keys, issuer.keys))),
+    der(extensionsTag, sequence(...extensions(options, keys, issuer.keys))),
   );
-  const signature = der(0x03, hex("00"), sign("sha256", body, issuer.keys.privateKey));
+  const signature = der(tags.bitString, hex("00"), sign("sha256", body, issuer.keys.privateKey));
   return {
     name,
     keys,
@@ -86,29 +91,32 @@ function extensions(
     der(0x82, Buffer.from("localhost")), // DNS name
     der(0x87, Buffer.from([127, 0, 0, 1])), // IP address
   ];
+  const subjectKeyId = der(tags.octetString, keyId(subject.publicKey));
   return [
     extension("0603551d13", sequence(...(isCa ? [hex("0101ff")] : []))), // basicConstraints
-    extension("0603551d0f", der(0x03, Buffer.from([0, bits]))), // keyUsage
+    extension("0603551d0f", der(tags.bitString, Buffer.from([0, bits]))), // keyUsage
     // extKeyUsage:
     ...(extended.length === 0 ? [] : [extension("0603551d25", sequence(...extended))]),
     ...(isCa ? [] : [extension("0603551d11", sequence(...names))]), // subjectAltName
-    extension("0603551d0e", der(0x04, keyId(subject.publicKey))), // subjectKeyIdentifier
+    extension("0603551d0e", subjectKeyId), // subjectKeyIdentifier
     extension("0603551d23", sequence(der(0x80, keyId(issuer.publicKey)))), // authorityKeyIdentifier
   ];
 }
 
-export function extension(id: string, value: Buffer): Buffer {
-  return sequence(hex(id), der(0x04, value));
+export function extension(oidHex: string, value: Buffer): Buffer {
+  return sequence(hex(oidHex), der(tags.octetString, value));
 }
 
 /** A name with only a common name (CN). */
 export function distinguishedName(name: string): Buffer {
-  return sequence(der(0x31, sequence(hex("0603550403"), der(0x0c, Buffer.from(name)))));
+  const commonName = sequence(hex("0603550403"), der(utf8StringTag, Buffer.from(name)));
+  return sequence(der(tags.set, commonName));
 }
 
 function generalizedTime(days: number): Buffer {
   const date = new Date(Date.now() + days * dayMs);
-  return der(0x18, Buffer.from(`${date.toISOString().replace(/\D/g, "").slice(0, 14)}Z`));
+  const digits = date.toISOString().replace(/\D/g, "").slice(0, "YYYYMMDDhhmmss".length);
+  return der(generalizedTimeTag, Buffer.from(`${digits}Z`));
 }
 
 function publicKeyInfo(key: KeyObject): Buffer {
@@ -120,7 +128,7 @@ function keyId(key: KeyObject): Buffer {
 }
 
 export function sequence(...contents: readonly Uint8Array[]): Buffer {
-  return der(0x30, ...contents);
+  return der(tags.sequence, ...contents);
 }
 
 /** Encodes an ASN.1 value as tag, length and content. A long length is 0x82 and two bytes. */

@@ -11,14 +11,13 @@ import { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
 import type { Role } from "../../../../src/security/tls/identity.js";
 
 /**
- * Owners of certificates. m1 and m2 are masters, and node, client and reader are named after their
- * roles. `expired`, `revoked` and `stranger` have invalid certificates; another CA issued the last.
+ * Owners of certificates. `m1` and `m2` are masters. `node`, `client` and `reader` have those
+ * roles. `expired`, `revoked` and `stranger` (issued by another CA) have invalid certificates.
  */
 export type Holder =
   "m1" | "m2" | "node" | "client" | "reader" | "expired" | "revoked" | "stranger";
 
 const clusterName = "c";
-
 const dayMs = 86_400_000;
 const roleByHolder: Readonly<Record<Holder, Role>> = {
   m1: "master",
@@ -55,7 +54,7 @@ export class Certificates {
     CertificateAuthority.open(join(this.directory, "own"), () => Date.now()).revoke(holder);
   }
 
-  /** Returns the path of a holder's file. The file `authority` is always the cluster's CA. */
+  /** Returns the path of a holder's file. `authority` is always the cluster's CA certificate. */
   path(holder: Holder, file: keyof typeof fileNames): string {
     if (holder !== "stranger") return join(this.directory, "own", holder, fileNames[file]);
     // The stranger trusts the cluster's CA, but has a certificate from another CA.
@@ -90,11 +89,8 @@ export class Certificates {
         revoked: "tls.revoked_file",
       },
     };
-    const config = {
-      clusterName,
-      nodeId: holder,
-      tls: { raft: listener, grpc: listener, http: listener },
-    };
+    const tls = { raft: listener, grpc: listener, http: listener };
+    const config = { clusterName, nodeId: holder, tls };
     return DaemonTls.open(config, deps);
   }
 

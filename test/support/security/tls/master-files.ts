@@ -41,6 +41,7 @@ export function masterCertificate(options: Partial<CertificateOptions> = {}): Is
 export class MasterFiles {
   readonly #directory = mkdtempSync(join(tmpdir(), "quidditch-master-files-"));
 
+  /** Writes all four files. A file that `files` omits becomes empty. */
   write(files: Files): void {
     for (const file of ["ca", "cert", "key", "revoked"] as const) {
       writeFileSync(join(this.#directory, fileNames[file]), files[file] ?? "", { mode: 0o600 });
@@ -52,6 +53,7 @@ export class MasterFiles {
     return { ca: path("ca"), cert: path("cert"), key: path("key"), revoked: path("revoked") };
   }
 
+  /** Returns the TLS settings of a listener that uses these files. */
   listener(): ListenerTls {
     const { ca, cert, key, revoked } = this.paths();
     return { mode: "required", caFile: ca, certFile: cert, keyFile: key, revokedFile: revoked };

@@ -19,7 +19,8 @@ export interface RunningListener {
 
 /**
  * Starts a listener, and passes its cleanup functions to `onEnd`. For the kind `members`, the
- * caller must also call `closeAll` of test/support/net/peers/members.ts.
+ * caller must also call `closeAll` of test/support/net/peers/members.ts. `admission` authenticates
+ * and authorizes the requests of the other two kinds.
  */
 export async function startTlsListener(
   kind: ListenerKind,
@@ -32,21 +33,21 @@ export async function startTlsListener(
   });
   if (kind === "members") {
     const [port = 0] = await freePorts(1);
-    await members.listen(1, `127.0.0.1:${String(port)}`, { security: tls.of("raft") });
+    const memberId = 1;
+    await members.listen(memberId, `127.0.0.1:${String(port)}`, { security: tls.of("raft") });
     return { port, protocol: "http2" };
   }
-  const harness = new GrpcHarness({
-    security: tls.of("grpc"),
-    ...(admission === undefined ? {} : { admission }),
-  });
+  const admissionOption = admission === undefined ? {} : { admission };
+  const grpcServer = new GrpcHarness({ security: tls.of("grpc"), ...admissionOption });
   if (kind !== "HTTP") {
-    await harness.start();
-    onEnd(() => harness.stop());
-    return { port: harness.port, protocol: "http2", log: harness.deps.log };
+    await grpcServer.start();
+    onEnd(() => grpcServer.stop());
+    return { port: grpcServer.port, protocol: "http2", log: grpcServer.deps.log };
   }
+  // The HTTP server uses only the fake dependencies of the gRPC server, which is not started.
   const security = tls.of("http");
-  const server = createHttpServer({ host: "127.0.0.1", port: 0, security }, harness.deps);
+  const server = createHttpServer({ host: "127.0.0.1", port: 0, security }, grpcServer.deps);
   const port = await server.bind();
   onEnd(() => server.stop(1_000));
-  return { port, protocol: "http", log: harness.deps.log };
+  return { port, protocol: "http", log: grpcServer.deps.log };
 }
