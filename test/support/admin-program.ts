@@ -11,7 +11,7 @@ export interface AdminRun {
   readonly stderr: string;
 }
 
-/** A run that can be interrupted. */
+/** A process of quidditch-admin that may still be running. */
 export interface StartedAdmin {
   readonly done: Promise<AdminRun>;
   /** Standard output so far. */

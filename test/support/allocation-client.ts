@@ -36,7 +36,7 @@ export class AllocationClient {
     return nodes.filter((node) => node.is_ready).length;
   }
 
-  /** Streams the events of a drain until it ends or is cancelled. */
+  /** Streams the progress of a node's drain, until the drain ends or is cancelled. */
   watchDrain(nodeId: string): ClientReadableStream<WatchDrainResponse__Output> {
     return this.#client.WatchDrain({ node_id: nodeId });
   }

@@ -33,9 +33,9 @@ export async function commandReference(page: string): Promise<string> {
 }
 
 function groupRow(group: GroupName): string[] {
-  const links = commandsOf(group).map(
-    (command) => `[${command.name || group}](#${callOf(command).replaceAll(" ", "-")})`,
-  );
+  const anchorOf = (command: Command): string => callOf(command).replaceAll(" ", "-");
+  const linkTo = (command: Command): string => `[${command.name || group}](#${anchorOf(command)})`;
+  const links = commandsOf(group).map(linkTo);
   return [`\`${group}\``, markdownOf(groupSummaries[group]), links.join(", ")];
 }
 
@@ -45,7 +45,7 @@ function commandBlocks(command: Command): string[] {
   // An empty line of the details separates two paragraphs.
   const paragraphs = details.map((line) => line || "\n").join(" ");
   const hasConnectionFlags = connectionFlags.every((name) => flags.includes(name));
-  // The page describes shared flags once. A command lists one only if its help text differs.
+  // Shared flags are described once. A command repeats one only if it has a different help text.
   const isShared = (name: FlagName): boolean =>
     (name === "json" || (hasConnectionFlags && connectionFlags.includes(name))) &&
     flagRow(name, command).join() === flagRow(name).join();

@@ -21,7 +21,7 @@ export async function configurationPage(page: string): Promise<string> {
   ]);
   let result = page;
   for (const [title, table] of tables) {
-    // Captures the heading and the text below it, and then matches the rows of the table.
+    // Group 1 is the heading with the text below it. The rest matches the rows of the table.
     const pattern = new RegExp(`(\n## ${title}\n(?:(?!\\||#).*\n)*)(?:\\|.*\n)+`);
     if (!pattern.test(result)) throw new Error(`docs/configuration.md: no table under [${title}]`);
     result = result.replace(pattern, (_, before: string) => `${before}${table}\n`);

@@ -5,7 +5,7 @@
  */
 
 type FieldType = "string" | "number" | "object" | "boolean" | "string or null";
-/** Expected types by path in the response. `*` matches every key of an object or a list. */
+/** Expected types by dotted path in the response. `*` matches every key or list item. */
 type Fields = Readonly<Record<string, FieldType>>;
 
 interface DashboardCall {

@@ -1,6 +1,6 @@
 /**
- * A fake of one cluster member's `ControlPlane`, for tests of the API and the controller. It has no
- * Raft log, and applies each proposal at once. A test sets the leader and injects failures.
+ * Fakes `ControlPlane`, through which one cluster member reads and changes the cluster state. There
+ * is no Raft log: each proposal is applied at once. A test sets the leader and injects failures.
  */
 import type { Clock } from "../../src/base/clock.js";
 import { MasterError } from "../../src/base/errors.js";
@@ -24,7 +24,6 @@ import type { ClusterState } from "../../src/state/model/model.js";
 import { StateFixture } from "./state/state-fixture.js";
 
 export class FakeControlPlane implements ControlPlane {
-  /** Holds the cluster state. */
   fixture: StateFixture = new StateFixture();
   leaderView: LeaderView = {
     epoch: 1,
@@ -43,7 +42,7 @@ export class FakeControlPlane implements ControlPlane {
   readonly failures: MasterError[] = [];
   /** All proposals, including those that failed. */
   readonly proposals: { readonly command: Command; readonly options: ProposeOptions }[] = [];
-  /** Proposals that were applied, including the details that `completeCommands` added. */
+  /** Applied proposals, as changed by the hook of {@link completeCommands}. */
   readonly appliedCommands: Command[] = [];
   /** Number of reads and proposals that wait for a leader. */
   waitingCount = 0;
@@ -56,13 +55,13 @@ export class FakeControlPlane implements ControlPlane {
   /** Undefined if {@link withInvariantChecks} created this instance. */
   readonly #clock: Clock | undefined;
   #clusterTime: ClusterTime | undefined;
-  #complete: ((command: Command) => Command) | undefined;
+  #completionHook: ((command: Command) => Command) | undefined;
   #areMembersLost = false;
   #commandsCount = 0;
 
   /**
-   * With a clock, this member leads an initialized cluster. It checks no invariants, so a test can
-   * set any state. Without a clock, see {@link withInvariantChecks}.
+   * Creates the leader of an initialized cluster. It checks no invariants, so a test can set any
+   * state. For an undefined `clock`, see {@link withInvariantChecks}.
    */
   constructor(clock: Clock | undefined) {
     this.#clock = clock;
@@ -70,7 +69,7 @@ export class FakeControlPlane implements ControlPlane {
     this.commit({ kind: "cluster.init", clusterUuid: "cluster-uuid", clusterName: "test-cluster" });
   }
 
-  /** A follower with an empty state and no history. It checks the invariants after each command. */
+  /** Creates a follower with an empty state, which checks the invariants after each command. */
   static withInvariantChecks(): FakeControlPlane {
     const plane = new FakeControlPlane(undefined);
     plane.historyStartVersion = Infinity;
@@ -176,10 +175,10 @@ export class FakeControlPlane implements ControlPlane {
 
   /** Registers a hook that adds details to each proposal while this member is the leader. */
   completeCommands(complete: (command: Command) => Command): Subscription {
-    this.#complete = complete;
+    this.#completionHook = complete;
     return {
       close: () => {
-        if (this.#complete === complete) this.#complete = undefined;
+        if (this.#completionHook === complete) this.#completionHook = undefined;
       },
     };
   }
@@ -190,9 +189,10 @@ export class FakeControlPlane implements ControlPlane {
     const failure = this.failures.shift();
     if (failure !== undefined) throw failure;
     if (!this.hasLeader) await this.#waitAndFail(options);
-    // Yields, so that a controller that proposes does not receive the change inside this call.
+    // Yields first, so that the caller's own watch does not fire before `propose` has returned.
     if (this.#clock === undefined) await Promise.resolve();
-    const command = this.leaderView.isSelf ? (this.#complete?.(original) ?? original) : original;
+    const completed = this.leaderView.isSelf ? this.#completionHook?.(original) : undefined;
+    const command = completed ?? original;
     if (this.#areMembersLost) throw new MasterError("no_leader", "all members are lost");
     if (options.epoch !== undefined && !this.#leadsIn(options.epoch)) {
       throw new MasterError("not_leader", "this epoch is over");

@@ -19,8 +19,9 @@ interface Edit {
   readonly kind: "cut" | "byte" | "bit" | "number" | "insert" | "repeat" | "drop";
   /** Position of the edit, as a fraction of the input's length. */
   readonly position: number;
-  /** Depending on `kind`, selects the new byte or number, the bit, or the length. */
+  /** Selects the new byte or number, the flipped bit, or the length, depending on `kind`. */
   readonly value: number;
+  /** Bytes that an "insert" adds. */
   readonly noise: Uint8Array;
 }
 
@@ -84,6 +85,7 @@ const invalidValues: fc.Arbitrary<unknown> = fc.oneof(
   fc.constantFrom<unknown>("__proto__", "constructor", "-1", "1e9", "*", "../..", "9".repeat(400)),
   fc.string({ unit: "binary", maxLength: 12 }),
   fc.constant(JSON.parse('{"__proto__":{"polluted":true}}') as unknown),
+  // Deeply nested arrays.
   fc.nat(2000).map((depth) => JSON.parse("[".repeat(depth + 1) + "]".repeat(depth + 1)) as unknown),
 );
 
@@ -106,7 +108,7 @@ export function jsonText(value: unknown): string {
 
 type JsonPath = readonly string[];
 
-/** Lists the paths to a value and its descendants. The limits keep the list short. */
+/** Lists the paths to a value and its descendants, with at most 30 children for each value. */
 function pathsIn(value: unknown, depthMax = 8): JsonPath[] {
   if (typeof value !== "object" || value === null || depthMax === 0) return [[]];
   const children = Object.entries(value).slice(0, 30);
@@ -115,7 +117,7 @@ function pathsIn(value: unknown, depthMax = 8): JsonPath[] {
   return [[], ...children.flatMap(pathsOfChild)];
 }
 
-/** Returns a copy with `replacement` at a path. If it is undefined, the key is removed. */
+/** Returns a copy with `replacement` at a path. An undefined replacement removes the key. */
 function replaced(value: unknown, [key, ...rest]: JsonPath, replacement: unknown): unknown {
   if (key === undefined) return replacement;
   const entries = Object.entries(value as object).flatMap(([name, child]: [string, unknown]) => {
@@ -125,7 +127,7 @@ function replaced(value: unknown, [key, ...rest]: JsonPath, replacement: unknown
   return Array.isArray(value) ? entries.map(([, child]) => child) : Object.fromEntries(entries);
 }
 
-/** A decoder returns if it accepts the input, and throws if it rejects it. */
+/** A decoder under test. `read` returns to accept an input, and throws to reject it. */
 export interface Decoder<T> {
   readonly inputs: fc.Arbitrary<T>;
   readonly read: (input: T) => unknown;
@@ -159,7 +161,7 @@ export async function fuzzDecoder<T>(decoder: Decoder<T>): Promise<void> {
   expect(Math.min(counts.accepted, counts.rejected), JSON.stringify(counts)).toBeGreaterThan(0);
 }
 
-/** Measures only this thread, because others may be busy. */
+/** Measures only this thread, because other threads may be busy. */
 function resourceUsage(): { readonly cpuMs: number; readonly memoryBytes: number } {
   const { user, system } = process.threadCpuUsage();
   const { used_heap_size: heap, external_memory: external } = getHeapStatistics();

@@ -83,7 +83,7 @@ function typeBlocks({ kind, name, comment, fields }: ProtoDeclaration): string[]
   ];
 }
 
-/** Formats a field's type with links. A name is first looked up inside `messageName`. */
+/** Formats a field's type with links. Types nested in the message `messageName` take priority. */
 function typeText({ type, oneof }: ProtoField, messageName: string): string {
   const text = markdownOf(type).replace(/[\w.]+/g, (word) => {
     const name = [`${messageName}.${word}`, word].find((candidate) => typeNames.has(candidate));

@@ -11,7 +11,7 @@ export interface Limits {
 }
 
 /**
- * Runs a call, and aborts its signal when the caller stops waiting for the response.
+ * Runs `call`. The signal passed to `call` is aborted when one of the limits ends the wait.
  * @throws CallError DEADLINE_EXCEEDED or CANCELLED, or the error of the call.
  */
 export function limitedCall<T>(

@@ -10,7 +10,7 @@ const levels = ["debug", "info", "warn", "error", "fatal"];
 
 const eventName = /^[a-z0-9]+(-[a-z0-9]+)*$/;
 
-/** For fake loggers, which write no line. @throws if the line would not be machine-readable */
+/** Checks a call to a fake logger. @throws if a real logger's line would be invalid */
 export function assertValidLogCall(fields: LogFields, text: string): void {
   const hidden = ["level", "time", "msg"].filter((key) => Object.hasOwn(fields, key));
   if (hidden.length > 0) throw new Error(`${fields.event} has keys of the line: ${hidden.join()}`);
@@ -18,7 +18,7 @@ export function assertValidLogCall(fields: LogFields, text: string): void {
   if (text === "") throw new Error(`${fields.event} has no text`);
 }
 
-/** Returns a logger that validates all calls, and passes those above `debug` to `onLine`. */
+/** Returns a logger that validates all calls, and passes all but `debug` lines to `onLine`. */
 export function recordingLogger(onLine: (fields: LogFields) => void): Logger {
   const record = (fields: LogFields, text: string): void => {
     assertValidLogCall(fields, text);

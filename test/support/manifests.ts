@@ -90,7 +90,7 @@ export function renderedManifests(file: "kubernetes.yaml" | "raft.yaml"): readon
   return manifestsOf(readFileSync(`${chartFolder}/rendered/${file}`, "utf8"));
 }
 
-/** Returns the workload of the masters with its pod template. The chart must have no other. */
+/** Returns the masters' workload and its pod template. Throws unless it is the only workload. */
 export function masterWorkloadOf(manifests: readonly Manifest[]): {
   readonly workload: Manifest;
   readonly labels: Labels;

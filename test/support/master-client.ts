@@ -8,7 +8,7 @@ import type { MasterServiceClient } from "../../src/generated/quidditch/master/M
 import { wire } from "../../src/net/protocol/load.js";
 import { credentialsOf, type OutgoingSecurity } from "../../src/net/protocol/security.js";
 
-/** Each client has a separate connection, and reconnects quickly after a restart of its server. */
+/** Gives each client a separate connection, which reconnects quickly after a server restart. */
 export const channelOptions: ChannelOptions = {
   "grpc.initial_reconnect_backoff_ms": 50,
   "grpc.min_reconnect_backoff_ms": 50,
@@ -35,6 +35,7 @@ export class MasterClient {
       /** Number of active copies to wait for. Default: 0. */
       readonly wait?: number;
       readonly timeoutMs?: number;
+      /** Delay before the copies of a lost node are rebuilt elsewhere. */
       readonly delayedTimeoutMs?: number;
     } = {},
   ): Promise<CreateIndexResponse__Output> {
@@ -44,9 +45,7 @@ export class MasterClient {
       settings: {
         number_of_shards: options.shards ?? 1,
         number_of_replicas: options.replicas ?? 0,
-        ...(delayedTimeoutMs === undefined
-          ? {}
-          : { node_left_delayed_timeout_ms: delayedTimeoutMs }),
+        ...(delayedTimeoutMs !== undefined && { node_left_delayed_timeout_ms: delayedTimeoutMs }),
       },
       wait_for_active_shards: options.wait ?? 0,
     };

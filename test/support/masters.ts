@@ -10,7 +10,7 @@ import { eventually } from "./processes.js";
 let currentCluster: ProcessCluster | undefined;
 let clients: MasterClient[] = [];
 
-/** Ends all processes of the cluster. Each test file calls this after each test. */
+/** Ends all processes of the cluster. Must be called after each test. */
 export async function closeMasters(): Promise<void> {
   for (const masterClient of clients) masterClient.close();
   clients = [];
@@ -18,7 +18,7 @@ export async function closeMasters(): Promise<void> {
   currentCluster = undefined;
 }
 
-/** Prepares a cluster of `size` masters, and a client for each. It starts no process. */
+/** Prepares a cluster of `size` masters, and a client for each, without starting a process. */
 export async function prepareMasters(size = 3): Promise<ProcessCluster> {
   const cluster = await ProcessCluster.create(size);
   currentCluster = cluster;
@@ -48,9 +48,8 @@ export function waitUntilConverged(
   members: readonly number[],
 ): Promise<MemberStatus[]> {
   return eventually("all members have applied the same", async () => {
-    const statuses = await Promise.all(
-      members.map((i) => memberStatus(cluster.config(i).httpPort)),
-    );
+    const ports = members.map((i) => cluster.config(i).httpPort);
+    const statuses = await Promise.all(ports.map((port) => memberStatus(port)));
     const first = statuses[0];
     const areEqual = statuses.every(
       (status) => status.version === first?.version && status.stateHash === first.stateHash,

@@ -38,7 +38,7 @@ export function sharedCalls(): readonly Call[] {
 /** Skips a test if the clients of the language, or the tool, are not installed. */
 export function skipWithoutClients(context: TestContext, name: keyof typeof downloads): void {
   const [manifest, prerequisites] = downloads[name];
-  // The installation copies the manifest into the cache. A copy that differs is out of date.
+  // install.sh copies the manifest into the cache. If the copy differs, the clients are outdated.
   const copy = join(cache, name, basename(manifest));
   const expected = readFileSync(join(folder, manifest), "utf8");
   if (!existsSync(copy) || readFileSync(copy, "utf8") !== expected) {

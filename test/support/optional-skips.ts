@@ -1,4 +1,4 @@
-/** Marks the skipped tests that CI accepts. Any other fails `.ci/run`: see skip-reporter.mjs. */
+/** Marks the skips that CI accepts. Any other skip fails `.ci/run`: see skip-reporter.mjs. */
 import type { TestContext } from "vitest";
 
 export const optionalPrefix = "optional: ";

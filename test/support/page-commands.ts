@@ -1,7 +1,7 @@
 /**
- * Runs the fenced `sh` blocks of a documentation page verbatim. A block is identified by a text
- * that no other block of the page contains. Only the texts that the caller lists are replaced, such
- * as host names, ports and folders.
+ * Runs the fenced `sh` blocks of a documentation page. A block is identified by `part`, a text that
+ * no other block of the page contains. The commands run verbatim, except for the replacements that
+ * the caller lists, such as host names, ports and folders.
  *
  * test/unit/docs/commands.test.ts fails if a block is run by no test. It searches the source for
  * calls of this file's functions, so their `page` and `part` arguments must be literals. Shell
@@ -14,7 +14,6 @@ import { fileURLToPath } from "node:url";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/** A fenced `sh` block. */
 export interface Block {
   /** Path in the repository, such as `docs/members.md`. */
   readonly page: string;
@@ -31,7 +30,7 @@ export interface BlockOptions {
   /** Environment variables in addition to PATH, which includes dist/. */
   readonly variables?: Readonly<Record<string, string>>;
   readonly directory?: string;
-  /** Prefix for the shell's command line, such as `unshare` with flags. It must forward stdin. */
+  /** Command that wraps the shell, such as `unshare` with flags. Must forward stdin. */
   readonly within?: readonly string[];
   readonly timeoutMs?: number;
 }

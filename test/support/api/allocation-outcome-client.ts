@@ -14,7 +14,7 @@ import {
 import type { WatchDrainResponse__Output } from "../../../src/generated/quidditch/master/WatchDrainResponse.js";
 
 interface CallOptions {
-  /** Time from now. Default: no deadline. */
+  /** Timeout of the call. Default: none. */
   readonly deadlineMs?: number;
   readonly metadata?: Metadata;
 }
@@ -91,15 +91,15 @@ export class AllocationOutcomeClient {
     const stream = this.#client.WatchDrain({ node_id: nodeId });
     const events: WatchDrainResponse__Output[] = [];
     let hasEnded = false;
-    let wake: () => void = () => undefined;
+    let wakeWaiter: () => void = () => undefined;
     stream.on("data", (event: WatchDrainResponse__Output) => {
       events.push(event);
-      wake();
+      wakeWaiter();
     });
     const ended = new Promise<ServiceError | undefined>((resolve) => {
       const end = (error?: ServiceError): void => {
         hasEnded = true;
-        wake();
+        wakeWaiter();
         resolve(error);
       };
       stream.on("error", end);
@@ -113,7 +113,7 @@ export class AllocationOutcomeClient {
       until: async (count) => {
         while (events.length < count && !hasEnded) {
           await new Promise<void>((resolve) => {
-            wake = resolve;
+            wakeWaiter = resolve;
           });
         }
       },

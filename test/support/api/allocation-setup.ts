@@ -63,7 +63,7 @@ export class AllocationSetup {
     });
   }
 
-  /** Reports the copy as started, as its node does after the recovery. */
+  /** Reports the copy in `slot` as started, as a data node does after a recovery. */
   start(name: string, slot: number): void {
     const { primaryTerm } = this.shard(name);
     const { allocationId } = this.copy(name, slot);
@@ -95,7 +95,7 @@ export class AllocationSetup {
     this.commit({ kind: "shard.failed", epoch: 0, items: [item] });
   }
 
-  /** Commits the leader's verdict on a node. By default: offline, because heartbeats stopped. */
+  /** Sets a node's status, as the leader does. Default: offline, because heartbeats stopped. */
   loseNode(
     nodeId: string,
     verdict: Pick<NodeVerdict, "status" | "reason"> = { status: "offline", reason: "silent" },

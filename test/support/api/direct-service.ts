@@ -1,5 +1,5 @@
 /**
- * Calls the real handlers of a member's three gRPC services as functions, in virtual time.
+ * Calls the real handlers of one master's three gRPC services as functions, in virtual time.
  * Simulated clients and data nodes get the behaviour of the API without gRPC. Watches are not
  * supported, because they are streams.
  */
@@ -29,25 +29,25 @@ import { methodDefinitions } from "../../../src/net/protocol/methods.js";
 import type { NetworkCall } from "../devnode/node-network.js";
 
 export interface DirectServiceDeps extends Omit<ServerDeps, "whatIf" | "self"> {
-  /** Host name that this member advertises. */
+  /** Host name that this master advertises. */
   readonly advertiseHost: string;
-  /** Version of the program that this member reports. */
+  /** Version of the program that this master reports. */
   readonly release?: string;
   /** Sends a call to the leader at `address`, marked as `forwarded`. The promise may hang. */
   readonly forwardToLeader: (call: CallToLeader, address: string) => Promise<object>;
 }
 
-/** A call that is forwarded to another member. */
+/** A call that is forwarded to another master. */
 export type CallToLeader = Omit<NetworkCall, "to">;
 
 export interface DirectCaller {
-  /** The caller's `host:port`, as this member sees it. */
+  /** The caller's `host:port`, as this master sees it. */
   readonly peerAddress: string;
   /** Aborted when the caller disconnects. */
   readonly signal: CancelSignal;
   /** Time until the caller's deadline. Absent or Infinity if it has none. */
   readonly deadlineMs?: number;
-  /** True for a heartbeat that another member forwarded. */
+  /** True for a heartbeat that another master forwarded. */
   readonly forwarded?: boolean;
 }
 
@@ -56,12 +56,12 @@ export type DirectCall = (method: string, request: object, caller: DirectCaller)
 
 type Handler = (call: object, done: (error: ServiceError | null, value?: object) => void) => void;
 
-/** Creates the service of one simulated master. It needs no cleanup. */
+/** Returns the function that calls the handlers of one simulated master. Needs no cleanup. */
 export function createDirectService(options: DirectServiceDeps): DirectCall {
   const self = { nodeId: "", version: options.release ?? "", grpcAddress: "", httpAddress: "" };
   const deps = { ...options, whatIf: inlineWhatIf, self: { ...self, dataDirectory: undefined } };
   // This server never stops, and sends large responses without delay.
-  const gate = { stopping: false, largeResponses: { waitToSend: () => undefined } };
+  const serverState = { stopping: false, largeResponses: { waitToSend: () => undefined } };
   const fragments = new Fragments();
   const reader = new Reader(deps, () => {
     deps.metrics.staleRead();
@@ -80,12 +80,12 @@ export function createDirectService(options: DirectServiceDeps): DirectCall {
     fragments,
     forwarder,
     lateCapabilities: new LateCapabilities(),
-    watches: new Watches(deps, gate),
+    watches: new Watches(deps, serverState),
     admission: new Admission({ plainRoles: ["admin"] }),
     responses: new StateResponses({ ...deps, fragments }),
   };
-  const drains = new DrainWatches(handlerDeps, gate);
-  const handlers = serviceImplementation({ ...handlerDeps, drains }, gate);
+  const drains = new DrainWatches(handlerDeps, serverState);
+  const handlers = serviceImplementation({ ...handlerDeps, drains }, serverState);
   return (method, request, caller) => {
     const received = receivedRequest(methodDefinitions, method, request);
     const handler = handlers[method] as Handler;
@@ -104,7 +104,7 @@ export function createDirectService(options: DirectServiceDeps): DirectCall {
   };
 }
 
-/** Connects to the leader over the simulated network, and enforces deadlines like a gRPC client. */
+/** Sends calls to the leader with `forwardToLeader`, and enforces deadlines like a gRPC client. */
 function leaderLinkOf(deps: DirectServiceDeps): LeaderLink {
   return {
     ask: <Request, Response>(

@@ -34,6 +34,7 @@ interface ResponseSchema {
   readonly content?: Readonly<Record<string, { readonly schema: object }>>;
 }
 
+/** Body of the index template `t1`, which is composed of the component template `part`. */
 const template = { index_patterns: ["x*"], composed_of: ["part"], priority: 3 };
 
 /** Default values of path parameters. */
@@ -72,7 +73,7 @@ const readPaths: Readonly<Record<string, string>> = {
 const mapping = { properties: { at: { type: "date" } } };
 const actions = [{ add: { index: "logs", alias: "more" } }, { remove_index: { index: "gone" } }];
 
-/** All requests except GET. Later ones depend on earlier ones. */
+/** All requests except GET, in the order in which they must be sent. */
 const writes: readonly (readonly [route: string, path: string, body?: object])[] = [
   ["PUT /{index}", "/gone?wait_for_active_shards=0", { mappings: mapping }],
   ["POST /_aliases", "/_aliases", { actions }],

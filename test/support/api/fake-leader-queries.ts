@@ -1,6 +1,6 @@
 /**
- * Answers the API's queries to the leader's controller with data that a test sets. `view` returns
- * the current cluster state, but only while the fake control plane is the leader.
+ * Fakes the queries with which the API reads the leader's data about nodes and shards. A test sets
+ * the results. `view` returns the cluster state, but only while `FakeControlPlane` is the leader.
  */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import type { UpcomingMoves } from "../../../src/placement/explain/explain.js";
@@ -22,11 +22,11 @@ export class FakeLeaderQueries implements LeaderQueries {
   readonly statsByNode: Map<string, ReportedNodeStats> = new Map<string, ReportedNodeStats>();
   /** Recovered bytes by node and shard, such as `n1 logs/0`. */
   readonly recoveredByCopy: Map<string, number> = new Map<string, number>();
-  /** Copies that nodes report, by node ID and shard (`logs/0`). Absent nodes do not respond. */
+  /** Reported copies by node ID and shard (`logs/0`). Nodes without an entry sent no report. */
   readonly copiesByNode: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> =
     new Map();
   viewReadsCount = 0;
-  /** Number of upcoming reads of the view that return undefined, as just after an election. */
+  /** Number of upcoming calls of `view` that return undefined, as just after an election. */
   missingViewsCount = 0;
   readonly #controlPlane: FakeControlPlane;
 

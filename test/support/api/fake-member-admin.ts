@@ -1,6 +1,6 @@
 /**
- * Fakes the `MemberAdmin` of m1, the leader of the members m1, m2 and m3. A test decides when a
- * learner catches up, and how the next call fails.
+ * Fakes `MemberAdmin`, which lists and changes the Raft members, on the leader m1 of the members
+ * m1, m2 and m3. A test decides when a learner catches up, and how the next call fails.
  */
 import { MasterError } from "../../../src/base/errors.js";
 import type {
@@ -51,6 +51,7 @@ export class FakeMemberAdmin implements MemberAdmin {
   };
   /** Thrown by the next calls of `members` or `administer`, oldest first. */
   readonly failures: MasterError[] = [];
+  /** Arguments of all calls of `members` and `administer`, oldest first. */
   readonly operations: MemberOperation[] = [];
   readonly options: CallOptions[] = [];
   /** If false, `known` returns undefined, as on a master that has not joined a cluster. */
@@ -59,7 +60,7 @@ export class FakeMemberAdmin implements MemberAdmin {
   listedCount = 0;
   /** Called before `members` returns its result, so that a test can advance the time. */
   onList: () => void = () => undefined;
-  #nextId = 201;
+  #nextMemberId = 201;
 
   members(options: CallOptions): Promise<MembersView> {
     this.listedCount += 1;
@@ -70,6 +71,7 @@ export class FakeMemberAdmin implements MemberAdmin {
     return Promise.resolve(this.view);
   }
 
+  /** Returns m1's local view of the members. Unlike `members`, this call never fails. */
   known(): MembersView | undefined {
     return this.isInCluster ? { ...this.view, seenBy: "m1" } : undefined;
   }
@@ -90,7 +92,7 @@ export class FakeMemberAdmin implements MemberAdmin {
     this.view = { ...this.view, members };
   }
 
-  /** Makes a learner a voter, and removes the member that it replaces, as a real leader does. */
+  /** Makes a learner a voter. If `replaces` names a member (is not 0), removes that member. */
   promoteCaughtUp(memberId: number): void {
     const { replaces } = this.#memberOrThrow(memberId);
     this.edit(memberId, { suffrage: "voter", promotes: false, replaces: 0, lagEntriesCount: 0 });
@@ -131,9 +133,10 @@ export class FakeMemberAdmin implements MemberAdmin {
   }
 
   #addLearner(peerAddress: string, overrides: Partial<MemberView>): number {
-    const memberId = this.#nextId;
-    this.#nextId += 1;
-    const joined = memberView(memberId, peerAddress.replace(/:.*/, ""), {
+    const memberId = this.#nextMemberId;
+    this.#nextMemberId += 1;
+    const host = peerAddress.replace(/:.*/, "");
+    const joined = memberView(memberId, host, {
       peerAddress,
       grpcAddress: "",
       suffrage: "learner",

@@ -1,6 +1,6 @@
 /**
- * A real gRPC server over a fake control plane, and a real client of it, on loopback. The HTTP
- * tests use the same fake dependencies, from `testDeps`.
+ * A master's real gRPC server with a fake control plane, and a real gRPC client, on loopback.
+ * `testDeps` creates the server's fake dependencies, which the HTTP tests also use.
  */
 import { type ClientReadableStream, credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
 
@@ -49,7 +49,7 @@ export interface Outcome<T> {
   readonly trailer: Metadata;
 }
 
-/** Replaces the controller of the data nodes, and records the server's calls to it. */
+/** Fakes the leader's controller, which tracks the data nodes. Records the server's calls. */
 export class FakeNodeReports {
   readonly heartbeats: { readonly nodeId: string; readonly stats: ReportedStats }[] = [];
   readonly registrationChecks: { readonly nodeId: string; readonly address: NodeAddress }[] = [];
@@ -171,7 +171,7 @@ export function testDeps(
   return withFindings(withLeaderLink(deps, security), noOtherMasters);
 }
 
-/** Replaces the link to the other masters. It reports no findings (problems in `status`). */
+/** A fake link to the other masters. They report no findings (problems that `status` prints). */
 export const noOtherMasters: MemberLink = {
   report: () => Promise.resolve({ findings: [] }),
   clusterFindings: () => Promise.resolve(undefined),
@@ -187,13 +187,13 @@ type ExtraDeps = Pick<
 interface HarnessOptions extends ExtraDeps {
   readonly admission?: Admission;
   readonly advertiseHost?: string;
-  /** Default: the virtual clock of the harness. */
+  /** Default: the virtual clock in `GrpcHarness.clock`. */
   readonly clock?: Clock;
   readonly localSocket?: string;
   readonly memberAdmin?: MemberAdmin | undefined;
   readonly moveAdmin?: MoveAdmin | undefined;
   readonly security?: ConnectionSecurity | undefined;
-  /** Results of this member's periodic check. By default, the state of one peer differs. */
+  /** Result of the master's check of its disk and peers. Default: one peer's state differs. */
   readonly selfCheck?: SelfCheckStats;
 }
 
@@ -304,7 +304,7 @@ export class GrpcHarness {
   }
 }
 
-/** An event with its payload decoded. */
+/** An event of a `WatchClusterState` stream, with its payload decoded. */
 export interface ReceivedEvent {
   readonly version: number;
   readonly type: string;
@@ -315,11 +315,12 @@ export interface ReceivedEvent {
   readonly change: ClusterStateChange__Output;
 }
 
+/** Records the events of a `WatchClusterState` stream. */
 export class TestWatch {
   readonly events: ReceivedEvent[] = [];
   endError: ServiceError | undefined;
   readonly #stream: ClientReadableStream<ClusterStateEvent__Output>;
-  #wake: () => void = () => undefined;
+  #wakeWaiter: () => void = () => undefined;
 
   constructor(stream: ClientReadableStream<ClusterStateEvent__Output>) {
     this.#stream = stream;
@@ -331,27 +332,26 @@ export class TestWatch {
         bytes: event.payload.length,
         change: messages.ClusterStateChange.deserialize(event.payload),
       });
-      this.#wake();
+      this.#wakeWaiter();
     });
     stream.on("error", (error: ServiceError) => {
       this.endError = error;
-      this.#wake();
+      this.#wakeWaiter();
     });
   }
 
   async until(isDone: (watch: TestWatch) => boolean): Promise<void> {
     while (!isDone(this)) {
       await new Promise<void>((resolve) => {
-        this.#wake = resolve;
+        this.#wakeWaiter = resolve;
       });
     }
   }
 
   /** Resolves when all events of the version have arrived. */
   async untilVersion(version: number): Promise<void> {
-    await this.until(({ events }) =>
-      events.some((event) => event.version >= version && event.last),
-    );
+    const endsVersion = (event: ReceivedEvent): boolean => event.version >= version && event.last;
+    await this.until(({ events }) => events.some(endsVersion));
   }
 
   /** Stops reading, so that flow control holds the server back. */

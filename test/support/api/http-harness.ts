@@ -42,7 +42,7 @@ export class HttpHarness {
     this.controlPlane.accept(nodeRegister("n2"));
   }
 
-  /** Makes the node report a dangling index with one shard: on its disk, but not in the state. */
+  /** Makes the node report a dangling index (on disk, but not in the state) with one shard. */
   reportDanglingIndex(indexName: string, nodeId: string): void {
     const indexUuid = `${indexName}-uuid`;
     const copy = { indexUuid, allocationId: "a", primaryTerm: 3, docsCount: 1 };

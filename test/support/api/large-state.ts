@@ -16,7 +16,7 @@ export interface StateSize {
   readonly nodes: number;
 }
 
-/** The IDs are as long as typical host names. */
+/** Returns a node ID that is as long as a typical host name. */
 function nodeIdOf(number: number): string {
   return `data-node-${String(number).padStart(4, "0")}`;
 }
@@ -39,7 +39,7 @@ export function largeState(size: StateSize): ClusterState {
   };
 }
 
-/** Returns the state after one shard has moved to another node. */
+/** Returns the next version of the state, in which shard 0 of an index is on another node. */
 export function withMovedShard(state: ClusterState, indexNumber: number): ClusterState {
   const name = indexNameOf(indexNumber);
   const record = state.indices.get(name);

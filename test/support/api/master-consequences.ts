@@ -1,4 +1,4 @@
-/** Computes the warnings that `status` would print, for tests whose masters have no API. */
+/** Computes the warnings of `quidditch-admin status`, for tests whose masters have no API. */
 import { masterFindings } from "../../../src/api/findings/master-findings.js";
 import { initialState } from "../../../src/state/model/model.js";
 
@@ -6,6 +6,7 @@ interface Master {
   readonly nodeId: string;
   readonly isVoter: boolean;
   readonly isResponding: boolean;
+  /** True for a standby learner, which can replace a lost voter. */
   readonly spare?: boolean | undefined;
   /** True for a learner that becomes a voter once it has caught up. */
   readonly promotes: boolean;

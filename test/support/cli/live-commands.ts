@@ -1,11 +1,11 @@
 /**
  * Commands of quidditch-admin with their expected output. They run in this order against a live
- * cluster with the masters m1 to m3 and the data nodes n1 to n3. test/e2e/cli.test.ts runs them,
- * and replaces the words in braces with addresses, paths and IDs.
+ * cluster with the masters m1 to m3 and the data nodes n1 to n3. Before test/e2e/cli.test.ts runs
+ * a command, it replaces the placeholders in braces with addresses, paths and IDs.
  */
 import { exitCode, type ExitCode, refusedExit as refused } from "../../../src/base/errors.js";
 
-/** A command that has the flag `--json` runs twice: first with text output, then with JSON. */
+/** A command that supports `--json` runs twice: first with text output, then with JSON. */
 export interface LiveCommand {
   readonly line: string;
   readonly output: RegExp;

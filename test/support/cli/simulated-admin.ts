@@ -1,4 +1,4 @@
-/** Runs quidditch-admin in virtual time, with the real API handlers and the real controller. */
+/** Runs quidditch-admin in virtual time, against a leader's real API handlers and controller. */
 import { Metadata, type ServiceError, status } from "@grpc/grpc-js";
 
 import type { ServerDeps } from "../../../src/api/deps.js";
@@ -41,17 +41,16 @@ export async function runSimulatedAdmin(
   }
   const terminal = new RecordedTerminal();
   const context = { clock: leader.clock, terminal, json: false, userName: "eve" };
-  const exit = await invocation
-    .run({ ...context, client: clientOf(leader) } as Partial<CommandContext> as CommandContext)
-    .catch((thrown: unknown) => {
-      if (!(thrown instanceof FatalError)) throw thrown;
-      terminal.err(thrown.message);
-      return thrown.exit;
-    });
+  const partialContext = { ...context, client: clientOf(leader) } as Partial<CommandContext>;
+  const exit = await invocation.run(partialContext as CommandContext).catch((thrown: unknown) => {
+    if (!(thrown instanceof FatalError)) throw thrown;
+    terminal.err(thrown.message);
+    return thrown.exit;
+  });
   return { exit, output: [...terminal.stdout, ...terminal.stderr].join("\n") };
 }
 
-/** Returns the CLI's client for the leader. It supports neither streams nor other masters. */
+/** Returns a client for the CLI that calls only this leader. Streams are not supported. */
 export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks = {}): MasterClient {
   const { clock, plane } = leader;
   const service = serviceOf(leader);

@@ -16,7 +16,7 @@ import { clientOf, type Leader } from "./simulated-admin.js";
 
 export { type Leader, serviceOf } from "./simulated-admin.js";
 
-/** Replaces the operator's restart command. Resolves with an error text if it fails. */
+/** Fakes the shell command that restarts a node. On failure, resolves with an error text. */
 export type Restart = (nodeId: string, signal: AbortSignal) => Promise<string | undefined>;
 
 /** One simulated process of quidditch-admin. The constructor starts it. */
@@ -26,8 +26,9 @@ export class SimulatedRollout {
   readonly commands: string[] = [];
   /** Exit status. Undefined while the rollout runs, and -1 after an unexpected error. */
   exit: number | undefined;
+  /** Message of the error that ended the rollout, or empty. */
   error = "";
-  /** Called before each call is sent. */
+  /** Runs before each gRPC call to the leader. */
   beforeCall: (method: string) => Promise<void> | void = () => undefined;
   #isKilled = false;
 
@@ -68,7 +69,7 @@ export class SimulatedRollout {
     );
   }
 
-  /** The process makes no further call. Restart commands that it has started continue. */
+  /** Stops all further calls to the leader. Restart commands that have started continue. */
   kill(): void {
     this.#isKilled = true;
   }
@@ -119,9 +120,8 @@ export class RolloutFixture {
     }
     for (let n = 0; n < layout.nodesCount; n += 1) {
       const labels = zones.length === 0 ? {} : { zone: zones[n % zones.length] ?? "" };
-      inBackground(
-        cluster.addNode(`n${String(n + 1)}`, { labels, equipment: { recoveryMs } }).start(),
-      );
+      const node = cluster.addNode(`n${String(n + 1)}`, { labels, equipment: { recoveryMs } });
+      inBackground(node.start());
     }
     await cluster.clock.advance(3_000);
     for (let n = 1; n <= layout.indicesCount; n += 1) {
@@ -136,7 +136,7 @@ export class RolloutFixture {
     return this.cluster.plane.fixture.state;
   }
 
-  /** The index has the default delay of 60 s before a lost node's copies are rebuilt elsewhere. */
+  /** Creates an index that waits 60 s (the default) before it rebuilds a lost node's copies. */
   async createIndex(name: string, numberOfShards: number, numberOfReplicas: number): Promise<void> {
     const tiering = { defaultTier: "", tierRules: {} };
     const settings = { numberOfShards, numberOfReplicas, tiering, delayedTimeoutMs: 60_000 };
@@ -170,7 +170,7 @@ export class RolloutFixture {
     };
   }
 
-  /** Nodes with an even number unregister, as after SIGTERM. The others are killed. */
+  /** Stops n2, n4, … gracefully, as SIGTERM does. Kills n1, n3, … */
   async stop(nodeId: string): Promise<void> {
     const node = this.cluster.node(nodeId);
     this.stopped.push(nodeId);
@@ -178,7 +178,7 @@ export class RolloutFixture {
     else node.crash();
   }
 
-  /** Elects a new leader after `electionMs`. It inherits the cluster state, but nothing else. */
+  /** Kills the leader. After `electionMs`, a new leader starts with only the cluster state. */
   async killLeader(electionMs: number): Promise<void> {
     const { plane, clock } = this.cluster;
     plane.loseAllMembers();
@@ -209,9 +209,8 @@ export class RolloutFixture {
         this.redShardsCountMax = Math.max(this.redShardsCountMax, clusterHealth(after).redShards);
         for (const change of changes) {
           if (change.kind !== "shard") continue;
-          const originalCopies = initialIndices
-            .get(change.indexName)
-            ?.shards[change.shard]?.copies.filter(isActive);
+          const originalShard = initialIndices.get(change.indexName)?.shards[change.shard];
+          const originalCopies = originalShard?.copies.filter(isActive);
           for (const { state, nodeId } of change.after?.copies ?? []) {
             if (state !== "INITIALIZING" || originalCopies === undefined) continue;
             if (originalCopies.some((copy) => copy.nodeId === nodeId)) continue;

@@ -26,7 +26,7 @@ import { loadItems } from "../storage/load-items.js";
 import { encodeAppend } from "../../../src/storage/wal/record.js";
 import { openBlockingLog } from "../storage/wal-fixtures.js";
 
-/** Writes garbage into the sector after the last log batch. A power loss cannot cause this. */
+/** Writes garbage into the sector after the end of the Raft log. No power loss can cause this. */
 export function damageTail(paths: DataPaths): void {
   const { file, end } = logEnd(paths);
   const bytes = readFileSync(file);
@@ -35,7 +35,7 @@ export function damageTail(paths: DataPaths): void {
   writeFileSync(file, bytes);
 }
 
-/** Flips a bit in the last batch of the log, which was synced and acknowledged. */
+/** Flips a bit in the log's last batch of records. That batch was synced and acknowledged. */
 export function damageLastBatch(paths: DataPaths): void {
   const { file, end } = logEnd(paths);
   flipBit(file, end - 1);
@@ -68,7 +68,7 @@ export function tearTail(paths: DataPaths): void {
   writeFileSync(file, bytes);
 }
 
-/** Returns the path of the log's newest segment, and the offset after its last non-zero byte. */
+/** Returns the log's newest segment file, and the offset after the file's last non-zero byte. */
 export function logEnd(paths: DataPaths): { readonly file: string; readonly end: number } {
   const name = readdirSync(paths.wal)
     .filter((entry) => entry.endsWith(".wal"))
@@ -109,7 +109,7 @@ export function copyDirectory(directory: string): () => void {
   };
 }
 
-/** Applies a command to the state store only, not to the log. Updates the stored hash to match. */
+/** Applies a command to the stored cluster state and its hash, but not to the log. */
 export async function alterStoredState(paths: DataPaths, command: Command): Promise<void> {
   const disk = createDisk();
   const bootId = readBootId(disk);

@@ -1,6 +1,6 @@
 /**
- * The network between masters in one process. Each master uses it through a `FakeTransport`. A
- * subclass decides when a frame (a unit of transmission) arrives, and which faults occur. In
+ * A fake network between masters in one process. Each master has a `FakeTransport`, the `Peer`
+ * here. A subclass decides when a frame (a batch of messages) arrives, and which faults occur. In
  * `MemoryNetwork` the test injects faults, and in `SimNetwork` a seed selects them.
  */
 import type { Clock } from "../../../src/base/clock.js";
@@ -28,7 +28,7 @@ export interface PeerCall<Peer, T> {
 export interface NetworkOptions {
   /** True if members connect as soon as they know each other, not with their first message. */
   readonly connectsEagerly: boolean;
-  /** True if reports, probes and admin calls are encoded and decoded as on a real network. */
+  /** True if state reports, probes and admin calls are encoded and decoded, as in production. */
   readonly encodesCalls: boolean;
 }
 
@@ -45,7 +45,7 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
   onGone: (observerIndex: number, member: MemberId) => void = () => undefined;
   /** Called when the transfer of a snapshot begins. */
   onSnapshotOpened: () => void = () => undefined;
-  /** Returns true if the response to this forwarded proposal is replaced by an error. */
+  /** Returns true to fail the leader's response to a proposal that a follower has forwarded. */
   breaksForward: (request: ForwardRequest, receiver: Peer) => boolean = () => false;
   /** If false, every peer counts as connected, so no member searches for a peer's new address. */
   tracksConnections = true;
@@ -63,6 +63,7 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
   /** Filters or changes a frame on arrival. Returns the messages for the receiver. */
   abstract onReceive(from: Peer, to: Peer, frame: readonly Message[]): readonly Message[];
 
+  /** Called when a follower forwards a proposal to the leader. */
   abstract onForward(request: ForwardRequest): void;
 
   /** Returns true if a frame to a member that is down fails visibly, false if it is just lost. */

@@ -45,7 +45,7 @@ import {
 /** Maximum time for which the receiver of a snapshot waits for the next chunk. */
 const chunkTimeoutMs = 3000;
 
-/** The event loop of the process that owns a transport. Its callbacks wait during a pause. */
+/** The event loop of a master's process, such as a `ProcessLoop`. A test can pause or end it. */
 interface HostLoop {
   readonly clock: Clock;
   readonly isRunning: boolean;
@@ -65,9 +65,9 @@ export class FakeTransport implements Transport {
   readonly #acceptedPeers = new Set<FakeTransport>();
   /** Addresses of guests: connected peers that are not in the membership. */
   readonly #guests = new Map<MemberId, string>();
-  /** Addresses at which members were last seen. They can differ from those in the membership. */
+  /** Last seen address of each member, which can differ from its address in the membership. */
   readonly #seenAddresses = new Map<MemberId, string>();
-  /** Peers that rejected this member's hello as `superseded` by a newer incarnation. */
+  /** Peers that rejected this member's hello, because they know a newer incarnation. */
   readonly #rejectedBy = new WeakSet<FakeTransport>();
   #cluster: ClusterPeers | undefined;
   #droppedCount = 0;
@@ -220,6 +220,7 @@ export class FakeTransport implements Transport {
     return address === undefined ? undefined : this.#network.at(address)?.options;
   }
 
+  /** Returns the member's address if a connection to that member would be accepted. */
   connectedAt(member: MemberId): string | undefined {
     const address = this.#addressOf(member);
     if (!this.#network.tracksConnections || address === undefined) return address;
@@ -270,7 +271,7 @@ export class FakeTransport implements Transport {
       return;
     }
     this.#network.deliver(this, other, () => {
-      if (this.#connect(other, to)) onArrival(other);
+      if (this.#handshake(other, to)) onArrival(other);
     });
   }
 
@@ -279,8 +280,8 @@ export class FakeTransport implements Transport {
     for (const memberId of this.#peerIds) this.#sendToPeer(memberId, () => undefined);
   }
 
-  /** Sends the hello, unless `other` has already accepted one. Returns true if it is accepted. */
-  #connect(other: FakeTransport, to: MemberId): boolean {
+  /** Returns true if `other` accepts this member. Sends a hello, unless one was accepted before. */
+  #handshake(other: FakeTransport, to: MemberId): boolean {
     if (other.options.memberId === to && other.#acceptedPeers.has(this)) return true;
     const refusal = other.#receiveHello(this, to);
     if (refusal === undefined) other.#acceptedPeers.add(this);
@@ -295,11 +296,8 @@ export class FakeTransport implements Transport {
     senderId: MemberId = this.options.memberId,
   ): void {
     this.#network.deliver(this, other, () => {
-      reportRefusal(
-        { memberId: senderId, address: this.options.peerAddress },
-        refusal,
-        other.handlers,
-      );
+      const sender = { memberId: senderId, address: this.options.peerAddress };
+      reportRefusal(sender, refusal, other.handlers);
     });
   }
 
@@ -335,7 +333,8 @@ export class FakeTransport implements Transport {
     if (refusal?.code === "superseded") from.#rejectedBy.add(this);
     if (refusal !== undefined) return refusal;
     const isMember = this.#cluster?.members.some((member) => member.memberId === memberId) === true;
-    (isMember ? this.#seenAddresses : this.#guests).set(memberId, from.options.peerAddress);
+    const addresses = isMember ? this.#seenAddresses : this.#guests;
+    addresses.set(memberId, from.options.peerAddress);
     return undefined;
   }
 

@@ -7,13 +7,12 @@ import type { SimCluster } from "./sim-cluster.js";
 const callOptions = { origin: "test", budgetMs: 8000 } as const;
 
 export async function createIndexAt(cluster: SimCluster, at: number, name: string): Promise<void> {
-  const { result } = await cluster.settle(
-    cluster.plane(at).propose(indexCreate(name), callOptions),
-  );
+  const proposal = cluster.plane(at).propose(indexCreate(name), callOptions);
+  const { result } = await cluster.settle(proposal);
   expect(result.ok).toBe(true);
 }
 
-/** Initializes the cluster at feature version 1, which has no spares and rejects empty disks. */
+/** Initializes the cluster at feature version 1: no standby members, no rejoin with empty disks. */
 export async function initWithoutSpares(cluster: SimCluster): Promise<void> {
   const { clusterUuid } = cluster.member(0);
   const command = { kind: "cluster.init", clusterName: "test", clusterUuid } as const;

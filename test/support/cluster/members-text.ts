@@ -4,10 +4,11 @@ export interface MemberSummary {
   /** Number of the machine, a single digit. */
   readonly machine: number;
   readonly isVoter: boolean;
+  /** True if the member is unreachable. */
   readonly isAway: boolean;
   /** True if the machine was reinstalled, and so has a new member ID. */
   readonly isNew: boolean;
-  /** True for a standby learner. If `promotes` is also true, it is a demoted voter. */
+  /** True for a standby learner. A member with both `spare` and `promotes` is a demoted voter. */
   readonly spare?: boolean | undefined;
   /** True if the member becomes a voter once it has caught up. */
   readonly promotes: boolean;

@@ -1,5 +1,5 @@
 /**
- * The network between masters in unit tests. Frames go through their real encoding, and arrive in
+ * The `FakeNetwork` of unit tests. Messages go through their real encoding, and arrive in their
  * order in the next iteration of the event loop. Faults occur only if the test injects them.
  */
 import type { Message } from "../../../src/raft/types.js";
@@ -35,7 +35,7 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
     if (this.#areConnected(from, to)) to.loop.soon(onArrival);
   }
 
-  /** Probes and snapshots have no timeout, because a real disk is slow in virtual time. */
+  /** Probes and snapshots have no timeout, because virtual time runs ahead of the real disk. */
   override async call<T>(from: FakeTransport, call: PeerCall<FakeTransport, T>): Promise<T> {
     const { kind, address, noResponseError, serve } = call;
     if (kind === "forward") return this.#forward(from, call);

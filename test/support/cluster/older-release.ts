@@ -1,9 +1,9 @@
-/** Imitates a master of release 0.5, whose hello (its first message) has no incarnation number. */
+/** Imitates the hello (first message of a connection) of release 0.5, which has no incarnation. */
 import { rejectHello } from "../../../src/net/peers/greeting.js";
 import type { PeerAddress, RefusalCode } from "../../../src/net/peers/types.js";
 import type { SimCluster } from "./sim-cluster.js";
 
-/** Returns the code with which member `at` refuses such a hello, or undefined if it accepts. */
+/** Sends that hello to the member with index `at`. Returns the refusal code, if there is one. */
 export function greetAsOlderRelease(
   cluster: SimCluster,
   at: number,

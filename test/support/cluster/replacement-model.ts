@@ -38,14 +38,17 @@ import { majorityCount } from "../../../src/raft/quorum.js";
 import type { MembershipChange } from "../../../src/raft/types.js";
 import { membersText } from "./members-text.js";
 
+/** Members are identified by member ID. */
 export interface ModelOptions {
   readonly voters: readonly number[];
+  /** Standby learners, which can replace lost voters. */
   readonly spares?: readonly number[];
+  /** Number of checks after which an unreachable member counts as lost. */
   readonly lostAfterChecks?: number;
   readonly zones?: Readonly<Record<number, string>>;
 }
 
-/** A machine's member ID is its number. After a reinstallation, it is the number plus this. */
+/** Machine 3 has the member ID 3. After a reinstallation, it has the ID 3 + `newIdOffset`. */
 const newIdOffset = 10;
 
 export class ReplacementModel {
@@ -64,17 +67,19 @@ export class ReplacementModel {
   readonly bootstrapSteps: BootstrapStep[] = [];
   /** Latest result of `nextChange`. */
   decision: Decision = { kind: "none" };
+  /** Version 9 is the first with spares. */
   featureVersion = 9;
+  /** True while the leader runs another membership change. */
   isBusy = false;
   lostAfterChecks: number;
   #second = 0;
   readonly #stopped = new Set<number>();
   readonly #matchIndexes = new Map<number, number>();
   #leader: number | undefined;
-  #watch = new MemberWatch();
+  #memberWatch = new MemberWatch();
   readonly #bootstrapRecord: BootstrapRecord;
   /** Reinstalled machines that are not members again yet. */
-  readonly #applicants = new Set<PeerAddress>();
+  readonly #rejoining = new Set<PeerAddress>();
 
   constructor({ voters, spares = [], lostAfterChecks = 3, zones = {} }: ModelOptions) {
     this.lostAfterChecks = lostAfterChecks;
@@ -127,7 +132,7 @@ export class ReplacementModel {
   reinstall(...machines: readonly number[]): void {
     this.stop(...machines);
     for (const machine of machines) {
-      this.#applicants.add({ ...peer(machine), memberId: machine + newIdOffset });
+      this.#rejoining.add({ ...peer(machine), memberId: machine + newIdOffset });
     }
   }
 
@@ -154,12 +159,12 @@ export class ReplacementModel {
     this.#elect();
     if (this.#leader === undefined) return;
     this.#changeAutomatically(this.#observe(this.#leader));
-    for (const applicant of this.#applicants) this.#tryRejoin(applicant, this.#leader);
+    for (const rejoiner of this.#rejoining) this.#tryRejoin(rejoiner, this.#leader);
   }
 
-  /** Lets a reinstalled machine probe its peers, and replace its old member if the rules allow. */
-  #tryRejoin(applicant: PeerAddress, leader: number): void {
-    const { memberId: newMemberId, nodeId, address } = applicant;
+  /** A reinstalled machine probes its peers, and replaces its old identity if the rules allow. */
+  #tryRejoin(rejoiner: PeerAddress, leader: number): void {
+    const { memberId: newMemberId, nodeId, address } = rejoiner;
     const probe = (member: PeerAddress): ProbedAddress => ({
       address: member.address,
       response: this.#probe(member.address),
@@ -167,7 +172,7 @@ export class ReplacementModel {
     const { members: founders } = this.#bootstrapRecord;
     const peers = founders.map((member) => member.address);
     const self = {
-      ...applicant,
+      ...rejoiner,
       nonce: newMemberId,
       peers,
       joining: false,
@@ -186,20 +191,20 @@ export class ReplacementModel {
       reason,
     } as const;
     const view = this.#viewOf(leader);
-    const { awayChecks = 0 } = this.#watch.members.get(memberId) ?? {};
+    const { awayChecks = 0 } = this.#memberWatch.members.get(memberId) ?? {};
     const absence = { awayChecks, lostAfterChecks: this.lostAfterChecks };
     if (emptyDiskProblem(view, request, absence) !== undefined) return;
     const newcomer = assertDefined(this.#probe(address), "the process responds");
     this.run(planRejoin(view, newcomer, request, !this.isAway(memberId)));
-    this.#applicants.delete(applicant);
+    this.#rejoining.delete(rejoiner);
   }
 
   /** Returns the probe response of the process at `address`, or undefined if none runs there. */
   #probe(address: string): PeerProbeResponse | undefined {
     const { members, membership, removed } = this.directory;
-    const applicant = [...this.#applicants].find((member) => member.address === address);
+    const rejoiner = [...this.#rejoining].find((member) => member.address === address);
     const running =
-      applicant ??
+      rejoiner ??
       members.find((member) => member.address === address && !this.isAway(member.memberId));
     if (running === undefined) return undefined;
     const { memberId, nodeId } = running;
@@ -218,7 +223,7 @@ export class ReplacementModel {
       featureVersion: this.featureVersion,
       peers: this.#bootstrapRecord.members.map((member) => member.address),
     };
-    if (applicant !== undefined) return emptyDiskResponse;
+    if (rejoiner !== undefined) return emptyDiskResponse;
     const current = members.map((member) => {
       const suffrage = membership.voters.includes(member.memberId) ? "voter" : "learner";
       return { ...member, suffrage } as const;
@@ -247,7 +252,7 @@ export class ReplacementModel {
     this.run(this.decision.plan);
   }
 
-  /** Keeps a reachable leader, or elects the first reachable voter. Both need a majority. */
+  /** With a majority, keeps a reachable leader or elects the first reachable voter. */
   #elect(): void {
     const { voters } = this.directory.membership;
     const reachable = voters.filter((voter) => !this.#stopped.has(voter));
@@ -255,7 +260,7 @@ export class ReplacementModel {
     const keepsLeading = leader !== undefined && reachable.includes(this.#leader ?? 0);
     if (keepsLeading) return;
     this.#leader = leader;
-    this.#watch = new MemberWatch();
+    this.#memberWatch = new MemberWatch();
   }
 
   /** Replicates the log, and returns what the leader `selfId` then knows about the members. */
@@ -273,13 +278,13 @@ export class ReplacementModel {
       isJoining: promotes && spare !== true,
     }));
     const { voters } = membership;
-    this.#watch.check(observed, {
+    this.#memberWatch.check(observed, {
       term: 1,
       lastLogIndex,
       voters,
       lostAfterChecks: this.lostAfterChecks,
     });
-    const members = [...this.#watch.members].map(([id, counts]) => {
+    const members = [...this.#memberWatch.members].map(([id, counts]) => {
       const release = this.release.get(id) ?? "1";
       return [id, { ...counts, isDiskLow: this.diskLow.has(id), release }] as const;
     });
@@ -287,7 +292,7 @@ export class ReplacementModel {
       view: this.#viewOf(selfId),
       lostAfterChecks: this.lostAfterChecks,
       isBusy: this.isBusy,
-      checksSinceChange: this.#watch.checksSinceChange,
+      checksSinceChange: this.#memberWatch.checksSinceChange,
       members: new Map(members),
     };
   }

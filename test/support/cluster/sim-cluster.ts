@@ -1,8 +1,8 @@
 /**
  * A cluster of masters in one process, for unit tests: the real control plane, log, snapshots and
  * state store, with a network in memory. Methods identify a member by its zero-based index `at`.
- * Virtual time advances only while a test waits, by 1 ms per iteration of the event loop. Long
- * waits are therefore fast, and do not depend on the machine's speed.
+ * Virtual time advances only while a test waits, by 1 ms per iteration of the event loop, so long
+ * waits are fast and do not depend on the machine's speed.
  */
 import { cpSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -40,7 +40,7 @@ export interface SimClusterOptions {
   readonly walSegmentBytes?: number;
   /** If true, `peers` lists host names, while each member advertises its IP address. */
   readonly named?: boolean;
-  /** A folder from {@link SimCluster.copyDataTo}. The members start with a copy of its data. */
+  /** A folder that {@link SimCluster.copyDataTo} wrote. The members start with a copy of it. */
   readonly from?: string;
 }
 
@@ -54,7 +54,7 @@ interface RunningMember {
 }
 
 const rareSnapshots: SnapshotPolicy = { entriesCount: 1_000_000, logBytes: 2 ** 40 };
-/** Limit of `#creditMs`, so that virtual time does not race after this thread was blocked. */
+/** Maximum virtual time that `SimCluster.#step` catches up after this thread was blocked. */
 const creditMsMax = 50;
 /** Virtual time after which a wait counts as failed. */
 const waitTimeoutMs = 60_000;
@@ -73,10 +73,10 @@ export class SimCluster {
   readonly #random: Random;
   readonly #running: (RunningMember | undefined)[] = [];
   #joiningCount = 0;
-  /** Queue of restarts. A member that is invited to found a cluster restarts with new peers. */
+  /** Queued restarts of members that received new `peers` in an invitation to found a cluster. */
   #invitedRestarts: Promise<void> = Promise.resolve();
   #lastStepRealMs = performance.now();
-  /** Virtual time that `#step` may still advance. It grows as real time passes. */
+  /** Virtual time by which `#step` may still advance the clock. Grows as real time passes. */
   #creditMs = 0;
 
   private constructor(options: SimClusterOptions) {
@@ -97,7 +97,7 @@ export class SimCluster {
     cpSync(this.#directory, folder, { recursive: true });
   }
 
-  /** Starts all members; they form their cluster when time passes. */
+  /** Starts all members without waiting for a leader. */
   static async start(options: SimClusterOptions): Promise<SimCluster> {
     const cluster = new SimCluster(options);
     for (let at = 0; at < options.size; at += 1) await cluster.restart(at);
@@ -225,6 +225,7 @@ export class SimCluster {
     }
   }
 
+  /** Advances the virtual time by `ms`. */
   async pass(ms: number): Promise<void> {
     const endMs = this.clock.monotonicMs() + ms;
     await this.until("time passes", () => this.clock.monotonicMs() >= endMs);
@@ -341,7 +342,7 @@ export class SimCluster {
   }
 
   /**
-   * Advances virtual time by up to 1 ms. It runs at most `speedupMax` times as fast as real time,
+   * Advances by up to 1 ms. Virtual time runs at most `speedupMax` times as fast as real time,
    * so that the real disk causes no timeouts. The limit is lower while members join.
    */
   async #step(): Promise<void> {

@@ -30,26 +30,24 @@ export function messagesThroughWire(messages: readonly Message[]): Message[] {
 export function reportThroughWire(report: StateReport): StateReport {
   const { Stream } = wire.PeerService.service;
   const bytes = Stream.requestSerialize({ report: encodeReport(report) });
-  return decodeReport(
-    assertDefined(Stream.requestDeserialize(bytes).report ?? undefined, "the report"),
-  );
+  const frame = Stream.requestDeserialize(bytes);
+  return decodeReport(assertDefined(frame.report ?? undefined, "the report"));
 }
 
 export function probeThroughWire(response: PeerProbeResponse): PeerProbeResponse {
   const { Probe } = wire.PeerService.service;
-  return decodeProbe(Probe.responseDeserialize(Probe.responseSerialize(encodeProbe(response))));
+  const bytes = Probe.responseSerialize(encodeProbe(response));
+  return decodeProbe(Probe.responseDeserialize(bytes));
 }
 
 export function callThroughWire(call: AdministerCall): AdministerCall {
   const { Administer } = wire.PeerService.service;
-  return decodeAdminister(
-    Administer.requestDeserialize(Administer.requestSerialize(encodeAdminister(call))),
-  );
+  const bytes = Administer.requestSerialize(encodeAdminister(call));
+  return decodeAdminister(Administer.requestDeserialize(bytes));
 }
 
 export function resultThroughWire(result: AdministerResult): AdministerResult {
   const { Administer } = wire.PeerService.service;
-  return decodeAdministered(
-    Administer.responseDeserialize(Administer.responseSerialize(encodeAdministered(result))),
-  );
+  const bytes = Administer.responseSerialize(encodeAdministered(result));
+  return decodeAdministered(Administer.responseDeserialize(bytes));
 }

@@ -20,7 +20,6 @@ import type {
 } from "../../../src/cluster/control-plane.js";
 import type { Command } from "../../../src/state/commands.js";
 
-/** Options with a timeout instead of the deadline. */
 export type WithTimeout<T extends CallOptions> = Omit<T, "deadlineMs"> & {
   readonly budgetMs: number | undefined;
 };

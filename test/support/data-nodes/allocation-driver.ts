@@ -1,7 +1,7 @@
 /**
  * Runs the leader's shard allocation synchronously on a {@link StateFixture}, without nodes or
- * timers. First, `computeMoves` runs the planner. Then `plan` decides which copies to assign or move
- * now. Each applied decision is recorded in `steps`.
+ * timers. First, `computeMoves` computes the moves that would balance the cluster. Then `plan`
+ * decides which copies to assign or move now. Each applied decision is recorded in `steps`.
  */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
@@ -27,7 +27,7 @@ export interface AllocationStep {
   readonly reason: string;
   /** Previous node of the copy. Empty if it was unassigned. */
   readonly from: string;
-  /** The view's counter of topology changes at the time of the decision. */
+  /** `ClusterView.topologyNo`, the counter of topology changes, at the time of the decision. */
   readonly topologyNo: number;
 }
 
@@ -71,7 +71,7 @@ export class AllocationDriver {
     return applied;
   }
 
-  /** Sets the desired moves directly, as if the planner had computed them. */
+  /** Sets the moves that `plan` works towards, as if `computeMoves` had computed them. */
   setDesiredMoves(moves: readonly DesiredMove[], isFinal = true): void {
     this.#planNo += 1;
     const { topologyNo, indicesNo, state } = this.view;
@@ -99,7 +99,8 @@ export class AllocationDriver {
     }));
     planner.feed(ready);
     planner.begin({ nowMs: this.nowMs });
-    while (planner.step(1_000_000) === "more");
+    const workUnitsPerStep = 1_000_000;
+    while (planner.step(workUnitsPerStep) === "more");
     const result = planner.result();
     this.setDesiredMoves(result.moves);
     return result;

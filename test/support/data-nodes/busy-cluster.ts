@@ -14,21 +14,20 @@ const meanShardBytes = 10 * 2 ** 30;
 
 export class BusyCluster {
   readonly harness: LeaderFixture;
-  /** True workload of one copy, in milliseconds of work per second, by shard key. */
+  /** True workload of one copy, in milliseconds of work per second, by shard key (`logs/0`). */
   readonly workloads: Map<string, number> = new Map<string, number>();
-  /** Maximum relative error of a report. */
+  /** Maximum relative error of a reported workload. */
   noiseRatio = 0.4;
   /** Time to copy a shard of the mean size. */
   recoveryMs = 50;
   readonly #random: Random;
-  /** Size of one copy, by shard key. */
-  readonly #bytes = new Map<string, number>();
+  readonly #bytesByShard = new Map<string, number>();
   readonly #nodeIds: string[] = [];
   /** Sequence number of the last move before `ageTwoHours`. `moves` returns only later ones. */
   #sinceSeq = 0;
 
-  private constructor(harness: LeaderFixture, seed: number) {
-    this.harness = harness;
+  private constructor(leader: LeaderFixture, seed: number) {
+    this.harness = leader;
     this.#random = createRandom(seed);
   }
 
@@ -46,14 +45,14 @@ export class BusyCluster {
     count: number,
     { isMeasuring = true }: { isMeasuring?: boolean } = {},
   ): Promise<void> {
-    const { harness } = this;
+    const leader = this.harness;
     for (let added = 0; added < count; added += 1) {
-      const node = harness.addNode(`n${String(this.#nodeIds.length + 1)}`, true);
+      const node = leader.addNode(`n${String(this.#nodeIds.length + 1)}`, true);
       this.#nodeIds.push(node.nodeId);
-      node.bytesOf = (shard) => this.#bytes.get(keyOf(shard)) ?? 0;
+      node.bytesOf = (shard) => this.#bytesByShard.get(keyOf(shard)) ?? 0;
       node.onRecovery = (shard) => {
         const durationMs = Math.ceil((this.recoveryMs * node.bytesOf(shard)) / meanShardBytes);
-        harness.clock.after(durationMs, () => {
+        leader.clock.after(durationMs, () => {
           node.completeRecovery(keyOf(shard));
         });
       };
@@ -61,7 +60,7 @@ export class BusyCluster {
         node.workloadOf = (shard) =>
           this.#trueWorkload(keyOf(shard)) * this.#randomNear(1, this.noiseRatio);
       }
-      await harness.join(node);
+      await leader.join(node);
     }
     await this.advance(200);
   }
@@ -70,7 +69,7 @@ export class BusyCluster {
   async createIndex(name: string, shards: number, replicas = 1, hasData = true): Promise<string[]> {
     const keys = Array.from({ length: shards }, (_, shard) => shardKey(name, shard));
     for (const key of hasData ? keys : []) {
-      this.#bytes.set(key, Math.round(this.#randomNear(meanShardBytes, 0.5)));
+      this.#bytesByShard.set(key, Math.round(this.#randomNear(meanShardBytes, 0.5)));
     }
     await this.harness.createIndex(name, { numberOfShards: shards, numberOfReplicas: replicas });
     return keys;
@@ -84,14 +83,13 @@ export class BusyCluster {
   }
 
   /**
-   * Sets workloads so that 5 % of the shards have 80 % of the total. Within the hot and the cold
-   * group, shards differ by up to ±50 %.
+   * Sets workloads so that 5 % of the shards (hot) have 80 % of the total, and the others (cold)
+   * have 20 %. Within each group, shards differ by up to ±50 %.
    */
   skew(keys: readonly string[], meanWorkloadPerNode: number): void {
     const cold = [...keys];
-    const hot = Array.from({ length: keys.length / 20 }, () =>
-      cold.splice(this.#random.below(cold.length), 1),
-    ).flat();
+    const takeRandomKey = (): string[] => cold.splice(this.#random.below(cold.length), 1);
+    const hot = Array.from({ length: keys.length / 20 }, takeRandomKey).flat();
     // Each shard has two copies.
     const total = (meanWorkloadPerNode * this.#nodeIds.length) / 2;
     this.#distribute(hot, total * 0.8);
@@ -125,7 +123,7 @@ export class BusyCluster {
     if (!result.ok) throw new Error(result.message);
   }
 
-  /** Returns the true workload of each node. A copy counts on its source until it has moved. */
+  /** Returns the true workload of each node. A moving copy still counts on its old node. */
   workloadPerNode(): number[] {
     return this.#sumPerNode((key) => this.#trueWorkload(key));
   }

@@ -1,7 +1,7 @@
 /**
- * A fake data node without sockets, for tests of the leader's controller. It imitates a node with
- * all capabilities (optional features, such as fencing and peer recovery), or the data node written
- * in Go, which has none. A test can kill, silence and restart it, and wipe its disk.
+ * A fake data node without sockets, for tests of the leader's controller. It imitates either a node
+ * with all capabilities (optional features, such as fencing and peer recovery), or the older Go
+ * data node, which has none. A test can kill, silence and restart the fake, and wipe its disk.
  */
 import type { DiskStats, NodeCpuLoad } from "../../../src/placement/view/leader-stats.js";
 import { shardKey } from "../../../src/placement/view/cluster-view.js";
@@ -40,6 +40,7 @@ export class FakeDataNode {
   reportedProcessUuid = "";
   processUuid = "";
   engineKind: string | undefined;
+  /** Time since the last call from the Go implementation's REST front end. */
   coordinationCallAgeMs: number | undefined;
   disk: DiskStats | undefined;
   cpuLoad: NodeCpuLoad | undefined;
@@ -47,16 +48,17 @@ export class FakeDataNode {
   bytesOf: (shard: ReportedShard) => number = () => 0;
   /** Milliseconds per second that a started copy spends on searches. Undefined: not measured. */
   workloadOf: ((shard: ReportedShard) => number) | undefined;
+  /** Shard limit of the Go data node, or 0 for no limit. */
   maxShards = 0;
-  /** Error messages. Each shard request takes the first one, and fails with it. */
+  /** Error messages for the next shard requests (create, update, delete), oldest first. */
   readonly failures: string[] = [];
-  /** Number of upcoming shard requests that are lost. Their sender waits for its deadline. */
+  /** Number of upcoming shard requests that are lost, and so time out. */
   requestsToLoseCount = 0;
   /** Received shard requests, such as `create logs/0`. */
   readonly shardRequests: string[] = [];
-  /** The same requests in full. */
+  /** Received shard requests with all their fields. */
   readonly received: (ShardRequest & ShardRequestAuthority)[] = [];
-  /** UUID of the cluster and newest leader epoch that the node has accepted. */
+  /** Cluster UUID and newest leader epoch (Raft term) that the node has accepted. */
   clusterUuid = "";
   epoch = 0;
   /** Number of GetNodeStats calls so far. */
@@ -70,7 +72,7 @@ export class FakeDataNode {
   wait: (ms: number) => Promise<void> = () => Promise.resolve();
   /** If true, the node accepts every recovery and then discards it. */
   forgetsRecoveries = false;
-  /** Called when a copy begins to recover; the test decides when it ends. */
+  /** Called when a copy begins to recover. The test ends the recovery with `completeRecovery`. */
   onRecovery: (shard: ReportedShard) => void = () => undefined;
 
   constructor(nodeId: string, port: number, capable: boolean) {
@@ -80,7 +82,7 @@ export class FakeDataNode {
     this.reportedNodeId = nodeId;
   }
 
-  /** Keys of loaded shards, sorted. */
+  /** Sorted keys (`index/shard`) of the shards that the process has open. */
   get shards(): string[] {
     return [...this.#loadedShards.keys()].sort();
   }

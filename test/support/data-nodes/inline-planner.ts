@@ -1,6 +1,6 @@
 /**
- * Runs the planner in the caller's thread, in short slices. Each slice does a fixed amount of work,
- * so that simulations are repeatable. The daemon uses a worker thread instead:
+ * Runs the shard balancing planner in the caller's thread, in short slices. Each slice does a fixed
+ * amount of work, so that simulations are repeatable. A real master uses a worker thread instead:
  * src/placement/threads/worker-planner.ts.
  */
 import { assert } from "../../../src/base/assert.js";
@@ -35,7 +35,7 @@ export class InlinePlanner implements PlannerPort {
   feed(items: Iterable<FeedItem>): void {
     assert(!this.#isClosed, "a closed planner is not fed");
     for (const item of items) {
-      // `PlanRunner` accepts only packed items, as in the worker thread.
+      // `PlanRunner` accepts items only in the packed form in which a worker thread receives them.
       for (const packed of this.#packer.pack(item)) this.#runner.apply(packed);
     }
   }

@@ -1,6 +1,6 @@
 /**
- * A leader in memory: the real controller with a fake control plane, a virtual clock and fake data
- * nodes. Tests cause node events, advance the time, and read the state.
+ * A leader in memory: the real controller, which manages data nodes and shards, with a fake control
+ * plane, a virtual clock and fake data nodes. Tests change nodes, advance time, and read the state.
  */
 import { createRandom } from "../../../src/base/random.js";
 import { createController, type Controller } from "../../../src/data-nodes/controller.js";
@@ -34,8 +34,9 @@ export class LeaderFixture {
   readonly #nodes = new Map<string, FakeDataNode>();
   /** Number of new, empty replicas that the leader cancelled because they started too late. */
   lateReplicasCount = 0;
+  /** Duration of each recovery on a fake node. */
   recoveryMs = 50;
-  /** If true, the leader postpones its probes, as during a major garbage collection. */
+  /** If true, the leader postpones its health checks, as during a major garbage collection. */
   isCollectingGarbage = false;
   /** Log events of the controller, oldest first. */
   readonly logged: LogFields[] = [];
@@ -77,7 +78,7 @@ export class LeaderFixture {
     );
   }
 
-  /** Starts a leader with registered and probed nodes. */
+  /** Starts a leader whose data nodes are registered and have passed a health check. */
   static async start(options: {
     /** Number of nodes with all capabilities: n1, n2, … */
     readonly capable?: number;

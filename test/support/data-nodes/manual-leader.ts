@@ -1,7 +1,7 @@
 /**
  * Runs the leader's reconciliation of node reports with the cluster state, without timers. Each
- * change marks the affected shards for a check. A test decides when reports are requested, when
- * they arrive, and when marked shards are checked.
+ * new report or state change marks the affected shards for a check. A test decides when reports
+ * are requested, when they arrive, and when marked shards are checked.
  */
 import { nextDecisions } from "../../../src/placement/assignment/plan.js";
 import { assertDefined } from "../../../src/base/assert.js";
@@ -62,6 +62,7 @@ export class ManualLeader {
     };
     const shared = { controlPlane: plane, clock, epoch, signal, log: silentLogger };
     const workloads = new WorkloadTracker(view, plane);
+    const statsSources = { view, trackers, sizes, workloads, unfencedDelays, controlPlane: plane };
     this.#session = {
       ...shared,
       random,
@@ -76,11 +77,7 @@ export class ManualLeader {
       sizes,
       workloads,
       changedStats: new ChangedStats(),
-      leaderStats: (nowMs) =>
-        leaderStatsOf(
-          { view, trackers, sizes, workloads, unfencedDelays, controlPlane: plane },
-          nowMs,
-        ),
+      leaderStats: (nowMs) => leaderStatsOf(statsSources, nowMs),
       fence: new LeadershipFence({ ...shared, gapMs: Infinity, onConfirmed: markOpen }),
       proposer: new Proposer(shared),
       wake: () => undefined,
@@ -159,7 +156,7 @@ export class ManualLeader {
     }
   }
 
-  /** Returns the shards that need action but are not marked for a check, as `node shard`. */
+  /** Lists the shards that need action but are not marked for a check, such as `n1 logs/0`. */
   overlooked(): string[] {
     return this.trackers.flatMap((tracker) =>
       this.#driver.overlookedOn(tracker).map((key) => `${tracker.nodeId} ${key}`),

@@ -91,7 +91,7 @@ export function countsPerNode(
   return counts;
 }
 
-/** Builds the report of one shard. The default imitates a node without allocation IDs. */
+/** Builds a node's report of one shard. By default it has no allocation ID, as on a Go node. */
 export function shardReport(
   indexName: string,
   shard: number,
@@ -100,7 +100,7 @@ export function shardReport(
   return { ...emptyReport, indexName, shard, ...overrides };
 }
 
-/** Builds the report that agrees with the cluster state about the copy in `slot` of shard 0. */
+/** Builds a report that matches the cluster state, for copy number `slot` of shard 0. */
 export function reportedCopy(
   cluster: StateFixture,
   name: string,

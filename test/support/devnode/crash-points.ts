@@ -16,7 +16,7 @@ interface CrashResult {
   readonly hasCrashed: boolean;
 }
 
-/** Runs `work` on the disk until the crash point. After the crash, `work` does not continue. */
+/** Runs `work` on the disk until the chosen call. After the crash, `work` does not continue. */
 export async function crashAtCall(
   disk: MemoryFiles,
   { at, kind, isAfter }: CrashPoint,

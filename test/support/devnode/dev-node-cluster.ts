@@ -1,6 +1,6 @@
 /**
- * Data nodes and their leader in virtual time. The reference data nodes (src/devnode), the leader's
- * controller and the MasterService are real code. One cluster state in memory replaces consensus.
+ * Data nodes and one master, the leader, in virtual time. The reference data nodes (src/devnode),
+ * the leader's controller and its gRPC handlers are real code. A fake control plane replaces Raft.
  * A test controls leader changes, and the delays, losses and partitions of the network. `write`
  * acts as a client, and records which documents were acknowledged.
  */
@@ -64,7 +64,7 @@ export interface NetworkConditions {
 
 export const healthyNetwork: NetworkConditions = { delayMsMax: 2, lostOf1000: 0 };
 
-/** Leader epoch and state version with which a restored cluster starts. */
+/** Leader epoch (Raft term) and state version with which a restored cluster starts. */
 export interface RestoreCounters {
   readonly epoch: number;
   readonly version: number;
@@ -76,17 +76,17 @@ export class DevNodeCluster {
   readonly plane: FakeControlPlane = FakeControlPlane.withInvariantChecks();
   readonly controller: Controller;
   readonly nodes: Map<string, SimulatedNode> = new Map<string, SimulatedNode>();
-  /** Nodes that are not reference nodes, such as `LibraryNode`. The network reaches them, too. */
+  /** Nodes of other kinds, such as `LibraryNode`, that are connected to the network. */
   readonly otherNodes: ReachableNode[] = [];
   /** The disk of each node, by node ID. */
   readonly files: Map<string, MemoryFiles> = new Map<string, MemoryFiles>();
   /** Newest acknowledged write of each document, by `indexUuid/shard/id`. */
   readonly acknowledged: Map<string, AcknowledgedWrite> = new Map<string, AcknowledgedWrite>();
-  /** Bodies of later writes that were not acknowledged, by the keys of `acknowledged`. */
+  /** Bodies of the unacknowledged writes since then, with the same keys as `acknowledged`. */
   readonly #uncertainBodies = new Map<string, Set<string>>();
   /** Blocked directions: "n1 n2" drops messages from n1 to n2. The leader is named "master". */
   readonly cuts: Set<string> = new Set<string>();
-  /** Each reason that {@link restore} has reported for waiting. */
+  /** Reasons for which {@link restore} had to wait, oldest first. */
   readonly restoreWaits: string[] = [];
   networkConditions: NetworkConditions = healthyNetwork;
   pendingWritesCount = 0;
@@ -135,7 +135,7 @@ export class DevNodeCluster {
     });
   }
 
-  /** A cluster with a leader and nodes n1, n2, ... that have registered. */
+  /** Starts a leader and `count` registered data nodes: n1, n2, … */
   static async withNodes(seed: number, count: number): Promise<DevNodeCluster> {
     const cluster = new DevNodeCluster(seed);
     const uuid = "cluster-uuid-----------";
@@ -152,7 +152,7 @@ export class DevNodeCluster {
   addNode(nodeId: string, machine: SimulatedMachine = {}): SimulatedNode {
     const number = this.nodes.size + 1;
     const random = createRandom(number * 1_000 + this.random.below(1_000));
-    const syncMs = (): number => random.below(40) / 10;
+    const syncMs = (): number => random.below(40) / 10; // 0 to 3.9 ms
     const files = new MemoryFiles({ clock: this.clock, random, syncMs });
     const node = createSimulatedNode({
       nodeId,
@@ -188,7 +188,7 @@ export class DevNodeCluster {
     );
   }
 
-  /** Applies an operator's allocation command to a shard. Throws if it is rejected. */
+  /** Assigns or moves a copy, as an operator would. Throws if the command is rejected. */
   async decide(indexName: string, decision: PartialAssignment, shard = 0): Promise<void> {
     // Epoch 0 marks an operator's command, which is valid under any leader.
     const command = { ...this.plane.fixture.assignCommand(indexName, decision, shard), epoch: 0 };
@@ -206,8 +206,8 @@ export class DevNodeCluster {
   }
 
   /**
-   * Simulates the loss of all masters, and restores one from a backup. Its epoch and state version
-   * start at `initial`, by default far above all earlier values.
+   * Simulates the loss of all masters, and restores one from a backup. The epoch and the state
+   * version restart at `initial`, by default far above all earlier values.
    */
   async restore(backup: ClusterState, initial?: RestoreCounters): Promise<RestoreCounters> {
     const { plane, clock } = this;
@@ -388,17 +388,19 @@ export class DevNodeCluster {
             deadlineMs: call.deadlineMs,
           }),
         ),
-      callNode: (call) =>
-        this.#roundTrip({ from, to: this.#nameOf(call) }, () => routeTo(this.#reachable(), call)),
+      callNode: (call) => {
+        const to = this.#receiverIdOf(call);
+        return this.#roundTrip({ from, to }, () => routeTo(this.#allNodes(), call));
+      },
     };
   }
 
-  #reachable(): ReachableNode[] {
+  #allNodes(): ReachableNode[] {
     return [...this.nodes.values(), ...this.otherNodes];
   }
 
-  #nameOf(call: NetworkCall): string {
-    const node = this.#reachable().find(({ address }) => address === call.to);
+  #receiverIdOf(call: NetworkCall): string {
+    const node = this.#allNodes().find(({ address }) => address === call.to);
     return node?.nodeId ?? "unknown";
   }
 
@@ -432,7 +434,7 @@ export class DevNodeCluster {
     if (this.clock.isPaused && direction.endsWith(" master")) await this.clock.untilResumed();
   }
 
-  /** Commits a command. Throws if the state machine rejects it. */
+  /** Commits a command. Throws if the command is rejected. */
   async propose(command: Command): Promise<void> {
     const { result } = await this.plane.propose(command, { deadlineMs: undefined, origin: "test" });
     if (!result.ok) throw new Error(result.message);

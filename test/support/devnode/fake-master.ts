@@ -20,7 +20,7 @@ import type { ReportShardStartedRequest__Output } from "../../../src/generated/q
 import type { UnregisterNodeRequest__Output } from "../../../src/generated/quidditch/master/UnregisterNodeRequest.js";
 import { wire } from "../../../src/net/protocol/load.js";
 
-/** Response of a method: OK, "not acknowledged", or a gRPC status. */
+/** Response of a method: OK, OK with `acknowledged: false`, or a gRPC error status. */
 export type FakeResponse = "ok" | "not-acknowledged" | status;
 
 export class FakeMaster {
@@ -30,9 +30,10 @@ export class FakeMaster {
   /** Statistics of each heartbeat. */
   readonly heartbeatStats: (NodeStats__Output | null)[] = [];
   readonly unregistrations: UnregisterNodeRequest__Output[] = [];
+  /** Reports of nodes that a shard copy has started or failed. */
   readonly started: ReportShardStartedRequest__Output[] = [];
   readonly failed: ReportShardFailedRequest__Output[] = [];
-  /** The response that each method sends. Tests change it. */
+  /** The response of each gRPC method. Tests can change them. */
   responses = {
     register: "ok" as FakeResponse,
     heartbeat: "ok" as FakeResponse,
@@ -79,22 +80,20 @@ export class FakeMaster {
     return this.registrations.findLast((request) => request.node_id === nodeId)?.process_uuid;
   }
 
-  /** Resolves when `condition` holds. Checks it after each call. */
+  /** Resolves when `condition` is true. Checks the condition after each incoming call. */
   async until(condition: () => boolean): Promise<void> {
     while (!condition()) await once(this.#events, "call");
   }
 
   #handlers(): UntypedServiceImplementation {
     const { registrations, unregistrations, started, failed } = this;
+    const recordHeartbeat = ({ node_id, stats }: NodeHeartbeatRequest__Output): void => {
+      this.heartbeats.push(node_id);
+      this.heartbeatStats.push(stats);
+    };
     return {
       RegisterNode: this.#handler("register", registrations.push.bind(registrations)),
-      NodeHeartbeat: this.#handler(
-        "heartbeat",
-        ({ node_id, stats }: NodeHeartbeatRequest__Output) => {
-          this.heartbeats.push(node_id);
-          this.heartbeatStats.push(stats);
-        },
-      ),
+      NodeHeartbeat: this.#handler("heartbeat", recordHeartbeat),
       UnregisterNode: this.#handler(undefined, unregistrations.push.bind(unregistrations)),
       ReportShardStarted: this.#handler("started", started.push.bind(started)),
       ReportShardFailed: this.#handler("failed", failed.push.bind(failed)),

@@ -39,7 +39,7 @@ import { FakeMaster } from "./fake-master.js";
 /** Default index and cluster of shard requests. */
 export const indexUuid = "AAAAAAAAAAAAAAAAAAAAAA";
 const clusterUuid = "cluster-one";
-/** The shard to which documents and shard requests go. */
+/** The shard that all documents and shard requests address. */
 const testShard = { index_name: "books", shard_id: 0 };
 
 const deadlineMs = 15_000;
@@ -75,7 +75,7 @@ export class DevNodeClient {
     return call((options, reply) => this.#data.GetShardInfo(request, options, reply));
   }
 
-  /** Calls GetNodeStats. `overrides` can identify the caller as a leader, or request the load. */
+  /** Calls GetNodeStats. `overrides` can identify the caller as a leader, or request load data. */
   stats(
     overrides: Pick<GetNodeStatsRequest, "cluster_uuid" | "epoch" | "include_load"> = {},
   ): Promise<DataNodeStats__Output> {
@@ -137,7 +137,7 @@ type NodeOverrides = Partial<Omit<DevNodeOptions, "equipment">> & {
   readonly equipment?: Partial<SimulatedHardware>;
 };
 
-/** A fake master, data nodes and their temporary folder. `close` removes them all. */
+/** A fake master and data nodes. `close` stops them, and deletes their temporary folder. */
 export class LocalDevNodes {
   readonly master: FakeMaster = new FakeMaster();
   readonly directory: string = mkdtempSync(join(tmpdir(), "devnode-"));
@@ -200,7 +200,7 @@ export class LocalDevNodes {
   }
 }
 
-/** Builds the part of a shard request that identifies the leader and the copy. */
+/** Builds the field `order` of a shard request, which identifies the leader and the copy. */
 export function shardOrder(allocationId: string, overrides: Partial<ShardOrder> = {}): ShardOrder {
   return {
     cluster_uuid: clusterUuid,

@@ -1,7 +1,7 @@
 /**
  * The interface of the network between simulated data nodes and masters. A test or a simulator
- * implements it, and can lose, delay or reject calls. Messages have the form that a gRPC client
- * uses. A failure is an error with a gRPC status in `code`.
+ * implements it, and can lose, delay or reject calls. Requests and responses are plain objects, as
+ * in grpc-js. A failure is an error with a gRPC status in `code`.
  */
 import type { CancelSignal } from "../../../src/base/cancel-signal.js";
 import type { Clock } from "../../../src/base/clock.js";
@@ -31,7 +31,7 @@ export interface NetworkCall {
 export interface NodeNetwork {
   /** Calls a method of MasterService. */
   callMaster(call: NetworkCall): Promise<object>;
-  /** Calls a method that {@link SimulatedNode.handle} serves. */
+  /** Calls a method of a data node: see {@link SimulatedNode.handle}. */
   callNode(call: NetworkCall): Promise<object>;
 }
 
@@ -39,7 +39,7 @@ export interface NodeNetwork {
 export interface StreamPart {
   /** ID of the stream at its sender. */
   readonly stream: number;
-  /** Number of the part, from 0. With it, the sender can detect a repeated request. */
+  /** Number of the part, from 0. The sender uses the number to detect a repeated request. */
   readonly part: number;
   /** Undefined in the last part. */
   readonly chunk: RecoverChunk__Output | undefined;

@@ -1,6 +1,6 @@
 /**
- * Imitates a data node that opens its copies slowly. The reference node (src/devnode) never
- * reports copies in that phase, because it opens them before it registers.
+ * Imitates a data node that is still opening its shard copies after a restart. The reference node
+ * (src/devnode) never reports that phase, because it opens all copies before it registers.
  */
 import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import type { SimulatedNode } from "./simulated-node.js";

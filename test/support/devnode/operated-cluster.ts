@@ -67,9 +67,8 @@ export class OperatedCluster {
   }
 
   async write(indexName: string, id: string, shard = 0): Promise<void> {
-    const isAcknowledged = await this.finish(
-      this.cluster.write(indexName, shard, { id, body: id }),
-    );
+    const write = this.cluster.write(indexName, shard, { id, body: id });
+    const isAcknowledged = await this.finish(write);
     if (!isAcknowledged) throw new Error(`${id} was not acknowledged`);
   }
 
@@ -99,6 +98,7 @@ export class OperatedCluster {
     if (!(await this.cluster.untilComplete(name))) throw new Error(`${name} does not start`);
   }
 
+  /** Records an operator's intent for a node, such as a drain. By default, it never expires. */
   setIntent(intent: NodeIntent["kind"], nodeId: string, expiresAtMs = 0): Promise<void> {
     const details = { replacementId: "", owner: "eve", reason: "", expiresAtMs };
     return this.propose({ kind: "node.intent", nodeId, intent, ...details });
@@ -107,7 +107,8 @@ export class OperatedCluster {
   /** Calls a method of the master's gRPC API, and advances the time until it responds. */
   call<Response>(method: string, request: object = {}): Promise<Response> {
     const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
-    return this.finish(serviceOf(this.cluster)(method, request, caller) as Promise<Response>);
+    const callHandler = serviceOf(this.cluster);
+    return this.finish(callHandler(method, request, caller) as Promise<Response>);
   }
 
   /** Returns the problems that the master currently diagnoses in the cluster. */

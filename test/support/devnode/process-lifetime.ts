@@ -8,7 +8,7 @@ import type { Clock, TimerHandle } from "../../../src/base/clock.js";
 import { CallError } from "../../../src/node-library/call-error.js";
 
 export class ProcessLifetime {
-  /** The clock for the code of the process. */
+  /** A clock whose timers are cancelled when the process ends. */
   readonly clock: Clock;
   readonly #timers = new Set<TimerHandle>();
   readonly #rejectCallers = new Set<(error: Error) => void>();
@@ -26,7 +26,7 @@ export class ProcessLifetime {
     return this.#hasEnded;
   }
 
-  /** Wraps a promise that the process awaits. It never settles after the process has ended. */
+  /** Wraps a promise that the process awaits. The wrapper never settles after `end`. */
   whileAlive<T>(promise: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       promise.then(

@@ -6,8 +6,9 @@
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import { indexAllocationSettings } from "../../../src/state/settings/allocation-settings.js";
-import { primaryOf, type ShardRecord } from "../../../src/state/model/model.js";
+import { primaryOf, type ShardCopy, type ShardRecord } from "../../../src/state/model/model.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
+import { settledProbe } from "../virtual-clock.js";
 import { DevNodeCluster, healthyNetwork } from "./dev-node-cluster.js";
 import type { SimulatedNode } from "./simulated-node.js";
 
@@ -23,13 +24,13 @@ export interface ChaosOptions {
 
 export interface ChaosReport {
   readonly acknowledgedCount: number;
-  /** Number of times that each action ran, by its name. */
+  /** Number of times that each action (a fault, or its repair) ran, by the action's name. */
   readonly actionCounts: Readonly<Record<string, number>>;
   /** Descriptions of the violated invariants. */
   readonly violations: readonly string[];
   /** One line for each shard copy, with its final state. */
   readonly copies: readonly string[];
-  /** Number of shards without a primary until an operator chooses a copy. */
+  /** Number of shards that have no primary until an operator chooses a copy. */
   readonly undecidedCount: number;
 }
 
@@ -59,10 +60,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   injector.end();
   if (backupAtMs !== undefined) {
     const restoring = cluster.restore(backup);
-    let hasEnded = false;
-    const onEnd = (): boolean => (hasEnded = true);
-    restoring.then(onEnd, onEnd);
-    await cluster.clock.advanceUntil(() => hasEnded, settleMsMax);
+    await cluster.clock.advanceUntil(settledProbe(restoring), settleMsMax);
     await restoring;
   }
   // After a restore, shards that need an operator's decision may stay unassigned.
@@ -99,16 +97,11 @@ function isSettled(
   if (![...cluster.nodes.values()].every((node) => node.isUp)) return false;
   const index = cluster.plane.fixture.index(indexName);
   const { maxRetries } = indexAllocationSettings(index.settings);
-  return index.shards.every(
-    (shard) =>
-      mayStayUnassigned(shard) ||
-      (cluster.acceptsWrites(shard) &&
-        shard.copies.every(
-          (copy) =>
-            copy.state === "STARTED" ||
-            (copy.state === "UNASSIGNED" && copy.failedAttempts >= maxRetries),
-        )),
-  );
+  const isStartedOrAbandoned = (copy: ShardCopy): boolean =>
+    copy.state === "STARTED" || (copy.state === "UNASSIGNED" && copy.failedAttempts >= maxRetries);
+  const hasRecovered = (shard: ShardRecord): boolean =>
+    cluster.acceptsWrites(shard) && shard.copies.every(isStartedOrAbandoned);
+  return index.shards.every((shard) => mayStayUnassigned(shard) || hasRecovered(shard));
 }
 
 /** Returns true if the shard waits for an operator to choose a copy. */
@@ -173,7 +166,7 @@ class FaultInjector {
     });
   }
 
-  /** Skips a document with a pending write, so that the order of its writes is known. */
+  /** Writes a random document, unless it has a pending write: their order would be unknown. */
   #write(): void {
     const shard = this.#random.below(this.#options.shardsCount);
     const id = `d${String(this.#random.below(documentsPerShardCount))}`;
@@ -209,7 +202,8 @@ class FaultInjector {
   }
 
   #randomNode(): SimulatedNode {
-    return this.#cluster.node(`n${String(1 + this.#random.below(this.#options.nodesCount))}`);
+    const number = 1 + this.#random.below(this.#options.nodesCount);
+    return this.#cluster.node(`n${String(number)}`);
   }
 
   #crash(kind: "process" | "power", node: SimulatedNode = this.#randomNode()): void {
@@ -221,7 +215,7 @@ class FaultInjector {
     });
   }
 
-  /** Makes a random node crash when it reaches a random step. */
+  /** Makes a random node crash when it reaches a random one of the `crashSteps`. */
   #crashAtStep(): void {
     const node = this.#randomNode();
     const crashAt = crashSteps[this.#random.below(crashSteps.length)];

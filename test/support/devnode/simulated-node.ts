@@ -49,6 +49,7 @@ import {
   type StreamPart,
 } from "./node-network.js";
 
+/** Limits of the recovery streams that a node sends. */
 const streamsCountMax = 64;
 const documentsPerPartMax = 8;
 /** Maximum time that a stopping node waits for its unregistration. */
@@ -63,7 +64,7 @@ export const idleMachine: HostLoad = {
 };
 
 export interface SimulatedMachine {
-  /** True to imitate the data node written in Go. `heldShards` is then always empty. */
+  /** True to imitate the older Go data node. `SimulatedNode.heldShards` is then always empty. */
   readonly isGo?: boolean;
   /** True if the machine reports no disk size. */
   readonly hidesDisk?: boolean;
@@ -72,7 +73,7 @@ export interface SimulatedMachine {
   readonly version?: string;
   /** Maximum number of shards on the node, or 0 for no limit. */
   readonly maxShards?: number;
-  /** Simulated disk and recovery time. Omitted values come from `plainEquipment`. */
+  /** Simulated disk and recovery time. The defaults are in `plainEquipment`. */
   readonly equipment?: Partial<SimulatedHardware>;
 }
 
@@ -93,8 +94,7 @@ export interface SimulatedNodeDeps extends SimulatedMachine {
 /** A recovery stream that this node sends. */
 interface OpenStream {
   readonly parts: Iterator<RecoverChunk>;
-  /** The part that was sent last. */
-  readonly last: StreamPart | undefined;
+  readonly lastSent: StreamPart | undefined;
 }
 
 /** A copy that a running node holds. */
@@ -122,7 +122,7 @@ export interface SimulatedNode {
   start(): Promise<void>;
   /** Kills the process immediately. Its callers see a connection reset. */
   crash(kind?: CrashKind): void;
-  /** {@link crash}, then {@link start}. */
+  /** Calls {@link crash}, and then {@link start}. */
   restart(kind?: CrashKind): Promise<void>;
   /** Stops gracefully, and unregisters from a master. */
   stop(): Promise<void>;
@@ -341,7 +341,7 @@ class SimulatedDevNode implements SimulatedNode {
     const [oldestId] = streams.keys();
     if (oldestId !== undefined && streams.size >= streamsCountMax) streams.delete(oldestId);
     this.#lastStreamId += 1;
-    streams.set(this.#lastStreamId, { parts: this.#splitIntoParts(chunks), last: undefined });
+    streams.set(this.#lastStreamId, { parts: this.#splitIntoParts(chunks), lastSent: undefined });
     return this.#nextPart(process, { stream: this.#lastStreamId, part: 0 });
   }
 
@@ -349,8 +349,8 @@ class SimulatedDevNode implements SimulatedNode {
   #nextPart(process: RunningProcess, request: Pick<StreamPart, "stream" | "part">): StreamPart {
     const { stream, part } = request;
     const open = process.streams.get(stream);
-    const lastPart = open?.last?.part ?? -1;
-    if (open?.last !== undefined && part === lastPart) return open.last;
+    const lastPart = open?.lastSent?.part ?? -1;
+    if (open?.lastSent !== undefined && part === lastPart) return open.lastSent;
     if (open === undefined || part !== lastPart + 1) {
       throw new CallError(status.UNAVAILABLE, "the stream has ended");
     }
@@ -359,9 +359,9 @@ class SimulatedDevNode implements SimulatedNode {
       next.done === true
         ? undefined
         : receivedResponse(wire.DocumentService.service, "Recover", next.value);
-    const last = { stream, part, chunk: chunk as StreamPart["chunk"] };
-    process.streams.set(stream, { ...open, last });
-    return last;
+    const lastSent = { stream, part, chunk: chunk as StreamPart["chunk"] };
+    process.streams.set(stream, { ...open, lastSent });
+    return lastSent;
   }
 
   /** Splits chunks into small parts, so that faults can occur in the middle of a stream. */
@@ -394,10 +394,10 @@ export function heldShardOf(copy: ControlledCopy): HeldShard {
 /** Lists the documents of a Go node. The casts are safe, because its handlers are synchronous. */
 function goDocumentIds({ data, documents }: DevNodeBehaviour): string[] {
   const stats = data.GetNodeStats({ include_shards: true }) as DataNodeStats;
-  return (stats.shards ?? []).flatMap(
-    (shard) =>
-      (documents.ListDocuments(shard as never) as ListDocumentsResponse).document_ids ?? [],
-  );
+  return (stats.shards ?? []).flatMap((shard) => {
+    const response = documents.ListDocuments(shard as never) as ListDocumentsResponse;
+    return response.document_ids ?? [];
+  });
 }
 
 export type ReachableNode = Pick<SimulatedNode, "nodeId" | "address" | "handle">;

@@ -1,7 +1,7 @@
 /**
- * Starts a coordination node for the import test, connected to our masters. This node is the REST
- * front end of the older Go implementation: either the real program or a stub. The stub counts
- * documents like the real program: it reads the routing table and searches each shard.
+ * Starts a coordination node, the REST front end of the older Go implementation, and connects it to
+ * this project's masters. The import test uses either the real program or a stub. Both count
+ * documents in the same way: they read the routing table and search each shard.
  */
 import { createServer, type Server } from "node:http";
 
@@ -16,7 +16,7 @@ export interface Coordination {
   close(): Promise<void>;
 }
 
-/** Starts the real program from `goFolder`, or the stub if that is undefined. */
+/** Starts the real program from `goFolder`, or the stub if `goFolder` is undefined. */
 export async function startCoordination(
   folder: string,
   goFolder: string | undefined,

@@ -1,4 +1,4 @@
-/** Client of a Go data node, or of our reference node in Go mode, for the import test. */
+/** Client of the older Go data node, or of its imitation in src/devnode, for the import test. */
 import { credentials } from "@grpc/grpc-js";
 
 import type { CreateShardResponse__Output } from "../../../src/generated/quidditch/data/CreateShardResponse.js";

@@ -1,12 +1,12 @@
 /**
- * Starts a cluster of the older Go implementation, for tests that import it. There are two kinds.
- * The real one runs the Go programs. The recorded one has a stub master that serves a recorded
- * cluster state, and our reference data nodes in Go mode. Both have the same indices:
+ * Starts a cluster of the older Go implementation, for tests of `quidditch-admin import`. A real
+ * cluster runs the Go programs. A recorded cluster has a stub master that serves a recorded state,
+ * and data nodes (src/devnode) that imitate the Go node. Both kinds have the same indices:
  *
  * - `books` and `films`, with documents;
  * - `again`, which was deleted and recreated, so old files may remain;
  * - `copies`, whose replicas the Go master mistakes for primaries;
- * - `Old`, whose name our masters reject;
+ * - `Old`, whose name this project's masters reject;
  * - `late`, after {@link OldCluster.createLateIndex}.
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -86,6 +86,7 @@ async function killAll(processes: Iterable<ManagedProcess>): Promise<void> {
 }
 
 async function startReal(folder: string, goFolder: string): Promise<OldCluster> {
+  // Ports 0 and 1 are for the master, 2 to 7 for the data nodes, and 8 to 10 for the REST node.
   const ports = await freePorts(11);
   const portAt = (position: number): number => ports[position] ?? 0;
   const master = `127.0.0.1:${String(portAt(0))}`;
@@ -104,11 +105,9 @@ async function startReal(folder: string, goFolder: string): Promise<OldCluster> 
   for (const [position, name] of nodeIds.entries()) {
     const [grpc_port, metrics_port] = [portAt(2 + position), portAt(5 + position)];
     const nodeConfig = { grpc_port, metrics_port, master_addr: master };
-    processes.set(
-      name,
-      goProgram(folder, goFolder, { program: "go-data", name, config: nodeConfig }),
-    );
-    processes.get(name)?.start();
+    const node = goProgram(folder, goFolder, { program: "go-data", name, config: nodeConfig });
+    processes.set(name, node);
+    node.start();
   }
   const hasAllNodes = async (): Promise<true | undefined> =>
     (await client.state()).nodes.length === nodeIds.length || undefined;
@@ -244,7 +243,7 @@ async function startRecorded(folder: string): Promise<OldCluster> {
   };
 }
 
-/** Creates the shard of `copies` on two nodes. The copy in the routing table stays empty. */
+/** Creates the shard of the index `copies` on two nodes. The one in the routing table is empty. */
 async function fillCopies(
   state: ClusterStateResponse__Output,
   portOf: ReadonlyMap<string, number>,

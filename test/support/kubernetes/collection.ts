@@ -9,7 +9,7 @@ export interface StoredObject extends KubeBody {
   };
 }
 
-/** Thrown inside the model. `ModelServer` converts it to an error response. */
+/** An error that `ModelServer` converts to a response with this HTTP status. */
 export class StatusError extends Error {
   readonly status: number;
   readonly retryAfterMs: number;
@@ -39,8 +39,8 @@ export class Collection {
   readonly path: string;
   readonly namespace: string;
   readonly objects: Map<string, StoredObject> = new Map<string, StoredObject>();
-  readonly #previous = new Map<string, StoredObject>();
-  /** Keyed by `continue` token. */
+  readonly #previousVersions = new Map<string, StoredObject>();
+  /** Unfinished paged lists, by `continue` token. */
   readonly #remainders = new Map<string, Remainder>();
   #events: ObjectEvent[] = [];
   #tokensCount = 0;
@@ -53,7 +53,7 @@ export class Collection {
   apply(event: ObjectEvent): void {
     const { name } = event.object.metadata;
     const old = this.objects.get(name);
-    if (old !== undefined) this.#previous.set(name, old);
+    if (old !== undefined) this.#previousVersions.set(name, old);
     if (event.type === "DELETED") this.objects.delete(name);
     else this.objects.set(name, event.object);
     this.#events.push(event);
@@ -61,7 +61,7 @@ export class Collection {
 
   /** Returns the object before its last change, as a stale cache would. */
   previousVersion(name: string): StoredObject | undefined {
-    return this.#previous.get(name);
+    return this.#previousVersions.get(name);
   }
 
   eventsAfter(version: number): readonly ObjectEvent[] {
@@ -76,7 +76,7 @@ export class Collection {
   replace(objects: ReadonlyMap<string, StoredObject>): void {
     this.objects.clear();
     for (const [name, object] of objects) this.objects.set(name, object);
-    this.#previous.clear();
+    this.#previousVersions.clear();
     this.#remainders.clear();
     this.#events = [];
   }

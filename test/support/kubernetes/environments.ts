@@ -1,6 +1,6 @@
 /**
- * Environments for masters in Kubernetes mode: the model of the API server in virtual time, or a
- * real server in real time. In both, a test can cut a master's connection to the server.
+ * The API server and clock for masters that store their log in Kubernetes: `ModelServer` in virtual
+ * time, or a real server in real time. In both, a test can cut a master's connection to the server.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Clock } from "../../../src/base/clock.js";
@@ -29,6 +29,7 @@ export interface KubernetesEnvironment {
   connect(loop: ProcessLoop): Promise<ApiConnection>;
   /** Lets time pass until `condition` is true. */
   until(description: string, condition: () => boolean): Promise<void>;
+  /** Lets `ms` milliseconds pass. */
   pass(ms: number): Promise<void>;
 }
 
@@ -44,7 +45,7 @@ const untilTimeoutMs = 120_000;
 export class ModelEnvironment implements KubernetesEnvironment {
   readonly clock: VirtualClock = VirtualClock.repeatable();
   readonly server: ModelServer = new ModelServer(() => this.clock.wallMs());
-  /** One for each process that was started, oldest first. */
+  /** The client of each process that was started, oldest first. */
   readonly clients: ModelClient[] = [];
   readonly #random: Random = createRandom(1);
 

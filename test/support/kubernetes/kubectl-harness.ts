@@ -1,7 +1,6 @@
 /**
- * Fixture for tests of custom resources. A leading master reconciles the objects on a
- * `ModelServer`, and the methods imitate kubectl. Time is virtual, and advances only in the async
- * methods.
+ * Imitates kubectl, for tests of custom resources. A leading master reconciles the objects on a
+ * fake API server (`ModelServer`). Time is virtual, and advances only in the async methods.
  */
 import type { Capacity } from "../../../src/api/deps.js";
 import { MemoryGuard } from "../../../src/api/memory-guard.js";
@@ -30,7 +29,7 @@ export class KubectlHarness {
   readonly client: ModelClient;
   /** Writes of the master to the API, such as `PATCH quidditchindices/logs/status`. */
   readonly writes: { readonly what: string; readonly atMs: number }[] = [];
-  /** If this returns a response, the master receives it instead of the server's. */
+  /** Can return a response for the master, which then replaces the request to the server. */
   responseFor: (method: KubeMethod, path: string) => KubeResponse | undefined = () => undefined;
   #reconciler: { readonly close: () => void };
 
@@ -47,9 +46,9 @@ export class KubectlHarness {
 
   /** Starts a leader with this number of data nodes. */
   static async start(nodes = 2): Promise<KubectlHarness> {
-    const harness = new KubectlHarness(await LeaderFixture.start({ capable: nodes }));
-    await harness.pass(2_000);
-    return harness;
+    const kubectl = new KubectlHarness(await LeaderFixture.start({ capable: nodes }));
+    await kubectl.pass(2_000);
+    return kubectl;
   }
 
   /** Simulates a new leader: the reconciler restarts, and loses everything it had in memory. */
@@ -76,7 +75,7 @@ export class KubectlHarness {
     return this.#request("POST", "/quidditchindices", body);
   }
 
-  /** `kubectl patch` or `edit`. */
+  /** Applies a merge patch, like `kubectl patch` or `kubectl edit`. */
   patch(name: string, patch: object, plural: Plural = "quidditchindices"): KubeResponse {
     return this.#request("PATCH", `/${plural}/${name}`, patch);
   }
@@ -131,7 +130,7 @@ export class KubectlHarness {
   }
 
   #startReconciler(): { readonly close: () => void } {
-    const { clock, plane } = this.leader;
+    const { clock, plane, controller } = this.leader;
     const capacities = (): Promise<Capacity[]> =>
       Promise.resolve([{ nodeId: "m1", bytes: this.capacityBytes }]);
     const memory = new MemoryGuard({ controlPlane: plane, capacities });
@@ -145,9 +144,8 @@ export class KubectlHarness {
       kube: this.#recordingClient(),
       clusterName: "quidditch",
       nodeId: "m1",
-      copiesOn: (nodeId) => this.leader.controller.leader().view()?.load(nodeId).held.size,
-      isAwaited: (nodeId) =>
-        (this.leader.controller.leader().view()?.load(nodeId).awaited ?? 0) > 0,
+      copiesOn: (nodeId) => controller.leader().view()?.load(nodeId).held.size,
+      isAwaited: (nodeId) => (controller.leader().view()?.load(nodeId).awaited ?? 0) > 0,
       onBug: (thrown) => {
         throw thrown as MasterError;
       },

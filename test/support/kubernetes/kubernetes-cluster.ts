@@ -1,5 +1,5 @@
 /**
- * Runs real masters in Kubernetes mode in the test's process, and injects faults. A
+ * Runs real masters that store their log in Kubernetes, in this process, and injects faults. A
  * `KubernetesEnvironment` provides the API server and the clock. Methods identify a master by its
  * zero-based index `at`.
  */
@@ -33,8 +33,7 @@ interface MasterProcess {
   readonly onKilled: Set<() => void>;
 }
 
-/** Timeout of a proposal. */
-const budgetMs = 8000;
+const proposalTimeoutMs = 8000;
 
 export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnvironment> {
   readonly environment: Env;
@@ -65,7 +64,7 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
     return cluster;
   }
 
-  /** Indexes of all masters. */
+  /** The index `at` of each master: 0, 1, … */
   get places(): number[] {
     return Array.from({ length: this.#options.size }, (_, at) => at);
   }
@@ -154,7 +153,7 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
    * leader, like the master's API. Returns undefined if the master is killed before it responds.
    */
   async propose(at: number, command: Command): Promise<Proposed | undefined> {
-    const deadlineMs = this.environment.clock.monotonicMs() + budgetMs;
+    const deadlineMs = this.environment.clock.monotonicMs() + proposalTimeoutMs;
     const proposeOn = (target: number): Promise<Proposed | undefined> => {
       const options = {
         budgetMs: deadlineMs - this.environment.clock.monotonicMs(),

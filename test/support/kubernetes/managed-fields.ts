@@ -6,11 +6,10 @@ export interface FieldManager {
   readonly fieldsV1: Readonly<Record<string, object>>;
 }
 
-/** Returns the list `before`, with the `fieldManager` of the query added or moved to the end. */
+/** Returns the managers `before`, with the query's `fieldManager` added or moved to the end. */
 export function withManager(before: unknown, query: URLSearchParams): readonly FieldManager[] {
   const manager = query.get("fieldManager") ?? "somebody";
-  const others = ((before ?? []) as readonly FieldManager[]).filter(
-    (entry) => entry.manager !== manager,
-  );
+  const entries = (before ?? []) as readonly FieldManager[];
+  const others = entries.filter((entry) => entry.manager !== manager);
   return [...others, { manager, operation: "Update", fieldsV1: { "f:spec": {} } }];
 }

@@ -1,7 +1,7 @@
 /**
- * Implements {@link KubeApi} for the model of the API server, on a virtual clock. A seed decides
- * which requests and responses are delayed, lost or repeated. Data on a cut connection arrives when
- * it is healed, even after the caller's timeout.
+ * The client of the fake API server `ModelServer`, on a virtual clock. A seed decides which
+ * requests and responses are delayed, lost or repeated. After `cut`, all data waits until `heal`,
+ * and then arrives even if the caller has timed out.
  */
 import { MasterError } from "../../../src/base/errors.js";
 import type { Clock, TimerHandle } from "../../../src/base/clock.js";
@@ -34,7 +34,9 @@ export interface ConnectionFaults {
 }
 
 export interface RequestFault {
+  /** Extra delay of the request. */
   readonly lateMs?: number;
+  /** If true, the server handles the request, but the response is lost. */
   readonly losesAnswer?: boolean;
 }
 
@@ -57,7 +59,6 @@ export interface ModelClientDeps {
   readonly run?: (callback: () => void) => void;
   /** Clock of the network. It keeps running while the client's process is paused or killed. */
   readonly networkClock?: Pick<Clock, "after" | "monotonicMs">;
-  /** Called for each injected fault. */
   readonly onFault?: (faultName: string) => void;
 }
 
@@ -165,12 +166,10 @@ export class ModelClient implements KubeApi {
     this.#watches.add(watch);
     const deliver = (callback: () => void): void => {
       if (watch.isSilent) return;
-      // Events of one watch never overtake each other.
       const nowMs = this.#networkClock.monotonicMs();
-      this.#lastEventArrivalMs = Math.max(
-        this.#lastEventArrivalMs + 0.001,
-        nowMs + this.#latencyMs(),
-      );
+      // Events never overtake each other, so each arrives just after the previous one or later.
+      const earliestArrivalMs = this.#lastEventArrivalMs + 0.001;
+      this.#lastEventArrivalMs = Math.max(earliestArrivalMs, nowMs + this.#latencyMs());
       this.#networkClock.after(this.#lastEventArrivalMs - nowMs, () => {
         this.#deliverOrHold(() => {
           this.#run(() => {

@@ -1,7 +1,7 @@
 /**
- * A model of the Kubernetes API server and its etcd, with requests and watches. It is as strict as
- * the real server wherever the masters depend on that. test/kubernetes/api-server.suite.ts runs the
- * same tests against both. Delays and losses are modelled in model-client.ts.
+ * A model (fake) of the Kubernetes API server and its etcd, with requests and watches. It enforces
+ * each rule on which the masters depend. test/kubernetes/api-server.suite.ts runs the same tests
+ * against the model and a real server. Delays and losses are modelled in model-client.ts.
  */
 import { isJsonObject } from "../../../src/base/canonical-json.js";
 import type {
@@ -30,6 +30,7 @@ interface Target {
   readonly resource: Resource;
   readonly collection: Collection;
   readonly name: string;
+  /** True if the path names the `status` subresource. */
   readonly isStatus: boolean;
   readonly query: URLSearchParams;
 }
@@ -72,7 +73,7 @@ export class ModelServer {
   #uidsCount = 0;
   /** Number of upcoming requests that get status 429. */
   throttledCount = 0;
-  /** `ModelClient` drops requests to create a QuidditchLog that it sent at or before this time. */
+  /** Requests to create a QuidditchLog object are lost if they were sent by this time. */
   losesCreatesBeforeMs: number = Number.NEGATIVE_INFINITY;
   /** Retry delay in responses with status 429. */
   retryAfterMs = 1000;
@@ -87,7 +88,7 @@ export class ModelServer {
     this.#wallMs = wallMs;
   }
 
-  /** The version of the last change. */
+  /** The resource version of the last change. */
   get version(): number {
     return this.#version;
   }
@@ -120,7 +121,7 @@ export class ModelServer {
     this.#watchesToRejectCount = watchesRejectedAtStartCount;
   }
 
-  /** Stops the server, and returns a function that restarts it. Until then, `start` is ignored. */
+  /** Stops the server, and ignores `start` until the returned function restarts the server. */
   holdDown(): () => void {
     this.stop();
     this.#holdsCount += 1;
@@ -219,9 +220,8 @@ export class ModelServer {
   }
 
   backup(): Backup {
-    const objects = new Map(
-      [...this.#collections].map(([key, { objects: all }]) => [key, new Map(all)]),
-    );
+    const objects = new Map<string, Map<string, StoredObject>>();
+    for (const [key, stored] of this.#collections) objects.set(key, new Map(stored.objects));
     return { version: this.#version, objects };
   }
 
@@ -310,8 +310,8 @@ export class ModelServer {
     const { generateName, name: requestedName } = (body.metadata ?? {}) as Record<string, string>;
     const { resourceVersion = "" } = body.metadata ?? {};
     this.#uidsCount += 1;
-    const name =
-      requestedName ?? `${generateName ?? ""}${this.#uidsCount.toString(36).padStart(5, "0")}`;
+    const generatedSuffix = this.#uidsCount.toString(36).padStart(5, "0");
+    const name = requestedName ?? `${generateName ?? ""}${generatedSuffix}`;
     this.#checkNamespace(collection.namespace, name);
     if (resourceVersion !== "") {
       throw new StatusError(500, "resourceVersion should not be set on objects to be created");
@@ -425,7 +425,7 @@ export class ModelServer {
     return this.#commit(collection, type, object as StoredObject);
   }
 
-  /** Applies a change under the next version, and notifies the watchers. */
+  /** Stores a change with the next resource version, and notifies the watchers. */
   #commit(collection: Collection, type: ObjectEvent["type"], content: StoredObject): StoredObject {
     this.#version += 1;
     const metadata = { ...content.metadata, resourceVersion: String(this.#version) };

@@ -26,7 +26,6 @@ export const apiServerSkipReason: string | undefined =
 
 export type ServerProcess = "etcd" | "api";
 
-/** The fields of etcd's responses that are used here. */
 interface EtcdResponse {
   readonly header: { readonly revision: string };
   readonly alarms?: readonly object[];
@@ -91,21 +90,21 @@ export class RealServer {
     throw new Error(`${name} is never served`);
   }
 
-  async kill(part: ServerProcess): Promise<void> {
-    await this.#runScript("kill", part);
+  async kill(target: ServerProcess): Promise<void> {
+    await this.#runScript("kill", target);
   }
 
   /** Restarts a process on its old port. Resolves when it responds. */
-  async restart(part: ServerProcess, flags: readonly string[] = []): Promise<void> {
-    await this.#runScript("start", part, flags);
+  async restart(target: ServerProcess, flags: readonly string[] = []): Promise<void> {
+    await this.#runScript("start", target, flags);
   }
 
-  pause(part: ServerProcess): void {
-    process.kill(this.pid(part), "SIGSTOP");
+  pause(target: ServerProcess): void {
+    process.kill(this.pid(target), "SIGSTOP");
   }
 
-  resume(part: ServerProcess): void {
-    process.kill(this.pid(part), "SIGCONT");
+  resume(target: ServerProcess): void {
+    process.kill(this.pid(target), "SIGCONT");
   }
 
   /** Compacts etcd up to its current revision. */
@@ -139,7 +138,7 @@ export class RealServer {
     await this.#callEtcd("kv/put", entry).catch(() => undefined);
   }
 
-  /** Reverts {@link exceedQuota}. */
+  /** Reverts {@link exceedQuota}, and clears etcd's alarms. */
   async restoreQuota(): Promise<void> {
     await this.kill("etcd");
     await this.restart("etcd");
@@ -170,9 +169,9 @@ export class RealServer {
     cpSync(join(this.#folder, from), join(this.#folder, to), { recursive: true });
   }
 
-  /** Returns the ID of the most recently started process of `part`. */
-  pid(part: ServerProcess): number {
-    return Number(readFileSync(join(this.#folder, `${part}.pid`), "utf8"));
+  /** Returns the process ID from the most recent start of etcd or the API server. */
+  pid(target: ServerProcess): number {
+    return Number(readFileSync(join(this.#folder, `${target}.pid`), "utf8"));
   }
 
   async #callEtcd(call: string, request: object): Promise<EtcdResponse> {
@@ -185,11 +184,11 @@ export class RealServer {
 
   async #runScript(
     verb: string,
-    part?: ServerProcess,
+    target?: ServerProcess,
     flags: readonly string[] = [],
   ): Promise<void> {
-    const flagsVariable = part === "etcd" ? "ETCD_FLAGS" : "API_FLAGS";
-    await run(script, [verb, this.#folder, ...(part === undefined ? [] : [part])], {
+    const flagsVariable = target === "etcd" ? "ETCD_FLAGS" : "API_FLAGS";
+    await run(script, [verb, this.#folder, ...(target === undefined ? [] : [target])], {
       env: {
         PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
         QUIDDITCH_API_SERVER: program,

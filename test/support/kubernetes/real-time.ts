@@ -1,4 +1,4 @@
-/** Waiting in real time, for tests against a real API server. */
+/** Waits in real time, for tests against a real API server. */
 
 /** Polls every few milliseconds until `probe` is true. Fails after 30 s. */
 export async function realUntil(description: string, probe: () => boolean): Promise<void> {

@@ -31,7 +31,7 @@ interface Definition {
 
 const crdFolder = new URL("../../../config/kubernetes/crds/", import.meta.url);
 
-/** The text of every CustomResourceDefinition of the project. */
+/** Returns the YAML text of every CustomResourceDefinition of the project. */
 export function crdTexts(): readonly string[] {
   const files = readdirSync(crdFolder).filter((name) => name.endsWith(".yaml"));
   return files.sort().map((name) => readFileSync(new URL(name, crdFolder), "utf8"));

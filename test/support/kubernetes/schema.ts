@@ -67,7 +67,7 @@ const otherKeywords: ReadonlySet<string> = new Set([
   "x-kubernetes-map-type",
 ]);
 
-/** The value as it is stored: without unknown fields, and with defaults. */
+/** Returns the value as the server stores it: without unknown fields, and with defaults. */
 export function prune(schema: Schema, value: unknown): unknown {
   if (schema["x-kubernetes-preserve-unknown-fields"] === true) return value;
   if (Array.isArray(value)) {

@@ -1,7 +1,7 @@
 /**
  * Clients that create and delete indices on every master while a test injects faults. `finish`
- * checks that acknowledged writes took effect and rejected ones did not. It also detects a creation
- * that was written to the log twice, because a deleted index then reappears.
+ * checks that acknowledged writes took effect and rejected ones did not. If a creation was written
+ * to the log twice, a deleted index reappears, so `finish` detects that too.
  */
 import { MasterError, type ErrorCode } from "../../../src/base/errors.js";
 import { pause } from "../../../src/host/pause.js";
@@ -13,8 +13,8 @@ type IndexPresence = "present" | "absent" | "unknown";
 
 /** Errors with an unknown outcome. All others guarantee that nothing was proposed. */
 const unknownOutcomeCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>(["leader_lost", "deadline"]);
-const timeoutMs = 8000;
-const pauseMs = 250;
+const readTimeoutMs = 8000;
+const pauseBetweenWritesMs = 250;
 const clientsPerMasterCount = 2;
 
 export class Writers {
@@ -48,12 +48,12 @@ export class Writers {
     const cluster = this.#cluster;
     await cluster.untilAgreed();
     const first = cluster.places.find((at) => cluster.isRunning(at)) ?? 0;
-    const read = cluster.plane(first).read("linearizable", { budgetMs: timeoutMs });
+    const read = cluster.plane(first).read("linearizable", { budgetMs: readTimeoutMs });
     const { indices } = (await cluster.settle(read)).state;
-    const wrong = [...this.#expected].filter(
-      ([name, expected]) =>
-        expected !== "unknown" && indices.has(name) !== (expected === "present"),
-    );
+    const wrong = [...this.#expected].filter(([name, expected]) => {
+      const actual = indices.has(name) ? "present" : "absent";
+      return expected !== "unknown" && expected !== actual;
+    });
     if (wrong.length === 0) return;
     const texts = wrong.slice(0, 5).map(([name, expected]) => `${name} should be ${expected}`);
     throw new Error(`${String(wrong.length)} writes went wrong: ${texts.join(", ")}`);
@@ -74,7 +74,7 @@ export class Writers {
       const name = `i-${String(at)}-${String(client)}-${String(sequence)}`;
       const created = await this.#propose(at, name, "present");
       if (created && sequence % 3 === 0) await this.#propose(at, name, "absent");
-      await pause(this.#cluster.environment.clock, pauseMs);
+      await pause(this.#cluster.environment.clock, pauseBetweenWritesMs);
     }
   }
 

@@ -40,9 +40,9 @@ import { linksOver } from "./simulated-links.js";
 /** The simulated disk and network of a machine. */
 export interface Hardware {
   load(): HostLoad;
-  /** Size of a copy in addition to its documents. */
+  /** Bytes that a shard copy uses on the disk in addition to its documents. */
   extraBytes(copy: StoredCopy): number;
-  /** Awaited before each call to another node. It can delay the call, or throw to fail it. */
+  /** Awaited before each call to another node, so it can delay or fail the call. */
   beforeCall(method: string, clock: Clock): Promise<void>;
 }
 
@@ -50,6 +50,7 @@ export interface LibraryNodeOptions {
   readonly nodeId?: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly hardware?: Hardware;
+  /** Limits of the replication, such as the size of a batch. */
   readonly tuning: Tuning;
   /** Maximum duration of a disk operation. */
   readonly diskMsMax: number;
@@ -70,7 +71,7 @@ export class LibraryNode {
   readonly stores: MemoryStore[] = [];
   isDiskFull = false;
   diskMsMax: number;
-  /** Called once, when the engine has stored the next batch but has not confirmed it yet. */
+  /** Called once, when the engine has stored the next batch of writes but not yet confirmed it. */
   onApplied: (() => void) | undefined;
   readonly #cluster: DevNodeCluster;
   readonly #options: LibraryNodeOptions;
@@ -108,9 +109,10 @@ export class LibraryNode {
     return this.#lifetime !== undefined && this.#node === undefined;
   }
 
-  /** The data of a copy on the disk, even if the copy has failed. */
+  /** Returns the stored data of a copy, even if the copy has failed. */
   storeOf(copy: StoredCopy): MemoryStore | undefined {
-    const storeNumber = this.files.peek(join(copy.folder, "store", storeFile))?.toString();
+    const path = join(copy.folder, "store", storeFile);
+    const storeNumber = this.files.peek(path)?.toString();
     return this.stores[Number(storeNumber)];
   }
 
@@ -204,7 +206,7 @@ export class LibraryNode {
     if (lifetime === undefined || node === undefined) {
       throw new CallError(status.UNAVAILABLE, "connection refused");
     }
-    // Only requests of the replication service have a target.
+    // Only requests of the replication service have the field `target`.
     const isDataService = !("target" in request);
     const { service } = isDataService ? wire.DataService : replicationService;
     const calls: unknown = isDataService ? node.data : node.replication;
@@ -227,12 +229,13 @@ export class LibraryNode {
     if (step === "apply" && this.isDiskFull) throw fullDiskError();
   }
 
+  /** Returns a random duration of a disk operation, below `diskMsMax`. */
   #diskMs(): number {
     return (this.#random.below(1000) * this.diskMsMax) / 1000;
   }
 }
 
-/** Its `code` is a number that could be mistaken for a gRPC status, as in some databases. */
+/** As in some databases, the error has a numeric `code` that looks like a gRPC status. */
 function fullDiskError(): Error {
   return Object.assign(new Error("no space left on device"), { code: 10 });
 }

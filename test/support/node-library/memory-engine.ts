@@ -1,7 +1,7 @@
 /**
- * A storage engine for src/node-library whose stores are in memory and outlive a simulated process.
- * A file in the folder of a copy holds the number of its store, so renaming or deleting that folder
- * has the same effect as with a real engine.
+ * A storage engine for src/node-library. Each shard copy has a store in memory, which outlives a
+ * simulated process. A file in the copy's folder holds the number of the store, so renaming or
+ * deleting the folder has the same effect as with a real engine.
  */
 import { join } from "node:path";
 
@@ -21,6 +21,7 @@ import { compareIds } from "../../../src/node-library/replication/shard-log.js";
 export interface MemoryStore {
   readonly documents: Map<string, StoredDocument>;
   log: LogRecord[];
+  /** Opaque text that the library stores with each batch, to record its position. */
   progress: string;
   isDamaged: boolean;
 }
@@ -29,7 +30,7 @@ export interface MemoryEngineDeps {
   readonly files: NodeFiles;
   /** All stores that the machine has ever had. */
   readonly stores: MemoryStore[];
-  /** Awaited before and after the effect of each call. It can throw, or never resolve. */
+  /** Awaited before and after each read or write of a store. May throw, or never resolve. */
   readonly wait?: (step: "read" | "apply" | "applied") => Promise<void>;
   /** Simulated size of the store in this folder, in addition to its documents. */
   readonly extraBytes?: (folder: string) => number;
@@ -54,7 +55,8 @@ export function createMemoryEngine(deps: MemoryEngineDeps): Engine {
       const existing = stores[storeNumber];
       if (existing !== undefined) return storeOf(existing, folder, deps);
       const created = { documents: new Map(), log: [], progress: "", isDamaged: false };
-      await writeJsonFile(files, path, stores.push(created) - 1);
+      const createdNumber = stores.push(created) - 1;
+      await writeJsonFile(files, path, createdNumber);
       return storeOf(created, folder, deps);
     },
   };
@@ -62,13 +64,11 @@ export function createMemoryEngine(deps: MemoryEngineDeps): Engine {
 
 /** Returns one line for each document that is not deleted, sorted by ID. */
 export function contentOf(documents: Iterable<StoredDocument>): string[] {
-  return [...documents]
-    .flatMap(({ id, term, sequence, version, body }) =>
-      body === undefined
-        ? []
-        : `${id} ${term}/${sequence} v${version} ${Buffer.from(body).toString()}`,
-    )
-    .sort();
+  const lines = [...documents].flatMap(({ id, term, sequence, version, body }) => {
+    if (body === undefined) return [];
+    return [`${id} ${term}/${sequence} v${version} ${Buffer.from(body).toString()}`];
+  });
+  return lines.sort();
 }
 
 function storeOf(state: MemoryStore, folder: string, deps: MemoryEngineDeps): ShardStore {
@@ -110,11 +110,9 @@ function storeOf(state: MemoryStore, folder: string, deps: MemoryEngineDeps): Sh
       read(() => {
         const later = [...state.documents.values()].filter(({ id }) => compareIds(id, afterId) > 0);
         later.sort((a, b) => compareIds(a.id, b.id));
-        return takeBytes(
-          later,
-          bytesTarget,
-          ({ id, body }) => Buffer.byteLength(id) + (body?.length ?? 0),
-        );
+        const bytesOf = ({ id, body }: StoredDocument): number =>
+          Buffer.byteLength(id) + (body?.length ?? 0);
+        return takeBytes(later, bytesTarget, bytesOf);
       }),
     readLog: (after, bytesTarget) =>
       read(() => {

@@ -17,6 +17,7 @@ import { linksOver, routingIn } from "./simulated-links.js";
 export class ScriptedShard {
   readonly cluster: DevNodeCluster;
   readonly nodes: readonly LibraryNode[];
+  /** The client, which routes each request to the primary. */
   readonly documents: Documents;
   /** Total numbers of log entries and documents that recovering copies have fetched. */
   readonly fetched: { entriesCount: number; documentsCount: number } = {
@@ -81,6 +82,7 @@ export class ScriptedShard {
     assert(isInTime, `in time: ${String(condition)}`);
   }
 
+  /** Advances the virtual time until all copies are started. */
   untilComplete(): Promise<void> {
     return this.until(() => this.cluster.isComplete("books"));
   }

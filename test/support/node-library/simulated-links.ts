@@ -11,16 +11,14 @@ export function linksOver(network: NodeNetwork, clock: Clock): ReplicationLinks 
   return {
     call: (to, method, request, limits) => {
       const call = { to, method, request: request as object, deadlineMs: limits.deadlineMs };
-      const response = limitedCall(clock, limits, (signal) =>
-        network.callNode({ ...call, signal }),
-      );
-      return response as Promise<never>;
+      const send = (signal: AbortSignal): Promise<object> => network.callNode({ ...call, signal });
+      return limitedCall(clock, limits, send) as Promise<never>;
     },
     close: () => undefined,
   };
 }
 
-/** Routes by the current state. With `onlyUuid`, indices with another UUID count as missing. */
+/** Finds primaries in the current state. With `onlyUuid`, other indices count as missing. */
 export function routingIn(stateOf: () => ClusterState, onlyUuid?: string): Routing {
   return {
     isKnown: true,

@@ -14,7 +14,7 @@ export interface LoadPlan {
   readonly urls: readonly string[];
   readonly index: string;
   readonly documents: AsyncIterable<DebianPackage>;
-  /** After the load, the client searches the descriptions for this word. */
+  /** After indexing, the client searches the package descriptions for this word. */
   readonly word: string;
 }
 
@@ -36,7 +36,7 @@ export function loadWithPython({ urls, index, documents, word }: LoadPlan): Load
     else hits = found;
   });
   const lines = Readable.from(documents).map((document) => `${JSON.stringify(document)}\n`);
-  // If the script ends early, its exit status reports that.
+  // A broken pipe is ignored, because the script's exit status reports the failure.
   pipeline(lines, child.stdin).catch(() => undefined);
   const found = Promise.all([text(child.stderr), once(child, "close")]).then(([errors]) => {
     if (child.exitCode !== 0) throw new Error(`load.py failed: ${errors.slice(0, 4000)}`);

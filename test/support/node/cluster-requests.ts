@@ -40,7 +40,7 @@ export async function untilGreen(
   await eventually(`all copies of ${index} are started`, probe, timeoutMs);
 }
 
-/** Sends one bulk request. An undefined source deletes its document. Throws if an item fails. */
+/** Sends one bulk request. An undefined source deletes the document. Throws if an item fails. */
 export async function bulk(
   node: StartedNode,
   index: string,
@@ -61,10 +61,12 @@ export function idsFrom(first: number, count: number): string[] {
 /** Returns the bytes that the process has read ("rchar") or written ("wchar") in system calls. */
 export function ioBytesOf({ process }: StartedNode, name: "rchar" | "wchar"): number {
   const text = readFileSync(`/proc/${process.pid}/io`, "utf8");
-  return Number(new RegExp(`${name}: (\\d+)`).exec(text)?.[1]);
+  const match = new RegExp(`${name}: (\\d+)`).exec(text);
+  return Number(match?.[1]);
 }
 
 export async function metricOf(node: StartedNode, name: string): Promise<number> {
   const { body } = await send<string>(node, "GET /metrics");
-  return Number(new RegExp(`^quidditch_node_${name} (.*)$`, "m").exec(body)?.[1]);
+  const match = new RegExp(`^quidditch_node_${name} (.*)$`, "m").exec(body);
+  return Number(match?.[1]);
 }

@@ -34,10 +34,9 @@ export class SecuredCluster {
   readonly cluster: NodeCluster;
   readonly auditFile: string;
   readonly #folder: string;
-  /** The secret of the token of each role. */
-  readonly #secrets = new Map<Role, string>();
+  readonly #tokenSecrets = new Map<Role, string>();
 
-  /** Starts one master and creates a token for each role. `settings` extends its configuration. */
+  /** Starts one master, with `settings` added to its configuration. Creates a token per role. */
   static async start(mode: TlsMode, settings: object = {}): Promise<SecuredCluster> {
     const secured = new SecuredCluster(await ProcessCluster.create(1));
     const { masters } = secured.cluster;
@@ -57,7 +56,7 @@ export class SecuredCluster {
     await eventually("the master has a cluster", () => runAsAdmin("settings", "set", setting));
     const creations = accessRoles.map(async (role) => {
       const output = await runAsAdmin("token", "create", `${role}-token`, "--role", role);
-      secured.#secrets.set(role, /qm_\S+/.exec(output ?? "")?.[0] ?? "");
+      secured.#tokenSecrets.set(role, /qm_\S+/.exec(output ?? "")?.[0] ?? "");
     });
     await Promise.all(creations);
     return secured;
@@ -118,7 +117,8 @@ export class SecuredCluster {
   /** Returns one client for the token of each role, and one with an unknown token. */
   tokenClients(hasTls: boolean): TestClient[] {
     const anonymous = this.client("anonymous", hasTls);
-    const secrets = [...this.#secrets, [undefined, `qm_${"x".repeat(43)}`] as const];
+    const unknownSecret = `qm_${"x".repeat(43)}`;
+    const secrets = [...this.#tokenSecrets, [undefined, unknownSecret] as const];
     return secrets.map(([role, secret]) => {
       const headers = { authorization: `Bearer ${secret}` };
       return { ...anonymous, name: `${role ?? "unknown"}-token`, role, headers };
@@ -126,7 +126,7 @@ export class SecuredCluster {
   }
 }
 
-/** Sends a request such as `GET /ready`. It uses TLS if the client has an agent. */
+/** Sends a request such as `GET /ready`, with TLS if the client has an agent. */
 export async function sendAs(
   client: Pick<TestClient, "agent" | "headers">,
   { url }: Pick<StartedNode, "url">,

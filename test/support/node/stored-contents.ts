@@ -18,7 +18,7 @@ export interface StoredContent {
   readonly hash: string;
 }
 
-/** Lists the copies in a data directory. Skips folders without a valid copy record. */
+/** Lists the copies in a data directory: the folders `shards/i-*` with valid metadata. */
 export async function copiesIn(
   dataDir: string,
 ): Promise<Pick<StoredContent, "dataDir" | "folder" | "index" | "shard">[]> {
@@ -41,7 +41,8 @@ export async function storedContents(
   const engine = createSqliteEngine({ mappingOf, writeThreadsCount: 1 });
   const contents: StoredContent[] = [];
   try {
-    for (const copy of (await Promise.all(dataDirs.map(copiesIn))).flat()) {
+    const copiesByDirectory = await Promise.all(dataDirs.map(copiesIn));
+    for (const copy of copiesByDirectory.flat()) {
       if (!includesIndex(copy.index)) continue;
       const store = await engine.open(join(copy.folder, "store"));
       try {

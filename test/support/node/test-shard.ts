@@ -14,7 +14,7 @@ import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
 import type { SqliteEngine, SqliteEngineOptions } from "../../../src/sqlite-node/sqlite/engine.js";
 import type { SqliteStore } from "../../../src/sqlite-node/sqlite/store.js";
 
-/** Reads the mapping from `uuid`, into which {@link TestShard.search} puts it as JSON. */
+/** Returns an index's mapping. {@link TestShard.search} passes it as JSON in the index UUID. */
 function mappingOf({ uuid }: IndexIdentity): Promise<JsonObject> {
   return Promise.resolve(uuid.startsWith("{") ? (parseJson(uuid) as JsonObject) : {});
 }
@@ -51,7 +51,7 @@ export class TestShard {
     this.store = store;
   }
 
-  /** Writes documents, given by ID, in one batch. An undefined source deletes its document. */
+  /** Writes the sources, keyed by ID, in one batch. An undefined source deletes the document. */
   async put(sources: Readonly<Record<string, object | undefined>>): Promise<void> {
     const prepare = preparerFor(new Mapping(this.mapping));
     const bodies = Object.entries(sources).map(([id, fields]) => {

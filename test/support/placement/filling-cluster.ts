@@ -1,6 +1,6 @@
 /**
- * A cluster whose disks fill up with the shard sizes that a test sets. The leader forecasts if all
- * copies still fit after a node is lost. Tests compare that forecast with `unassignedAfterLoss`.
+ * A cluster whose disks fill up with the shard sizes that a test sets. `unassignedAfterLoss` shows
+ * the real effect of a node loss, so that tests can check the leader's forecast.
  */
 import { type ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
 import type { DiskStats } from "../../../src/placement/view/leader-stats.js";
@@ -16,7 +16,7 @@ export class FillingCluster {
   /** Bytes by shard key (`index/shard`). */
   readonly sizes: Map<string, number> = new Map<string, number>();
   readonly allocator: AllocationDriver = this.#allocatorOf(new StateFixture());
-  /** Size of the other files on each disk. */
+  /** Size of the files on each disk that belong to no shard. */
   otherBytes = 0;
   readonly #diskBytes = new Map<string, number>();
 

@@ -1,6 +1,6 @@
 /**
- * A simple planner for tests of what-if simulations. If the rules forbid a copy to stay on its
- * node, the planner moves it to the permitted node with the fewest copies. It does not balance.
+ * A simple planner for tests of placement dry runs. If the rules forbid a copy to stay on its node,
+ * the planner moves the copy to the permitted node with the fewest copies. It never rebalances.
  */
 import { bestOf } from "../../../src/placement/assignment/placement.js";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
@@ -73,9 +73,9 @@ function leavingMoves(state: ClusterState): DesiredMove[] {
         const node = state.nodes.get(copy.nodeId);
         if (copy.state !== "STARTED" || node === undefined) continue;
         const key = `${index.name}/${String(shard.number)}`;
-        const question = { view, loads, leaderStats, key, index, shard, copy };
-        if (decideRemain({ ...question, node }).verdict !== "no") continue;
-        const best = bestOf(question);
+        const ruleInput = { view, loads, leaderStats, key, index, shard, copy };
+        if (decideRemain({ ...ruleInput, node }).verdict !== "no") continue;
+        const best = bestOf(ruleInput);
         if (best.kind !== "place") continue;
         moves.push({
           indexName: index.name,

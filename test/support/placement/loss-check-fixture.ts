@@ -16,13 +16,13 @@ export class LossCheckFixture {
   readonly checks: LossChecks;
   readonly errors: unknown[] = [];
   checksCount = 0;
-  /** Performs one check. Tests replace it to inject failures. */
-  run: WhatIfRunner["losses"] = (question, signal) => inlineWhatIf.losses(question, signal);
+  /** Performs one check. Tests replace this function to inject failures. */
+  run: WhatIfRunner["losses"] = (input, signal) => inlineWhatIf.losses(input, signal);
 
   constructor(leaderQueries: Pick<LeaderQueries, "view" | "leaderStats">) {
-    const losses: WhatIfRunner["losses"] = (question, signal) => {
+    const losses: WhatIfRunner["losses"] = (input, signal) => {
       this.checksCount += 1;
-      return this.run(question, signal);
+      return this.run(input, signal);
     };
     const log = { ...silentLogger, error: (fields: unknown) => void this.errors.push(fields) };
     const { plane: controlPlane, clock } = this;

@@ -9,7 +9,7 @@ import type { MoveCommands, TwoBackends } from "./two-backends.js";
 
 export const noDeadline = { deadlineMs: undefined } as const;
 
-/** Waits for a Raft leader, and returns its move commands. */
+/** Waits for a Raft leader, and returns its commands that start or cancel a move. */
 export async function leaderMoveCommands(backends: TwoBackends): Promise<MoveCommands> {
   await backends.until("Raft has a leader", () => backends.raftLeader() >= 0);
   return assertDefined(backends.moves[backends.raftLeader()], "each master has its move commands");
@@ -20,13 +20,14 @@ export function isRaftClosed({ raft }: TwoBackends): boolean {
   return raft.members.every((at) => raft.plane(at).leader().movedTo !== undefined);
 }
 
-/** Starts a move to Kubernetes, and disconnects the masters there before one of them can lead. */
+/** Closes Raft by a move, and disconnects the Kubernetes masters before one of them can lead. */
 export async function closeWithoutLeader(backends: TwoBackends): Promise<void> {
   const { raft, kubernetes } = backends;
   const subscription = raft.plane(await raft.leader()).onLeaderChange(({ movedTo }) => {
     if (movedTo !== undefined) for (const at of kubernetes.places) kubernetes.cut(at);
   });
-  await (await leaderMoveCommands(backends)).move("kubernetes");
+  const commands = await leaderMoveCommands(backends);
+  await commands.move("kubernetes");
   await backends.until("Raft is closed", () => isRaftClosed(backends));
   subscription.close();
   await backends.pass(500);
@@ -48,12 +49,11 @@ export async function acknowledges(
   name: string,
 ): Promise<boolean> {
   const proposing = plane.propose(indexCreate(name), { budgetMs: 3000, origin: "test" });
-  return backends.raft.settle(
-    proposing.then(
-      ({ result }) => result.ok,
-      () => false,
-    ),
+  const isAcknowledged = proposing.then(
+    ({ result }) => result.ok,
+    () => false,
   );
+  return backends.raft.settle(isAcknowledged);
 }
 
 /** Ends the network faults, and returns the backends that then acknowledge a write. */
@@ -66,7 +66,7 @@ export async function writableBackends(backends: TwoBackends): Promise<Backend[]
   return [...(onRaft ? ["raft" as const] : []), ...(onKubernetes ? ["kubernetes" as const] : [])];
 }
 
-/** Resolves with the message of the error, or "done". */
+/** Resolves with "done" if the call succeeds, and with the error message if it fails. */
 export function outcomeOf(call: Promise<unknown>): Promise<string> {
   return call.then(
     () => "done",

@@ -1,6 +1,6 @@
 /**
- * A client that creates indices one by one on whichever backend accepts them. Every acknowledged
- * index must exist at the end.
+ * A client that creates indices one by one while a cluster moves between Raft and Kubernetes. It
+ * retries on the masters of both backends. Every acknowledged index must exist at the end.
  */
 import type { Clock } from "../../../../src/base/clock.js";
 import { MasterError } from "../../../../src/base/errors.js";
@@ -13,14 +13,14 @@ const pauseMs = 20;
 
 export class RetryingWriter {
   readonly acknowledged: string[] = [];
-  readonly #name: string;
+  readonly #namePrefix: string;
   readonly #planes: () => readonly PlaneWithTimeouts[];
   readonly #clock: Clock;
   #isStopped = false;
   readonly #done: Promise<void>;
 
-  constructor(name: string, planes: () => readonly PlaneWithTimeouts[], clock: Clock) {
-    this.#name = name;
+  constructor(namePrefix: string, planes: () => readonly PlaneWithTimeouts[], clock: Clock) {
+    this.#namePrefix = namePrefix;
     this.#planes = planes;
     this.#clock = clock;
     this.#done = this.#run();
@@ -37,7 +37,7 @@ export class RetryingWriter {
     for (let attempt = 0; !this.#isStopped; attempt += 1) {
       const planes = this.#planes().filter(servesCluster);
       const plane = planes[attempt % Math.max(1, planes.length)];
-      const name = `${this.#name}-${String(count)}`;
+      const name = `${this.#namePrefix}-${String(count)}`;
       if (plane !== undefined && (await tryCreate(plane, name))) {
         this.acknowledged.push(name);
         count += 1;

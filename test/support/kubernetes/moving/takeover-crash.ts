@@ -1,6 +1,6 @@
 /**
- * Crashes a Raft master at a chosen step of taking over a cluster from Kubernetes. Copies its disk
- * at that moment, isolates the old process, and restarts the master from the copy.
+ * Crashes a Raft master at a chosen step while it takes a cluster over from Kubernetes. Copies the
+ * master's disk at that moment, isolates the old process, and restarts the master from the copy.
  */
 import { cpSync } from "node:fs";
 import type { KubeApi } from "../../../../src/kubernetes/client/types.js";
@@ -30,7 +30,7 @@ export class TakeoverCrash {
     return this.#hasCrashed;
   }
 
-  /** Selects the master to crash. `start` restarts it from the copy of its data directory. */
+  /** Selects the master to crash, by its index `at`. `start` must restart it from `dataDir`. */
   prepare(masters: SimCluster, at: number, start: (dataDir: string) => Promise<void>): void {
     const { directory } = masters.paths(at);
     this.#crash = () => {
@@ -57,7 +57,7 @@ export class TakeoverCrash {
     },
   });
 
-  /** A disk with crash points at the renames of the snapshot and bootstrap record ("formation"). */
+  /** A disk that crashes when the snapshot or the bootstrap record (file "formation") is stored. */
   get disk(): Disk {
     const disk = createDisk();
     return {

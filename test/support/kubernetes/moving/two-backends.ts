@@ -1,6 +1,6 @@
 /**
- * Runs Raft masters, masters in Kubernetes mode and the model of the API server in one process with
- * one clock, for tests that move a cluster between the two backends.
+ * Runs Raft masters, masters in Kubernetes mode and a fake API server in one process with one
+ * clock, for tests that move a cluster between its two backends: Raft and Kubernetes.
  */
 import { MasterError } from "../../../../src/base/errors.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
@@ -25,15 +25,16 @@ import type { KubernetesEnvironment } from "../environments.js";
 import type { TakeoverCrash } from "./takeover-crash.js";
 import { RetryingWriter } from "./retrying-writer.js";
 
+/** Number of Kubernetes objects that store the log as a ring buffer. */
 const ringSize = 512;
 
-/** Returns "fail" to fail the request, a promise to delay it, or undefined to let it pass. */
+/** Intercepts an API request. Returns "fail", a promise that delays it, or undefined (no fault). */
 export type Interference = (
   method: KubeMethod,
   path: string,
 ) => Promise<unknown> | "fail" | undefined;
 
-/** The move commands of one Raft master. `move` lets time pass until its request is committed. */
+/** The move commands of one Raft master. `move` advances time until the request is committed. */
 export interface MoveCommands extends Pick<MoveToKubernetes, "cancel" | "close" | "isMoving"> {
   move(to: Backend, moveId?: number): Promise<MoveView>;
 }
@@ -46,11 +47,11 @@ export class TwoBackends implements KubernetesEnvironment {
   /** Move commands of each Raft master, by its zero-based index `at`. */
   readonly moves: MoveCommands[] = [];
   /**
-   * Called before a Raft master writes to the API. If it returns true, the master stops without
-   * writing, and restarts a second later. This field is then reset to undefined.
+   * Called before a Raft master writes to the API. If the function returns true, the master stops
+   * without writing, and restarts a second later. This field is then reset to undefined.
    */
   crashesBeforeWrite: ((at: number) => boolean) | undefined;
-  /** Applies to requests of Raft masters. A delayed request arrives even after its timeout. */
+  /** Intercepts the requests of Raft masters. A delayed request arrives even after its timeout. */
   interfere: Interference | undefined;
   /** Settles when the master that `crashesBeforeWrite` stopped runs again. */
   restarted: Promise<void> = Promise.resolve();
@@ -167,8 +168,8 @@ export class TwoBackends implements KubernetesEnvironment {
   }
 
   /**
-   * Starts a Raft master with an empty data directory. It waits to take the cluster over from
-   * Kubernetes. With `crash`, it crashes once, and restarts from a copy of its disk.
+   * Starts an empty Raft master that waits to take the cluster over from Kubernetes. With `crash`,
+   * the master crashes once, and restarts from a copy of its disk.
    */
   async startTakeover(
     at: number,

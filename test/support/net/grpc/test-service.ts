@@ -1,6 +1,6 @@
 /**
- * A gRPC service whose messages are plain bytes, and a grpc-js client of it. It runs on this
- * project's gRPC server (`native`) or on that of grpc-js, so that tests can compare them.
+ * A gRPC service whose messages are plain bytes, with a grpc-js client. The service runs on this
+ * project's gRPC server (`native`) or on the server of grpc-js, so that tests can compare the two.
  */
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Server as Listener, type Socket } from "node:net";
@@ -92,7 +92,7 @@ export class TestService {
   /** Protocol violations of clients that the native server has reported. */
   readonly misbehaviours: string[] = [];
   port = 0;
-  /** A placeholder that makes no call, until `start` replaces it. */
+  /** Client of the service. Until `start`, this is an unused placeholder. */
   client: Client = new Client("127.0.0.1:1", credentials.createInsecure());
   readonly server: Server;
   readonly #listener: Listener;

@@ -37,7 +37,7 @@ const trailers = encodeHeaders([["x-end", "1"]]);
 export class EchoServer {
   readonly clock: VirtualClock = new VirtualClock();
   readonly http2: Http2Server;
-  /** The errors for which clients were disconnected. */
+  /** Errors that made the server disconnect a client. */
   readonly failures: unknown[] = [];
   /** Number of open streams. */
   openCount = 0;
@@ -70,7 +70,7 @@ export class EchoServer {
     return this.port;
   }
 
-  /** Resolves when the server has processed all data from a client. */
+  /** Resolves when the server has read all data that `client` has written. */
   async untilRead(client: Socket): Promise<void> {
     for (;;) {
       const accepted = [...this.#sockets].find(({ remotePort }) => remotePort === client.localPort);

@@ -16,7 +16,6 @@ import { windowBytesDefault } from "../../../../src/net/http2/limits.js";
 
 export const preface: Buffer = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
 
-/** A received frame, with a copy of the payload. */
 export interface ReceivedFrame {
   readonly type: number;
   readonly flags: number;
@@ -24,6 +23,7 @@ export interface ReceivedFrame {
   readonly payload: Buffer;
 }
 
+/** Returns a reader that copies each payload, so that frames stay valid after the callback. */
 export function copyingFrameReader(onFrame: (frame: ReceivedFrame) => void): FrameReader {
   return new FrameReader(({ type, flags, streamId, bytes, start, end }) => {
     onFrame({ type, flags, streamId, payload: Buffer.from(bytes.subarray(start, end)) });
@@ -66,19 +66,19 @@ export class RawClient {
   readonly socket: Socket;
   isClosed = false;
   readonly #decoder = new HeaderDecoder();
-  #wake: () => void = () => undefined;
+  #wakeWaiter: () => void = () => undefined;
 
   constructor(port: number) {
     this.socket = connect({ port, host: "127.0.0.1", noDelay: true });
     const reader = copyingFrameReader((received) => this.frames.push(received));
     this.socket.on("data", (chunk) => {
       reader.read(chunk, 0);
-      this.#wake();
+      this.#wakeWaiter();
     });
     this.socket.on("error", () => undefined);
     this.socket.on("close", () => {
       this.isClosed = true;
-      this.#wake();
+      this.#wakeWaiter();
     });
   }
 
@@ -102,7 +102,7 @@ export class RawClient {
       const found = this.frames.find(matches);
       if (found !== undefined || this.isClosed) return found;
       await new Promise<void>((resolve) => {
-        this.#wake = resolve;
+        this.#wakeWaiter = resolve;
       });
     }
   }
@@ -112,13 +112,11 @@ export class RawClient {
    * stream sends data. Returns false if the stream or the connection has ended.
    */
   async waitForWindow(streamId: number, bytesCount: number): Promise<boolean> {
+    const isFinal = (received: ReceivedFrame): boolean =>
+      received.type === frameType.reset ||
+      (received.type === frameType.headers && endsStream(received));
     const hasEnded = (): boolean =>
-      this.frames.some(
-        ({ type, flags, streamId: id }) =>
-          id === streamId &&
-          (type === frameType.reset ||
-            (type === frameType.headers && (flags & frameFlag.endStream) !== 0)),
-      );
+      this.frames.some((received) => received.streamId === streamId && isFinal(received));
     const fitsWindow = (): boolean =>
       Math.min(this.#windowOf(0), this.#windowOf(streamId)) >= bytesCount;
     // The server's SETTINGS frame must have arrived, because it can change the window.
@@ -143,7 +141,8 @@ export class RawClient {
 
   /** Waits for the server's GOAWAY frame, and returns its error code. */
   async goAwayCode(): Promise<number | undefined> {
-    return (await this.find(({ type }) => type === frameType.goAway))?.payload.readUInt32BE(4);
+    const goAway = await this.find(({ type }) => type === frameType.goAway);
+    return goAway?.payload.readUInt32BE(4); // The code follows the 4 bytes of the last stream ID.
   }
 
   /** The last stream ID in each GOAWAY frame of the server. */

@@ -9,7 +9,7 @@ import { frameFlag, frameType, preface, settingsFrame } from "../../../../src/ne
 import { encodeHeaders, type Header, HeaderDecoder } from "../../../../src/net/http2/hpack.js";
 import { copyingFrameReader, endsStream, frame, type ReceivedFrame } from "./raw-client.js";
 
-/** Builds a frame of header fields. `isLast` ends the response. */
+/** Builds a HEADERS frame. If `isLast` is true, the frame ends the response. */
 export function headers(streamId: number, fields: readonly Header[], isLast = false): Buffer {
   const flags = frameFlag.endHeaders | (isLast ? frameFlag.endStream : frameFlag.none);
   return frame(frameType.headers, flags, streamId, encodeHeaders(fields));
@@ -52,9 +52,9 @@ export class ScriptedConnection {
     this.socket = new Duplex({
       read: () => undefined,
       write: (chunk: Buffer, _encoding, done) => {
-        const start = Math.min(preface.length - this.#prefaceBytesRead, chunk.length);
-        this.#prefaceBytesRead += start;
-        reader.read(chunk, start);
+        const prefaceBytes = Math.min(preface.length - this.#prefaceBytesRead, chunk.length);
+        this.#prefaceBytesRead += prefaceBytes;
+        reader.read(chunk, prefaceBytes);
         done();
       },
     });
@@ -70,17 +70,15 @@ export class ScriptedConnection {
   }
 
   bodyOf(streamId: number): Buffer {
-    const parts = this.#framesOfType(frameType.data).filter(
-      (received) => received.streamId === streamId,
-    );
+    const dataFrames = this.#framesOfType(frameType.data);
+    const parts = dataFrames.filter((received) => received.streamId === streamId);
     return Buffer.concat(parts.map(({ payload }) => payload));
   }
 
   /** Returns the error code with which the client reset a stream. */
   resetCodeOf(streamId: number): number | undefined {
-    const reset = this.#framesOfType(frameType.reset).find(
-      (received) => received.streamId === streamId,
-    );
+    const resets = this.#framesOfType(frameType.reset);
+    const reset = resets.find((received) => received.streamId === streamId);
     return reset?.payload.readUInt32BE(0);
   }
 
@@ -101,7 +99,7 @@ export class ScriptedServer {
   readonly connections: ScriptedConnection[] = [];
   /** Returns the response to a complete request, or undefined to send none. */
   reply: (streamId: number, connection: ScriptedConnection) => Buffer | undefined = () => undefined;
-  /** The first frames of each connection. */
+  /** The frames that the server sends first on each connection. */
   greeting: Buffer = settingsFrame([]);
   /** If false, new connections hang, as if the host were unreachable. */
   isReachable = true;

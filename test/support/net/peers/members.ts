@@ -1,6 +1,6 @@
 /**
- * Members that consist only of their peer transport, with real connections on loopback. The
- * handlers record events and return fixed responses. Each clock advances only when a test moves it.
+ * Raft members that consist only of their real transport, connected on loopback. Fake handlers
+ * record events and return fixed responses. Each member has a virtual clock, which tests advance.
  */
 import { assertDefined } from "../../../../src/base/assert.js";
 import type { Logger } from "../../../../src/base/log.js";
@@ -24,18 +24,18 @@ export interface Peer {
   readonly refused: string[];
   /** Reports of other members, each as `memberId stateHash`. */
   readonly reports: string[];
-  /** Event names of its log lines. */
+  /** Event names of the member's log lines. */
   readonly logged: string[];
 }
 
 export interface PeerOptions {
-  /** Number of starts. The fake handlers reject a peer with 13, as if its disk were rolled back. */
+  /** Number of starts of the member. Peers reject the value 13, as if the disk were rolled back. */
   readonly bootCount?: number;
   /** If false, the member neither opens nor accepts direct (binary, not gRPC) connections. */
   readonly direct?: boolean;
   /** Advertised address. Default: the listening address. */
   readonly peerAddress?: string;
-  /** The fake handlers reject a peer with version 13 as outdated. */
+  /** Newest feature version that the member supports. Peers reject the value 13 as outdated. */
   readonly featureVersion?: number;
   /** Overrides for the fake handlers. */
   readonly handlers?: Partial<PeerHandlers>;
@@ -137,7 +137,7 @@ function handlersOf(
   };
 }
 
-/** A cluster whose members 1 to `count` have free ports. */
+/** Describes a cluster whose members 1 to `count` have free ports. Starts no member. */
 export async function clusterPeersOf(count: number): Promise<ClusterPeers> {
   const ports = await freePorts(count);
   const members = ports.map((port, index) => ({
@@ -153,7 +153,7 @@ export function addressOf(clusterPeers: ClusterPeers, index: number): string {
   return assertDefined(clusterPeers.members[index], "a member").address;
 }
 
-/** Two members that are connected to each other. */
+/** Starts the members 1 and 2, and waits until they are connected to each other. */
 export async function connectedPair(
   options: PeerOptions = {},
   optionsOfTwo: PeerOptions = options,
@@ -173,11 +173,12 @@ export async function connectedPair(
 export function untilConnected(peer: Peer, isDirect = true): Promise<true> {
   return eventually("connected", () => {
     const { connectedPeers, directPeers } = peer.transport.stats();
-    return connectedPeers === 1 && directPeers === (isDirect ? 1 : 0) ? true : undefined;
+    const isConnected = connectedPeers === 1 && directPeers === (isDirect ? 1 : 0);
+    return isConnected ? true : undefined;
   });
 }
 
-/** Awaits a call, and advances the receiver's clock so that it sends its delayed confirmation. */
+/** Awaits a call whose confirmation `receiver` delays, and advances the receiver's clock. */
 export async function awaitConfirmation<T>(call: Promise<T>, receiver: Peer): Promise<T> {
   let isSettled = false;
   const result = call.finally(() => {

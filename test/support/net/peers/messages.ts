@@ -16,7 +16,7 @@ const membership: fc.Arbitrary<Membership> = fc.record({
   learnersNext: ids,
   autoLeave: fc.boolean(),
 });
-/** Entries without their log index. */
+/** Log entries without a log index. */
 const payloads = fc.array(
   fc.record({
     term: counter,
