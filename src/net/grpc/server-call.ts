@@ -247,6 +247,12 @@ export class Call implements StreamListener, ServedCall {
     });
   }
 
+  /** Without a status, clients report INTERNAL, after which they do not try another master. */
+  onCutOff(): void {
+    const details = "the server closed the connection before the call ended; the result is unknown";
+    this.sendStatus({ code: grpcCodes.UNAVAILABLE, details });
+  }
+
   onClosed(): void {
     this.#isDoneSending = true;
     this.cancelled = true;

@@ -133,6 +133,7 @@ export class Connection implements EndpointOwner<Http2Stream> {
 
   destroy(): void {
     if (this.#drainMs !== undefined) this.#refuseRequests();
+    for (const stream of this.streams.all()) stream.listener?.onCutOff?.();
     this.#output.flush();
     this.socket.destroy();
   }
@@ -420,6 +421,8 @@ function checkLength(stream: Http2Stream, bytes: number, isLast: boolean): Error
 export interface StreamListener {
   /** A part of the body, which the listener may keep. `isLast` completes the request. */
   onData(bytes: Buffer, isLast: boolean): void;
+  /** The server closes the connection now. This is the last chance to end the response. */
+  onCutOff?(): void;
   /** The response was sent, or the request was cancelled. No more calls follow. */
   onClosed(): void;
 }

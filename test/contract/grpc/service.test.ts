@@ -173,12 +173,12 @@ describe("the gRPC API", () => {
       expect(() => createGrpcServer(options, harness.deps)).toThrow("/nowhere/api.binpb");
     });
 
-    it("aborts unfinished calls when its shutdown timeout expires", async () => {
+    it("ends unfinished calls with UNAVAILABLE when its shutdown timeout expires", async () => {
       harness.controlPlane.hasLeader = false;
       const waiting = harness.call("DeleteIndex", { index_name: "logs" });
       await harness.controlPlane.untilCallWaits();
       await harness.server.stop(20);
-      expect((await waiting).error).toBeDefined();
+      expect((await waiting).error?.code).toBe(status.UNAVAILABLE);
     });
 
     it("keeps a connection on which thousands of calls are cancelled", async () => {

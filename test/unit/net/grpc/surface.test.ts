@@ -12,6 +12,12 @@ import {
 
 let service: TestService;
 
+/** The status that the server sends before it closes the connection of a running call. */
+const cutOff = {
+  code: status.UNAVAILABLE,
+  details: expect.stringContaining("result is unknown") as string,
+};
+
 interface ClientCall {
   on(event: "status", listener: (ended: StatusObject) => void): unknown;
 }
@@ -242,7 +248,16 @@ describe("the server", () => {
     const closed = service.closed();
     finish();
     expect(await soon).toMatchObject({ code: status.OK, message: Buffer.from("soon") });
-    expect((await never).code).not.toBe(status.OK);
+    expect(await never).toMatchObject(cutOff);
     await closed;
+  });
+
+  it.each([0, 50])("ends an open stream with UNAVAILABLE after %i ms of shutdown", async (ms) => {
+    service.handlers.serverStream = (call) => call.write(Buffer.from("first"));
+    const call = service.serverStream(Buffer.alloc(0));
+    call.on("error", () => undefined);
+    await new Promise((resolve) => call.once("data", resolve));
+    service.drain(ms);
+    expect(await ended(call)).toMatchObject(cutOff);
   });
 });
