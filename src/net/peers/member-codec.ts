@@ -4,6 +4,7 @@
  * ("administer") with their results ("administered"). If a check fails, the decoders throw a
  * MasterError `invalid_argument` with the name of the field.
  */
+import type { MemberView } from "../../base/members.js";
 import type { MemberId } from "../../raft/types.js";
 import type {
   AdministerRequest,
@@ -53,7 +54,6 @@ import type {
   AdministerResult,
   BootstrapRecord,
   Introduction,
-  MemberDescription,
   MemberRequest,
   MembersDescription,
   PeerAddress,
@@ -345,7 +345,7 @@ function decodeMembers(wire: MembersDescription__Output): MembersDescription {
   };
 }
 
-function encodeMember(member: MemberDescription): WireMember {
+function encodeMember(member: MemberView): WireMember {
   const wire: WireMember = {
     member_id: member.memberId,
     node_id: member.nodeId,
@@ -372,7 +372,7 @@ function encodeMember(member: MemberDescription): WireMember {
   };
 }
 
-function decodeMember(wire: MemberDescription__Output): MemberDescription {
+function decodeMember(wire: MemberDescription__Output): MemberView {
   const contact = wire.last_contact_ms;
   return {
     memberId: memberId(wire.member_id, "member_id"),

@@ -9,7 +9,6 @@ import type {
   Lineage,
   MemberOperation,
   MembersDescription,
-  MemberView,
   PeerAddress,
   Suffrage,
 } from "../../base/members.js";
@@ -224,8 +223,6 @@ export interface AdministerCall {
   readonly request: MemberRequest;
   readonly budgetMs: number;
 }
-
-export type MemberDescription = MemberView;
 
 /** A rejection has an error code of MasterError. */
 export type AdministerResult =

@@ -4,13 +4,13 @@
  * is the replicated list of members, and a spare is a standby learner that can replace a lost
  * voter.
  */
+import type { MemberView } from "../../../base/members.js";
 import type { Clock, TimerHandle } from "../../../base/clock.js";
 import { MasterError } from "../../../base/errors.js";
 import type { Logger } from "../../../base/log.js";
 import { type MemberId, noMember, type ProgressView } from "../../../raft/types.js";
 import type {
   AdministerResult,
-  MemberDescription,
   MemberRequest,
   MembersDescription,
   PeerProbeResponse,
@@ -61,7 +61,7 @@ export interface LeaderAdminDeps {
   readonly upgrades: Pick<Upgrades, "required">;
   readonly clusterUuid: string;
   readonly transport: Transport;
-  readonly disks: { diskOf(id: MemberId): Pick<MemberDescription, "diskLow" | "diskCritical"> };
+  readonly disks: { diskOf(id: MemberId): Pick<MemberView, "diskLow" | "diskCritical"> };
   readonly clock: Clock;
   readonly logger: Logger;
   /** A member without a message for this long is not reachable. */
@@ -123,7 +123,7 @@ export class LeaderAdmin {
     const view = replica.view();
     const progress = new Map(view.progress.map((one) => [one.member, one]));
     const { leader: leaderId } = replica.driver.softState;
-    const members = directory.members.map((record): MemberDescription => {
+    const members = directory.members.map((record): MemberView => {
       const { memberId, nodeId, address, promotes, replaces, spare, zone } = record;
       const isLearner = directory.membership.learners.includes(memberId);
       return {
@@ -543,7 +543,7 @@ export class LeaderAdmin {
 
   #positionsOf(
     memberId: MemberId,
-  ): Pick<MemberDescription, "term" | "lastLogIndex" | "commitLogIndex" | "appliedLogIndex"> {
+  ): Pick<MemberView, "term" | "lastLogIndex" | "commitLogIndex" | "appliedLogIndex"> {
     const { replica } = this.#deps;
     if (memberId === replica.identity.memberId) {
       const { term, lastLogIndex, commit, applied } = replica.view();

@@ -1,6 +1,7 @@
 /** Which changes of the members are sensible: every rule, beside a case where it does not apply. */
 import { describe, expect, it } from "vitest";
 
+import type { MemberView } from "../../../../src/base/members.js";
 import {
   applyMembershipEntry,
   foundingDirectory,
@@ -28,7 +29,6 @@ import {
 import { encodeMembershipChange } from "../../../../src/raft/membership.js";
 import { restoreReason } from "../../../../src/storage/set-aside.js";
 import type {
-  MemberDescription,
   MemberRequest,
   MembersDescription,
   PeerProbeResponse,
@@ -428,8 +428,8 @@ describe("the quorum check of a membership change", () => {
 });
 
 describe("the outcome check of a `member` command whose response was lost", () => {
-  function described(...members: Partial<MemberDescription>[]): MembersDescription {
-    const nobody: MemberDescription = {
+  function described(...members: Partial<MemberView>[]): MembersDescription {
+    const nobody: MemberView = {
       memberId: 1,
       nodeId: "",
       peerAddress: "",
