@@ -173,7 +173,8 @@ describe("an unsupported feature", () => {
     ["clearing a scroll", "DELETE /_search/scroll/x", undefined, 501, "search_after"],
   ];
 
-  it.each(requests)("is explained in the error for %s", async (_, line, body, status, words) => {
+  it.each(requests)("is explained in the error for %s", async (...row) => {
+    const [, line, body, status, words] = row;
     const response = await send(cluster.node(), line, body);
     expect([response.status, JSON.stringify(response.body)]).toEqual([
       status,

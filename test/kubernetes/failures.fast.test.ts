@@ -86,7 +86,7 @@ describe("acknowledged writes in Kubernetes mode", () => {
 
   it("are applied exactly once if a master lags behind the oldest log entry", async () => {
     const { world, masters, writers } = await begun(8);
-    const [, , last = 2] = masters.places;
+    const [, , last = 2] = masters.indexes;
     masters.cut(last);
     await world.pass(5000);
     masters.heal();
@@ -113,7 +113,7 @@ describe("acknowledged writes in Kubernetes mode", () => {
     world.server.rewriteObjects();
     for (const client of world.clients) client.reset("the connection was reset");
     await world.pass(8000);
-    expect(masters.places.map((at) => masters.member(at).waitsBecause)).toEqual([
+    expect(masters.indexes.map((at) => masters.member(at).waitsBecause)).toEqual([
       undefined,
       undefined,
       undefined,
@@ -124,12 +124,17 @@ describe("acknowledged writes in Kubernetes mode", () => {
   it("are applied exactly once if requests and responses are lost, late or repeated", async () => {
     const { world, masters, writers } = await begun(16);
     for (const { faults } of world.clients) {
-      Object.assign(faults, { requestLossRate: 0.03, answerLossRate: 0.03, repeatRate: 0.1 });
+      Object.assign(faults, { requestLossRate: 0.03, responseLossRate: 0.03, repeatRate: 0.1 });
       Object.assign(faults, { lateRate: 0.05, lateMaxMs: 3000, latencyMeanMs: 5 });
     }
     await world.pass(20_000);
     for (const { faults } of world.clients) {
-      Object.assign(faults, { requestLossRate: 0, answerLossRate: 0, repeatRate: 0, lateRate: 0 });
+      Object.assign(faults, {
+        requestLossRate: 0,
+        responseLossRate: 0,
+        repeatRate: 0,
+        lateRate: 0,
+      });
     }
     await world.pass(5000);
     await writers.finish();
@@ -156,9 +161,9 @@ describe("acknowledged writes in Kubernetes mode", () => {
   it("are all applied, and no master starves, if all masters write continuously", async () => {
     const masters = await start();
     await masters.leader();
-    const done = masters.places.map(() => 0);
+    const done = masters.indexes.map(() => 0);
     const endMs = masters.environment.clock.monotonicMs() + 2000;
-    const lanes = masters.places.map(async (at) => {
+    const lanes = masters.indexes.map(async (at) => {
       for (let no = 0; masters.environment.clock.monotonicMs() < endMs; no += 1) {
         await masters.propose(at, indexCreate(`storm-${String(at)}-${String(no)}`));
         done[at] = no + 1;
@@ -235,7 +240,7 @@ describe("a master in Kubernetes mode", () => {
     await masters.leader();
     await masters.settle(masters.plane(0).propose(indexCreate("ahead"), caller));
     await masters.untilAgreed();
-    for (const at of masters.places) {
+    for (const at of masters.indexes) {
       const { clock } = masters.environment;
       expect(Math.abs(masters.plane(at).nowMs() - clock.wallMs())).toBeLessThan(5000);
     }
@@ -317,7 +322,7 @@ describe("masters with a damaged log", () => {
 });
 
 async function expectStopped(masters: Cluster): Promise<void> {
-  for (const at of masters.places) {
+  for (const at of masters.indexes) {
     const plane = masters.plane(at);
     const refused = plane.propose(indexCreate(`refused-${String(at)}`), caller);
     const ended = await masters.settle(

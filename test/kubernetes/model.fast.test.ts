@@ -80,12 +80,12 @@ describe("a connection to the simulated API server", () => {
     await time.advance(2000);
     expect(await lost).toContain("did not answer");
     expect(server.version).toBe(100);
-    Object.assign(client.faults, { requestLossRate: 0, answerLossRate: 1 });
+    Object.assign(client.faults, { requestLossRate: 0, responseLossRate: 1 });
     const unheard = create(client, "unheard");
     await time.advance(2000);
     expect(await unheard).toContain("did not answer");
     expect(server.version).toBe(101);
-    Object.assign(client.faults, { answerLossRate: 0, repeatRate: 1 });
+    Object.assign(client.faults, { responseLossRate: 0, repeatRate: 1 });
     const answers = Array.from({ length: 20 }, (_, at) => create(client, `twice-${String(at)}`));
     await time.advance(100);
     expect(new Set(await Promise.all(answers))).toEqual(new Set([201, 409]));

@@ -58,7 +58,7 @@ function describeFailures(): void {
     await masters.untilAgreed();
   };
   const expectStopped = async (): Promise<void> => {
-    for (const at of masters.places) {
+    for (const at of masters.indexes) {
       const name = `refused-${String(at)}`;
       expect(await codeOf(masters.plane(at).propose(indexCreate(name), caller))).not.toBe("none");
       expect(masters.plane(at).local().state.indices.has("kept")).toBe(true);

@@ -115,17 +115,17 @@ function killInForward(targets: FaultTargets, fault: Fault): Undo | undefined {
   const disarm = (): void => {
     network.breaksForward = () => false;
   };
-  network.breaksForward = ({ origin, epoch }, { place }) => {
+  network.breaksForward = ({ origin, epoch }, { machineIndex }) => {
     const requestNo = requestNoOf(origin);
     if (requestNo === undefined) return false;
     disarm();
     const timer = world.after(fault.amount * killDelayMsMax, () => {
       const { lastLogIndex } = reference;
-      masters[place]?.crash("kill");
+      masters[machineIndex]?.crash("kill");
       undo = () => {
         const logIndex = reference.committed(requestNo)?.logIndex ?? 0;
         count(targets, fault, logIndex > lastLogIndex && reference.termAt(logIndex) === epoch);
-        masters[place]?.start();
+        masters[machineIndex]?.start();
       };
     });
     undo = () => {

@@ -453,7 +453,7 @@ export class SimMaster {
         onFatal,
         openWal: (options) => this.#openWal(process, disk, options),
         createTransport: (options, handlers) => {
-          const deps = { network: this.#deps.network, loop, place: this.place };
+          const deps = { network: this.#deps.network, loop, machineIndex: this.place };
           process.transport = new FakeTransport(options, handlers, deps);
           return process.transport;
         },

@@ -125,14 +125,14 @@ export class SimNetwork extends FakeNetwork<FakeTransport> {
   }
 
   deliver(from: FakeTransport, to: FakeTransport, arrive: () => void): void {
-    this.carry(from.place, to.place, () => {
+    this.carry(from.machineIndex, to.machineIndex, () => {
       to.loop.run(arrive);
     });
   }
 
   onSend(from: FakeTransport, messages: readonly Message[]): readonly Message[] {
     if (!from.loop.isRunning) return [];
-    this.onSent(from.place, messages);
+    this.onSent(from.machineIndex, messages);
     return messages;
   }
 
@@ -142,7 +142,7 @@ export class SimNetwork extends FakeNetwork<FakeTransport> {
       this.world.trace.add(message.term);
       this.world.trace.add(message.kind.length);
     }
-    this.onReceived(to.place, from.options.memberId, from);
+    this.onReceived(to.machineIndex, from.options.memberId, from);
     return received;
   }
 
@@ -156,7 +156,7 @@ export class SimNetwork extends FakeNetwork<FakeTransport> {
   }
 
   protected reset(closed: FakeTransport, peer: FakeTransport, notice: () => void): void {
-    if (!this.isOpen(closed.place, peer.place)) return;
+    if (!this.isOpen(closed.machineIndex, peer.machineIndex)) return;
     this.world.after(this.latencyMs(), () => {
       peer.loop.run(notice);
     });

@@ -122,7 +122,7 @@ export class ProcessCluster {
     for (const child of all) child.signal("SIGCONT");
     await Promise.all(all.map((child) => child.kill()));
     for (const child of all) child.close();
-    const faults = all.flatMap((child) => child.logFaults());
+    const faults = all.flatMap((child) => child.malformedLogLines());
     rmSync(this.directory, { recursive: true, force: true });
     if (faults.length > 0) throw new Error(`lines of a log are malformed:\n${faults.join("\n")}`);
   }

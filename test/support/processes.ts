@@ -104,7 +104,7 @@ export class ManagedProcess {
   }
 
   /** Returns the malformed log lines. Empty if any program but `masterProgram` was started. */
-  logFaults(): readonly string[] {
+  malformedLogLines(): readonly string[] {
     const ranOnlyMaster = [...this.#startedPrograms].every((program) => program === masterProgram);
     return ranOnlyMaster && this.#startedPrograms.size > 0 ? logFaults(this.log()) : [];
   }

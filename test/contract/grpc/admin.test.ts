@@ -209,7 +209,8 @@ describe("membership changes", () => {
       { kind: "transfer", memberId: 0 },
       102,
     ],
-  ] as const)("a call to %s is executed and logged", async (_, method, request, expected, id) => {
+  ] as const)("a call to %s is executed and logged", async (...row) => {
+    const [, method, request, expected, id] = row;
     const response = await call(method, request);
     expect(admin.operations).toEqual([expected]);
     expect(response.member_id).toBe(id);

@@ -69,18 +69,18 @@ export class OldCopies {
     const isWitness = witnesses.has(receiver?.transport?.options.memberId ?? 0);
     if (isWitness && sender.loop.hasEnded) return;
     this.#site.findings.expect(!isWitness, "old copy", () => {
-      return `m${String(place)} accepts m${String(sender.place)}, although it has recorded a later position`;
+      return `m${String(place)} accepts m${String(sender.machineIndex)}, although it has recorded a later position`;
     });
     this.#onUndetected(sender);
   }
 
-  #onUndetected({ handlers, place, options }: FakeTransport): void {
+  #onUndetected({ handlers, machineIndex, options }: FakeTransport): void {
     // From now on, the copy can pass the positions that members out of its reach have recorded.
     this.#witnesses.get(options.memberId)?.clear();
     const incarnationId = handlers.describeData().lineage?.incarnationId ?? 0;
     if (this.#affected.has(incarnationId)) return;
     this.#affected.add(incarnationId);
-    this.#site.note(`the old copy on m${String(place)} takes part`);
+    this.#site.note(`the old copy on m${String(machineIndex)} takes part`);
     this.#site.allowLoss("no reachable member recorded a reset disk", undefined);
   }
 }

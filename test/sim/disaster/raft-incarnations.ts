@@ -121,7 +121,7 @@ export class Incarnations {
 
   #onContact(receiver: FakeTransport, sender: FakeTransport): void {
     const [own, other] = [receiver, sender].map((transport) => {
-      const machine = this.#site.machines[transport.place];
+      const machine = this.#site.machines[transport.machineIndex];
       return machine?.transport === transport ? this.#observe(machine) : undefined;
     });
     if (own === undefined || other === undefined || !isBefore(own, other)) return;

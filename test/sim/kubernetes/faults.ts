@@ -154,7 +154,7 @@ const effects: Readonly<Record<ApiFaultKind, Effect>> = {
   },
   lossy: (targets, fault) => {
     const rate = fault.amount * 0.3;
-    const rates = { requestLossRate: rate, answerLossRate: rate };
+    const rates = { requestLossRate: rate, responseLossRate: rate };
     return spoil(targets, fault, rates);
   },
   late: (targets, fault) =>

@@ -53,12 +53,12 @@ function open(site: Site): ActivePart {
       coverage.count("aimed write late");
       site.note(`a write of ${name} is ${fault.lateMs.toFixed(0)} ms late`);
     }
-    if (fault.losesAnswer === true) coverage.count("aimed answer lost");
+    if (fault.losesResponse === true) coverage.count("aimed answer lost");
     return fault;
   };
   const effects: Record<string, Effect> = {
     lateWrite: once(({ lastsMs }, cause) => next[cause?.side ?? "raft"].push({ lateMs: lastsMs })),
-    lostAnswer: once((_, cause) => next[cause?.side ?? "raft"].push({ losesAnswer: true })),
+    lostAnswer: once((_, cause) => next[cause?.side ?? "raft"].push({ losesResponse: true })),
     slowWrites: ({ amount }) => {
       slowWriteMs = amount < 0.7 ? 2000 : 6000;
       return () => {

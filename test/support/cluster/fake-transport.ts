@@ -59,7 +59,7 @@ export class FakeTransport implements Transport {
   readonly handlers: PeerHandlers;
   readonly loop: HostLoop;
   /** Index of the simulated machine that runs this process. */
-  readonly place: number;
+  readonly machineIndex: number;
   readonly #network: FakeNetwork<FakeTransport>;
   /** Peers whose hello (the first message on a connection) this transport has accepted. */
   readonly #acceptedPeers = new Set<FakeTransport>();
@@ -78,14 +78,14 @@ export class FakeTransport implements Transport {
     deps: {
       readonly network: FakeNetwork<FakeTransport>;
       readonly loop: HostLoop;
-      readonly place: number;
+      readonly machineIndex: number;
     },
   ) {
     this.options = options;
     this.handlers = handlers;
     this.#network = deps.network;
     this.loop = deps.loop;
-    this.place = deps.place;
+    this.machineIndex = deps.machineIndex;
   }
 
   listen(): Promise<number> {
@@ -254,7 +254,7 @@ export class FakeTransport implements Transport {
     const isKnown = this.#addressOf(memberId) !== undefined;
     this.#acceptedPeers.delete(other);
     this.#guests.delete(memberId);
-    this.#network.onGone(this.place, memberId);
+    this.#network.onGone(this.machineIndex, memberId);
     if (isKnown && this.#cluster !== undefined) this.handlers.onPeerLost(memberId);
   }
 

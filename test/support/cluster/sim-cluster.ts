@@ -300,7 +300,7 @@ export class SimCluster {
             }),
           ),
         createTransport: (options, handlers) => {
-          const transportDeps = { network: this.network, loop, place: at };
+          const transportDeps = { network: this.network, loop, machineIndex: at };
           transport = new FakeTransport(options, handlers, transportDeps);
           const running = this.#running[at];
           if (running?.loop === loop) running.transport = transport;

@@ -13,7 +13,7 @@ export const hourMs = 3_600_000;
 const meanShardBytes = 10 * 2 ** 30;
 
 export class BusyCluster {
-  readonly harness: LeaderFixture;
+  readonly leader: LeaderFixture;
   /** True workload of one copy, in milliseconds of work per second, by shard key (`logs/0`). */
   readonly workloads: Map<string, number> = new Map<string, number>();
   /** Maximum relative error of a reported workload. */
@@ -27,13 +27,13 @@ export class BusyCluster {
   #sinceSeq = 0;
 
   private constructor(leader: LeaderFixture, seed: number) {
-    this.harness = leader;
+    this.leader = leader;
     this.#random = createRandom(seed);
   }
 
   static async withNodes(count: number, seed = 1): Promise<BusyCluster> {
     const cluster = new BusyCluster(await LeaderFixture.start({ isUpgraded: true }), seed);
-    const { plane, clock } = cluster.harness;
+    const { plane, clock } = cluster.leader;
     plane.fixture.isThorough = false;
     plane.useClock(clock);
     await cluster.addNodes(count);
@@ -45,7 +45,7 @@ export class BusyCluster {
     count: number,
     { isMeasuring = true }: { isMeasuring?: boolean } = {},
   ): Promise<void> {
-    const leader = this.harness;
+    const leader = this.leader;
     for (let added = 0; added < count; added += 1) {
       const node = leader.addNode(`n${String(this.#nodeIds.length + 1)}`, true);
       this.#nodeIds.push(node.nodeId);
@@ -71,15 +71,15 @@ export class BusyCluster {
     for (const key of hasData ? keys : []) {
       this.#bytesByShard.set(key, Math.round(this.#randomNear(meanShardBytes, 0.5)));
     }
-    await this.harness.createIndex(name, { numberOfShards: shards, numberOfReplicas: replicas });
+    await this.leader.createIndex(name, { numberOfShards: shards, numberOfReplicas: replicas });
     return keys;
   }
 
   /** Lets the initial moves finish, and then sets the wall clock two hours ahead. */
   async ageTwoHours(): Promise<void> {
     await this.advance(10_000);
-    this.harness.clock.wallOffsetMs += 2 * hourMs;
-    this.#sinceSeq = this.harness.plane.fixture.state.lastMoveSeq;
+    this.leader.clock.wallOffsetMs += 2 * hourMs;
+    this.#sinceSeq = this.leader.plane.fixture.state.lastMoveSeq;
   }
 
   /**
@@ -109,17 +109,17 @@ export class BusyCluster {
   }
 
   advance(ms: number): Promise<void> {
-    return this.harness.clock.advance(ms);
+    return this.leader.clock.advance(ms);
   }
 
   async changeLeader(): Promise<void> {
-    this.harness.plane.setLeading(false);
+    this.leader.plane.setLeading(false);
     await this.advance(500);
-    this.harness.plane.setLeading(true);
+    this.leader.plane.setLeading(true);
   }
 
   async setSettings(settings: Readonly<Record<string, string | null>>): Promise<void> {
-    const result = await this.harness.propose({ kind: "cluster.settings", changes: settings });
+    const result = await this.leader.propose({ kind: "cluster.settings", changes: settings });
     if (!result.ok) throw new Error(result.message);
   }
 
@@ -140,7 +140,7 @@ export class BusyCluster {
 
   /** Returns a record for each move that began after {@link ageTwoHours}, oldest first. */
   moves(): MoveRecord[] {
-    return [...this.harness.plane.fixture.state.moves.values()]
+    return [...this.leader.plane.fixture.state.moves.values()]
       .filter((move) => move.event === "relocating" && move.seq > this.#sinceSeq)
       .sort((one, other) => one.seq - other.seq);
   }
@@ -173,7 +173,7 @@ export class BusyCluster {
 
   #sumPerNode(valueOf: (key: string) => number): number[] {
     const sums = new Map(this.#nodeIds.map((nodeId) => [nodeId, 0]));
-    for (const { name, shards } of this.harness.plane.fixture.state.indices.values()) {
+    for (const { name, shards } of this.leader.plane.fixture.state.indices.values()) {
       for (const { number, copies } of shards) {
         for (const { nodeId } of copies.filter(isActive)) {
           const value = valueOf(shardKey(name, number));

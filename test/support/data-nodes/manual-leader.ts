@@ -148,7 +148,7 @@ export class ManualLeader {
   }
 
   /** Assigns the unassigned copies to nodes. */
-  async place(): Promise<void> {
+  async assignCopies(): Promise<void> {
     const { view, leaderStats, newId, proposer, epoch } = this.#session;
     const stats = leaderStats(this.#deps.clock.nowMs);
     for (const batch of nextDecisions(view, { leaderStats: stats, newId }).batches) {

@@ -189,7 +189,7 @@ export class DevNodeCluster {
   }
 
   /** Assigns or moves a copy, as an operator would. Throws if the command is rejected. */
-  async decide(indexName: string, decision: PartialAssignment, shard = 0): Promise<void> {
+  async applyAssignment(indexName: string, decision: PartialAssignment, shard = 0): Promise<void> {
     // Epoch 0 marks an operator's command, which is valid under any leader.
     const command = { ...this.plane.fixture.assignCommand(indexName, decision, shard), epoch: 0 };
     const { result } = await this.plane.propose(command, { deadlineMs: undefined, origin: "test" });

@@ -60,12 +60,12 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
     options: KubernetesClusterOptions,
   ): Promise<KubernetesCluster<Env>> {
     const cluster = new KubernetesCluster(environment, options);
-    for (const at of cluster.places) await cluster.restart(at);
+    for (const at of cluster.indexes) await cluster.restart(at);
     return cluster;
   }
 
   /** The index `at` of each master: 0, 1, … */
-  get places(): number[] {
+  get indexes(): number[] {
     return Array.from({ length: this.#options.size }, (_, at) => at);
   }
 
@@ -86,7 +86,7 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
   }
 
   /** Waits until one of `candidates` is the leader, and returns its index. */
-  async leader(candidates: readonly number[] = this.places): Promise<number> {
+  async leader(candidates: readonly number[] = this.indexes): Promise<number> {
     const isLeader = (at: number): boolean =>
       this.#running[at]?.member.controlPlane.leader().isSelf === true;
     await this.environment.until("there is a leader", () => candidates.some(isLeader));
@@ -94,7 +94,7 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
   }
 
   others(at: number): number[] {
-    return this.places.filter((other) => other !== at);
+    return this.indexes.filter((other) => other !== at);
   }
 
   settle<T>(call: Promise<T>): Promise<T> {
@@ -165,7 +165,7 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
       return await proposeOn(at);
     } catch (thrown) {
       const { nodeId } = this.member(at).controlPlane.leader();
-      const leader = this.places.find((other) => nodeIdOf(other) === nodeId);
+      const leader = this.indexes.find((other) => nodeIdOf(other) === nodeId);
       const mustForward = MasterError.from(thrown).code === "falling_behind";
       if (!mustForward || leader === undefined || !this.isRunning(leader)) throw thrown;
       return await proposeOn(leader);
@@ -226,7 +226,7 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
 
   /** Waits until the running masters have applied the same entries. Throws if hashes differ. */
   async untilAgreed(): Promise<void> {
-    const running = this.places.filter((at) => this.isRunning(at));
+    const running = this.indexes.filter((at) => this.isRunning(at));
     const statuses = (): (KubernetesStatus | undefined)[] =>
       running.map((at) => this.member(at).status());
     await this.environment.until("all have applied the same", () => {
@@ -239,7 +239,7 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
 
   async close(): Promise<void> {
     this.heal();
-    for (const at of this.places) {
+    for (const at of this.indexes) {
       if (!this.isRunning(at)) continue;
       this.resume(at);
       await this.stop(at);

@@ -25,7 +25,7 @@ export interface ConnectionFaults {
   /** Requests that never arrive. */
   requestLossRate: number;
   /** Responses that never arrive. */
-  answerLossRate: number;
+  responseLossRate: number;
   /** Requests that are delayed by a random time of up to `lateMaxMs`. */
   lateRate: number;
   lateMaxMs: number;
@@ -37,14 +37,14 @@ export interface RequestFault {
   /** Extra delay of the request. */
   readonly lateMs?: number;
   /** If true, the server handles the request, but the response is lost. */
-  readonly losesAnswer?: boolean;
+  readonly losesResponse?: boolean;
 }
 
 export const noFaults: ConnectionFaults = {
   latencyMinMs: 1,
   latencyMeanMs: 0,
   requestLossRate: 0,
-  answerLossRate: 0,
+  responseLossRate: 0,
   lateRate: 0,
   lateMaxMs: 0,
   repeatRate: 0,
@@ -108,7 +108,7 @@ export class ModelClient implements KubeApi {
   call(method: KubeMethod, path: string, options: KubeCallOptions): Promise<KubeResponse> {
     // Serializes the body, so that client and server share no objects.
     const text = options.body === undefined ? undefined : JSON.stringify(options.body);
-    const { lateMs = 0, losesAnswer = false } = this.#nextFault;
+    const { lateMs = 0, losesResponse = false } = this.#nextFault;
     this.#nextFault = {};
     const createsLogObject = method === "POST" && path.endsWith("/quidditchlogs");
     const sentMs = this.#networkClock.monotonicMs();
@@ -123,7 +123,7 @@ export class ModelClient implements KubeApi {
         fail(`no response to ${method} ${path} in ${String(options.timeoutMs)} ms`);
       });
       const sendResponse = (response: KubeResponse): void => {
-        if (losesAnswer || this.#drawFault("answerLossRate", "answer lost")) return;
+        if (losesResponse || this.#drawFault("responseLossRate", "answer lost")) return;
         this.#transmit(() => {
           this.#run(() => {
             if (!this.#pendingCalls.delete(fail)) return;

@@ -31,7 +31,7 @@ export class Writers {
   private constructor(cluster: KubernetesCluster) {
     this.#cluster = cluster;
     this.#lastAcknowledgedMs = cluster.environment.clock.monotonicMs();
-    this.#clients = cluster.places.flatMap((at) =>
+    this.#clients = cluster.indexes.flatMap((at) =>
       Array.from({ length: clientsPerMasterCount }, (_, client) => this.#runClient(at, client)),
     );
   }
@@ -47,7 +47,7 @@ export class Writers {
     await this.stop();
     const cluster = this.#cluster;
     await cluster.untilAgreed();
-    const first = cluster.places.find((at) => cluster.isRunning(at)) ?? 0;
+    const first = cluster.indexes.find((at) => cluster.isRunning(at)) ?? 0;
     const read = cluster.plane(first).read("linearizable", { budgetMs: readTimeoutMs });
     const { indices } = (await cluster.settle(read)).state;
     const wrong = [...this.#expected].filter(([name, expected]) => {

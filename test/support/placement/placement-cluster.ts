@@ -90,13 +90,13 @@ export class PlacementCluster {
   settle(): void {
     for (let round = 0; round < 100; round += 1) {
       this.startAll();
-      if (!this.placeOnce()) return;
+      if (!this.runAllocatorOnce()) return;
     }
     throw new Error("the allocator still has work after 100 rounds");
   }
 
   /** Skips all delays, and runs the allocator once. Returns false if the allocator had no work. */
-  placeOnce(): boolean {
+  runAllocatorOnce(): boolean {
     this.nowMs += longWaitMs;
     const { leaderStats, view } = this;
     const newId = (): string => this.fixture.freshId();

@@ -169,7 +169,7 @@ export class PlannedCluster {
   }
 
   /** Marks a node healthy again, and starts the unassigned copies that it had before. */
-  bringBack(nodeId: string): FeedItem[] {
+  returnNode(nodeId: string): FeedItem[] {
     const items = this.setStatus(nodeId, "healthy");
     for (const index of this.indices.values()) {
       for (const shard of index.shards) {

@@ -209,7 +209,7 @@ function loseFiles(cluster: PlacementCluster, random: Random): void {
 /** Fails an initializing copy until the allocator reaches its retry limit. */
 function exhaustRetries(cluster: PlacementCluster): void {
   for (let failures = 0; failures < failuresCountMax; failures += 1) {
-    cluster.placeOnce();
+    cluster.runAllocatorOnce();
     const { copies } = cluster.fixture.shard(stuckIndex);
     const copy = copies.find((each) => each.state === "INITIALIZING" && !isRelocationTarget(each));
     if (copy === undefined) return;

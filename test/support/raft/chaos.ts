@@ -134,7 +134,7 @@ export class Chaos {
 
   drop(): void {
     const { inFlight } = this.cluster;
-    if (inFlight.length > 0) this.cluster.take(this.#random.below(inFlight.length));
+    if (inFlight.length > 0) this.cluster.takeMessage(this.#random.below(inFlight.length));
   }
 
   /** Duplicates a message in flight. */
@@ -178,7 +178,7 @@ export class Chaos {
     const member = this.#randomLiveMember();
     if (member === undefined) return;
     if (this.#random.below(2) === 0) member.processReadys();
-    member.crash(this.#random.below(member.batches.length + 1));
+    member.crash(this.#random.below(member.pendingBatches.length + 1));
     if (this.#random.below(2) === 0) member.disk.loseUnsynced();
     this.#count("crash");
   }
@@ -197,8 +197,8 @@ export class Chaos {
     const oneWay = this.#random.below(3) === 0;
     for (const id of this.#ids) {
       if (id === from || this.#random.below(2) === 0) continue;
-      this.cluster.setCut(from, id, "cut");
-      if (!oneWay) this.cluster.setCut(id, from, "cut");
+      this.cluster.setLink(from, id, "cut");
+      if (!oneWay) this.cluster.setLink(id, from, "cut");
     }
   }
 
@@ -235,7 +235,7 @@ export class Chaos {
     const member = this.#randomLiveMember();
     if (member === undefined) return;
     member.processReadys();
-    member.crash(this.#random.below(member.batches.length + 1));
+    member.crash(this.#random.below(member.pendingBatches.length + 1));
     member.restart(0);
     this.#count("bounce");
   }
@@ -257,8 +257,8 @@ export class Chaos {
     if (leader === undefined) return;
     for (const id of this.#ids) {
       if (id === leader.id) continue;
-      this.cluster.setCut(leader.id, id, "cut");
-      this.cluster.setCut(id, leader.id, "cut");
+      this.cluster.setLink(leader.id, id, "cut");
+      this.cluster.setLink(id, leader.id, "cut");
     }
     this.#proposeSeveral(leader);
     const others = this.cluster.live.filter(({ id }) => id !== leader.id);
@@ -310,7 +310,7 @@ export class Chaos {
 
   #persistOneOf(members: readonly SimMember[]): void {
     this.#runOn(this.#pick(members), (member) => {
-      member.persist(member.batches.length);
+      member.persist(member.pendingBatches.length);
     });
   }
 
@@ -330,7 +330,7 @@ export class Chaos {
   #deliverRandom(): void {
     const { inFlight } = this.cluster;
     if (inFlight.length === 0) return;
-    const message = this.cluster.take(this.#random.below(inFlight.length));
+    const message = this.cluster.takeMessage(this.#random.below(inFlight.length));
     this.cluster.deliver(message);
   }
 
@@ -349,7 +349,7 @@ export class Chaos {
   #deliverOrReportFailure(): void {
     const { inFlight } = this.cluster;
     const inOrder = this.#random.below(3) > 0;
-    const message = this.cluster.take(inOrder ? 0 : this.#random.below(inFlight.length));
+    const message = this.cluster.takeMessage(inOrder ? 0 : this.#random.below(inFlight.length));
     if (this.cluster.deliver(message) || this.#random.below(2) > 0) return;
     const sender = this.cluster.members.get(message.from);
     if (sender === undefined || !sender.isUp) return;

@@ -16,7 +16,7 @@ import type {
   ReadState,
 } from "../../../src/raft/types.js";
 import { ClusterChecker } from "./checker.js";
-import { type MemberPort, SimMember } from "./sim-member.js";
+import { type MemberCallbacks, SimMember } from "./sim-member.js";
 
 /** A ReadIndex request. `commitAtLeast` is the cluster's highest commit index at its start. */
 interface PendingRead {
@@ -84,7 +84,7 @@ export class RaftCoreCluster {
     return leaders[0];
   }
 
-  setCut(from: MemberId, to: MemberId, state: "cut" | "healed"): void {
+  setLink(from: MemberId, to: MemberId, state: "cut" | "healed"): void {
     const key = `${String(from)}>${String(to)}`;
     if (state === "cut") this.#cutLinks.add(key);
     else this.#cutLinks.delete(key);
@@ -105,7 +105,7 @@ export class RaftCoreCluster {
   }
 
   /** Removes and returns the in-flight message at `position`. */
-  take(position: number): Message {
+  takeMessage(position: number): Message {
     const [message] = this.inFlight.splice(position, 1);
     return assertDefined(message, "there is a message at the position");
   }
@@ -151,7 +151,7 @@ export class RaftCoreCluster {
     member.restart(0);
   }
 
-  #callbacks(): MemberPort {
+  #callbacks(): MemberCallbacks {
     return {
       checker: this.checker,
       send: (message) => {

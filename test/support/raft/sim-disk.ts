@@ -45,7 +45,7 @@ export class SimDisk {
   }
 
   /** Stores a snapshot that the member took itself, and discards the entries that it covers. */
-  keepSnapshot(snapshot: SnapshotMeta): void {
+  storeSnapshot(snapshot: SnapshotMeta): void {
     if (snapshot.logIndex <= this.snapshot.logIndex) return;
     this.snapshot = snapshot;
     this.entries = this.entries.filter(({ logIndex }) => logIndex > snapshot.logIndex);

@@ -29,7 +29,7 @@ export interface MemberObserver {
 }
 
 /** Callbacks from a member to its cluster. */
-export interface MemberPort {
+export interface MemberCallbacks {
   readonly checker: MemberObserver;
   send(message: Message): void;
   onReadState(member: SimMember, read: ReadState): void;
@@ -42,7 +42,7 @@ export class SimMember {
   node: RaftNode;
   isUp = true;
   /** Batches that the core has emitted and that are not durable yet, oldest first. */
-  batches: Ready[] = [];
+  pendingBatches: Ready[] = [];
   /** Committed entries that are not applied yet. */
   toApply: Entry[] = [];
   /** Index of the last entry that the state machine has applied and made durable. */
@@ -50,9 +50,9 @@ export class SimMember {
   /** Applied entries by log index. Omits the entries that arrived as part of a snapshot. */
   readonly state: Map<number, Entry> = new Map();
   readonly #config: RaftConfig;
-  readonly #cluster: MemberPort;
+  readonly #cluster: MemberCallbacks;
 
-  constructor(config: RaftConfig, membership: Membership, cluster: MemberPort) {
+  constructor(config: RaftConfig, membership: Membership, cluster: MemberCallbacks) {
     this.id = config.memberId;
     this.disk = new SimDisk(membership);
     this.#config = config;
@@ -68,7 +68,7 @@ export class SimMember {
 
   /** Makes the oldest `count` batches durable, and notifies the core once. */
   persist(count: number): void {
-    const done = this.batches.splice(0, count);
+    const done = this.pendingBatches.splice(0, count);
     const last = done.at(-1);
     if (last === undefined) return;
     for (const batch of done) {
@@ -98,8 +98,8 @@ export class SimMember {
   settle(): void {
     for (;;) {
       this.processReadys();
-      if (this.batches.length === 0 && this.toApply.length === 0) return;
-      this.persist(this.batches.length);
+      if (this.pendingBatches.length === 0 && this.toApply.length === 0) return;
+      this.persist(this.pendingBatches.length);
       this.apply(this.toApply.length);
     }
   }
@@ -111,15 +111,15 @@ export class SimMember {
     const term = this.node.termAt(logIndex);
     if (term === undefined) return;
     const snapshot = { logIndex, term, membership: this.node.inspect().membership };
-    this.disk.keepSnapshot(snapshot);
+    this.disk.storeSnapshot(snapshot);
     this.node.compact(snapshot, Math.max(0, logIndex - keepCount));
     this.#cluster.checker.observe(this);
   }
 
   /** Crashes. The oldest `survivingCount` pending batches still reach the disk. */
   crash(survivingCount: number): void {
-    for (const batch of this.batches.slice(0, survivingCount)) this.disk.write(batch);
-    this.batches = [];
+    for (const batch of this.pendingBatches.slice(0, survivingCount)) this.disk.write(batch);
+    this.pendingBatches = [];
     this.toApply = [];
     this.isUp = false;
     this.#cluster.checker.forget(this.id);
@@ -146,7 +146,7 @@ export class SimMember {
     for (const message of ready.sendNow) this.#cluster.send(message);
     for (const read of ready.readStates) this.#cluster.onReadState(this, read);
     for (const event of ready.events) this.#cluster.onEvent(this, event);
-    this.batches.push(ready);
+    this.pendingBatches.push(ready);
     this.toApply.push(...ready.committed);
     this.#cluster.checker.observe(this);
   }

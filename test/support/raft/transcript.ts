@@ -92,8 +92,8 @@ class Transcript {
       this.#cluster.inFlight.push(...messages);
     },
     cut: ([a, b]) => {
-      this.#cluster.setCut(Number(a), Number(b), "cut");
-      this.#cluster.setCut(Number(b), Number(a), "cut");
+      this.#cluster.setLink(Number(a), Number(b), "cut");
+      this.#cluster.setLink(Number(b), Number(a), "cut");
     },
     heal: () => {
       this.#cluster.healAll();

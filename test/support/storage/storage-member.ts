@@ -99,14 +99,14 @@ interface OpenedStorage {
   readonly snapshots: SnapshotStore;
   readonly wal: Wal;
   readonly recovered: RecoveredLog;
-  readonly newestSnapshot: number;
+  readonly newestSnapshotLogIndex: number;
 }
 
 export class StorageMember {
   /** Content of the log when it was opened. */
   readonly recovered: RecoveredLog;
   /** Log index of the newest snapshot that was readable when the storage was opened, or 0. */
-  readonly newestSnapshot: number;
+  readonly newestSnapshotLogIndex: number;
   readonly #storage: OpenedStorage;
   #items: Map<string, string>;
   #appliedLogIndex: number;
@@ -123,7 +123,7 @@ export class StorageMember {
   ) {
     this.#storage = storage;
     this.recovered = storage.recovered;
-    this.newestSnapshot = storage.newestSnapshot;
+    this.newestSnapshotLogIndex = storage.newestSnapshotLogIndex;
     this.#items = base.items;
     this.#appliedLogIndex = base.logIndex;
     this.#commitLogIndex = Math.max(storage.recovered.hardState.commit, base.logIndex);
@@ -173,8 +173,8 @@ export class StorageMember {
     const base = isStoreNewer ? { items: stored.items, logIndex: storedLogIndex } : snapshot;
     assert(base.logIndex >= recovered.floorLogIndex, "the store or a snapshot reaches the log");
     if (!isStoreNewer) await store.replaceAll(base.items, appliedAt(base.logIndex, base.items));
-    const newestSnapshot = snapshot.logIndex;
-    const storage = { lock, store, snapshots, wal, recovered, newestSnapshot };
+    const newestSnapshotLogIndex = snapshot.logIndex;
+    const storage = { lock, store, snapshots, wal, recovered, newestSnapshotLogIndex };
     return new StorageMember(storage, base);
   }
 

@@ -103,7 +103,7 @@ export function raiseHeaderVersion(disk: MemoryDisk, path: string): void {
 }
 
 /** Appends a batch of one record, as a future release might. `part` gets an unknown kind. */
-export function appendNewer(disk: MemoryDisk, part: "batch" | "record"): void {
+export function appendUnknownKind(disk: MemoryDisk, part: "batch" | "record"): void {
   const scan = scanLog({ disk, directory, identity: undefined, witnesses: [] });
   const segment = assertDefined(scan.segments.at(-1), "a log has segments");
   const { hardState } = scan.state;

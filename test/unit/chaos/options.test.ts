@@ -29,20 +29,24 @@ describe("the chaos test's command line", () => {
     ["a negative seed", ["--minutes", "1", "--seed", "-1"], "--seed"],
     [
       "an unknown kind of fault in --without",
-      ["--minutes", "1", "--without", "rain"], "--without rain: the kinds are kill,",
+      ["--minutes", "1", "--without", "rain"],
+      "--without rain: the kinds are kill,",
     ],
     ["a count of 0 for --failover", ["--failover", "0"], "--failover is a whole number"],
     [
       "--failover together with --minutes",
-      ["--failover", "2", "--minutes", "1"], "--failover stands alone",
+      ["--failover", "2", "--minutes", "1"],
+      "--failover stands alone",
     ],
     [
       "a fractional count for --lost-masters",
-      ["--lost-masters", "0.5"], "--lost-masters is a whole number",
+      ["--lost-masters", "0.5"],
+      "--lost-masters is a whole number",
     ],
     [
       "--lost-masters together with --failover",
-      ["--lost-masters", "2", "--failover", "1"], "--failover stands alone",
+      ["--lost-masters", "2", "--failover", "1"],
+      "--failover stands alone",
     ],
     ["an unknown option", ["--rain"], "Unknown option"],
   ])("rejects %s", (_, args, why) => {

@@ -29,25 +29,35 @@ describe("the chaos test's classification of errors", () => {
     ["RESOURCE_EXHAUSTED as a definite failure", status.RESOURCE_EXHAUSTED, "", "failed"],
     [
       "a refused connection as a definite failure",
-      status.UNAVAILABLE, "No connection established. Last error: connect ECONNREFUSED", "failed",
+      status.UNAVAILABLE,
+      "No connection established. Last error: connect ECONNREFUSED",
+      "failed",
     ],
     [
       "a dropped connection as an unknown outcome",
-      status.UNAVAILABLE, "Connection dropped", "unknown",
+      status.UNAVAILABLE,
+      "Connection dropped",
+      "unknown",
     ],
     [
       "the loss of the leader as an unknown outcome",
-      status.UNAVAILABLE, "the leader was lost", "unknown",
+      status.UNAVAILABLE,
+      "the leader was lost",
+      "unknown",
     ],
     ["DEADLINE_EXCEEDED as an unknown outcome", status.DEADLINE_EXCEEDED, "", "unknown"],
     ["CANCELLED as an unknown outcome", status.CANCELLED, "", "unknown"],
     [
       "a reset HTTP/2 stream as an unknown outcome",
-      status.INTERNAL, "Received RST_STREAM with code 2 (Internal server error)", "unknown",
+      status.INTERNAL,
+      "Received RST_STREAM with code 2 (Internal server error)",
+      "unknown",
     ],
     [
       "a response without a gRPC status as an unknown outcome",
-      status.UNKNOWN, "No status information received", "unknown",
+      status.UNKNOWN,
+      "No status information received",
+      "unknown",
     ],
   ])("treats %s", (_, code, details, kind) => {
     const outcome = outcomeOfError(failure(code, details), false);

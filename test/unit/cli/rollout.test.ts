@@ -304,16 +304,19 @@ describe("safety checks of node rollout", () => {
     expect(setsOf(allowed)).toEqual(["g1", "g2"]);
   });
 
-  it.each(["n4;reboot", "-oProxyCommand=x", "a b", "$(id)"])("rejects the node ID '%s' as unsafe in a shell", async (id) => {
-    const scene = await sceneOf({ nodesCount: 0, indicesCount: 0 });
-    inBackground(scene.cluster.addNode(id).start());
-    await scene.cluster.clock.advance(1_000);
-    const { version } = scene.state;
-    const rollout = await scene.run(command);
-    expect(rollout).toMatchObject({ exit: 1, commands: [] });
-    expect(rollout.error).toContain("is not safe in a command");
-    expect(scene.state.version).toBe(version);
-  });
+  it.each(["n4;reboot", "-oProxyCommand=x", "a b", "$(id)"])(
+    "rejects the node ID '%s' as unsafe in a shell",
+    async (id) => {
+      const scene = await sceneOf({ nodesCount: 0, indicesCount: 0 });
+      inBackground(scene.cluster.addNode(id).start());
+      await scene.cluster.clock.advance(1_000);
+      const { version } = scene.state;
+      const rollout = await scene.run(command);
+      expect(rollout).toMatchObject({ exit: 1, commands: [] });
+      expect(rollout.error).toContain("is not safe in a command");
+      expect(scene.state.version).toBe(version);
+    },
+  );
 });
 
 describe("node rollout without a restart command", () => {

@@ -31,10 +31,13 @@ function kindOn(cluster: StateFixture, nodeId: string, entry: ReportedShard): st
   return shardDispositionOf(nodeContextOf(cluster, nodeId, [entry]), entry).kind;
 }
 
-it.each(["initializing", "started"] as const)("deletes a cancelled copy that a node reports as %s", (phase) => {
-  const { cluster, late } = afterCancellation();
-  expect(kindOn(cluster, "n2", { ...late, phase })).toBe("delete");
-});
+it.each(["initializing", "started"] as const)(
+  "deletes a cancelled copy that a node reports as %s",
+  (phase) => {
+    const { cluster, late } = afterCancellation();
+    expect(kindOn(cluster, "n2", { ...late, phase })).toBe("delete");
+  },
+);
 
 it("keeps a cancelled copy while no in-sync copy is active", () => {
   const { cluster, late } = afterCancellation();

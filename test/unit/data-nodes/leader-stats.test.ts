@@ -95,9 +95,12 @@ describe("the disk watermark level", () => {
     [700, "free-byte", absolute, "low"],
     [800, "free-byte", absolute, "high"],
     [900, "free-byte", absolute, "flood"],
-  ] as const)("is '$3' if %i of 1000 bytes are used (%s watermarks)", (usedBytes, _, settings, stage) => {
-    expect(diskStage({ totalBytes: 1_000, usedBytes }, settings)).toBe(stage);
-  });
+  ] as const)(
+    "is '$3' if %i of 1000 bytes are used (%s watermarks)",
+    (usedBytes, _, settings, stage) => {
+      expect(diskStage({ totalBytes: 1_000, usedBytes }, settings)).toBe(stage);
+    },
+  );
 });
 
 describe("mixed versions of data nodes", () => {

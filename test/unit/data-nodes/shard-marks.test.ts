@@ -79,7 +79,7 @@ class RandomHistory {
       for (const end of this.#recovering.splice(0)) end();
       for (const { nodeId } of this.#nodes) (await this.leader.requestReport(nodeId))();
       await this.leader.settle();
-      await this.leader.place();
+      await this.leader.assignCopies();
       await this.leader.settle();
     }
   }
@@ -139,7 +139,7 @@ class RandomHistory {
     },
     (node, name) => this.#decide(name, node.nodeId),
     (node, name) => this.#decide(name, node.nodeId),
-    () => this.leader.place(),
+    () => this.leader.assignCopies(),
     () => {
       if (this.#random.below(6) > 0) return;
       this.leader.close();

@@ -18,17 +18,17 @@ async function withBusyNode(
   const cluster = await BusyCluster.withNodes(nodesCount);
   await cluster.createIndex("logs", 8 * nodesCount, 0, false);
   await cluster.ageTwoHours();
-  const busy = cluster.harness.node("n1").shards.slice(0, busyCount);
+  const busy = cluster.leader.node("n1").shards.slice(0, busyCount);
   for (const key of busy) cluster.workloads.set(key, msPerSec);
   return { cluster, busy };
 }
 
-function leaderOf({ harness }: BusyCluster): {
+function leaderOf(cluster: BusyCluster): {
   view: ClusterView;
   leaderStats: LeaderStats;
   plan: UpcomingMoves;
 } {
-  const leader = harness.controller.leader();
+  const leader = cluster.leader.controller.leader();
   return {
     view: assertDefined(leader.view(), "it leads"),
     leaderStats: assertDefined(leader.leaderStats(), "it leads"),
@@ -96,15 +96,14 @@ describe("a node with a high load", () => {
     await cluster.addNodes(1, { isMeasuring: false });
     await cluster.createIndex("logs", 24, 0, false);
     await cluster.ageTwoHours();
-    for (const key of cluster.harness.node("n1").shards.slice(0, 4))
-      cluster.workloads.set(key, 900);
+    for (const key of cluster.leader.node("n1").shards.slice(0, 4)) cluster.workloads.set(key, 900);
     await cluster.advance(3 * minuteMs);
     expect(cluster.workloadPerNode()).toEqual([1_800, 1_800, 0]);
   });
 
   it("keeps its only busy shard if that shard would overload any other node", async () => {
     const { cluster } = await withBusyNode(5_000, { busyCount: 1 });
-    for (const key of cluster.harness.node("n1").shards.slice(1)) cluster.workloads.set(key, 5);
+    for (const key of cluster.leader.node("n1").shards.slice(1)) cluster.workloads.set(key, 5);
     await cluster.advance(4 * minuteMs);
     expect(cluster.moves()).toEqual([]);
   });
@@ -128,7 +127,7 @@ describe("a shard that has moved", () => {
     for (const key of cluster.workloads.keys())
       if (!moved.includes(key)) cluster.workloads.delete(key);
     await cluster.changeLeader();
-    cluster.harness.clock.wallOffsetMs += hourMs - 6 * minuteMs;
+    cluster.leader.clock.wallOffsetMs += hourMs - 6 * minuteMs;
     await cluster.advance(3 * minuteMs);
     expect(cluster.workloadPerNode()).toEqual([0, 2_000]);
     await cluster.advance(4 * minuteMs);
@@ -158,7 +157,7 @@ describe("load balancing", () => {
   it("moves no copy if the load is uneven but light", async () => {
     const { cluster } = await withBusyNode(100);
     await cluster.advance(6 * minuteMs);
-    expect(cluster.harness.controller.leader().nodeStats("n1")?.workload?.msPerSec).toBeGreaterThan(
+    expect(cluster.leader.controller.leader().nodeStats("n1")?.workload?.msPerSec).toBeGreaterThan(
       100,
     );
     expect(leaderOf(cluster).leaderStats.workloads).toBeUndefined();
@@ -185,7 +184,7 @@ describe("a node that has just joined", () => {
     const old = await cluster.createIndex("old", 100, 0, false);
     await cluster.ageTwoHours();
     for (const node of ["n1", "n2", "n3", "n4"]) {
-      for (const key of cluster.harness.node(node).shards.slice(0, 5))
+      for (const key of cluster.leader.node(node).shards.slice(0, 5))
         cluster.workloads.set(key, msPerSec);
     }
     await cluster.setSettings({ "cluster.routing.rebalance.enable": "none" });
@@ -230,7 +229,7 @@ describe("the load of a deleted index", () => {
       leaderOf(cluster).leaderStats.workloads?.ofNode("n1");
     expect(workloadOf()).toBeGreaterThan(0);
     cluster.workloads.clear();
-    await cluster.harness.propose({ kind: "index.delete", name: "logs" });
+    await cluster.leader.propose({ kind: "index.delete", name: "logs" });
     await cluster.createIndex("logs", 24, 0, false);
     expect(workloadOf()).toBe(0);
   });

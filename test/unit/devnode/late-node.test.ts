@@ -126,7 +126,7 @@ describe("a former primary's node that returns after the masters restored a back
     const { slot } = primaryOf(cluster.shard(index)) ?? { slot: 0 };
     const place = { slot, nodeId: late, allocationId: "forced----------------" };
     const consent = { acceptDataLoss: true, replacesActive: true };
-    await cluster.decide(index, { action: "stalePrimary", ...place, ...consent });
+    await cluster.applyAssignment(index, { action: "stalePrimary", ...place, ...consent });
     expect(await cluster.untilComplete(index)).toBe(true);
     await cluster.clock.advance(10_000);
     expect(primaryNode()).toBe(late);

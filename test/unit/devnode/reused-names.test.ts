@@ -22,31 +22,28 @@ describe.each([
   it.each([
     ["the new index, not the deleted one", false],
     ["the original index if that was restored from a backup", true],
-  ])(
-    "reaches %s",
-    async (_name, restores) => {
-      const cluster = await DevNodeCluster.withNodes(1, 0);
-      const { clock, plane } = cluster;
-      await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });
-      const node = cluster.addNode("n1");
-      await Promise.all([node.start(), clock.advance(3_000)]);
-      await createLogs(cluster);
-      const backup = plane.fixture.state;
-      await propose(cluster, { kind: "index.delete", name: "logs" });
-      await createLogs(cluster);
-      const restoring = restores ? cluster.restore(backup) : undefined;
-      await clock.advance(20_000);
-      await restoring;
-      if (restarts) node.crash();
-      const starting = restarts ? node.start() : undefined;
-      await clock.advance(20_000);
-      await starting;
-      expect(node.heldShards()).toHaveLength(2);
-      const request = { index_name: "logs", shard_id: 0, document_id: "d", body: Buffer.from("x") };
-      const writing = node.handle("PutDocument", request);
-      await clock.advance(5_000);
-      await writing;
-      expect(node.documents(cluster.plane.fixture.index("logs").uuid, 0)).toHaveLength(1);
-    },
-  );
+  ])("reaches %s", async (_name, restores) => {
+    const cluster = await DevNodeCluster.withNodes(1, 0);
+    const { clock, plane } = cluster;
+    await propose(cluster, { kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    const node = cluster.addNode("n1");
+    await Promise.all([node.start(), clock.advance(3_000)]);
+    await createLogs(cluster);
+    const backup = plane.fixture.state;
+    await propose(cluster, { kind: "index.delete", name: "logs" });
+    await createLogs(cluster);
+    const restoring = restores ? cluster.restore(backup) : undefined;
+    await clock.advance(20_000);
+    await restoring;
+    if (restarts) node.crash();
+    const starting = restarts ? node.start() : undefined;
+    await clock.advance(20_000);
+    await starting;
+    expect(node.heldShards()).toHaveLength(2);
+    const request = { index_name: "logs", shard_id: 0, document_id: "d", body: Buffer.from("x") };
+    const writing = node.handle("PutDocument", request);
+    await clock.advance(5_000);
+    await writing;
+    expect(node.documents(cluster.plane.fixture.index("logs").uuid, 0)).toHaveLength(1);
+  });
 });

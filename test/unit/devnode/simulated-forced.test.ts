@@ -62,7 +62,7 @@ async function start(nodeId: string): Promise<void> {
 async function force(action: "stalePrimary" | "emptyPrimary", nodeId: string): Promise<void> {
   const { slot } = copyOf("primary");
   const allocationId = "forced----------------";
-  const decided = cluster.decide(index, {
+  const decided = cluster.applyAssignment(index, {
     action,
     slot,
     nodeId,
@@ -159,20 +159,17 @@ describe("a forced empty primary", () => {
   it.each([
     ["a stale copy", "stale"],
     ["no copy", "third"],
-  ] as const)(
-    "replaces all old copies if it is placed on a node that has %s",
-    async (_, which) => {
-      const lost = await lose();
-      const nodeId = which === "third" ? lost.third : lost.stale.nodeId;
-      await force("emptyPrimary", nodeId);
-      expect(await cluster.untilComplete(index)).toBe(true);
-      expect(await write("new")).toBe(true);
-      await start(lost.complete.nodeId);
-      await cluster.clock.advance(30_000);
-      expect(await cluster.untilComplete(index)).toBe(true);
-      expectOneTruth(["new"]);
-    },
-  );
+  ] as const)("replaces all old copies if it is placed on a node that has %s", async (_, which) => {
+    const lost = await lose();
+    const nodeId = which === "third" ? lost.third : lost.stale.nodeId;
+    await force("emptyPrimary", nodeId);
+    expect(await cluster.untilComplete(index)).toBe(true);
+    expect(await write("new")).toBe(true);
+    await start(lost.complete.nodeId);
+    await cluster.clock.advance(30_000);
+    expect(await cluster.untilComplete(index)).toBe(true);
+    expectOneTruth(["new"]);
+  });
 });
 
 describe("a write block", () => {

@@ -36,18 +36,15 @@ describe("the advertised address", () => {
       interfaces: ["127.0.0.1", "169.254.1.1"],
       found: undefined,
     },
-  ])(
-    "$name",
-    async ({ named, interfaces, found }) => {
-      const host = {
-        ...patient,
-        byName: () => Promise.resolve(named),
-        ofInterfaces: () => interfaces,
-      };
-      const address = found === undefined ? undefined : { address: found, isOwn: true };
-      expect(await findAdvertiseAddr(host)).toEqual(address);
-    },
-  );
+  ])("$name", async ({ named, interfaces, found }) => {
+    const host = {
+      ...patient,
+      byName: () => Promise.resolve(named),
+      ofInterfaces: () => interfaces,
+    };
+    const address = found === undefined ? undefined : { address: found, isOwn: true };
+    expect(await findAdvertiseAddr(host)).toEqual(address);
+  });
 
   it("is marked as not local if no interface has the host name's address", async () => {
     const byName = (): Promise<string[]> => Promise.resolve(["198.51.100.1"]);

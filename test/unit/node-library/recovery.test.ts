@@ -59,7 +59,7 @@ it("accepts writes on a half-recovered copy that an operator forces to be primar
   const { nodeId } = replica;
   const slot = primaryOf(cluster.shard("books"))?.slot ?? 0;
   const forced = { nodeId, slot, allocationId: "forced", acceptDataLoss: true };
-  await cluster.decide("books", { action: "stalePrimary", ...forced });
+  await cluster.applyAssignment("books", { action: "stalePrimary", ...forced });
   expect(await shard.fill(1000, 1001)).toMatchObject([{ result: "created", sequence: 1000 }]);
   shard.start(primary);
   await shard.untilComplete();

@@ -62,20 +62,17 @@ describe("a replica that its primary reports as failed", () => {
   it.each([
     ["its node is", ["n1"]],
     ["its node and a second node are", ["n1", "n2"]],
-  ])(
-    "is unassigned with the reason node_left if %s partitioned away",
-    async (_label, lostIds) => {
-      const operated = await OperatedCluster.start(6);
-      await operated.createIndex("logs", 6, 2);
-      await cutUnderWrites(operated, lostIds);
-      const copies =
-        stateOf(operated)
-          .indices.get("logs")
-          ?.shards.flatMap((shard) => shard.copies) ?? [];
-      const waiting = copies.flatMap((copy) => (copy.state === "UNASSIGNED" ? [copy.reason] : []));
-      expect(waiting).toEqual(Array.from({ length: 3 * lostIds.length }, () => "node_left"));
-    },
-  );
+  ])("is unassigned with the reason node_left if %s partitioned away", async (_label, lostIds) => {
+    const operated = await OperatedCluster.start(6);
+    await operated.createIndex("logs", 6, 2);
+    await cutUnderWrites(operated, lostIds);
+    const copies =
+      stateOf(operated)
+        .indices.get("logs")
+        ?.shards.flatMap((shard) => shard.copies) ?? [];
+    const waiting = copies.flatMap((copy) => (copy.state === "UNASSIGNED" ? [copy.reason] : []));
+    expect(waiting).toEqual(Array.from({ length: 3 * lostIds.length }, () => "node_left"));
+  });
 
   it("is rebuilt at once if its node still responds to the leader", async () => {
     const operated = await OperatedCluster.start(3);

@@ -10,7 +10,7 @@ describe.each(["a drain", "a filter"])("a node emptied by %s", (cause) => {
   async function withEmptyNode(): Promise<BusyCluster> {
     const cluster = await BusyCluster.withNodes(4);
     cluster.noiseRatio = 0;
-    if (cause === "a drain") await cluster.harness.propose(intentSet("n4"));
+    if (cause === "a drain") await cluster.leader.propose(intentSet("n4"));
     else await cluster.setSettings({ "cluster.routing.allocation.exclude._id": "n4" });
     return cluster;
   }
@@ -20,7 +20,7 @@ describe.each(["a drain", "a filter"])("a node emptied by %s", (cause) => {
     for (const key of await cluster.createIndex("logs", 12, 1)) cluster.workloads.set(key, 150);
     await cluster.advance(120_000);
     const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
-    const listed = serviceOf(cluster.harness)("ListDataNodes", {}, caller) as Promise<Nodes>;
+    const listed = serviceOf(cluster.leader)("ListDataNodes", {}, caller) as Promise<Nodes>;
     await cluster.advance(1_000);
     const { nodes } = await listed;
     const areBusy = nodes.map((node) => (node.load_ms_per_sec ?? 0) > 500);
@@ -33,7 +33,7 @@ describe.each(["a drain", "a filter"])("a node emptied by %s", (cause) => {
     await cluster.createIndex("logs", 24, 0, false);
     await cluster.ageTwoHours();
     for (const [nodeId, msPerSec] of Object.entries({ n1: 290, n2: 250, n3: 210 })) {
-      for (const key of cluster.harness.node(nodeId).shards) cluster.workloads.set(key, msPerSec);
+      for (const key of cluster.leader.node(nodeId).shards) cluster.workloads.set(key, msPerSec);
     }
     await cluster.advance(600_000);
     expect(cluster.moves()).toEqual([]);

@@ -32,8 +32,8 @@ function campaign(cluster: RaftCoreCluster, id: MemberId): void {
 }
 
 function cut(cluster: RaftCoreCluster, a: MemberId, b: MemberId): void {
-  cluster.setCut(a, b, "cut");
-  cluster.setCut(b, a, "cut");
+  cluster.setLink(a, b, "cut");
+  cluster.setLink(b, a, "cut");
 }
 
 function isolate(cluster: RaftCoreCluster, id: MemberId): void {
@@ -340,7 +340,7 @@ describe("a partitioned member (Raft thesis 4.2.3, 6.2, 9.6)", () => {
   it("neither raises its term nor disturbs the leader if it can send but not receive", () => {
     const cluster = clusterOf(3, safe);
     campaign(cluster, 1);
-    for (const id of [1, 2]) cluster.setCut(id, 3, "cut");
+    for (const id of [1, 2]) cluster.setLink(id, 3, "cut");
     tick(cluster, 100);
     expect(viewOf(cluster, 1)).toMatchObject({ role: "leader", term: 1 });
     expect(viewOf(cluster, 3).term).toBe(1);

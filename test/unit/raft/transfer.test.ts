@@ -34,8 +34,8 @@ function cluster(
 function isolate(of: RaftCoreCluster, id: MemberId): void {
   for (const other of of.members.keys()) {
     if (other === id) continue;
-    of.setCut(id, other, "cut");
-    of.setCut(other, id, "cut");
+    of.setLink(id, other, "cut");
+    of.setLink(other, id, "cut");
   }
 }
 

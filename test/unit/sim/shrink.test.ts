@@ -26,13 +26,10 @@ describe("shrinking a failing simulation", () => {
     { label: "one step", needed: [57] },
     { label: "three steps", needed: [3, 4, 99] },
     { label: "the first and the last step", needed: [1, 100] },
-  ])(
-    "removes all unneeded steps if the failure needs $label",
-    async ({ needed }) => {
-      const { fails } = failing(needed);
-      expect(await reduce(hundred, 1000, fails)).toEqual(needed);
-    },
-  );
+  ])("removes all unneeded steps if the failure needs $label", async ({ needed }) => {
+    const { fails } = failing(needed);
+    expect(await reduce(hundred, 1000, fails)).toEqual(needed);
+  });
 
   it("returns a smaller plan that still fails if the attempts run out", async () => {
     const needed = [2, 40, 77];

@@ -118,17 +118,20 @@ describe("cluster.settings", () => {
 });
 
 describe("feature versions", () => {
-  it.each([0, 2, 3, 4, 5, featureVersionMax + 1])("version %i is rejected as unsupported", (featureVersion) => {
-    const cluster = new StateFixture();
-    const upgrade: Command = { kind: "cluster.upgrade", featureVersion };
-    expect(validateCommand(upgrade)).toMatchObject({ code: "invalid_argument" });
-    const text = encodeCommand(upgrade);
-    expect(decodeCommand(text)).toBeUndefined();
-    expect(undecodableReason(text)).toBe(featureVersionProblem(featureVersion));
-    const items = [...itemsOf({ ...cluster.state, featureVersion })];
-    const problem = featureVersionProblem(featureVersion);
-    expect(stateFromItems(items)).toEqual({ ok: false, problem });
-  });
+  it.each([0, 2, 3, 4, 5, featureVersionMax + 1])(
+    "version %i is rejected as unsupported",
+    (featureVersion) => {
+      const cluster = new StateFixture();
+      const upgrade: Command = { kind: "cluster.upgrade", featureVersion };
+      expect(validateCommand(upgrade)).toMatchObject({ code: "invalid_argument" });
+      const text = encodeCommand(upgrade);
+      expect(decodeCommand(text)).toBeUndefined();
+      expect(undecodableReason(text)).toBe(featureVersionProblem(featureVersion));
+      const items = [...itemsOf({ ...cluster.state, featureVersion })];
+      const problem = featureVersionProblem(featureVersion);
+      expect(stateFromItems(items)).toEqual({ ok: false, problem });
+    },
+  );
 
   it("the error for an unreleased feature version names the release to run first", () => {
     expect(featureVersionProblem(4)).toContain("release 0.2 (5eabc74)");

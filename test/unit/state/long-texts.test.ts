@@ -32,19 +32,22 @@ it.each([
   [513, 0, {}],
   [1024, 0, { missing: {} }],
   [100, 32, { missing: { n2: [1, 2], 'ä"': [3], shards: [] } }],
-] as const)("encodes a large tombstone (%d shards, %d replicas) correctly in chunks", (...given) => {
-  const { state, tombstone } = withDeletedIndex(given[0], given[1], given[2]);
-  const text = tombstoneText(tombstone);
-  const pieces = [...(text.pieces?.() ?? [])];
-  expect(pieces.length).toBeGreaterThan(3);
-  expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(256 * 1024);
-  expect(runToEnd(textSteps(text))).toBe(tombstoneCodec.text(tombstone));
+] as const)(
+  "encodes a large tombstone (%d shards, %d replicas) correctly in chunks",
+  (...given) => {
+    const { state, tombstone } = withDeletedIndex(given[0], given[1], given[2]);
+    const text = tombstoneText(tombstone);
+    const pieces = [...(text.pieces?.() ?? [])];
+    expect(pieces.length).toBeGreaterThan(3);
+    expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(256 * 1024);
+    expect(runToEnd(textSteps(text))).toBe(tombstoneCodec.text(tombstone));
 
-  const chunks = [...itemLines(state)];
-  const items = [...itemsOf(state)];
-  expect(chunks.map((one) => one.text).join("")).toBe(items.map(encodeItemLine).join(""));
-  expect(chunks.reduce((sum, { itemsCount }) => sum + itemsCount, 0)).toBe(items.length);
-});
+    const chunks = [...itemLines(state)];
+    const items = [...itemsOf(state)];
+    expect(chunks.map((one) => one.text).join("")).toBe(items.map(encodeItemLine).join(""));
+    expect(chunks.reduce((sum, { itemsCount }) => sum + itemsCount, 0)).toBe(items.length);
+  },
+);
 
 it("encodes the tombstone of a small index in one piece", () => {
   expect(tombstoneText(withDeletedIndex(5, 1).tombstone).pieces).toBeUndefined();

@@ -65,7 +65,13 @@ describe("the history of shard moves", () => {
     });
   });
 
-  const causes: readonly (readonly [string, string, string, string, (c: StateFixture) => Command])[] = [
+  const causes: readonly (readonly [
+    string,
+    string,
+    string,
+    string,
+    (c: StateFixture) => Command,
+  ])[] = [
     [
       "its node goes offline",
       "lost",
@@ -113,17 +119,15 @@ describe("the history of shard moves", () => {
       (): Command => ({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 0 } }),
     ],
   ];
-  it.each(causes)(
-    "records why a copy was lost or removed if %s",
-    (_label, event, reason, origin, command) => {
-      const cluster = StateFixture.withNodes(2);
-      cluster.startedIndex("logs", 1);
-      const { allocationId } = cluster.copy("logs", 1);
-      cluster.ok(command(cluster));
-      expect(newest(cluster)).toMatchObject({ event, reason, origin, plan: "", allocationId });
-      expect(newest(cluster)).toMatchObject({ fromNode: "n2", toNode: "", slot: 1 });
-    },
-  );
+  it.each(causes)("records why a copy was lost or removed if %s", (...row) => {
+    const [, event, reason, origin, command] = row;
+    const cluster = StateFixture.withNodes(2);
+    cluster.startedIndex("logs", 1);
+    const { allocationId } = cluster.copy("logs", 1);
+    cluster.ok(command(cluster));
+    expect(newest(cluster)).toMatchObject({ event, reason, origin, plan: "", allocationId });
+    expect(newest(cluster)).toMatchObject({ fromNode: "n2", toNode: "", slot: 1 });
+  });
 
   it("records the loss of a primary and the resulting promotion with the same reason", () => {
     const cluster = StateFixture.withNodes(2);

@@ -133,19 +133,16 @@ describe("cluster.revertSettings", () => {
   it.each([
     ["restores a temporary value with its original expiry", 0],
     ["does not restore a temporary value whose expiry has passed", 2 * hourMs],
-  ])(
-    "%s",
-    (_title, ms) => {
-      const cluster = upgraded();
-      cluster.ok(set({ [enable]: "none" }, hourMs));
-      cluster.ok(set({ [enable]: "primaries" }));
-      cluster.nowMs += ms;
-      cluster.ok(revert(2));
-      expect(cluster.state.settings).toEqual(ms === 0 ? { [enable]: "none" } : {});
-      pass(cluster, hourMs);
-      expect(cluster.state.settings).toEqual({});
-    },
-  );
+  ])("%s", (_title, ms) => {
+    const cluster = upgraded();
+    cluster.ok(set({ [enable]: "none" }, hourMs));
+    cluster.ok(set({ [enable]: "primaries" }));
+    cluster.nowMs += ms;
+    cluster.ok(revert(2));
+    expect(cluster.state.settings).toEqual(ms === 0 ? { [enable]: "none" } : {});
+    pass(cluster, hourMs);
+    expect(cluster.state.settings).toEqual({});
+  });
 
   it("rejects reverting the automatic expiry of a temporary setting", () => {
     const cluster = upgraded();

@@ -129,7 +129,8 @@ describe("templates", () => {
     ["a template name with a slash", "component", "a/b", base, "must not contain [/]"],
     ["an uppercase template name", "component", "X", base, "lowercase; use [x]"],
     ["an empty template name", "component", "", base, "empty"],
-  ])("%s is rejected", (_label, kind, name, body, text) => {
+  ])("%s is rejected", (...row) => {
+    const [, kind, name, body, text] = row;
     const { message } = upgraded().rejects(set(kind, name, body), "invalid_argument");
     expect(message).toContain(text);
   });

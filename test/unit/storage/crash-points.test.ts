@@ -59,7 +59,7 @@ async function pointsOfLife(): Promise<Point[]> {
 async function expectKept(disk: MemoryDisk, promised: DurableData, label: unknown): Promise<void> {
   const member = await openMember(disk);
   expectHeld(member, promised, label);
-  expect(member.newestSnapshot).toBeGreaterThanOrEqual(promised.snapshotLogIndex);
+  expect(member.newestSnapshotLogIndex).toBeGreaterThanOrEqual(promised.snapshotLogIndex);
   const picture = contentOf(member.recovered);
   await member.close();
   expect(disk.openFileCount).toBe(0);

@@ -22,7 +22,7 @@ import {
 } from "../../support/storage/wal-fixtures.js";
 import { MemoryDisk } from "../../support/storage/memory-disk.js";
 import {
-  appendNewer,
+  appendUnknownKind,
   appendWideBatch,
   damages,
   lastSegment,
@@ -278,7 +278,7 @@ const situations: readonly Situation[] = [
     name: "a newer kind of batch",
     row: "newerFormat",
     arrange: (disk) => {
-      appendNewer(disk, "batch");
+      appendUnknownKind(disk, "batch");
       return asItIs;
     },
   },
@@ -286,7 +286,7 @@ const situations: readonly Situation[] = [
     name: "a newer kind of record",
     row: "newerFormat",
     arrange: (disk) => {
-      appendNewer(disk, "record");
+      appendUnknownKind(disk, "record");
       return asItIs;
     },
   },

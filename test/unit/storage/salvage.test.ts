@@ -20,7 +20,7 @@ import {
   writtenDisk,
 } from "../../support/storage/wal-fixtures.js";
 import {
-  appendNewer,
+  appendUnknownKind,
   damages,
   raiseHeaderVersion,
   segmentPaths,
@@ -295,7 +295,7 @@ describe("salvage of a log from a newer release", () => {
   it.each(["batch", "record", "segment"] as const)("refuses a %s in a newer format", (what) => {
     const disk = segmented();
     if (what === "segment") raiseHeaderVersion(disk, segmentPaths(disk)[1] ?? "");
-    else appendNewer(disk, what);
+    else appendUnknownKind(disk, what);
     expect(() => salvaged(disk, nothing)).toThrow("a newer program wrote to the log");
     expect(disk.openFileCount).toBe(0);
   });

@@ -21,10 +21,10 @@ export function isRaftClosed({ raft }: TwoBackends): boolean {
 }
 
 /** Closes Raft by a move, and disconnects the Kubernetes masters before one of them can lead. */
-export async function closeWithoutLeader(backends: TwoBackends): Promise<void> {
+export async function moveWithoutKubernetesLeader(backends: TwoBackends): Promise<void> {
   const { raft, kubernetes } = backends;
   const subscription = raft.plane(await raft.leader()).onLeaderChange(({ movedTo }) => {
-    if (movedTo !== undefined) for (const at of kubernetes.places) kubernetes.cut(at);
+    if (movedTo !== undefined) for (const at of kubernetes.indexes) kubernetes.cut(at);
   });
   const commands = await leaderMoveCommands(backends);
   await commands.move("kubernetes");

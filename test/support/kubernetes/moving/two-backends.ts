@@ -209,7 +209,7 @@ export class TwoBackends implements KubernetesEnvironment {
   startWriters(count: number): RetryingWriter[] {
     const planes = (): PlaneWithTimeouts[] => [
       ...this.raft.running().map((at) => this.raft.plane(at)),
-      ...this.kubernetes.places
+      ...this.kubernetes.indexes
         .filter((at) => this.kubernetes.isRunning(at))
         .map((at) => this.kubernetes.plane(at)),
     ];

@@ -11,7 +11,7 @@ import {
   type IssuedCertificate,
 } from "./certificate-maker.js";
 
-export type Files = Partial<Record<"ca" | "cert" | "key" | "revoked", string | Buffer>>;
+export type FileContents = Partial<Record<"ca" | "cert" | "key" | "revoked", string | Buffer>>;
 type TlsConfig = Pick<MasterConfig, "tls" | "clusterName" | "nodeId">;
 
 const fileNames = { ca: "ca.crt", cert: "tls.crt", key: "tls.key", revoked: "revoked.txt" };
@@ -42,14 +42,14 @@ export class MasterFiles {
   readonly #directory = mkdtempSync(join(tmpdir(), "quidditch-master-files-"));
 
   /** Writes all four files. A file that `files` omits becomes empty. */
-  write(files: Files): void {
+  write(files: FileContents): void {
     for (const file of ["ca", "cert", "key", "revoked"] as const) {
       writeFileSync(join(this.#directory, fileNames[file]), files[file] ?? "", { mode: 0o600 });
     }
   }
 
-  paths(): Readonly<Record<keyof Files, string>> {
-    const path = (file: keyof Files): string => join(this.#directory, fileNames[file]);
+  paths(): Readonly<Record<keyof FileContents, string>> {
+    const path = (file: keyof FileContents): string => join(this.#directory, fileNames[file]);
     return { ca: path("ca"), cert: path("cert"), key: path("key"), revoked: path("revoked") };
   }
 

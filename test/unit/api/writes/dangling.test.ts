@@ -30,9 +30,7 @@ it.each([
   ["name", "lost"],
 ])("DELETE /_dangling discards a dangling index by its %s", async (_case, name) => {
   const server = await start();
-  const { status, json } = await server.sendJson(
-    `DELETE /_dangling/${name}?accept_data_loss=true`,
-  );
+  const { status, json } = await server.sendJson(`DELETE /_dangling/${name}?accept_data_loss=true`);
   expect([status, json]).toEqual([202, { acknowledged: true }]);
   const { tombstones, indices } = server.controlPlane.state;
   expect(tombstones.get("lost-uuid")).toMatchObject({ indexName: "lost", holders: { n1: [0] } });

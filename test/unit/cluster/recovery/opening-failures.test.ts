@@ -67,7 +67,7 @@ function depsOn(disk: MemoryDisk, clock = new VirtualClock()): OpenDeps {
       return openInlineWal({ ...wal, disk, monotonicMs: () => 0 });
     },
     createTransport: (transport, handlers) =>
-      new FakeTransport(transport, handlers, { network, loop: lane, place: 0 }),
+      new FakeTransport(transport, handlers, { network, loop: lane, machineIndex: 0 }),
   };
 }
 

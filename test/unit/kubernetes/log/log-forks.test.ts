@@ -104,8 +104,8 @@ async function startOnRestoredEtcd(leader: number, other: number): Promise<void>
 
 /** Restarts all masters, and returns the indices that they find. */
 async function storedIndices(): Promise<readonly string[]> {
-  for (const at of masters.places) if (masters.isRunning(at)) await masters.stop(at);
-  for (const at of masters.places) await masters.restart(at);
+  for (const at of masters.indexes) if (masters.isRunning(at)) await masters.stop(at);
+  for (const at of masters.indexes) await masters.restart(at);
   return masters
     .plane(await masters.leader())
     .local()
@@ -329,7 +329,7 @@ describe.each([
   ])("makes a later log rewrite require --accept-data-loss if %s", async (_, isLate) => {
     const [leader, other] = await start(featureVersion);
     const position = await writeAndDelete(leader);
-    for (const at of masters.places) masters.kill(at);
+    for (const at of masters.indexes) masters.kill(at);
     if (isLate) reserve(position);
     await masters.restart(other);
     expect(await write(other, "fork")).toBe(false);
@@ -406,7 +406,7 @@ describe("a rewritten log", () => {
     const [leader] = await start();
     await rewriteAfterDamage(leader);
     const base = masters.status(leader).position - 1;
-    for (const at of masters.places) masters.kill(at);
+    for (const at of masters.indexes) masters.kill(at);
     deleteObjects(masters.environment.server, "quidditchlogs", "quidditchmasters");
     masters.environment.server.respond("DELETE", `${leases}/${masters.name}`);
     await masters.restart(leader);
@@ -443,7 +443,7 @@ describe("a log with a gap", () => {
     async (count) => {
       const [leader] = await start();
       for (const name of ["a", "b", "c", "d"]) await write(leader, name);
-      for (const at of masters.places) masters.kill(at);
+      for (const at of masters.indexes) masters.kill(at);
       for (let n = 0; n < count; n += 1) deleteUnseenBy(0, 2 + n);
       masters.environment.server.respond("DELETE", `${leases}/${masters.name}`);
       await masters.restart(0);
@@ -468,7 +468,7 @@ describe("a deleted Lease", () => {
 describe("a new cluster that finds an empty log object of an earlier cluster", () => {
   async function startWithPlaceholder(position: number): Promise<void> {
     await start();
-    for (const at of masters.places) await masters.stop(at);
+    for (const at of masters.indexes) await masters.stop(at);
     deleteObjects(masters.environment.server, "quidditchlogs", "quidditchsnapshots");
     masters.environment.server.respond("DELETE", `${leases}/${masters.name}`);
     reserve(position);

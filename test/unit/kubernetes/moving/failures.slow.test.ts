@@ -46,7 +46,7 @@ function copyBegins(): () => boolean {
 function leaders(): PlaneWithTimeouts[] {
   const raft = homes.raft.running().map((at) => homes.raft.plane(at));
   const { kubernetes } = homes;
-  const there = kubernetes.places.filter((at) => kubernetes.isRunning(at));
+  const there = kubernetes.indexes.filter((at) => kubernetes.isRunning(at));
   const all = [...raft, ...there.map((at) => kubernetes.plane(at))];
   return all.filter((one) => one.local().state.clusterUuid === "moving" && one.leader().isSelf);
 }
@@ -80,7 +80,7 @@ async function moveBack(): Promise<void> {
   const { kubernetes } = homes;
   let view: MoveView | undefined;
   while (view?.isDone !== true) {
-    const at = kubernetes.places.find((place) => kubernetes.isRunning(place)) ?? 0;
+    const at = kubernetes.indexes.find((place) => kubernetes.isRunning(place)) ?? 0;
     view = await homes.raft
       .settle(kubernetes.member(at).move.move("raft", { deadlineMs: undefined }))
       .catch((thrown: unknown) => {
@@ -119,7 +119,7 @@ describe("an outage of the API server", () => {
     const moving = moveBack();
     const { kubernetes } = homes;
     await homes.until("masters there are closed", () =>
-      kubernetes.places.some((at) => kubernetes.plane(at).leader().movedTo !== undefined),
+      kubernetes.indexes.some((at) => kubernetes.plane(at).leader().movedTo !== undefined),
     );
     homes.server.stop();
     await homes.pass(lostMs);

@@ -9,7 +9,7 @@ import { featureVersionMax } from "../../../../src/state/versions.js";
 import type { Backup } from "../../../support/kubernetes/model-server.js";
 import {
   acknowledges,
-  closeWithoutLeader,
+  moveWithoutKubernetesLeader,
   deleteObjects,
   leaderMoveCommands,
   noDeadline,
@@ -30,7 +30,7 @@ afterEach(async () => {
 
 /** Returns a backup of the complete copy. The masters in Kubernetes mode stay cut off. */
 async function cancelMove(): Promise<Backup> {
-  await closeWithoutLeader(homes);
+  await moveWithoutKubernetesLeader(homes);
   await homes.pass(4000);
   const backup = homes.server.backup();
   const cancelling = outcomeOf((await leaderMoveCommands(homes)).cancel(noDeadline));
@@ -55,7 +55,7 @@ async function takeOver(): Promise<void> {
   await raft.settle(kubernetes.member(0).move.move("raft", noDeadline));
   await raft.leader([4]);
   homes.openMove(4);
-  for (const at of kubernetes.places) await kubernetes.stop(at);
+  for (const at of kubernetes.indexes) await kubernetes.stop(at);
 }
 
 async function stopRaft(places: readonly number[]): Promise<void> {
@@ -212,7 +212,7 @@ describe("Raft masters whose move to Kubernetes was erased by an etcd restore", 
 describe("a move directly after a restore of etcd", () => {
   it("copies no state until other masters have had time to report their log position", async () => {
     const { server, kubernetes } = homes;
-    for (const at of kubernetes.places) await kubernetes.stop(at);
+    for (const at of kubernetes.indexes) await kubernetes.stop(at);
     await restore({ ...server.backup(), objects: new Map() }, 10_000);
     await (await leaderMoveCommands(homes)).move("kubernetes");
     await homes.pass(1500);
@@ -227,7 +227,7 @@ describe("a fallback to the old Raft masters after a move to Kubernetes", () => 
     await homes.commit(await homes.raftPlane(), nodeRegister("n1"));
     await homes.moveToKubernetes();
     const lostEpoch = kubernetes.plane(await kubernetes.leader()).leader().epoch;
-    for (const at of kubernetes.places) await kubernetes.stop(at);
+    for (const at of kubernetes.indexes) await kubernetes.stop(at);
     deleteObjects(server, "quidditchlogs", "quidditchsnapshots");
     expect(await cancel(true)).toContain("run `quidditch-admin cluster revive`");
     await stopRaft([1, 2]);
@@ -266,7 +266,7 @@ describe("a forced fallback to Raft after the loss of the Kubernetes log", () =>
     expect(await acknowledges(homes, kubernetes.plane(0), "lost")).toBe(true);
     const { version } = kubernetes.plane(0).local().state;
     const backup = server.backup();
-    for (const at of kubernetes.places) await kubernetes.stop(at);
+    for (const at of kubernetes.indexes) await kubernetes.stop(at);
     deleteObjects(server, "quidditchlogs", "quidditchsnapshots", "quidditchmasters");
     return { backup, version };
   }
@@ -299,7 +299,7 @@ describe.each(["restored", "deleted"])("old Raft masters with a %s Kubernetes lo
   /** The first Raft masters miss the end of their move, and the move to master 4. */
   beforeEach(async () => {
     const { kubernetes, server } = homes;
-    await closeWithoutLeader(homes);
+    await moveWithoutKubernetesLeader(homes);
     await homes.pass(4000);
     const backup = server.backup();
     await stopRaft([0, 1, 2]);
@@ -343,7 +343,7 @@ describe("an obsolete Kubernetes log of a cluster that runs on Raft", () => {
       kind: "cluster.init",
       ...identity,
     });
-    for (const at of kubernetes.places) await kubernetes.stop(at);
+    for (const at of kubernetes.indexes) await kubernetes.stop(at);
     await stopRaft([1, 2]);
     await revive(0);
     await homes.pass(3000);
@@ -387,7 +387,7 @@ describe("the Lease annotation that marks a cluster as running on Raft", () => {
     await homes.pass(12_000);
     expect(await rewrite(true)).toBe("done");
     const lostVersion = kubernetes.plane(0).local().state.version;
-    for (const at of kubernetes.places) await kubernetes.stop(at);
+    for (const at of kubernetes.indexes) await kubernetes.stop(at);
     deleteObjects(server, "quidditchlogs", "quidditchsnapshots", "quidditchmasters");
     await homes.pass(3000);
     expect(await cancel(true)).toBe("done");
@@ -447,7 +447,7 @@ describe("the Lease annotation that marks a cluster as running on Raft", () => {
 
   it("is polled only once per second, even if the Lease does not exist", async () => {
     const { kubernetes, server, raft } = homes;
-    for (const at of kubernetes.places) await kubernetes.stop(at);
+    for (const at of kubernetes.indexes) await kubernetes.stop(at);
     server.respond("DELETE", leaseName());
     const paths: string[] = [];
     const openLog = homes.openLog.bind(homes);

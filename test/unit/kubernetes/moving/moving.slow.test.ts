@@ -86,7 +86,7 @@ describe("a cluster on Raft masters", () => {
     const { move } = kubernetes.member(await kubernetes.leader());
     await raft.settle(move.move("raft", { deadlineMs: undefined }));
     await raft.settle(raft.joined(5));
-    for (const at of kubernetes.places) {
+    for (const at of kubernetes.indexes) {
       await raft.settle(kubernetes.member(at).handOver(1000));
       await kubernetes.stop(at);
     }
@@ -189,7 +189,7 @@ describe("the cancellation of a move", () => {
       homes.raft.plane(at).onLeaderChange(({ movedTo }) => {
         // They do not receive the last entries, and cannot start.
         if (movedTo === undefined) return;
-        for (const there of homes.kubernetes.places) homes.kubernetes.cut(there);
+        for (const there of homes.kubernetes.indexes) homes.kubernetes.cut(there);
       });
     }
     const isClosed = (): boolean =>
@@ -203,7 +203,7 @@ describe("the cancellation of a move", () => {
     await homes.pass(20_000);
     const acknowledged = await homes.stopWriters(writers);
     expect(plane.local().state.indices.sortedKeys()).toEqual(expect.arrayContaining(acknowledged));
-    for (const at of homes.kubernetes.places) {
+    for (const at of homes.kubernetes.indexes) {
       expect(homes.kubernetes.plane(at).leader().isSelf).toBe(false);
     }
     expect(await homes.raft.settle(moving)).toBe("wrong_state");

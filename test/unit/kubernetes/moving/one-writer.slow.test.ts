@@ -6,7 +6,7 @@ import { raftSideOf } from "../../../../src/kubernetes/moving/raft-side.js";
 import type { Command } from "../../../../src/state/commands.js";
 import {
   acknowledges,
-  closeWithoutLeader,
+  moveWithoutKubernetesLeader,
   deleteObjects,
   isRaftClosed,
   leaderMoveCommands,
@@ -36,17 +36,17 @@ const isLogWrite = (method: string, path: string): boolean =>
   method !== "GET" && path.includes("/quidditchlogs");
 
 async function stopPods(): Promise<void> {
-  for (const at of homes.kubernetes.places) await homes.kubernetes.stop(at);
+  for (const at of homes.kubernetes.indexes) await homes.kubernetes.stop(at);
 }
 
 async function startPods(): Promise<void> {
-  for (const at of homes.kubernetes.places) await homes.kubernetes.restart(at);
+  for (const at of homes.kubernetes.indexes) await homes.kubernetes.restart(at);
 }
 
 describe("cancelling a move after Raft has stopped accepting writes", () => {
   it("succeeds for two concurrent calls, and leaves only Raft writable", async () => {
     homes = await TwoBackends.start();
-    await closeWithoutLeader(homes);
+    await moveWithoutKubernetesLeader(homes);
     homes.interfere = (method, path) =>
       method === "POST" && path.endsWith("/quidditchsnapshots")
         ? pause(homes.clock, 3000)
@@ -62,33 +62,30 @@ describe("cancelling a move after Raft has stopped accepting writes", () => {
     ["at the cancellation's first API write", 1],
     ["at the cancellation's second API write", 2],
     ["at the cancellation's third API write", 3],
-  ])(
-    "leaves exactly one backend writable if the Raft followers pause %s",
-    async (_, nth) => {
-      homes = await TwoBackends.start();
-      await closeWithoutLeader(homes);
-      const followers = homes.raft.others(homes.raftLeader());
-      const stall = (): void => {
-        for (const at of followers) homes.raft.pause(at);
-      };
-      let writesCount = 0;
-      homes.interfere = (method) => {
-        if (method !== "GET" && (writesCount += 1) === nth) stall();
-        return undefined;
-      };
-      if (nth === 0) stall();
-      const cancelling = outcomeOf((await leaderMoveCommands(homes)).cancel(noDeadline));
-      await homes.pass(7000);
-      for (const at of followers) homes.raft.resume(at);
-      await homes.raft.settle(cancelling);
-      // The first stall precedes the entry of the cancellation, which may therefore be lost.
-      expect(await writableBackends(homes)).toEqual(nth === 0 ? [expect.any(String)] : ["raft"]);
-    },
-  );
+  ])("leaves exactly one backend writable if the Raft followers pause %s", async (_, nth) => {
+    homes = await TwoBackends.start();
+    await moveWithoutKubernetesLeader(homes);
+    const followers = homes.raft.others(homes.raftLeader());
+    const stall = (): void => {
+      for (const at of followers) homes.raft.pause(at);
+    };
+    let writesCount = 0;
+    homes.interfere = (method) => {
+      if (method !== "GET" && (writesCount += 1) === nth) stall();
+      return undefined;
+    };
+    if (nth === 0) stall();
+    const cancelling = outcomeOf((await leaderMoveCommands(homes)).cancel(noDeadline));
+    await homes.pass(7000);
+    for (const at of followers) homes.raft.resume(at);
+    await homes.raft.settle(cancelling);
+    // The first stall precedes the entry of the cancellation, which may therefore be lost.
+    expect(await writableBackends(homes)).toEqual(nth === 0 ? [expect.any(String)] : ["raft"]);
+  });
 
   it("is completed by the next leader", async () => {
     homes = await TwoBackends.start();
-    await closeWithoutLeader(homes);
+    await moveWithoutKubernetesLeader(homes);
     homes.interfere = () => "fail";
     const deadlineMs = homes.clock.monotonicMs() + 1000;
     const view = await homes.raft.settle((await leaderMoveCommands(homes)).cancel({ deadlineMs }));
@@ -296,7 +293,7 @@ describe("the old Raft masters, if the Kubernetes log is deleted after a move", 
 
   it("need --accept-data-loss to cancel the move if its outcome is unknown", async () => {
     homes = await TwoBackends.start();
-    await closeWithoutLeader(homes);
+    await moveWithoutKubernetesLeader(homes);
     deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
     await transferLeadership(homes);
     const move = await leaderMoveCommands(homes);

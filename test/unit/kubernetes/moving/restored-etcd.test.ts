@@ -7,7 +7,7 @@ import { featureVersionMax } from "../../../../src/state/versions.js";
 import type { Backup } from "../../../support/kubernetes/model-server.js";
 import {
   acknowledges,
-  closeWithoutLeader,
+  moveWithoutKubernetesLeader,
   leaderMoveCommands,
   noDeadline,
   outcomeOf,
@@ -77,7 +77,7 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
 
   it("does not allow a finished move to Kubernetes to be cancelled", async () => {
     const { server, kubernetes, raft } = homes;
-    await closeWithoutLeader(homes);
+    await moveWithoutKubernetesLeader(homes);
     const backup = server.backup();
     homes.interfere = () => "fail";
     kubernetes.heal();
@@ -117,12 +117,12 @@ describe("a new Raft master that was paused during an etcd restore", () => {
     await homes.until("a response waits", () => held.length > 0);
     await restoreCancelledMove();
     await homes.pass(10_000);
-    for (const at of kubernetes.places) kubernetes.pause(at);
+    for (const at of kubernetes.indexes) kubernetes.pause(at);
     server.start();
     isPaused = false;
     for (const resume of held) resume();
     await homes.pass(1500);
-    for (const at of kubernetes.places) kubernetes.resume(at);
+    for (const at of kubernetes.indexes) kubernetes.resume(at);
     await homes.pass(8000);
     expect(raft.member(4).running).toBeUndefined();
   });
@@ -131,7 +131,7 @@ describe("a new Raft master that was paused during an etcd restore", () => {
 describe("cancelling a move to Kubernetes", () => {
   it("fails if etcd is restored midway and a Kubernetes-mode master becomes leader", async () => {
     const { server, raft } = homes;
-    await closeWithoutLeader(homes);
+    await moveWithoutKubernetesLeader(homes);
     await homes.pass(4000);
     const backup = server.backup();
     let isDown = false;
@@ -167,7 +167,7 @@ describe("cancelling a move to Kubernetes", () => {
         watch: api.watch.bind(api),
         close: api.close.bind(api),
       }));
-    await closeWithoutLeader(homes);
+    await moveWithoutKubernetesLeader(homes);
     await homes.pass(4000);
     const backup = server.backup();
     isArmed = true;
@@ -192,7 +192,7 @@ describe("cancelling a move to Kubernetes", () => {
   });
 
   it("does not mistake a slow list request for an outage, and succeeds", async () => {
-    await closeWithoutLeader(homes);
+    await moveWithoutKubernetesLeader(homes);
     homes.interfere = (_, path) =>
       path.includes("continue=") ? pause(homes.clock, outageMs + 500) : undefined;
     const cancelling = outcomeOf((await leaderMoveCommands(homes)).cancel(noDeadline));

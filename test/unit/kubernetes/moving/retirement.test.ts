@@ -4,7 +4,10 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { retiredTo } from "../../../../src/api/retirement.js";
 import { assertDefined } from "../../../../src/base/assert.js";
 import type { Backend } from "../../../../src/state/model/model.js";
-import { closeWithoutLeader, noDeadline } from "../../../support/kubernetes/moving/move-steps.js";
+import {
+  moveWithoutKubernetesLeader,
+  noDeadline,
+} from "../../../support/kubernetes/moving/move-steps.js";
 import { TwoBackends } from "../../../support/kubernetes/moving/two-backends.js";
 
 let homes: TwoBackends;
@@ -22,7 +25,7 @@ function retirements(): Record<Backend, (Backend | undefined)[]> {
       const { controlPlane } = raft.member(at);
       return retiredTo({ controlPlane, moveAdmin: assertDefined(moves[at], "it runs") });
     }),
-    kubernetes: kubernetes.places.map((at) => {
+    kubernetes: kubernetes.indexes.map((at) => {
       const { controlPlane, move } = kubernetes.member(at);
       return retiredTo({ controlPlane, moveAdmin: move });
     }),
@@ -35,7 +38,7 @@ it("after a move, the old masters retire only once the new masters have a leader
   const subscription = kubernetes.plane(0).onLeaderChange(() => {
     seen.add(retirements().kubernetes[0]);
   });
-  await closeWithoutLeader(homes);
+  await moveWithoutKubernetesLeader(homes);
   subscription.close();
   expect([...seen]).toEqual([undefined]);
   expect(retirements().raft).toEqual([undefined, undefined, undefined]);

@@ -5,7 +5,7 @@ import { withoutSourceVersions } from "../../../../src/api/grpc/move-filter.js";
 import type { ControlPlane } from "../../../../src/cluster/control-plane.js";
 import { featureVersionMax } from "../../../../src/state/versions.js";
 import {
-  closeWithoutLeader,
+  moveWithoutKubernetesLeader,
   leaderMoveCommands,
   noDeadline,
 } from "../../../support/kubernetes/moving/move-steps.js";
@@ -98,7 +98,7 @@ describe("a watch of the cluster state", () => {
   it("gets every version if the move is cancelled", async () => {
     const { raft } = homes;
     const client = new WatchClient(raft.plane(0));
-    await closeWithoutLeader(homes);
+    await moveWithoutKubernetesLeader(homes);
     await raft.settle((await leaderMoveCommands(homes)).cancel(noDeadline));
     await homes.commit(raft.plane(0), indexCreate("first"));
     const [from = 0] = client.versions;

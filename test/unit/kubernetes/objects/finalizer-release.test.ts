@@ -89,11 +89,13 @@ it.each([
   ["gets HTTP 401", 401, "Unauthorized"],
   [
     "is forbidden for a user named 'terminated'",
-    403, 'User "terminated" cannot create resource "quidditchclusters" in the namespace "search"',
+    403,
+    'User "terminated" cannot create resource "quidditchclusters" in the namespace "search"',
   ],
   [
     "reports only a terminating CRD",
-    403, "create not allowed while custom resource definition is terminating",
+    403,
+    "create not allowed while custom resource definition is terminating",
   ],
   ["gets HTTP 404", 404, "404 page not found"],
   ["reports only a terminating server", 503, "the server is terminating"],

@@ -17,11 +17,13 @@ describe("a QuidditchIndex", () => {
   it.each([
     [
       "an unknown field type",
-      { mappings: field({ type: "strin" }) }, "No handler for type [strin] declared on field",
+      { mappings: field({ type: "strin" }) },
+      "No handler for type [strin] declared on field",
     ],
     [
       "an unknown type in a nested field",
-      { mappings: field({ properties: { a: { type: "txt" } } }) }, "declared on field [a]",
+      { mappings: field({ properties: { a: { type: "txt" } } }) },
+      "declared on field [a]",
     ],
     [
       "an analyzer on a keyword field",
@@ -40,15 +42,18 @@ describe("a QuidditchIndex", () => {
     ],
     [
       "an unknown setting",
-      { settings: { "index.shard_count": "3" } }, "unknown setting [index.shard_count]",
+      { settings: { "index.shard_count": "3" } },
+      "unknown setting [index.shard_count]",
     ],
     [
       "an unknown setting without the `index.` prefix",
-      { settings: { shard_count: "3" } }, "unknown setting [index.shard_count]",
+      { settings: { shard_count: "3" } },
+      "unknown setting [index.shard_count]",
     ],
     [
       "the same setting with and without the `index.` prefix",
-      { settings: { priority: "1", "index.priority": "2" } }, "[index.priority] is given twice",
+      { settings: { priority: "1", "index.priority": "2" } },
+      "[index.priority] is given twice",
     ],
   ])("is rejected, as in the REST API, if its spec has %s", async (_, body, reason) => {
     const { state } = kubectl.leader.plane.fixture;

@@ -72,7 +72,7 @@ describe("QuidditchIndex objects", () => {
       Object.assign(kubectl.client.faults, {
         latencyMeanMs: 20,
         requestLossRate: 0.1,
-        answerLossRate: 0.1,
+        responseLossRate: 0.1,
         lateRate: 0.05,
         lateMaxMs: 3_000,
         repeatRate: 0.05,
@@ -84,7 +84,7 @@ describe("QuidditchIndex objects", () => {
       }
       Object.assign(kubectl.client.faults, {
         requestLossRate: 0,
-        answerLossRate: 0,
+        responseLossRate: 0,
         lateRate: 0,
         repeatRate: 0,
       });

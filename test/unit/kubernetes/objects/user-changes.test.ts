@@ -96,16 +96,19 @@ describe("a new QuidditchIndex", () => {
   it.each([
     [
       "a misspelled setting",
-      { settings: { "index.blocks.wrte": "true" } }, /no setting \[index.blocks.wrte\]/,
+      { settings: { "index.blocks.wrte": "true" } },
+      /no setting \[index.blocks.wrte\]/,
     ],
     [
       "two different numbers of replicas",
-      { settings: { "index.number_of_replicas": "0" } }, /given twice, as 1 and as 0/,
+      { settings: { "index.number_of_replicas": "0" } },
+      /given twice, as 1 and as 0/,
     ],
     ["an index name with a capital letter", { index: "Products" }, /must be lowercase/],
     [
       "a mapped field outside `properties`",
-      { mappings: { title: {} } }, /has the unsupported property \[title\]; use properties/,
+      { mappings: { title: {} } },
+      /has the unsupported property \[title\]; use properties/,
     ],
     [
       "an unsupported mapping parameter",
@@ -114,7 +117,8 @@ describe("a new QuidditchIndex", () => {
     ],
     [
       "a field type that is not a string",
-      { mappings: { properties: { a: { type: 7 } } } }, /a.type must be a string/,
+      { mappings: { properties: { a: { type: 7 } } } },
+      /a.type must be a string/,
     ],
     ["a field without a type", { mappings: { properties: { a: {} } } }, /a.type is required/],
   ])("is rejected with a reason if its spec has %s", async (_, spec, reason) => {

@@ -167,34 +167,31 @@ describe("QuidditchNode and QuidditchCluster objects", () => {
   it.each([
     ["shard copies", "copies"],
     ["a planned restart", "an announced restart"],
-  ])(
-    "keep showing a stopped node as long as it has %s",
-    async (_, waiter) => {
-      const { leader } = kubectl;
-      await leader.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
-      if (waiter === "copies") await leader.createIndex("logs", { numberOfReplicas: 1 });
-      else await leader.propose({ ...intentSet("n2"), intent: "restart" });
-      await kubectl.pass(3_000);
-      await leader.propose({ kind: "node.unregister", nodeId: "n2" });
-      await kubectl.pass(3_000);
-      expect(kubectl.get("n2", "quidditchnodes")?.status).toMatchObject({
-        state: "OFFLINE",
-        message: "stopped",
-        conditions: [{ type: "Ready", status: "False", reason: "Stopped" }],
+  ])("keep showing a stopped node as long as it has %s", async (_, waiter) => {
+    const { leader } = kubectl;
+    await leader.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    if (waiter === "copies") await leader.createIndex("logs", { numberOfReplicas: 1 });
+    else await leader.propose({ ...intentSet("n2"), intent: "restart" });
+    await kubectl.pass(3_000);
+    await leader.propose({ kind: "node.unregister", nodeId: "n2" });
+    await kubectl.pass(3_000);
+    expect(kubectl.get("n2", "quidditchnodes")?.status).toMatchObject({
+      state: "OFFLINE",
+      message: "stopped",
+      conditions: [{ type: "Ready", status: "False", reason: "Stopped" }],
+    });
+    if (waiter === "copies") await leader.propose({ kind: "index.delete", name: "logs" });
+    else
+      await leader.propose({
+        kind: "node.intentClear",
+        nodeId: "n2",
+        intent: "restart",
+        onlyExpired: false,
+        epoch: 0,
       });
-      if (waiter === "copies") await leader.propose({ kind: "index.delete", name: "logs" });
-      else
-        await leader.propose({
-          kind: "node.intentClear",
-          nodeId: "n2",
-          intent: "restart",
-          onlyExpired: false,
-          epoch: 0,
-        });
-      await kubectl.pass(3_000);
-      expect(kubectl.names("quidditchnodes")).toEqual(["n1"]);
-    },
-  );
+    await kubectl.pass(3_000);
+    expect(kubectl.names("quidditchnodes")).toEqual(["n1"]);
+  });
 
   it("are corrected when a user edits them", async () => {
     kubectl.patch("n1", { spec: { nodeType: "master" } }, "quidditchnodes");

@@ -207,23 +207,20 @@ describe("copies that must leave their node", () => {
   it.each([
     ["for a drain", "must_leave"],
     ["for balance", "balance"],
-  ] as const)(
-    "a move %s is not blocked by thousands of unplaceable copies",
-    (_label, cause) => {
-      if (cause === "must_leave") drain(made, "n2");
-      const custom = { "index.routing.allocation.require.zone": "nowhere" };
-      const tiering = { defaultTier: "", tierRules: {} };
-      for (const name of ["far", "farther"]) {
-        made.apply(indexCreate(name, { numberOfShards: 1_000, custom, tiering }));
-      }
-      made.setDesiredMoves([move(0, { cause })]);
-      for (let plans = 0; plans < 20; plans += 1) {
-        made.view.touchAllUnassigned();
-        made.planAndApply();
-      }
-      expect(shardsOf(made.steps)).toEqual([0]);
-    },
-  );
+  ] as const)("a move %s is not blocked by thousands of unplaceable copies", (_label, cause) => {
+    if (cause === "must_leave") drain(made, "n2");
+    const custom = { "index.routing.allocation.require.zone": "nowhere" };
+    const tiering = { defaultTier: "", tierRules: {} };
+    for (const name of ["far", "farther"]) {
+      made.apply(indexCreate(name, { numberOfShards: 1_000, custom, tiering }));
+    }
+    made.setDesiredMoves([move(0, { cause })]);
+    for (let plans = 0; plans < 20; plans += 1) {
+      made.view.touchAllUnassigned();
+      made.planAndApply();
+    }
+    expect(shardsOf(made.steps)).toEqual([0]);
+  });
 
   it("stay if the drain is cancelled before they move", () => {
     drain(made, "n2");

@@ -42,7 +42,7 @@ function randomWorld(random: Random): PlacementCluster {
   world.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
   restrict(world, random, nodesCount);
   // Copies that the settings leave unassigned are parked before the new index is created.
-  while (world.placeOnce());
+  while (world.runAllocatorOnce());
   return world;
 }
 

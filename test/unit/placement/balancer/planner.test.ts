@@ -188,7 +188,7 @@ describe("primary roles", () => {
   it("are evened out by swaps alone after a node returns, and no copy moves", () => {
     const { cluster, planner } = settled(4, [["a", 8, 1]]);
     planner.feed(cluster.loseNode("n001"));
-    planner.feed(cluster.bringBack("n001"));
+    planner.feed(cluster.returnNode("n001"));
     const before = cluster.copiesPerNode();
     const all: DesiredMove[] = [];
     for (let { moves } = planToEnd(planner); moves.length > 0; moves = planToEnd(planner).moves) {

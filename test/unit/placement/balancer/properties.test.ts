@@ -208,7 +208,7 @@ describe("the planner, in a cluster of identical nodes", patient, () => {
       expect(
         onReturn.filter(({ kind, toNode }) => kind === "relocate" || toNode !== "n001"),
       ).toEqual([]);
-      planner.feed(cluster.bringBack("n001"));
+      planner.feed(cluster.returnNode("n001"));
       const { moves } = planToEnd(planner, 50_000);
       expect(moves.filter(isOfCopies), `seed ${String(seed)}`).toEqual([]);
     });

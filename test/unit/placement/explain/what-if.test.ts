@@ -158,7 +158,7 @@ describe("a what-if plan", () => {
     const one = { "cluster.routing.allocation.node_concurrent_recoveries": "1" };
     const world = settledWorld(one);
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 2 } });
-    world.placeOnce();
+    world.runAllocatorOnce();
     expect(world.view.initializing).toBeGreaterThan(0);
     expect(world.view.unassigned.size).toBeGreaterThan(0);
     const addNodes = [{ count: 1, tier: "hot", labels: {}, diskBytes: 0 }];

@@ -17,7 +17,7 @@ import {
   masterCertificate as issued,
   MasterFiles,
   rootCa as root,
-  type Files,
+  type FileContents,
 } from "../../../support/security/tls/master-files.js";
 
 const past = { fromDays: -9, toDays: -2 };
@@ -26,16 +26,16 @@ const good = issued({ toDays: goodDays });
 const ofIntermediate = issued({ issuer: intermediate });
 
 /** A certificate from `issuer`, which is also the CA file. */
-function issuedBy(traits: Partial<CertificateOptions>): Files {
+function issuedBy(traits: Partial<CertificateOptions>): FileContents {
   const issuer = newCertificate({ name: "ca", isCa: true, ...traits });
   return { ...filesOf(issued({ issuer })), ca: issuer.cert };
 }
 
-function filesOf({ cert, key }: IssuedCertificate): Files {
+function filesOf({ cert, key }: IssuedCertificate): FileContents {
   return { cert, key };
 }
 
-function keyed(keys: KeyPairKeyObjectResult): Files {
+function keyed(keys: KeyPairKeyObjectResult): FileContents {
   return filesOf(issued({ keys }));
 }
 
@@ -53,7 +53,12 @@ const lockedKey = good.keys.privateKey
   .toString();
 
 /** With the reason, and a part of the advice or the command. */
-const unusable: readonly (readonly [name: string, files: Files, reason: RegExp, help: string])[] = [
+const unusable: readonly (readonly [
+  name: string,
+  files: FileContents,
+  reason: RegExp,
+  help: string,
+])[] = [
   [
     "a certificate without the extended key usage clientAuth",
     filesOf(issued({ extendedUsages: ["serverAuth"] })),
@@ -239,7 +244,7 @@ const unusable: readonly (readonly [name: string, files: Files, reason: RegExp, 
 ];
 
 /** A start accepts these certificates, because time or a new revocation causes the problem. */
-const distrusted: readonly (readonly [string, Files, finding: RegExp, help: string])[] = [
+const distrusted: readonly (readonly [string, FileContents, finding: RegExp, help: string])[] = [
   [
     "an expired certificate",
     filesOf(issued(past)),
@@ -266,7 +271,7 @@ const distrusted: readonly (readonly [string, Files, finding: RegExp, help: stri
   ],
 ];
 
-const suitable: readonly (readonly [string, Files])[] = [
+const suitable: readonly (readonly [string, FileContents])[] = [
   ["without extended key usages", filesOf(issued({ extendedUsages: undefined }))],
   ["from an intermediate CA in ca_file", { ...filesOf(ofIntermediate), ca: intermediate.cert }],
   ["with its intermediate certificate", withChain(intermediate)],
@@ -297,7 +302,7 @@ const suitable: readonly (readonly [string, Files])[] = [
   ["in UTF-16", { cert: Buffer.from(`\uFEFF${renewal.cert}`, "utf16le"), key: renewal.key }],
 ];
 
-function withChain(issuer: IssuedCertificate, between = ""): Files {
+function withChain(issuer: IssuedCertificate, between = ""): FileContents {
   const { cert, key } = issued({ issuer });
   return { cert: cert + between + issuer.cert, key };
 }
@@ -316,7 +321,7 @@ afterEach(() => {
   files.remove();
 });
 
-function write(changed: Files): void {
+function write(changed: FileContents): void {
   files.write({ ca: root.cert, ...filesOf(good), ...changed });
 }
 
@@ -329,7 +334,7 @@ async function open(config = files.config()): Promise<DaemonTls> {
 }
 
 /** Starts with good files, then replaces them. */
-async function renewed(changed: Files): Promise<DaemonTls> {
+async function renewed(changed: FileContents): Promise<DaemonTls> {
   write({});
   const tls = await open();
   write(changed);
@@ -455,7 +460,7 @@ it("the HTTP certificate may be from any CA, and needs only the key usage server
   onTestFinished(() => {
     http.remove();
   });
-  const of = (usage: "serverAuth" | "clientAuth"): Files => ({
+  const of = (usage: "serverAuth" | "clientAuth"): FileContents => ({
     ...filesOf(issued({ extendedUsages: [usage], issuer: strangeCa, uri: undefined })),
     ca: root.cert,
   });
