@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes messages as a connection does. The receiver gets default values and field
- * presence as on the wire, and shares no objects with the sender.
+ * Encodes and decodes a protobuf message as a gRPC connection does. Unset fields therefore get
+ * their default values or stay absent, and the result shares no objects with the original.
  */
 import type { MethodDefinition, ServiceDefinition } from "@grpc/grpc-js";
 

@@ -23,15 +23,15 @@ export class HttpHarness {
   readonly #server: HttpServer;
   port = 0;
 
-  /** Without `admission`, every caller is an administrator. */
+  /** `admission` decides the role of each caller. By default, all callers are administrators. */
   constructor(
-    access: HttpAccessOptions = defaultHttpAccess,
+    openness: HttpAccessOptions = defaultHttpAccess,
     admission?: Admission,
     overrides: Pick<ServerDeps, "memberAdmin" | "capacities"> = {},
   ) {
     const base = { ...this.deps, ...overrides, writer: new Writer({ ...this.deps, ...overrides }) };
     const deps = { ...base, admission: admission ?? this.deps.admission };
-    this.#server = createHttpServer({ host: "127.0.0.1", port: 0, openness: access }, deps);
+    this.#server = createHttpServer({ host: "127.0.0.1", port: 0, openness }, deps);
   }
 
   /** A `featureVersion` of 0 imitates a cluster that was never upgraded. */

@@ -17,43 +17,43 @@ import {
 import { failedItem, indexCreate, nodeOffline } from "./commands.js";
 import { StateFixture } from "./state-fixture.js";
 
-const name = "logs";
+const indexName = "logs";
 const replicas = 1;
 const newCopy = { nodeId: "n4", allocationId: "new" };
 
 /** Setup of each situation, on the nodes n1 to n5. Slot 0 starts as the primary. */
 export const situations: Readonly<Record<string, (cluster: StateFixture) => void>> = {
   created: (cluster) => {
-    cluster.ok(indexCreate(name, { numberOfReplicas: replicas }));
+    cluster.ok(indexCreate(indexName, { numberOfReplicas: replicas }));
   },
   "primary initializing": (cluster) => {
-    cluster.ok(indexCreate(name, { numberOfReplicas: replicas }));
-    cluster.assign(name, 0, "n1");
+    cluster.ok(indexCreate(indexName, { numberOfReplicas: replicas }));
+    cluster.assign(indexName, 0, "n1");
   },
   "replica initializing": (cluster) => {
-    cluster.ok(indexCreate(name, { numberOfReplicas: replicas }));
-    cluster.assign(name, 0, "n1");
-    cluster.start(name, 0);
-    cluster.assign(name, 1, "n2");
+    cluster.ok(indexCreate(indexName, { numberOfReplicas: replicas }));
+    cluster.assign(indexName, 0, "n1");
+    cluster.start(indexName, 0);
+    cluster.assign(indexName, 1, "n2");
   },
   started: (cluster) => {
-    cluster.startedIndex(name, replicas);
+    cluster.startedIndex(indexName, replicas);
   },
   "primary moving": (cluster) => {
-    cluster.startedIndex(name, replicas);
+    cluster.startedIndex(indexName, replicas);
     startRelocation(cluster, 0);
   },
   "replica moving": (cluster) => {
-    cluster.startedIndex(name, replicas);
+    cluster.startedIndex(indexName, replicas);
     startRelocation(cluster, 1);
   },
   "replica lost": (cluster) => {
-    cluster.startedIndex(name, replicas);
+    cluster.startedIndex(indexName, replicas);
     cluster.ok(nodeOffline("n2"));
   },
   "all lost": loseBothCopies,
   "last copy missing": (cluster) => {
-    cluster.startedIndex(name, replicas);
+    cluster.startedIndex(indexName, replicas);
     cluster.ok(nodeOffline("n1"));
     cluster.ok(failedReport(cluster, 1, "copy_missing"));
   },
@@ -69,43 +69,49 @@ export const situations: Readonly<Record<string, (cluster: StateFixture) => void
 
 /** Builds the command of each event. Some events address a slot or a node that has no copy. */
 const events: Readonly<Record<string, (cluster: StateFixture) => Command>> = {
-  "n1 is lost": () => nodeOffline("n1"),
-  "n2 is lost": () => nodeOffline("n2"),
-  "n3 is lost": () => nodeOffline("n3"),
-  "n3 leaves": () => ({ kind: "node.unregister", nodeId: "n3" }),
+  "n1 goes offline": () => nodeOffline("n1"),
+  "n2 goes offline": () => nodeOffline("n2"),
+  "n3 goes offline": () => nodeOffline("n3"),
+  "n3 unregisters": () => ({ kind: "node.unregister", nodeId: "n3" }),
   ...perSlot("assign", (cluster, slot) => {
-    const source = cluster.shard(name).copies[slot]?.role === "primary" ? "empty" : "peer";
-    return cluster.assignCommand(name, { action: "assign", slot, ...newCopy, source });
+    const source = cluster.shard(indexName).copies[slot]?.role === "primary" ? "empty" : "peer";
+    return cluster.assignCommand(indexName, { action: "assign", slot, ...newCopy, source });
   }),
   ...perSlot("start", startedReport),
-  ...perSlot("cancel", (cluster, slot) => cluster.assignCommand(name, { action: "cancel", slot })),
-  ...perSlot("resume", (cluster, slot) => cluster.assignCommand(name, { action: "resume", slot })),
+  ...perSlot("cancel", (cluster, slot) =>
+    cluster.assignCommand(indexName, { action: "cancel", slot }),
+  ),
+  ...perSlot("resume", (cluster, slot) =>
+    cluster.assignCommand(indexName, { action: "resume", slot }),
+  ),
   ...perSlot("move", (cluster, slot) =>
-    cluster.assignCommand(name, { action: "relocate", slot, ...newCopy }),
+    cluster.assignCommand(indexName, { action: "relocate", slot, ...newCopy }),
   ),
   ...perSlot("swap", (cluster, slot) =>
-    cluster.assignCommand(name, { action: "swapPrimary", slot }),
+    cluster.assignCommand(indexName, { action: "swapPrimary", slot }),
   ),
   ...perSlot("fail", (cluster, slot) => failedReport(cluster, slot, "allocation_failed")),
-  ...perSlot("miss", (cluster, slot) => failedReport(cluster, slot, "copy_missing")),
+  ...perSlot("copy missing", (cluster, slot) => failedReport(cluster, slot, "copy_missing")),
+  // With "primary_failed", the primary reports that a write to the copy in this slot has failed.
   ...perSlot("write fails on", (cluster, slot) => failedReport(cluster, slot, "primary_failed")),
-  "stale primary": (cluster) => forcePrimary(cluster, "stalePrimary"),
-  "empty primary": (cluster) => forcePrimary(cluster, "emptyPrimary"),
-  "no replica": () => setReplicas(0),
-  "two replicas": () => setReplicas(2),
-  close: () => ({ kind: "index.state", name, state: "closed" }),
-  delete: () => ({ kind: "index.delete", name }),
+  "force stale primary": (cluster) => forcePrimary(cluster, "stalePrimary"),
+  "force empty primary": (cluster) => forcePrimary(cluster, "emptyPrimary"),
+  "set 0 replicas": () => setReplicas(0),
+  "set 2 replicas": () => setReplicas(2),
+  close: () => ({ kind: "index.state", name: indexName, state: "closed" }),
+  delete: () => ({ kind: "index.delete", name: indexName }),
 };
 
 /** Lists the outcome of each event in a situation. Groups no-ops and rejections at the end. */
 export function describeTransitions(situation: string): string {
   const lines: string[] = [];
   const eventsByGroup = new Map<string, string[]>();
-  const initialText = shardText(inSituation(situation).shard(name));
+  const initialText = shardText(inSituation(situation).shard(indexName));
   for (const [eventName, commandOf] of Object.entries(events)) {
     const cluster = inSituation(situation);
     const text = outcome(cluster, commandOf(cluster));
-    const isUnchanged = text === "=" || text === `${initialText} | no step`;
+    // Either the whole state is unchanged, or only this shard is.
+    const isUnchanged = text === "=" || text === `${initialText} | no history`;
     if (!isUnchanged && !text.startsWith("!")) {
       lines.push(`${eventName}: ${text}`);
       continue;
@@ -117,7 +123,8 @@ export function describeTransitions(situation: string): string {
     lines.push(`${group}: ${eventsByGroup.get(group)?.join(", ") ?? "-"}`);
     eventsByGroup.delete(group);
   }
-  return [`is: ${initialText}`, ...lines, ...eventsByGroup.keys()].join("\n");
+  // The remaining groups are unexpected error codes. Listing them makes the comparison fail.
+  return [`initial: ${initialText}`, ...lines, ...eventsByGroup.keys()].join("\n");
 }
 
 function inSituation(situation: string): StateFixture {
@@ -127,8 +134,8 @@ function inSituation(situation: string): StateFixture {
 }
 
 /**
- * Describes the shard after a command: copies, in-sync nodes, term, copies that await deletion
- * (superseded) and new move records. Returns "=" if nothing changed, and "! CODE" for a rejection.
+ * Describes the shard after a command, or its deleted index, followed by the entries that the
+ * command added to the history of copies. Returns "=" for no change, and "! CODE" for a rejection.
  */
 function outcome(cluster: StateFixture, command: Command): string {
   const before = cluster.state;
@@ -137,10 +144,10 @@ function outcome(cluster: StateFixture, command: Command): string {
   if (item?.ok === false) return `! ${item.code}`;
   if (cluster.state === before) return "=";
   const moves = moveRecordsText(before, cluster.state);
-  const index = cluster.state.indices.get(name);
+  const index = cluster.state.indices.get(indexName);
   const shard = index?.shards[0];
   if (index === undefined || shard === undefined)
-    return `gone, ${tombstoneText(cluster.state)} | ${moves}`;
+    return `index deleted, ${tombstoneText(cluster.state)} | ${moves}`;
   return `${shardText(shard)} | ${moves}`;
 }
 
@@ -156,34 +163,38 @@ function perSlot(
 }
 
 function loseBothCopies(cluster: StateFixture): void {
-  cluster.startedIndex(name, replicas);
+  cluster.startedIndex(indexName, replicas);
   cluster.ok(nodeOffline("n1"));
   cluster.ok(nodeOffline("n2"));
 }
 
 function startRelocation(cluster: StateFixture, slot: number): void {
   const to = { nodeId: "n3", allocationId: "target" };
-  cluster.ok(cluster.assignCommand(name, { action: "relocate", slot, ...to }));
+  cluster.ok(cluster.assignCommand(indexName, { action: "relocate", slot, ...to }));
 }
 
 function forcePrimary(
   cluster: StateFixture,
   action: Extract<Assignment["action"], "stalePrimary" | "emptyPrimary">,
 ): Command {
-  const primary = cluster.shard(name).copies.find((copy) => copy.role === "primary");
+  const primary = cluster.shard(indexName).copies.find((copy) => copy.role === "primary");
   const slot = primary?.slot ?? 0;
   const to = { nodeId: "n3", allocationId: "forced" };
-  return cluster.assignCommand(name, { action, slot, ...to, acceptDataLoss: true });
+  return cluster.assignCommand(indexName, { action, slot, ...to, acceptDataLoss: true });
 }
 
 function allocationIdIn(cluster: StateFixture, slot: number): string {
-  const copy = cluster.shard(name).copies.find((other) => other.slot === slot);
+  const copy = cluster.shard(indexName).copies.find((other) => other.slot === slot);
   return copy === undefined || copy.allocationId === "" ? "none" : copy.allocationId;
 }
 
 function startedReport(cluster: StateFixture, slot: number): Command {
-  const { primaryTerm } = cluster.shard(name);
-  const item = { ...cluster.ref(name), allocationId: allocationIdIn(cluster, slot), primaryTerm };
+  const { primaryTerm } = cluster.shard(indexName);
+  const item = {
+    ...cluster.ref(indexName),
+    allocationId: allocationIdIn(cluster, slot),
+    primaryTerm,
+  };
   return { kind: "shard.started", items: [item] };
 }
 
@@ -192,18 +203,19 @@ function failedReport(
   slot: number,
   reason: ShardFailedItem["reason"],
 ): Command {
-  const shard = cluster.shard(name);
+  const shard = cluster.shard(indexName);
   const primary = shard.copies.find((copy) => copy.role === "primary");
   const reporter = { allocationId: primary?.allocationId ?? "", primaryTerm: shard.primaryTerm };
   const cause = reason === "primary_failed" ? { reason, byPrimary: reporter } : { reason };
-  const item = failedItem(cluster.ref(name), allocationIdIn(cluster, slot), cause);
+  const item = failedItem(cluster.ref(indexName), allocationIdIn(cluster, slot), cause);
   return { kind: "shard.failed", epoch: 0, items: [item] };
 }
 
 function setReplicas(numberOfReplicas: number): Command {
-  return { kind: "index.settings", name, patch: { numberOfReplicas } };
+  return { kind: "index.settings", name: indexName, patch: { numberOfReplicas } };
 }
 
+/** Copies, in-sync nodes, term, and the nodes with superseded copies, which await deletion. */
 function shardText(shard: ShardRecord): string {
   const knownCopies = [...shard.copies, ...formerPrimaries(shard), ...shard.superseded];
   const inSync = shard.inSync.map(
@@ -244,7 +256,7 @@ function moveRecordsText(before: ClusterState, after: ClusterState): string {
     after.moves.get(moveKey(before.lastMoveSeq + 1 + offset)),
   );
   const texts = records.map((record) => (record === undefined ? "?" : moveRecordText(record)));
-  return texts.join(", ") || "no step";
+  return texts.join(", ") || "no history";
 }
 
 function moveRecordText({ event, fromNode, toNode }: MoveRecord): string {

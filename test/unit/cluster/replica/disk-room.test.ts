@@ -81,7 +81,7 @@ describe("a follower that checks free disk space", () => {
       false,
     ],
     [
-      "drops entries if it is a learner with a low disk",
+      "discards incoming entries if it has no vote and its disk is nearly full",
       view("low", [], { voters: [2, 3, 4], votersOutgoing: [] }),
       true,
     ],

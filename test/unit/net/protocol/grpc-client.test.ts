@@ -118,7 +118,7 @@ describe.each([
   ["the gRPC client FreshConnection", libraryAsker, 2 + 3],
   // The first, its replacement, and another one: the greeting of each was a sign of life.
   ["the client of data nodes", dataNodeAsker, 3],
-] as const)("an unresponsive connection of %s", (_name, askerOf, countWhenHung) => {
+] as const)("%s", (_name, askerOf, countWhenHung) => {
   let asker: Asker;
   beforeEach(() => {
     asker = askerOf();
@@ -127,7 +127,7 @@ describe.each([
     asker.close();
   });
 
-  it("is replaced by a new connection after a call times out", async () => {
+  it("opens a new connection after a call times out", async () => {
     expect(await asker.ask(5_000)).toBe("n1");
     swallow(passing[0]);
     expect(await asker.ask(100)).toBe("timeout");
@@ -135,7 +135,7 @@ describe.each([
     expect(answersCount).toBe(2);
   });
 
-  it("causes only a limited number of reconnects if new connections are silent too", async () => {
+  it("limits its reconnects if no connection responds", async () => {
     expect(await asker.ask(5_000)).toBe("n1");
     relay.on("connection", swallow);
     swallow(passing[0]);
@@ -143,7 +143,7 @@ describe.each([
     expect(passing).toHaveLength(countWhenHung);
   });
 
-  it("is reported as 'timeout', and a refused connection as 'unreachable'", async () => {
+  it("reports 'timeout' for no response, and 'unreachable' for a closed port", async () => {
     expect(await asker.ask(5_000)).toBe("n1");
     swallow(passing[0]);
     expect(await asker.ask(50)).toBe("timeout");

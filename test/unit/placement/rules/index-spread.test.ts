@@ -34,7 +34,7 @@ function over(here: number, share: number): string {
 describe("the placement rule 'index_spread'", () => {
   it.each([
     ["accepts a node below its even share of the index", 1, 0, "yes"],
-    ["avoids a node that has its even share, rounded up", 2, 0, over(2, 2)],
+    ["avoids a node that already has its share of the index's copies", 2, 0, over(2, 2)],
     ["includes replicas when it computes the even share", 2, 1, "yes"],
     ["avoids a node that has its even share of primaries and replicas", 3, 1, over(3, 3)],
   ])("%s", (_, onN1, replicas, expected) => {
