@@ -104,8 +104,8 @@ class CaredFor {
   }
 }
 
-describe("replanning after a change of statistics", () => {
-  it("runs once after a node's first disk report, and not for small changes", () => {
+describe("replanning of shard placement", () => {
+  it("runs after a node's first disk report, but not after a small change in disk usage", () => {
     const cared = new CaredFor();
     expect(cared.tick(5_000)).toBe(0);
     cared.uses(500);

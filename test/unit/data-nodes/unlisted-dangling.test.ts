@@ -29,7 +29,7 @@ function learn(cluster: StateFixture, shards: readonly ReportedShard[]): void {
   expect(cluster.state.nodes.get("g1")?.dangling).toHaveLength(listedMax);
 }
 
-describe("a dangling shard that does not fit in its node's dangling list", () => {
+describe("a dangling shard that the cluster state omits (size limit)", () => {
   it("is not mistaken for a new copy that an earlier leader requested", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
@@ -67,7 +67,7 @@ describe("a dangling shard that does not fit in its node's dangling list", () =>
     expect(reconcileShard(picture, "logs/0").shardRequest).toBeUndefined();
   });
 
-  it("does not affect a copy that was already started on the node", () => {
+  it("is not confused with a started copy on that node", () => {
     const cluster = goCluster(1);
     createIndexOn(cluster, "logs", "g1");
     learn(cluster, [...others, logs]);
@@ -77,7 +77,7 @@ describe("a dangling shard that does not fit in its node's dangling list", () =>
   });
 });
 
-it("a new copy fails rather than overwrite an unlisted dangling shard", async () => {
+it("a new copy fails rather than overwrite a dangling shard that the cluster state omits", async () => {
   const harness = await LeaderFixture.start({ go: 1 });
   const node = harness.node("g1");
   node.kill();

@@ -7,8 +7,8 @@ import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/data-nodes/limits.js";
 import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
-describe("a node that accepts a recovery request but never reports the copy", () => {
-  it("gets the request a few more times before the copy is marked as failed", async () => {
+describe("a recovery request that a node accepts but never carries out", () => {
+  it("is resent a few times before the copy fails", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     for (const nodeId of ["n1", "n2"]) harness.node(nodeId).forgetsRecoveries = true;
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 1 });
@@ -59,8 +59,8 @@ function missing(harness: LeaderFixture): Parameters<LeaderFixture["propose"]>[0
   return { kind: "shard.failed", epoch: 0, items: [item] };
 }
 
-describe("a node that has accepted a higher epoch than the current leader's", () => {
-  it("is shown as degraded with the reason, and gets no copies", async () => {
+describe("a data node that has seen a newer leader epoch than the leader's own", () => {
+  it("is marked as degraded and gets no shards", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     harness.node("n1").epoch = 900;
     await harness.clock.advance(3_000);
@@ -75,8 +75,8 @@ describe("a node that has accepted a higher epoch than the current leader's", ()
   });
 });
 
-describe("a legacy Go node that restarts instantly", () => {
-  it("is queried for its files again, although it never appeared to be down", async () => {
+describe("a legacy Go data node that restarts with an empty disk", () => {
+  it("can host a recreated index, even if it never appeared down", async () => {
     const harness = await LeaderFixture.start({ go: 1 });
     const node = harness.node("g1");
     await harness.createIndex("logs", { numberOfShards: 1 });

@@ -51,7 +51,7 @@ function movesForLoad(cluster: BusyCluster): string[] {
 }
 
 describe("a node with a high load", () => {
-  it("exchanges busy copies for idle ones, with the reason 'load spread evenly'", async () => {
+  it("exchanges busy shard copies for idle ones until the load is even", async () => {
     const { cluster, busy } = await withBusyNode(1_000);
     await cluster.advance(3 * minuteMs);
     expect(cluster.workloadPerNode()).toEqual([1_000, 1_000, 1_000]);
@@ -61,7 +61,7 @@ describe("a node with a high load", () => {
     expect(cluster.moves()).toHaveLength(4);
   });
 
-  it("shard explain gives load as the cause of a move, and the cooldown afterwards", async () => {
+  it("has its shard moves attributed to load by 'shard explain'", async () => {
     const { cluster, busy } = await withBusyNode(1_000);
     await cluster.setSettings({ "cluster.routing.allocation.cluster_concurrent_rebalance": "0" });
     await cluster.advance(2 * minuteMs);
@@ -76,7 +76,7 @@ describe("a node with a high load", () => {
     });
   });
 
-  it("keeps its copies while rebalancing is off, but a preview shows the moves", async () => {
+  it("moves its shards only in a what-if preview while rebalancing is off", async () => {
     const { cluster } = await withBusyNode(1_000);
     await cluster.setSettings({ "cluster.routing.rebalance.enable": "none" });
     await cluster.advance(2 * minuteMs);
@@ -108,7 +108,7 @@ describe("a node with a high load", () => {
     expect(cluster.moves()).toEqual([]);
   });
 
-  it("has its busy copies spread evenly over the other nodes when it is emptied", async () => {
+  it("has its busy copies spread evenly over the other nodes when it is drained", async () => {
     const { cluster } = await withBusyNode(1_000, { nodesCount: 5, busyCount: 4 });
     await cluster.setSettings({ "cluster.routing.rebalance.enable": "none" });
     await cluster.advance(minuteMs);
@@ -196,7 +196,7 @@ describe("a node that has just joined", () => {
     return cluster.copiesPerNode("new")[4] ?? 0;
   }
 
-  it("gets little more than its share of new shards in a busy cluster", async () => {
+  it("gets only 4 to 7 of 20 new shards in a busy cluster of five nodes", async () => {
     const count = await todaysCopies(800);
     expect(count).toBeGreaterThanOrEqual(4);
     expect(count).toBeLessThanOrEqual(7);
@@ -207,8 +207,8 @@ describe("a node that has just joined", () => {
   });
 });
 
-describe("the load of a copy that moves while the load rises", () => {
-  it("has about the same moving average as the load of copies that do not move", async () => {
+describe("the average load measured for a shard copy", () => {
+  it("is not distorted by a relocation while traffic rises", async () => {
     const { cluster, busy } = await withBusyNode(3_000);
     cluster.noiseRatio = 0;
     await cluster.advance(2 * minuteMs);

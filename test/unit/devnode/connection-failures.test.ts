@@ -108,7 +108,7 @@ const rows: readonly (readonly [string, ListenerKind, TlsMode, Shown, boolean, s
   ],
 ];
 
-it.each(rows)("the error suggests a fix if a data node %s", async (...row) => {
+it.each(rows)("the connection error suggests a fix if a data node %s", async (...row) => {
   const [, kind, mode, shown, isWrongAddress, remedy] = row;
   const tls = await certificates.openDaemonTls(mode, { clock: systemClock, log: new FakeLog() });
   const { port } = await startTlsListener(kind, tls, (end) => ends.push(end));
@@ -119,7 +119,7 @@ it.each(rows)("the error suggests a fix if a data node %s", async (...row) => {
   expect(failure.isWrongAddress).toBe(isWrongAddress);
 });
 
-it("reports the address of a data node that sends nothing during a recovery", async () => {
+it("a recovery from an unresponsive data node fails with an error that names its address", async () => {
   const silent = createServer(() => undefined);
   ends.push(() => silent.close());
   await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
@@ -138,7 +138,7 @@ it("reports the address of a data node that sends nothing during a recovery", as
   expect(problems.all).toMatchObject([{ address, role: "data node" }]);
 });
 
-it("distinguishes a port that never answers from a port that refuses connections", async () => {
+it("a connection error says whether the master's port is unresponsive or refuses connections", async () => {
   const sockets: Socket[] = [];
   const silent = createServer((socket) => sockets.push(socket));
   await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));

@@ -98,7 +98,7 @@ const crashes = (["process", "power"] as const).flatMap((kind) =>
   ]),
 );
 
-it.each(crashes)("no data is lost if the %s fails %s a disk call", async (kind, _when, isAfter) => {
+it.each(crashes)("a data node loses no acknowledged write if its %s fails %s any disk operation", async (kind, _when, isAfter) => {
   let hasCrashed = true;
   let at = 0;
   for (; hasCrashed; at += 1) {

@@ -24,22 +24,22 @@ const refusal = {
 it.each([
   ["a second process of the same node", { nodeId: "n1", mode: "reference" }],
   ["another node", { nodeId: "n2", mode: "reference" }],
-  ["a node in Go mode", { nodeId: "n1", mode: "go" }],
-] as const)("refuses to start %s on the data of a running node", async (_name, second) => {
+  ["a node that imitates the Go data node", { nodeId: "n1", mode: "go" }],
+] as const)("%s cannot start in the data directory of a running node", async (_name, second) => {
   const dataDir = harness.dataDir("n1");
   await (await harness.node("n1")).registered();
   await expect(harness.node(second.nodeId, { ...second, dataDir })).rejects.toMatchObject(refusal);
   expect(harness.master.registrations).toHaveLength(1);
 });
 
-it("refuses to start on the data of a running master", async () => {
+it("a data node cannot start in the data directory of a running master", async () => {
   const dataDir = harness.directory;
   const lock = await acquireProcessLock(join(dataDir, "lock"), openLevel);
   await expect(harness.node("n1", { dataDir })).rejects.toMatchObject(refusal);
   await lock.release();
 });
 
-it.each(["stop", "kill"] as const)("reopens the data directory after a node %s", async (end) => {
+it.each(["stop", "kill"] as const)("a data node can reopen its data directory after a process %s", async (end) => {
   const before = await harness.node("n1");
   await harness.client(before).create(emptyPrimaryRequest("a"));
   await before[end]();

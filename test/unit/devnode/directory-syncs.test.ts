@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from "vitest";
 
 import { syncDirectory } from "../../../src/node-library/files.js";
 
-it("syncDirectory calls for one directory share a sync only if it has not started", async () => {
+it("concurrent syncs of one directory share an fsync only if that fsync has not started", async () => {
   const directory = mkdtempSync(join(tmpdir(), "directory-syncs-"));
   onTestFinished(() => {
     rmSync(directory, { recursive: true });
@@ -22,7 +22,7 @@ it("syncDirectory calls for one directory share a sync only if it has not starte
   expect(syncDirectory(directory)).not.toBe(second);
 });
 
-it("syncing a missing directory fails each time, and its parent can still be synced", async () => {
+it("a failed sync of a missing directory does not affect the sync of its parent", async () => {
   const directory = join(mkdtempSync(join(tmpdir(), "directory-syncs-")), "gone");
   await expect(syncDirectory(directory)).rejects.toMatchObject({ code: "ENOENT" });
   await expect(syncDirectory(directory)).rejects.toMatchObject({ code: "ENOENT" });

@@ -37,7 +37,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-describe("a document file", () => {
+describe("a shard's document log file", () => {
   const first = encodeBatch([documentOf("a", 1), documentOf("b", 2)]);
   const second = encodeBatch([documentOf("c", 3)]);
   const whole = Buffer.concat([fileHeader, first, second]);
@@ -49,7 +49,7 @@ describe("a document file", () => {
     expect(decoded.documents).toEqual([documentOf("a", 1), documentOf("b", 2), documentOf("c", 3)]);
   });
 
-  it("counts as torn if truncated, and keeps the complete batches before the cut", () => {
+  it("keeps all complete write batches if its end is cut off", () => {
     const ends = [fileHeader.length, fileHeader.length + first.length, whole.length];
     for (let cut = 0; cut < whole.length; cut++) {
       const decoded = decodeFile(whole.subarray(0, cut));
@@ -59,7 +59,7 @@ describe("a document file", () => {
     }
   });
 
-  it("counts as torn if the last batch is corrupt, and as damaged if an earlier one is", () => {
+  it("treats a flipped bit as a torn write only in the last write batch", () => {
     const flipped = (offset: number): Buffer => {
       const bytes = Buffer.from(whole);
       bytes.writeUInt8(bytes.readUInt8(offset) ^ 0x40, offset);
@@ -70,7 +70,7 @@ describe("a document file", () => {
     expect(decodeFile(flipped(0)).rest).toBe("damaged");
   });
 
-  it("counts as damaged if an earlier batch has any wrong length", () => {
+  it("counts as corrupt if a write batch before the last has a wrong length field", () => {
     const right = whole.readUInt32LE(fileHeader.length);
     for (let length = 0; length < 2 * whole.length; length += 1) {
       const bytes = Buffer.from(whole);
@@ -79,14 +79,14 @@ describe("a document file", () => {
     }
   });
 
-  it("counts as torn if zeros follow the last batch, and as damaged if other bytes do", () => {
+  it("treats trailing bytes as a torn write only if they are all zero", () => {
     expect(decodeFile(Buffer.concat([whole, Buffer.alloc(100)])).rest).toBe("torn");
     const strange = Buffer.concat([whole, Buffer.alloc(100), Buffer.from([1])]);
     expect(decodeFile(strange).rest).toBe("damaged");
   });
 });
 
-describe("a batch with unwritten disk sectors", () => {
+describe("a batch of documents with unwritten disk sectors", () => {
   const sectorBytes = 512;
 
   /** Two batches, the second beginning `before` bytes ahead of a sector's end. */
@@ -99,7 +99,7 @@ describe("a batch with unwritten disk sectors", () => {
   }
 
   it.each([1, 2, 3, 4, 5, 7, 8, 9, 30, 400])(
-    "counts as a torn write if it is the last batch (%i B of it are in its first sector)",
+    "is a torn write if it ends the file (bytes in first sector: %i)",
     (before) => {
       const { bytes, secondAt } = file(before);
       expect(decodeFile(bytes)).toMatchObject({ rest: "none", soundBytes: bytes.length });
@@ -203,7 +203,7 @@ describe("DocumentLog", () => {
     expect(readFileSync(path)).toEqual(bytes);
   });
 
-  it("durably removes documents that retain() omits, but keeps concurrent writes", async () => {
+  it("keeps concurrent writes while it durably removes unwanted documents", async () => {
     const log = await DocumentLog.open(diskFiles, path);
     await Promise.all(["a", "b", "c"].map((id, index) => log.put(documentOf(id, index))));
     await Promise.all([log.retain(new Set(["b"])), log.put(documentOf("d", 9))]);

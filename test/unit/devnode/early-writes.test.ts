@@ -55,7 +55,7 @@ function write(id: string): { outcome: unknown } {
 
 const stored = (): string[] => node.documents(indexUuid, 0).map(({ id }) => id);
 
-it("writes to a new primary wait for UpdateShard, then reach the listed replicas", async () => {
+it("writes to a new primary wait until the leader has sent the list of replicas", async () => {
   const early = [write("a"), write("b")];
   await clock.advance(earlyWriteMs / 2);
   expect([early[0]?.outcome, stored(), calls]).toEqual([undefined, [], []]);
@@ -67,7 +67,7 @@ it("writes to a new primary wait for UpdateShard, then reach the listed replicas
   expect(calls).toEqual(["ReplicateDocument", "ReplicateDocument"]);
 });
 
-it("a write to a new primary is rejected if UpdateShard does not arrive in time", async () => {
+it("a write to a new primary is rejected if the list of replicas does not arrive in time", async () => {
   const early = write("a");
   await clock.advance(earlyWriteMs - 1);
   expect(early.outcome).toBeUndefined();

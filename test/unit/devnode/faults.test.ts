@@ -46,8 +46,8 @@ describe("injected failures of CreateShard", () => {
   });
 });
 
-describe("the injected fault denied_shards", () => {
-  it("hides a copy from reports, although its documents can still be read", async () => {
+describe("a shard copy that fault injection hides (denied_shards)", () => {
+  it("is missing from node statistics, but stays readable", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     await client.update(updateRequest("a1", 1, []));
     await client.put("d1", "x");
@@ -62,20 +62,20 @@ describe("the injected fault denied_shards", () => {
   });
 });
 
-describe("the injected fault crash_at", () => {
-  it("is rejected if the crash point is unknown", async () => {
+describe("crash injection", () => {
+  it("rejects an unknown crash point", async () => {
     await expect(client.setFaults({ crash_at: "someday" })).rejects.toMatchObject({
       code: status.INVALID_ARGUMENT,
       details: expect.stringContaining("create-ordered") as string,
     });
   });
 
-  it("crashes the node immediately if its value is 'now'", async () => {
+  it("crashes the data node immediately if the crash point is 'now'", async () => {
     await client.setFaults({ crash_at: "now" }).catch(() => undefined);
     await expect(client.stats()).rejects.toMatchObject(gone);
   });
 
-  it("a crash at the start of CreateShard stores the leader's epoch, but no copy", async () => {
+  it("at the start of CreateShard leaves the leader's epoch on disk, but no shard copy", async () => {
     await client.setFaults({ crash_at: "create-ordered" });
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject(gone);
     await expect(client.stats()).rejects.toMatchObject(gone);
@@ -84,14 +84,14 @@ describe("the injected fault crash_at", () => {
     expect(await client.stats()).toMatchObject({ total_shards: 0, epoch: 1 });
   });
 
-  it("a crash at the end of CreateShard fails the call, but leaves the copy", async () => {
+  it("at the end of CreateShard fails the call, but leaves the shard copy on disk", async () => {
     await client.setFaults({ crash_at: "create-done" });
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject(gone);
     await restart();
     expect(await client.shard()).toMatchObject({ allocation_id: "a1" });
   });
 
-  it("a crash at the start of DeleteShard leaves the copy until the call is repeated", async () => {
+  it("at the start of DeleteShard leaves the copy until the call is repeated", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     await client.setFaults({ crash_at: "delete-ordered" });
     const request = { index_name: "books", shard_id: 0, order: shardOrder("a1") };
@@ -116,7 +116,7 @@ describe("the injected fault crash_at", () => {
       "SHARD_STATE_STARTED",
       1,
     ],
-  ])("a recovery resumes if the node crashes %s", async (_, step, state, reportsCount) => {
+  ])("does not prevent a recovery if the node crashes %s", async (_, step, state, reportsCount) => {
     await client.create(emptyPrimaryRequest("a1"));
     await client.update(updateRequest("a1", 1, []));
     await client.put("d1", "x");

@@ -20,7 +20,7 @@ afterEach(() => {
 });
 
 describe("the fencing of stale leaders on a data node", () => {
-  it("adopts the first request's cluster UUID, and accepts equal or higher epochs", async () => {
+  it("accepts requests with an equal or higher leader epoch", async () => {
     const fence = await Fence.open(diskFiles, directory);
     await fence.admit({ clusterUuid: "one", epoch: 3 });
     await fence.admit({ clusterUuid: "one", epoch: 3 });
@@ -30,7 +30,7 @@ describe("the fencing of stale leaders on a data node", () => {
 
   it.each([
     ["from another cluster", { clusterUuid: "two", epoch: 9 }, status.FAILED_PRECONDITION],
-    ["with a lower epoch", { clusterUuid: "one", epoch: 2 }, status.FAILED_PRECONDITION],
+    ["with a lower leader epoch", { clusterUuid: "one", epoch: 2 }, status.FAILED_PRECONDITION],
     ["without a cluster UUID", { clusterUuid: "", epoch: 9 }, status.INVALID_ARGUMENT],
   ])("rejects a request %s, even after a restart", async (_, order, code) => {
     await (await Fence.open(diskFiles, directory)).admit({ clusterUuid: "one", epoch: 3 });

@@ -62,7 +62,7 @@ it("the folder of an empty shard copy is created after a delay (folderDelayMs)",
   expect(node.heldShards()).toHaveLength(copiesCount);
 });
 
-it("a stopping node creates the pending folders of its empty copies", async () => {
+it("a node that shuts down first creates the missing folders of its empty shard copies", async () => {
   const { node, clock, foldersCount } = await withNewCopies();
   const stopped = node.stop();
   await clock.advance(5_000);
@@ -70,7 +70,7 @@ it("a stopping node creates the pending folders of its empty copies", async () =
   expect(foldersCount()).toBe(copiesCount);
 });
 
-it("a node creates the pending folders of its empty copies after a crash", async () => {
+it("after a crash, a node creates the missing folders of its empty shard copies", async () => {
   const { node, clock, foldersCount } = await withNewCopies();
   await node.restart("power");
   expect(foldersCount()).toBe(0);

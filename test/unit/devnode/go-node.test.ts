@@ -104,7 +104,7 @@ describe("a node that imitates the Go data node (--mode go)", () => {
     });
   });
 
-  it("reports its shards, but no resource usage and no extension fields", async () => {
+  it("reports its shards without resource usage or newer protocol fields", async () => {
     await client.create({ ...books, is_primary: true });
     await client.put("d1", "x");
     const stats = await client.stats();

@@ -96,8 +96,8 @@ async function propose(command: Command): Promise<void> {
   expect(result).toMatchObject({ ok: true });
 }
 
-describe("a former primary's node that returns after the masters restored a backup", () => {
-  it("never shares a term with the new primary, and its copy can be discarded", async () => {
+describe("a former primary that was unreachable while the masters restored a backup", () => {
+  it("never shares a term with the new primary", async () => {
     const late = await restoreWithout("cut");
     expect(cluster.node(late).heldShards()).toMatchObject([{ role: "primary" }]);
     expect(cluster.duplicatePrimaries()).toEqual([]);
@@ -117,7 +117,7 @@ describe("a former primary's node that returns after the masters restored a back
     expect(cluster.isComplete(index)).toBe(true);
   });
 
-  it("keeps its copy, and an operator can force that copy to become the primary", async () => {
+  it("can be forced to become the primary again", async () => {
     const late = await restoreWithout("stopped");
     await start(late);
     expect(primaryNode()).not.toBe(late);

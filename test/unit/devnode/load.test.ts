@@ -30,7 +30,7 @@ describe("TimeMeter (busy time per second)", () => {
   });
 });
 
-describe("reference data nodes", () => {
+describe("data nodes of the reference implementation", () => {
   it("report the search and write load of each copy if include_load is set", async () => {
     const harness = await LocalDevNodes.open();
     onTestFinished(() => harness.close());

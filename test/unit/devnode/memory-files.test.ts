@@ -47,7 +47,7 @@ async function writeDurably(text: string): Promise<void> {
   await files.syncDirectory("/data");
 }
 
-describe("files in memory", () => {
+describe("files on the simulated disk", () => {
   it("keep unsynced data after a process crash", async () => {
     await write("hello");
     disk.crash("process");

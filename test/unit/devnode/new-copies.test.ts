@@ -20,7 +20,7 @@ async function reopened(): Promise<Record<string, unknown>> {
   return Object.fromEntries((await NewCopies.open(files, path)).all());
 }
 
-it("a flipped bit in new-copies.log loses only the affected lines, and alters none", async () => {
+it("a flipped bit in a node's log of new shard copies loses only the affected lines", async () => {
   const list = await NewCopies.open(files, path);
   const records = { a: { term: 1 }, b: { term: 2 }, c: { term: 3 } };
   for (const [name, record] of Object.entries(records)) await list.put(name, record);
@@ -38,7 +38,7 @@ it("a flipped bit in new-copies.log loses only the affected lines, and alters no
   }
 });
 
-it("new-copies.log accepts records after a failed write, and omits the failed ones", async () => {
+it("a node's log of new shard copies stays usable after a failed write", async () => {
   let isFull = false;
   const list = await NewCopies.open(
     {
@@ -66,7 +66,7 @@ it("new-copies.log accepts records after a failed write, and omits the failed on
   expect(await reopened()).toEqual({ a: 1, d: 4, e: 5 });
 });
 
-it("new-copies.log stays small when many copies are added and dropped", async () => {
+it("a node's log of new shard copies stays small when many copies are added and dropped", async () => {
   const list = await NewCopies.open(files, path);
   await list.put("first", 1);
   let linesMax = 0;

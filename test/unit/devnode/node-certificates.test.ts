@@ -88,11 +88,11 @@ it.each([
   ["rejects a client with a certificate from another CA", "stranger", false],
   ["rejects a client with an expired certificate", "expired", false],
   ["rejects a client without a certificate", undefined, false],
-] as const)("%s", async (_, holder, expected) => {
+] as const)("a data node with TLS %s", async (_, holder, expected) => {
   expect(await isServed(clientOf(holder))).toBe(expected);
 });
 
-it("new connections get the renewed certificate, and existing clients still work", async () => {
+it("a data node switches to its renewed certificate without breaking existing clients", async () => {
   const client = clientOf("m1");
   expect(await isServed(client)).toBe(true);
   const before = await serialNumber();

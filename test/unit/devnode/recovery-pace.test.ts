@@ -31,7 +31,7 @@ describe("the simulated speed of a recovery", () => {
     expect(pace.share).toBe(1);
   });
 
-  it("follows bytesPerSec, and counts extraBytes as part of the copy", async () => {
+  it("applies the configured byte rate to real and simulated bytes together", async () => {
     const { clock, pace } = paceOf({ bytesPerSec: 100, extraBytes: 900 });
     expect(pace.share).toBe(0);
     // 1000 bytes at 100 per second: a quarter of the stream is due after a quarter of 10 s.
@@ -41,18 +41,18 @@ describe("the simulated speed of a recovery", () => {
     expect(pace.share).toBe(1);
   });
 
-  it("makes a recovery last minMs even if there is nothing to copy", async () => {
+  it("enforces the minimum duration even if there is nothing to copy", async () => {
     const { clock, pace } = paceOf({ minMs: 700, bytesPerSec: 1_000_000 });
     expect(await doneAt(clock, pace.finish(signal))).toBe(700);
   });
 
-  it("adds no delay to a recovery that has already lasted longer than minMs", async () => {
+  it("adds no delay once the minimum duration has passed", async () => {
     const { clock, pace } = paceOf({ minMs: 500 });
     await clock.advance(2_000);
     expect(await doneAt(clock, pace.advance(1, 1, signal))).toBe(2_000);
   });
 
-  it("fails the recovery at failPercent, and not before", async () => {
+  it("fails the recovery exactly at the configured percentage", async () => {
     const { clock, pace } = paceOf({ minMs: 1_000, failPercent: 40 });
     expect(await doneAt(clock, pace.advance(30, 100, signal))).toBe(300);
     expect(await doneAt(clock, pace.advance(30, 100, signal))).toContain("at 40 %");
@@ -62,7 +62,7 @@ describe("the simulated speed of a recovery", () => {
     expect(await doneAt(late.clock, late.pace.finish(signal))).toContain("at 100 %");
   });
 
-  it("rejects at once when aborted, and keeps its progress constant after freeze()", async () => {
+  it("shows no further progress after the recovery is aborted", async () => {
     const { clock, pace } = paceOf({ minMs: 1_000 });
     const controller = new AbortController();
     const work = pace.finish(controller.signal);

@@ -33,7 +33,7 @@ async function restart(): Promise<void> {
 }
 
 describe("GetNodeStats with a leader epoch", () => {
-  it("makes the node reject lower epochs, and stores the epoch durably", async () => {
+  it("makes the node reject lower epochs, even after a restart", async () => {
     const { cluster_uuid = "" } = shardOrder("a1");
     expect(await client.stats({ cluster_uuid, epoch: 7 })).toMatchObject({ epoch: 7, shards: [] });
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject({
@@ -112,7 +112,7 @@ describe("CreateShard for an empty copy", () => {
   });
 
   it.each([
-    ["the order field is missing", { ...emptyPrimaryRequest("a1"), order: null }],
+    ["the field with the leader epoch and allocation ID is missing", { ...emptyPrimaryRequest("a1"), order: null }],
     [
       "the recovery source is missing",
       { ...emptyPrimaryRequest("a1"), source: "RECOVERY_SOURCE_UNSPECIFIED" as const },
@@ -131,8 +131,8 @@ describe("CreateShard for an empty copy", () => {
   });
 });
 
-describe("fencing", () => {
-  it("refuses other clusters and lower epochs, also after a restart", async () => {
+describe("the fencing on a data node", () => {
+  it("rejects requests from other clusters and former leaders, even after a restart", async () => {
     await client.create(emptyPrimaryRequest("a1", { epoch: 5 }));
     await restart();
     const refused = { code: status.FAILED_PRECONDITION };
@@ -152,7 +152,7 @@ describe("fencing", () => {
 });
 
 describe("UpdateShard", () => {
-  it("is ignored when it is older than the last one", async () => {
+  it("is ignored if the node has already applied a newer version of the shard", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     await client.update(updateRequest("a1", 7, [], { primary_term: 2 }));
     await client.update({ ...updateRequest("a1", 6, []), is_primary: false });
@@ -201,7 +201,7 @@ describe("DeleteShard", () => {
 });
 
 describe("a restarted node", () => {
-  it("keeps documents and identity, and takes no writes until a leader confirms the role", async () => {
+  it("serves its documents, but rejects writes until the leader confirms it as primary", async () => {
     await client.create(emptyPrimaryRequest("a1"));
     await client.update(updateRequest("a1", 3, []));
     const before = await client.put("d1", "hello");
@@ -241,7 +241,7 @@ describe("a restarted node", () => {
 });
 
 describe("injected faults", () => {
-  it("make calls fail until they are cleared (failCreate, refuse)", async () => {
+  it("make calls to a data node fail until the faults are cleared", async () => {
     node.setFaults({ failCreate: true });
     await expect(client.create(emptyPrimaryRequest("a1"))).rejects.toMatchObject({
       code: status.INTERNAL,

@@ -43,7 +43,7 @@ const names = (prefix: string, count: number): string[] =>
   Array.from({ length: count }, (_, index) => `${prefix}${String(index).padStart(3, "0")}`);
 
 describe("a recovery from the primary", () => {
-  it("copies all documents and concurrent writes, then reports the start once", async () => {
+  it("copies all documents, including those written during the recovery", async () => {
     const before = names("before", 200);
     await Promise.all(before.map((id) => primary.put(id, "x".repeat(4000))));
     await primary.update(updateRequest("a1", 2, [peerCopy("b1", second, false)]));
@@ -71,7 +71,7 @@ describe("a recovery from the primary", () => {
     expect(harness.master.failed).toEqual([]);
   });
 
-  it("waits until UpdateShard has added the new replica on the primary", async () => {
+  it("waits until the leader has announced the new replica to the primary", async () => {
     await primary.put("d1", "one");
     await replica.create(replicaRequest("b1", first));
     expect(await replica.shard()).toMatchObject({ state: "SHARD_STATE_INITIALIZING" });
@@ -103,7 +103,7 @@ describe("a recovery from the primary", () => {
     expect(await replica.shard()).toMatchObject({ state: "SHARD_STATE_STARTED", failure: "" });
   });
 
-  it("reuses older files, and drops what the primary does not have", async () => {
+  it("removes documents that the primary lacks from the replica's existing files", async () => {
     await addReplica();
     await primary.put("kept", "kept");
     await replica.replicate({
@@ -142,7 +142,7 @@ describe("a recovery from the primary", () => {
   });
 });
 
-describe("a write", () => {
+describe("a document write", () => {
   it("is on every in-sync copy when it is acknowledged", async () => {
     await addReplica();
     await Promise.all(names("d", 50).map((id) => primary.put(id, id)));
@@ -152,7 +152,7 @@ describe("a write", () => {
     expect(await harness.client(second).list()).toEqual(names("d", 50));
   });
 
-  it("succeeds despite a dead replica, which the primary reports as failed only once", async () => {
+  it("succeeds despite a dead replica, once the primary has reported that replica as failed", async () => {
     await addReplica();
     await second.kill();
     const removal = harness.master.until(() => harness.master.failed.length > 0);
@@ -172,7 +172,7 @@ describe("a write", () => {
   it.each([
     ["ABORTED", status.ABORTED],
     ["NOT_FOUND", status.NOT_FOUND],
-  ])("fails if the master rejects the report of a dead replica with %s", async (_, code) => {
+  ])("fails if the master answers %s when the primary reports a dead replica", async (_, code) => {
     await addReplica();
     await second.kill();
     harness.master.responses.failed = code;
@@ -184,7 +184,7 @@ describe("a write", () => {
     await primary.put("d3", "three");
   });
 
-  it("is rejected by the replica if its term is outdated, and the old primary stops", async () => {
+  it("fails on a former primary whose replica has been promoted", async () => {
     await addReplica();
     const promoted = updateRequest("b1", 4, [], { primary_term: 2 });
     await replica.update(promoted);
@@ -194,7 +194,7 @@ describe("a write", () => {
     expect(harness.master.failed).toEqual([]);
   });
 
-  it("overrides an unreplicated write of the old primary after a failover", async () => {
+  it("on a new primary overrides an unreplicated write of the old primary", async () => {
     await addReplica();
     await primary.put("d1", "first");
     await replica.update(updateRequest("b1", 4, [], { primary_term: 2 }));
@@ -217,7 +217,7 @@ describe("a write", () => {
     expect(await replica.list()).toEqual(["early"]);
   });
 
-  it("fails with NOT_FOUND if the copy was deleted", async () => {
+  it("fails with NOT_FOUND if the shard copy was deleted", async () => {
     await primary.remove({ index_name: "books", shard_id: 0, order: shardOrder("a1") });
     await expect(primary.put("d1", "x")).rejects.toMatchObject({ code: status.NOT_FOUND });
   });

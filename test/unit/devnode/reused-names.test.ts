@@ -18,7 +18,7 @@ async function createLogs(cluster: DevNodeCluster): Promise<void> {
 describe.each([
   ["running", false],
   ["restarted", true],
-])("a write to a reused index name on a %s node", (_, restarts) => {
+])("a write to a deleted and recreated index on a %s node", (_, restarts) => {
   it.each([
     ["the new index, not the deleted one", false],
     ["the original index if that was restored from a backup", true],

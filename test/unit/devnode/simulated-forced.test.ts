@@ -89,7 +89,7 @@ function expectOneTruth(ids: readonly string[]): void {
 }
 
 describe("a stale copy that an operator forces to be primary", () => {
-  it("serves its documents, rebuilds replicas, and replaces the old primary's copy", async () => {
+  it("replaces the data of all other copies, including the old primary", async () => {
     const { complete, stale } = await lose();
     await force("stalePrimary", stale.nodeId);
     expect(await cluster.untilComplete(index)).toBe(true);
@@ -101,7 +101,7 @@ describe("a stale copy that an operator forces to be primary", () => {
     expectOneTruth(["early", "after"]);
   });
 
-  it("fails on a node without shard files, and the in-sync copy can still return", async () => {
+  it("fails without losing data if its node has no shard files", async () => {
     const { complete, third } = await lose();
     await force("stalePrimary", third);
     await cluster.clock.advance(10_000);
@@ -115,7 +115,7 @@ describe("a stale copy that an operator forces to be primary", () => {
     expect(cluster.writesLostOnCopies(index)).toEqual([]);
   });
 
-  it("becomes a dangling copy if its node crashes before it reports the start", async () => {
+  it("is left dangling if its node crashes before reporting it as started", async () => {
     const { complete, stale } = await lose();
     cluster.node(stale.nodeId).setFaults({ crashAt: "create-done" });
     await force("stalePrimary", stale.nodeId);
@@ -128,7 +128,7 @@ describe("a stale copy that an operator forces to be primary", () => {
     expect(cluster.plane.fixture.state.nodes.get(stale.nodeId)?.dangling).toHaveLength(1);
   });
 
-  it("ends with identical copies even if the leader misses a restart of its node", async () => {
+  it("leaves no diverging copies, even if its node restarts unnoticed", async () => {
     const { complete, stale } = await lose();
     const node = cluster.node(stale.nodeId);
     node.setFaults({ crashAt: "create-done" });
@@ -172,8 +172,8 @@ describe("a forced empty primary", () => {
   });
 });
 
-describe("a write block", () => {
-  it("reaches the primary and any new primary, and can be removed", async () => {
+describe("an index write block", () => {
+  it("applies until it is removed, even after a primary failover", async () => {
     await write("before");
     const set = async (value: string): Promise<void> => {
       const done = cluster.setCustomSettings(index, { "index.blocks.write": value });
@@ -191,8 +191,8 @@ describe("a write block", () => {
   });
 });
 
-describe("a simulated machine", () => {
-  it("takes recoveryMs to complete a recovery", async () => {
+describe("a simulated data node", () => {
+  it("takes the configured time to complete a recovery", async () => {
     const places = cluster.shard(index).copies.map((copy) => copy.nodeId);
     const third = ["n1", "n2", "n3"].find((nodeId) => !places.includes(nodeId)) ?? "";
     cluster.node(third).setFaults({ recoveryMs: 60_000 });
@@ -203,7 +203,7 @@ describe("a simulated machine", () => {
     expect(await cluster.untilComplete(index, 10_000)).toBe(true);
   });
 
-  it("reports its attributes", async () => {
+  it("reports its tier, version, labels and disk size", async () => {
     const node = cluster.addNode("n4", {
       tier: "cold",
       version: "2.0.0",

@@ -45,7 +45,7 @@ async function replicate(
   return replica;
 }
 
-describe("the disk of a node", () => {
+describe("the simulated disk of a data node", () => {
   it("is the machine's real disk unless a size is configured", async () => {
     const { client } = await withPrimary();
     const stats = await client.stats();
@@ -53,7 +53,7 @@ describe("the disk of a node", () => {
     expect(stats.disk_used_bytes).toBeLessThanOrEqual(stats.disk_total_bytes ?? 0);
   });
 
-  it("counts ballastBytes, shard copies and documents as used space", async () => {
+  it("counts simulated filler bytes, shard copies and documents as used space", async () => {
     const equipment = { diskBytes: 100_000, ballastBytes: 10_000, copyBytes: 5_000 };
     const { client } = await withPrimary({ equipment });
     const empty = await client.stats();
@@ -68,7 +68,7 @@ describe("the disk of a node", () => {
     expect((await client.info("books")).size_bytes).toBe(5_008 + grown);
   });
 
-  it.each(["constructor", "toString", "__proto__"])("holds an index named %s", async (name) => {
+  it.each(["constructor", "toString", "__proto__"])("reports the right size for an index named '%s' (a JavaScript property)", async (name) => {
     const node = await harness.node("n1", { equipment: { diskBytes: 100_000, copyBytes: 5_000 } });
     const client = harness.client(node);
     await client.create({ ...emptyPrimaryRequest("a1"), index_name: name });
@@ -102,7 +102,7 @@ describe("the disk of a node", () => {
     expect((await client.stats()).total_shards).toBe(0);
   });
 
-  it("fails a recovery that does not fit, and the failure is reported only once", async () => {
+  it("fails a recovery that needs more than the free space", async () => {
     const from = await withPrimary();
     await from.client.put("d1", "x".repeat(4_000));
     const replica = await replicate(from, { equipment: { diskBytes: 3_000 } });
@@ -115,7 +115,7 @@ describe("the disk of a node", () => {
     });
   });
 
-  it("fails a replica if a write does not fit, and the primary reports the failure", async () => {
+  it("makes a replica fail if a replicated write does not fit", async () => {
     const from = await withPrimary();
     const replica = await replicate(from, { equipment: { diskBytes: 10_000 } });
     await replica.setFaults({ ballast_bytes: 9_900 });
@@ -127,8 +127,8 @@ describe("the disk of a node", () => {
   });
 });
 
-describe("a slowed recovery", () => {
-  it("reports a growing size, and fails at fail_recovery_percent", async () => {
+describe("an artificially slowed recovery", () => {
+  it("reports a growing shard size until an injected failure at 60 percent", async () => {
     const from = await withPrimary();
     const to = await harness.node("n2", { equipment: { recoveryMs: 400, copyBytes: 1_000_000 } });
     const replica = harness.client(to);
@@ -144,7 +144,7 @@ describe("a slowed recovery", () => {
     expect(harness.master.started).toEqual([]);
   });
 
-  it("is throttled to recoveryBytesPerSec", async () => {
+  it("is throttled to the configured bytes per second", async () => {
     const from = await withPrimary();
     await from.client.put("d1", "x".repeat(10_000));
     // While the time stands still, the recovery waits for its whole duration with one timer.
@@ -196,7 +196,7 @@ describe("the load of a node", () => {
     expect(stats.shards[0]).toMatchObject({ indexing_total: 30, search_queries_total: 10 });
   });
 
-  it("can be overridden with faults, and is reported in heartbeats", async () => {
+  it("appears in heartbeats with the values that fault injection sets", async () => {
     const { client } = await withPrimary({ equipment: { diskBytes: 1_000, ballastBytes: 600 } });
     await client.setFaults({ cpu_percent: 71, search_per_sec: 400.4, indexing_per_sec: 30 });
     expect(await client.stats()).toMatchObject({
@@ -218,7 +218,7 @@ describe("the load of a node", () => {
 });
 
 describe("the registration of a node", () => {
-  it("has its version, labels, limit and tier", async () => {
+  it("includes its version, labels, shard limit and storage tier", async () => {
     const labels = { zone: "a", rack: "r7" };
     const node = await harness.node("n1", { version: "3.1.4", labels, tier: "hot", maxShards: 9 });
     await node.registered();

@@ -78,7 +78,7 @@ describe("the warning about too little capacity to survive a zone loss", () => {
     expect(await unassignedAfterLoss(later)).toBeGreaterThan(0);
   }, 120_000);
 
-  it("ends when an index is deleted, and all copies recover after a real zone loss", async () => {
+  it("ends when deleting an index frees enough space", async () => {
     const cluster = await zonedCluster();
     const { plane, clock, controller, nodes } = cluster;
     const options = { deadlineMs: undefined, origin: "test" };
@@ -104,7 +104,7 @@ describe("the warning about too little capacity to survive a zone loss", () => {
     expect(await cluster.untilComplete("logs", 120_000)).toBe(true);
   }, 60_000);
 
-  it("appears in the findings after five minutes, and ends when the zone is lost", async () => {
+  it("is shown after five minutes, until the zone is actually lost", async () => {
     const cluster = await zonedCluster();
     await fillTo(cluster, 60);
     const monitor = findingsMonitorOf(cluster);

@@ -86,7 +86,7 @@ async function writeAll(cluster: DevNodeCluster, id: string): Promise<void> {
   expect(new Set(await Promise.all(writes))).toEqual(new Set([true]));
 }
 
-describe("mass_loss_delay (postpones recovery when many nodes are lost)", () => {
+describe("the recovery delay after the loss of many nodes", () => {
   it(
     "prevents all recoveries while 14 of 42 nodes are unreachable for four minutes",
     async () => {
@@ -123,7 +123,7 @@ describe("mass_loss_delay (postpones recovery when many nodes are lost)", () => 
   );
 
   it(
-    "ends, and recoveries start, when an operator sets it to 0",
+    "ends when an operator sets mass_loss_delay to 0",
     async () => {
       const cluster = await zonedCluster(6);
       const copiedCount = watchCopying(cluster);

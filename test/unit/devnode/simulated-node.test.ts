@@ -38,7 +38,7 @@ describe("simulated data nodes", () => {
     ]);
   });
 
-  it("promote the replica of a node that is gone, and lose nothing", async () => {
+  it("lose no write when a replica replaces a crashed primary", async () => {
     await write("before");
     const old = primaryNode();
     const heir = replicaNode();
@@ -87,7 +87,7 @@ describe("simulated data nodes", () => {
     expect(cluster.writesLostOnCopies("books")).toEqual([]);
   });
 
-  it("refuse calls while they are down, and reset those that a crash cuts off", async () => {
+  it("fail both running and new calls with UNAVAILABLE after a crash", async () => {
     const node = cluster.node(primaryNode());
     const request = { index_name: "books", shard_id: 0, document_id: "a", body: Buffer.from("x") };
     const cutOff = node.handle("PutDocument", request);

@@ -42,7 +42,7 @@ async function restart(): Promise<void> {
 const folder = (): string => join(harness.dataDir("n1"), "shards", `i-${indexUuid}.0`);
 
 describe("CreateShard that opens a stale copy as primary", () => {
-  it("gives the files the new allocation ID, and allows writes after UpdateShard", async () => {
+  it("keeps the documents under the new allocation ID", async () => {
     await client.create(stalePrimaryRequest("a2", { primary_term: 5 }));
     expect(await client.shard()).toMatchObject({
       allocation_id: "a2",
@@ -133,12 +133,12 @@ describe("CreateShard that opens a stale copy as primary", () => {
     expect(await client.shard()).toMatchObject({ allocation_id: "a1" });
   });
 
-  it("is refused for a replica", async () => {
+  it("is rejected if the request has is_primary=false", async () => {
     const request = { ...stalePrimaryRequest("a2", { primary_term: 2 }), is_primary: false };
     await expect(client.create(request)).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });
   });
 
-  it("stops a running recovery, which delivers no more documents", async () => {
+  it("stops a running recovery of that copy", async () => {
     const slow = await harness.node("n2", { equipment: { recoveryMs: 60_000 } });
     const other = harness.client(slow);
     await client.update(updateRequest("a1", 2, [peerCopy("b1", slow, false)]));
@@ -217,8 +217,8 @@ describe("the process UUID of a node", () => {
   });
 });
 
-describe("a write block", () => {
-  it("rejects client writes until it is removed, and appears in reports", async () => {
+describe("a write block on a shard", () => {
+  it("rejects client writes until the block is removed", async () => {
     await client.update({ ...updateRequest("a1", 2, []), write_block: true });
     expect(await client.shard()).toMatchObject({ write_block: true });
     await expect(client.put("d2", "x")).rejects.toMatchObject({
@@ -236,7 +236,7 @@ describe("a write block", () => {
   });
 });
 
-describe("a copy that is recovered again", () => {
+describe("a recovery onto existing shard files", () => {
   it("replaces a document with the primary's version, even if the local one is newer", async () => {
     const second = await harness.node("n2");
     const other = harness.client(second);
@@ -270,7 +270,7 @@ describe("a delayed CreateShard for a copy that was already replaced", () => {
     return other;
   }
 
-  it.each(Object.entries(lateOrders))("is rejected (recovery source: %s)", async (_, late) => {
+  it.each(Object.entries(lateOrders))("is rejected, whatever its recovery source (here '%s')", async (_, late) => {
     const other = await nodeWithSecondCopy();
     await expect(other.create({ ...late(), shard_version: 6 })).rejects.toMatchObject({
       code: status.ABORTED,

@@ -24,6 +24,6 @@ it("docs/commands.md has one section for each command", () => {
   expect(headings.toSorted()).toEqual(commands.map(callOf).sort());
 });
 
-it("the generator rejects a page without the heading of the generated part", async () => {
+it("the generator of docs/commands.md fails if the heading of the generated section is missing", async () => {
   await expect(commandReference("# Commands\n")).rejects.toThrow("has no heading");
 });

@@ -68,13 +68,13 @@ describe("commands in the documentation", () => {
   });
 });
 
-describe("a documentation code block run by runBlock", () => {
+describe("a documentation code block that a test runs", () => {
   const page = "docs/settings.md";
   const part = "settings unset";
   /** Stands for the program. */
   const before = 'quidditch-admin() { echo "$# $*"; }';
 
-  it("runs verbatim except for replacements", async () => {
+  it("runs verbatim, except for text that the test replaces", async () => {
     const replaced = { primaries: "none" };
     const { stdout } = await runBlock(page, part, { before, replaced });
     const [first, second] = stdout.split("\n");

@@ -28,7 +28,7 @@ async function compare(
   else expect(text).toBe(made);
 }
 
-describe("the table of settings", () => {
+describe("the definition of the master's settings in the code", () => {
   it("matches docs/configuration.md", () => compare(pagePath, configurationPage));
   it("matches config/master.yml", () => compare(filePath, masterSampleFile));
 
@@ -44,7 +44,7 @@ describe("the table of settings", () => {
 });
 
 describe("docs/configuration.md", () => {
-  it("has a working example of config check", async () => {
+  it("has a working example of the command 'config check'", async () => {
     const { stdout } = await runBlock("docs/configuration.md", "config check");
     expect(stdout).toMatch(/^raft_port: \d+ +# /m);
   });
@@ -81,7 +81,7 @@ describe("config/node.yml", () => {
       "1.0.0",
     );
 
-  it("matches the table of settings", () => compare(nodeFilePath, nodeSampleFile));
+  it("matches the definition of the data node's settings in the code", () => compare(nodeFilePath, nodeSampleFile));
 
   it("has a valid line for each setting", () => {
     const taken = readFileSync(nodeFilePath, "utf8").replace(/^#(?=\w)/gm, "");

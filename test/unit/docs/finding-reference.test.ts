@@ -22,18 +22,18 @@ function sourceOf(file: string): string {
   return readFileSync(join(root, "src", file), "utf8");
 }
 
-it("docs/findings.md matches the texts of the findings", async () => {
+it("docs/findings.md matches the source's descriptions of findings (diagnosed cluster problems)", async () => {
   const page = readFileSync(path, "utf8");
   const generated = await findingReference(page);
   if (update === "1") writeFileSync(path, generated);
   else expect(page, "run this test with UPDATE_GOLDEN=1").toBe(generated);
 });
 
-it("each kind of finding is in only one section", () => {
+it("each kind of diagnosed cluster problem is in only one section of docs/findings.md", () => {
   expect(kinds).toEqual([...new Set(kinds)]);
 });
 
-it("each documented kind of finding is reported somewhere in src/", () => {
+it("each cluster problem in docs/findings.md is reported somewhere in src/", () => {
   // Some error codes and placement rules have the name of a kind, so only files that import the
   // types of findings count. A comparison with a kind does not report it.
   const reported = readdirSync(join(root, "src"), { recursive: true, encoding: "utf8" })
@@ -44,7 +44,7 @@ it("each documented kind of finding is reported somewhere in src/", () => {
   expect(kinds.filter((kind) => !reported.includes(kind))).toEqual([]);
 });
 
-it("each kind of finding is named in a test", () => {
+it("each cluster problem in docs/findings.md is named in a test", () => {
   const words = new Set(
     readdirSync(join(root, "test"), { recursive: true, encoding: "utf8" })
       .filter((file) => file.endsWith(".test.ts") && !file.endsWith("finding-reference.test.ts"))
@@ -57,7 +57,7 @@ it("each kind of finding is named in a test", () => {
   expect(untested, "add a row to test/unit/api/findings/kinds.test.ts").toEqual([]);
 });
 
-it("the remedies of findings use only commands and flags that exist", () => {
+it("the remedies in docs/findings.md use only commands and flags that exist", () => {
   const lines = entries.flatMap(
     ([, { remedy }]) => remedy.match(/(?<=`quidditch-admin )[^`]+/g) ?? [],
   );

@@ -18,7 +18,7 @@ interface Descriptor {
   readonly value?: Descriptor["field"];
 }
 
-it("docs/grpc.md matches the .proto files and the table of methods", async () => {
+it("docs/grpc.md matches the .proto files and the method definitions in the code", async () => {
   const page = readFileSync(path, "utf8");
   const generated = await grpcReference(page);
   if (update === "1") writeFileSync(path, generated);

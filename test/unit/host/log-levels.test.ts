@@ -5,7 +5,7 @@ import type { LogLevel } from "../../../src/config/model.js";
 import { LogLevels } from "../../../src/host/logger.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-it("the configured log level returns when the latest temporary level expires", () => {
+it("the configured log level is restored when the latest temporary override expires", () => {
   const clock = new VirtualClock();
   const set: LogLevel[] = [];
   const log = { setLevel: (level: LogLevel) => void set.push(level), info: () => undefined };

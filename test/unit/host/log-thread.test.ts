@@ -25,7 +25,7 @@ function pipePath(): string {
   return path;
 }
 
-it("writes all lines, in order, before flush returns", () => {
+it("the log thread writes all lines, in order, before flush returns", () => {
   const path = join(scratchDirectory(), "log");
   const log = new LogThread(() => undefined, opened(path, "a"));
   const lines = Array.from({ length: 500 }, (_, i) => `line ${String(i)}\n`);
@@ -35,14 +35,14 @@ it("writes all lines, in order, before flush returns", () => {
   expect(log.droppedCount).toBe(0);
 });
 
-it("counts lines as dropped if the disk is full", () => {
+it("the log thread counts lines as dropped if the disk is full", () => {
   const log = new LogThread(() => undefined, opened("/dev/full", "w"));
   for (let i = 0; i < 3; i += 1) log.write("lost\n", false);
   expect(log.flush()).toBe(true);
   expect(log.droppedCount).toBe(3);
 });
 
-it("counts lines as dropped if the pipe has no reader", () => {
+it("the log thread counts lines as dropped if its output pipe has no reader", () => {
   const path = pipePath();
   const reader = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   const writer = opened(path, "w");
@@ -53,7 +53,7 @@ it("counts lines as dropped if the pipe has no reader", () => {
   expect(log.droppedCount).toBe(1);
 });
 
-it("drops lines if a blocked pipe fills the queue, and later reports their number", async () => {
+it("the log thread reports how many lines it dropped while its output pipe was blocked", async () => {
   const path = pipePath();
   // A pipe opened for reading and writing has a reader: this test, which reads when it needs to.
   const pipe = opened(path, "r+");

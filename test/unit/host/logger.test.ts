@@ -43,7 +43,7 @@ describe("a log line", () => {
     expect(lines[0]).toContain('"error":"TypeError: broken\\n    at ');
   });
 
-  it("may exceed the queue limit at level fatal, but not at level error", () => {
+  it("may exceed the output queue's size limit at level fatal, but not at level error", () => {
     const { log, urgent } = logger();
     log.error({ event: "one" }, "text");
     log.fatal({ event: "fatal" }, "text");
@@ -85,7 +85,7 @@ describe("the journald priority prefix", () => {
     expect(prefixes).toEqual(["<7>", "<6>", "<4>", "<3>", "<2>"]);
   });
 
-  it("is omitted if the output was redirected elsewhere", () => {
+  it("is omitted if the log output does not go to the journal", () => {
     expect(withJournal((dev, ino) => `${String(dev)}:${String(ino + 1)}`)).toEqual(
       Array(5).fill(""),
     );

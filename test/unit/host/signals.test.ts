@@ -9,8 +9,8 @@ import {
   listenForWarnings,
 } from "../../../src/host/signals.js";
 
-describe("stop signals", () => {
-  it.each(["SIGTERM", "SIGINT", "SIGQUIT"])("a repeated %s stops only once", (signal) => {
+describe("shutdown signals", () => {
+  it.each(["SIGTERM", "SIGINT", "SIGQUIT"])("start only one shutdown if %s arrives twice", (signal) => {
     const source = new EventEmitter();
     const stops: string[] = [];
     listenForStop((received) => stops.push(received), source);
@@ -29,8 +29,8 @@ describe("stop signals", () => {
   });
 });
 
-describe("other signals", () => {
-  it("SIGHUP requests a configuration reload each time, and stops nothing", () => {
+describe("a signal that must not stop the process", () => {
+  it("requests a configuration reload each time if it is SIGHUP", () => {
     const source = new EventEmitter();
     const heard: string[] = [];
     listenForStop((signal) => heard.push(signal), source);
@@ -40,7 +40,7 @@ describe("other signals", () => {
     expect(heard).toEqual(["reload", "reload"]);
   });
 
-  it.each(["SIGUSR1", "SIGUSR2", "SIGALRM"])("%s only calls the given callback", (signal) => {
+  it.each(["SIGUSR1", "SIGUSR2", "SIGALRM"])("is only reported to a callback if it is %s", (signal) => {
     const source = new EventEmitter();
     const heard: string[] = [];
     ignoreSignals((received) => heard.push(received), source);
@@ -60,8 +60,8 @@ describe("Node.js process warnings", () => {
   });
 });
 
-describe("unhandled failures", () => {
-  it("are passed to the callback unchanged, until the listeners are removed", () => {
+describe("uncaught exceptions and unhandled rejections", () => {
+  it("are passed unchanged to the registered callback until it is removed", () => {
     const source = new EventEmitter();
     const seen: unknown[] = [];
     const giveBack = listenForBugs((thrown) => seen.push(thrown), source);

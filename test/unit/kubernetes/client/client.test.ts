@@ -96,7 +96,7 @@ describe("a call to the Kubernetes API", () => {
     });
   });
 
-  it("is sent at once if it is urgent, even if other calls use all connections", async () => {
+  it("is sent at once if it is marked as urgent, even if other calls use all connections", async () => {
     const paths: string[] = [];
     const client = await plainClient((request, response) => {
       paths.push(request.url ?? "");

@@ -107,7 +107,7 @@ describe("the Kubernetes client's Retry-After handling", () => {
   });
 });
 
-describe("a rejected watch", () => {
+describe("a watch that the API server has rejected", () => {
   it("is not reopened before the Retry-After time has passed", async () => {
     const { clock, server, api } = setUp();
     const ends: unknown[] = [];

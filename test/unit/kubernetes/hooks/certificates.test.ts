@@ -35,7 +35,7 @@ class Namespace {
   }
 }
 
-it("the TLS Job issues only missing or expiring certificates, and keeps the CA", async () => {
+it("the certificate Job issues only missing or expiring certificates, with the existing CA", async () => {
   const namespace = new Namespace();
   await namespace.issue(1);
   const { publicKey } = namespace.certificate("ca", "ca.crt");
@@ -53,7 +53,7 @@ it("the TLS Job issues only missing or expiring certificates, and keeps the CA",
 });
 
 it.each([0, 1, 2])(
-  "the TLS Job succeeds on a rerun if its first run saved only %i of 3 Secrets",
+  "the certificate Job succeeds on a rerun if its first run saved only %i of 3 Secrets",
   async (count) => {
     const namespace = new Namespace();
     namespace.savesCountMax = count;
@@ -66,7 +66,7 @@ it.each([0, 1, 2])(
   },
 );
 
-it("the TLS Job fails if the CA is missing or belongs to another cluster", async () => {
+it("the certificate Job fails if the CA was deleted or belongs to another cluster", async () => {
   const namespace = new Namespace();
   await namespace.issue(1);
   namespace.savesCountMax = 0;

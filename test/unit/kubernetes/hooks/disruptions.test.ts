@@ -34,7 +34,7 @@ async function startPair(): Promise<OperatedCluster> {
   return operated;
 }
 
-it("the webhook allows a dry-run eviction, and records no planned restart", async () => {
+it("the admission webhook allows a dry-run eviction without announcing a node restart to the masters", async () => {
   const operated = await startPair();
   const review = webhookOf(operated).reviewEviction(podOf("n1"), true);
   expect(await operated.finish(review)).toBeUndefined();
@@ -52,7 +52,7 @@ it("the webhook denies the eviction of a ready pod whose data node is not regist
 it.each([
   ["cancels", "keeps running after an allowed eviction", [], 0],
   ["keeps", "is still terminating", ["n1"], 1],
-])("the webhook %s a planned restart if the pod %s", async (_verb, _why, terminating, count) => {
+])("the admission webhook %s its announcement of a node restart if the pod %s", async (_verb, _why, terminating, count) => {
   const operated = await startPair();
   const webhook = webhookOf(operated, new Set(terminating));
   await operated.finish(webhook.reviewEviction(podOf("n1"), false));
@@ -64,7 +64,7 @@ it.each([
   expect(operated.state.intents.size).toBe(count);
 });
 
-it("while an evicted pod is down, the webhook denies an update but allows a deletion", async () => {
+it("the admission webhook lets a manual deletion, but no rolling update, stop a shard's last live copy", async () => {
   const operated = await startPair();
   const webhook = webhookOf(operated);
   await operated.finish(webhook.reviewEviction(podOf("n1"), false));
@@ -73,7 +73,7 @@ it("while an evicted pod is down, the webhook denies an update but allows a dele
   expect(await operated.finish(webhook.reviewDeletion(podOf("n2"), false))).toBeUndefined();
 });
 
-it("the webhook denies the update of a draining pod that has the last live copy", async () => {
+it("the admission webhook denies the rolling update of a draining pod with a shard's last live copy", async () => {
   const operated = await startPair();
   await operated.setIntent("drain", "n2");
   await operated.stopNode("n1");
@@ -90,7 +90,7 @@ it("the webhook lets a rolling update continue as soon as the previous pod is ba
   expect(await operated.finish(webhook.reviewDeletion(podOf("n1"), true))).toBeUndefined();
 });
 
-it("the webhook allows the update of the only data pod despite unassigned replicas", async () => {
+it("the admission webhook allows a rolling update of the only data pod despite unassigned replicas", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.requestIndex("books", 1, 1);
   await operated.cluster.clock.advance(5000);
@@ -98,7 +98,7 @@ it("the webhook allows the update of the only data pod despite unassigned replic
   expect(await operated.finish(review)).toBeUndefined();
 });
 
-it("the webhook does not cancel a restart that an operator has planned", async () => {
+it("the admission webhook does not cancel a node restart that an administrator has announced", async () => {
   const operated = await startPair();
   await operated.admin("node restart n1 --expires 1h");
   const webhook = webhookOf(operated);

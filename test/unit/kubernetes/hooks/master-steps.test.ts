@@ -76,7 +76,7 @@ describe("the Helm hook Job for masters", () => {
 
   it.each<[string, Partial<Situation>, MasterStep]>([
     [
-      "starts the Raft masters on their old volumes if the cluster has already moved to Raft",
+      "starts Raft masters on their old volumes if the state has already migrated to Raft",
       { workloads: { k8s }, pods: [retired] },
       start,
     ],
@@ -86,12 +86,12 @@ describe("the Helm hook Job for masters", () => {
       leaderless,
     ],
     [
-      "deletes the old Deployment, but no volume, once the Raft masters have a leader",
+      "deletes the old Deployment, but no volume, after a migration to Raft",
       { workloads: { k8s, raft: started }, pods: [retired, pod("m-0", "member")], leader: led },
       { kind: "deleteWorkload", mode: "k8s", release: [] },
     ],
     [
-      "finishes the mode change and keeps all volumes once only the Raft masters remain",
+      "keeps all volumes when it finishes a migration to Raft",
       { workloads: { raft: started }, pods: all.map((name) => pod(name, "member")), leader: led },
       { kind: "endChange", release: [] },
     ],
@@ -101,7 +101,7 @@ describe("the Helm hook Job for masters", () => {
       leaderless,
     ],
     [
-      "starts the Kubernetes-mode masters if the Raft masters have never formed a cluster",
+      "switches directly to Kubernetes API storage if the Raft masters never formed a cluster",
       {
         plan: { ...plan, mode: "k8s" },
         workloads: { raft: { count: 1 } },
@@ -129,7 +129,7 @@ describe("the Helm hook Job for masters", () => {
       start,
     ],
     [
-      "rejects a Helm rollback to the middle of a mode change that has already finished",
+      "rejects a rollback into a finished migration from Raft to Kubernetes API storage",
       {
         plan: { ...plan, keepsBoth: true },
         workloads: { k8s, raft: { count: 3 } },
@@ -139,7 +139,7 @@ describe("the Helm hook Job for masters", () => {
     ],
     ["restarts a StatefulSet that was scaled to 0", { workloads: { raft: { count: 0 } } }, start],
     [
-      "does not start the pods of non-members while the cluster has no leader",
+      "starts no pods outside the Raft membership while there is no leader",
       { workloads: { raft: { count: 1 } }, pods: [pod("m-0", "member", { memberNames: ["m-0"] })] },
       leaderless,
     ],
@@ -153,7 +153,7 @@ describe("the Helm hook Job for masters", () => {
       { kind: "markChange", firstNewNumber: 1 },
     ],
     [
-      "rejects a mode change below feature version 11",
+      "rejects a migration to Raft until the cluster is upgraded to feature version 11",
       { workloads: { k8s }, leader: { ...leader, mode: "k8s", featureVersion: 10 } },
       rejection("finish the upgrade"),
     ],
@@ -171,22 +171,22 @@ describe("the Helm hook Job for masters", () => {
   });
 });
 
-describe("the finish-upgrade Job", () => {
+describe("the Helm hook Job that finishes an upgrade", () => {
   it.each([
-    ["finishes the upgrade even if one master's pod has no data", "empty", "finishUpgrade"],
-    ["waits if a pod does not respond", "silent", "wait"],
+    ["proceeds even if one master's pod has no data", "empty", "finishUpgrade"],
+    ["waits if a master's pod does not respond", "silent", "wait"],
   ] as const)("%s", (_, state, kind) => {
     const pods = [pod("m-0", "member"), pod("m-1", state)];
     expect(nextUpgradeStep(situation({ pods, leader }), "1").kind).toBe(kind);
   });
 });
 
-describe("the Helm hook's check of a master pod in Kubernetes mode", () => {
+describe("the Helm hook's check of master pods", () => {
   const exit = (code: number): object => ({ terminated: { exitCode: code } });
 
   it.each([
     [
-      "treats a master that is still reading the log as unresponsive",
+      "treats a master that is still loading the cluster state as unresponsive",
       "silent",
       { state: { running: {} }, lastState: exit(78) },
     ],

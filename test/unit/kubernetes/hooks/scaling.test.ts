@@ -50,7 +50,7 @@ it.each([0, 5, 3000])(
   },
 );
 
-it("a scale-down fails and cancels its drains if too few nodes would remain", async () => {
+it("a scale-down fails and stops draining nodes if too few data nodes would remain", async () => {
   const operated = await start();
   await expect(operated.finish(job(operated, drainSurplus, 0), 300_000)).rejects.toThrow(
     /cannot lower dataNodes.replicas to 0.*\[books\]\[\d\] cannot leave data-\d: \w/,
@@ -58,7 +58,7 @@ it("a scale-down fails and cancels its drains if too few nodes would remain", as
   expect(operated.state.intents.size).toBe(0);
 });
 
-it("a scale-down fails if it would remove the last copy of a deleted index", async () => {
+it("a scale-down fails if it would remove the last copy of a deleted but still restorable index", async () => {
   const operated = await start();
   await operated.createIndex("old", 5, 0);
   await operated.admin("index delete old");
@@ -67,7 +67,7 @@ it("a scale-down fails if it would remove the last copy of a deleted index", asy
   );
 });
 
-it("a Helm rollback cancels the drains of a scale-down, but keeps manual drains", async () => {
+it("a Helm rollback cancels the node drains that a scale-down started, but not manual drains", async () => {
   const operated = await start();
   await operated.setIntent("drain", "data-0");
   await operated.finish(job(operated, drainSurplus, 3));

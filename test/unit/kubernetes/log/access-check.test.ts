@@ -47,8 +47,8 @@ class EmptyServer implements KubeApi {
   }
 }
 
-describe("the permission check of a member", () => {
-  it("sends one access review per permission, with the resource name for the Lease", async () => {
+describe("a master's check of its Kubernetes permissions", () => {
+  it("sends one SelfSubjectAccessReview per required permission", async () => {
     const server = new EmptyServer([]);
     await checkAccess(server, place);
     expect(server.reviews).toHaveLength(neededRights.length);
@@ -61,14 +61,14 @@ describe("the permission check of a member", () => {
     });
   });
 
-  it("does not require the permission to delete quidditchlogs", () => {
+  it("does not require the permission to delete QuidditchLog resources", () => {
     const rights = neededRights.map(({ verb, resource }) => `${verb} ${resource}`);
     expect(rights).not.toContain("delete quidditchlogs");
   });
 
   it.each<[string, EmptyServer, RegExp]>([
     [
-      "rights are missing",
+      "permissions are missing",
       new EmptyServer(["watch quidditchlogs", "update quidditchlogs", "create leases"]),
       /in namespace search \(watch, update quidditchlogs; create leases\): .*kubectl apply -n search/,
     ],
@@ -78,7 +78,7 @@ describe("the permission check of a member", () => {
       /has no resource quidditchlogs: .*kubectl apply -f config\/kubernetes\/crds/,
     ],
     [
-      "the token is refused",
+      "the API server rejects the token",
       new EmptyServer([], 401),
       /rejected the token .*kubectl create token -n search/,
     ],
@@ -90,7 +90,7 @@ describe("the permission check of a member", () => {
     expect(said).toMatch(message);
   });
 
-  it("fails with no_leader if the API server returns 500", async () => {
+  it("treats HTTP 500 from the API server as a temporary failure", async () => {
     const asked = checkAccess(new EmptyServer([], 500), place);
     await expect(asked).rejects.toMatchObject({ code: "no_leader" });
   });

@@ -41,7 +41,7 @@ async function aliasesOf(
   return names.map((name) => Object.keys(indices.get(name)?.aliases ?? {}));
 }
 
-describe("the leader's hook that adds fields to commands before they are logged", () => {
+describe("the leader's hook that adds fields to proposed commands", () => {
   it("runs separately for each command of a batch", async () => {
     const cluster = await started();
     expect(await aliasesOf(cluster, ["a", "b"])).toEqual([["alias-1"], ["alias-2"]]);

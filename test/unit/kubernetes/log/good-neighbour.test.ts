@@ -59,7 +59,7 @@ describe("the limit on writes to the API server", () => {
     expect(count).toBeLessThanOrEqual(126);
   });
 
-  it("lets only urgent snapshots use the bytes that are reserved for the log", async () => {
+  it("lets only urgent snapshots use the bandwidth reserved for log entries", async () => {
     const clock = new VirtualClock();
     const limits = new WriteLimits(clock);
     await limits.beforeSnapshotBytes(burstBytesMax - logReservedBytes, false);
@@ -101,8 +101,8 @@ describe("the estimate of the API server's time", () => {
   });
 });
 
-describe("a follower", () => {
-  it("lets a busy leader write to the log alone for 1 s", () => {
+describe("a follower master", () => {
+  it("holds back its own log writes for up to 1 s while the leader writes frequently", () => {
     const clock = new VirtualClock();
     let isLeaderElsewhere = true;
     const others = new OtherWriters(clock, () => isLeaderElsewhere);

@@ -97,7 +97,7 @@ describe("master administration in Kubernetes mode", () => {
     expect(await masters.settle(codeOf(nobody))).toBe("node_not_found");
   });
 
-  it("rejects membership changes, and a leadership transfer if there is one master", async () => {
+  it("rejects membership changes and leadership transfers in a single-master cluster", async () => {
     const masters = await start(1);
     const operations: MemberOperation[] = [
       { kind: "add", peerAddress: "10.0.0.9:9300", suffrage: "voter" },
@@ -136,7 +136,7 @@ describe("master administration in Kubernetes mode", () => {
   });
 });
 
-describe("the feature version", () => {
+describe("the cluster-wide feature version", () => {
   it("is not raised while a master does not support the target version", async () => {
     const masters = await start(2);
     const { upgrade } = masters.member(0);

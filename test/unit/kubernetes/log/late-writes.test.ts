@@ -86,8 +86,8 @@ const cases = [2000, 6000].flatMap((downMs) =>
 );
 
 it.each(cases)(
-  "a delayed write fails if it arrives $healMs ms after an etcd restore " +
-    "(etcd outage of $downMs ms, $watches watches, feature version $featureVersion)",
+  "a write delayed until $healMs ms after an etcd restore fails " +
+    "($downMs ms outage, $watches watches, feature version $featureVersion)",
   async ({ downMs, healMs, hasWatches, featureVersion }) => {
     const { writer, late } = await afterRestore(downMs, featureVersion);
     await masters.environment.pass(healMs);
@@ -104,7 +104,7 @@ it.each([
   ["cut off", "cut"],
   ["killed", "kill"],
 ] as const)(
-  "a delayed write fails after an etcd restore, even if the other masters are %s",
+  "a write sent before an etcd restore and delivered after it fails, even if the other masters are %s",
   async (_, fault) => {
     const { writer, late } = await afterRestore();
     await masters.environment.pass(5000);
@@ -121,7 +121,7 @@ it.each([
   ["working", true],
   ["stalled", false],
 ])(
-  "a delayed write from a master of release 0.5 fails after an etcd restore (%s watches)",
+  "a write that a version 0.5 master sent before an etcd restore fails if delivered afterwards (%s watches)",
   async (_, hasWatches) => {
     const { writer, late } = await afterRestore(2000, 10);
     ignoreRecordedBatch(writer);
@@ -133,7 +133,7 @@ it.each([
   },
 );
 
-it("a restarted master ignores a delayed write that arrived after an etcd restore", async () => {
+it("a restarted master ignores a write sent before an etcd restore and delivered after it", async () => {
   const { witness, writer } = await afterRestore();
   await masters.environment.pass(5000);
   masters.kill(witness);
@@ -147,7 +147,7 @@ it("a restarted master ignores a delayed write that arrived after an etcd restor
   expect(masters.plane(writer).local().state.indices.sortedKeys()).toEqual(["one"]);
 });
 
-it("after an etcd restore, a delayed write fails if a log rewrite discards it", async () => {
+it("a write delayed past an etcd restore fails if a master rebuilds the log without it", async () => {
   const { witness, writer, late } = await afterRestore();
   await interruptWait(writer);
   await masters.environment.pass(2500);
@@ -157,7 +157,7 @@ it("after an etcd restore, a delayed write fails if a log rewrite discards it", 
   expect(await masters.settle(late)).toBe("leader_lost");
 });
 
-it("after an etcd restore, a delayed write fails at once if its master stops", async () => {
+it("a write delayed past an etcd restore fails at once if the sending master stops", async () => {
   const { writer, late } = await afterRestore();
   await interruptWait(writer);
   masters.member(writer).endCalls();

@@ -41,7 +41,7 @@ const surveys = fc
     return { ringSize, slots, snapshot: undefined, leasePosition, masters };
   });
 
-it("a new log starts above all known positions, and blocks appends to the old log", () => {
+it("a log that replaces a damaged log blocks appends at every known end of the old one", () => {
   const property = fc.property(surveys, fc.constantFrom(ringSize, 1000), (survey, gapCount) => {
     const plan = planNewLog(survey, gapCount);
     const writes = [plan.claim, ...plan.fences];
@@ -67,7 +67,7 @@ it("a new log starts above all known positions, and blocks appends to the old lo
   fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
-it("a new log starts after the leftover entry of an interrupted attempt to create a log", () => {
+it("a log that replaces a damaged log starts after any entry left by an interrupted replacement", () => {
   const survey = {
     ringSize,
     slots: holding([1, 2, 11]),
@@ -83,7 +83,7 @@ it("a new log starts after the leftover entry of an interrupted attempt to creat
 });
 
 it.each([3, 4, 9, 10])(
-  "an old log does not count as fenced if it has meanwhile grown from 2 to %i entries",
+  "a log does not count as closed to writers if it grew from 2 to %i entries during its replacement",
   (length) => {
     const survey = {
       ringSize,

@@ -112,8 +112,8 @@ async function storedIndices(): Promise<readonly string[]> {
     .state.indices.sortedKeys();
 }
 
-describe("rewriting a damaged log before the leader notices the damage", () => {
-  it("keeps the writes that the leader acknowledged after the damage", async () => {
+describe("rebuilding the log after an entry deletion that the leader missed", () => {
+  it("keeps the writes acknowledged after the deletion", async () => {
     const [leader, other] = await start();
     deleteUnseenBy(leader, 1);
     await untilDamaged(other);
@@ -124,7 +124,7 @@ describe("rewriting a damaged log before the leader notices the damage", () => {
     expect(await storedIndices()).toEqual(["a", "b", "first", "precious"]);
   });
 
-  it("is rejected on a master that lacks acknowledged writes, but not on the leader", async () => {
+  it("is rejected on a master that lacks acknowledged writes", async () => {
     const [leader, other] = await start();
     deleteUnseenBy(leader, 1);
     await untilDamaged(other);
@@ -138,8 +138,8 @@ describe("rewriting a damaged log before the leader notices the damage", () => {
   });
 });
 
-describe("a log rewrite that would lose acknowledged writes", () => {
-  it("needs --accept-data-loss, and then continues with higher epochs", async () => {
+describe("rebuilding a deleted log from a master that lacks acknowledged writes", () => {
+  it("needs --accept-data-loss", async () => {
     const [leader, other] = await start();
     masters.cut(other);
     await write(leader, "lost");
@@ -157,8 +157,8 @@ describe("a log rewrite that would lose acknowledged writes", () => {
   });
 });
 
-describe("a log whose last entries were lost", () => {
-  it("needs --accept-data-loss for a rewrite, even if the Lease is deleted", async () => {
+describe("a cluster whose newest log entries vanished from etcd", () => {
+  it("needs --accept-data-loss to rebuild the log without them, even if the Lease is deleted", async () => {
     const [leader, other] = await start();
     const { server } = masters.environment;
     await startOnRestoredEtcd(leader, other);
@@ -194,7 +194,7 @@ describe("a log whose last entries were lost", () => {
     ["cut off", 1600],
     ["paused", 1600],
   ])(
-    "accepts no write from a master that was %s during the etcd restore (outage of %i ms)",
+    "rejects writes from a master %s during an etcd restore of %i ms",
     async (fault, downMs) => {
       const [leader, other] = await start();
       const { server } = masters.environment;
@@ -259,7 +259,7 @@ describe("a log whose last entries were lost", () => {
     expect(await storedIndices()).toEqual(["first", "own", "precious"]);
   });
 
-  it("accepts no write from a master that missed the lost entries during a partition", async () => {
+  it("rejects writes from a master that missed those entries during a partition", async () => {
     const [leader, other] = await start();
     masters.cut(other);
     await write(leader, "precious");
@@ -295,12 +295,12 @@ describe("a log whose last entries were lost", () => {
 describe.each([
   { when: "in a new cluster", prepare: () => Promise.resolve() },
   {
-    when: "directly after an upgrade",
+    when: "after an upgrade",
     featureVersion: featureVersions.moveRecord,
     prepare: upgrade,
   },
-  { when: "directly after a log rewrite", prepare: rewriteAfterDamage },
-])("the unnoticed deletion of the newest log entry ($when)", ({ featureVersion, prepare }) => {
+  { when: "in a rebuilt log", prepare: rewriteAfterDamage },
+])("an unnoticed deletion of the newest log entry ($when)", ({ featureVersion, prepare }) => {
   /** Returns the position of an acknowledged write that only the leader has applied. */
   async function writeAndDelete(leader: number): Promise<number> {
     await prepare(leader);
@@ -313,7 +313,7 @@ describe.each([
     return position;
   }
 
-  it("does not let a lagging master write a different entry at that position", async () => {
+  it("does not let a lagging master reuse its position", async () => {
     const [leader, other] = await start(featureVersion);
     await writeAndDelete(leader);
     expect(await write(other, "fork")).toBe(false);
@@ -324,9 +324,9 @@ describe.each([
   });
 
   it.each([
-    ["the deleted object is still missing", false],
-    ["an empty object has replaced the entry", true],
-  ])("makes a later log rewrite require --accept-data-loss if %s", async (_, isLate) => {
+    ["the entry stays missing", false],
+    ["a placeholder replaces it", true],
+  ])("blocks writes until data loss is accepted, if %s", async (_, isLate) => {
     const [leader, other] = await start(featureVersion);
     const position = await writeAndDelete(leader);
     for (const at of masters.indexes) masters.kill(at);
@@ -342,7 +342,7 @@ describe.each([
   });
 });
 
-describe("a log rewrite after all log objects were deleted", () => {
+describe("rebuilding the log after its custom resources were deleted", () => {
   it("needs no --accept-data-loss on a master that has watched the deletion", async () => {
     const [leader] = await start();
     deleteObjects(masters.environment.server, "quidditchlogs");
@@ -350,7 +350,7 @@ describe("a log rewrite after all log objects were deleted", () => {
     expect(await rewrite(leader)).toBe("done");
   });
 
-  it("needs no --accept-data-loss if a write arrives between the deletions", async () => {
+  it("needs no --accept-data-loss if a write arrived midway through the deletion", async () => {
     const [leader, other] = await start();
     const { server, clients } = masters.environment;
     clients[leader]?.silenceWatches();
@@ -378,7 +378,7 @@ describe("a log rewrite after all log objects were deleted", () => {
   });
 });
 
-describe("placeholder objects for future log entries", () => {
+describe("empty custom resources reserved for future log entries", () => {
   it("are recreated after a deletion, so that later writes succeed", async () => {
     const [leader] = await start();
     await masters.environment.pass(100);
@@ -391,8 +391,8 @@ describe("placeholder objects for future log entries", () => {
   });
 
   it.each([
-    ["are not created below feature version 12", featureVersions.reservedObjects - 1, 0],
-    ["are created at feature version 12", featureVersions.reservedObjects, 2],
+    ["are not created before the cluster is upgraded to feature version 12", featureVersions.reservedObjects - 1, 0],
+    ["are created once the cluster is at feature version 12", featureVersions.reservedObjects, 2],
   ])("%s", async (_, featureVersion, count) => {
     const [leader] = await start(featureVersion);
     await masters.environment.pass(100);
@@ -401,8 +401,8 @@ describe("placeholder objects for future log entries", () => {
   });
 });
 
-describe("a rewritten log", () => {
-  it("accepts no write if its objects were deleted and only its snapshot remains", async () => {
+describe("a log that was rebuilt after damage", () => {
+  it("accepts no write if its entries are deleted and only its snapshot remains", async () => {
     const [leader] = await start();
     await rewriteAfterDamage(leader);
     const base = masters.status(leader).position - 1;
@@ -417,10 +417,10 @@ describe("a rewritten log", () => {
 });
 
 describe.each([featureVersions.settingsHistory, featureVersionMax])(
-  "a log rewrite after an etcd restore (feature version %i)",
+  "rebuilding the log after an etcd restore (feature version %i)",
   (featureVersion) => {
     it.each([1, ringSize + 5])(
-      "recovers the lost writes from the leader's state (lost writes: %i)",
+      "recovers %i lost write(s) from the leader's memory",
       async (count) => {
         const [leader] = await start(featureVersion);
         const { server } = masters.environment;
@@ -437,7 +437,7 @@ describe.each([featureVersions.settingsHistory, featureVersionMax])(
   },
 );
 
-describe("a log with a gap", () => {
+describe("a log with deleted entries in the middle", () => {
   it.each([1, 3])(
     "accepts no write, even if the Lease is deleted (missing entries: %i)",
     async (count) => {
@@ -453,7 +453,7 @@ describe("a log with a gap", () => {
   );
 });
 
-describe("a deleted Lease", () => {
+describe("a deleted leader election Lease", () => {
   it("is recreated at once, and the leader does not change", async () => {
     const [leader] = await start();
     const path = `${leases}/${masters.name}`;
@@ -465,7 +465,7 @@ describe("a deleted Lease", () => {
   });
 });
 
-describe("a new cluster that finds an empty log object of an earlier cluster", () => {
+describe("a new cluster that finds an earlier cluster's empty log entry", () => {
   async function startWithPlaceholder(position: number): Promise<void> {
     await start();
     for (const at of masters.indexes) await masters.stop(at);
@@ -475,7 +475,7 @@ describe("a new cluster that finds an empty log object of an earlier cluster", (
     await masters.restart(0);
   }
 
-  it("needs a log rewrite if the object is at log position 1", async () => {
+  it("must rebuild the log if that entry is at position 1", async () => {
     await startWithPlaceholder(1);
     await untilDamaged(0);
     expect(await write(0, "early")).toBe(false);
@@ -485,7 +485,7 @@ describe("a new cluster that finds an empty log object of an earlier cluster", (
   });
 
   it.each([2, 3])(
-    "forms without a log rewrite if the object is at log position %i",
+    "starts normally if that entry is at position %i",
     async (position) => {
       await startWithPlaceholder(position);
       expect(await masters.leader()).toBe(0);

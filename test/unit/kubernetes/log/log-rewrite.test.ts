@@ -40,11 +40,11 @@ afterEach(async () => {
   await open?.close();
 });
 
-describe("a damaged log", () => {
+describe("a log that lost entries in etcd", () => {
   it.each([
-    ["before its ring buffer of objects wrapped around", 64],
-    ["after its ring buffer of objects wrapped around", 8],
-  ])("is repaired by a rewrite if it was deleted %s", async (_, ringSize) => {
+    ["before its ring buffer wrapped around", 64],
+    ["after its ring buffer wrapped around", 8],
+  ])("can be rebuilt from a master's memory %s", async (_, ringSize) => {
     const masters = await start(ringSize);
     for (let no = 0; no < 20; no += 1) await create(masters, no % 3, `before-${String(no)}`);
     await masters.untilAgreed();
@@ -84,7 +84,7 @@ describe("a damaged log", () => {
     await masters.untilAgreed();
   });
 
-  it("can be rewritten by an up-to-date master, but not by a lagging master", async () => {
+  it("can be rebuilt by an up-to-date master, but not by a lagging master", async () => {
     const masters = await start(64);
     await create(masters, 0, "one");
     await masters.untilAgreed();
@@ -107,7 +107,7 @@ describe("a damaged log", () => {
   });
 
   it.each([0, 300, 900])(
-    "cannot be rewritten by a lagging master %i ms after an etcd restore",
+    "cannot be rebuilt by a lagging master %i ms after an etcd restore",
     async (delayMs) => {
       const masters = await start(64);
       const { server } = masters.environment;
@@ -130,9 +130,9 @@ describe("a damaged log", () => {
   );
 
   it.each([
-    ["the call is cancelled", "deadline"],
-    ["the master begins to stop", "stopping"],
-  ])("is not rewritten if %s while the rewrite waits for other masters", async (_, code) => {
+    ["the request is cancelled", "deadline"],
+    ["the rebuilding master stops", "stopping"],
+  ])("is not rebuilt if %s while waiting for other masters", async (_, code) => {
     const masters = await start(64);
     await create(masters, 0, "one");
     await masters.untilAgreed();
@@ -146,7 +146,7 @@ describe("a damaged log", () => {
     expect(masters.events.map(({ event }) => event)).not.toContain("log-rewritten");
   });
 
-  it("is rewritten only once if several masters receive a rewrite request", async () => {
+  it("is rebuilt only once if several masters try at the same time", async () => {
     const masters = await start(64);
     await create(masters, 0, "before");
     await masters.untilAgreed();
@@ -187,7 +187,7 @@ describe("a damaged log", () => {
     );
   });
 
-  it("is replaced by a new cluster if the Lease is deleted while no master runs", async () => {
+  it("restarts empty if all entries and the Lease are deleted while no master runs", async () => {
     const masters = await start(64);
     await create(masters, 0, "one");
     await masters.environment.pass(2000);
@@ -209,7 +209,7 @@ describe("a damaged log", () => {
   });
 });
 
-describe("a snapshot that was deleted", () => {
+describe("a snapshot whose custom resources were deleted", () => {
   it("is written again by the leader, so that a lagging member catches up", async () => {
     const masters = await start(8);
     for (let no = 0; no < 5; no += 1) await create(masters, 0, `i-${String(no)}`);
@@ -227,7 +227,7 @@ describe("a snapshot that was deleted", () => {
     expect(masters.plane(lagging).local().state.indices.size).toBe(25);
   });
 
-  it("is written again by the leader if only a chunk was deleted", async () => {
+  it("is written again by the leader even if its header resource remains", async () => {
     const masters = await start(8);
     for (let no = 0; no < 25; no += 1) await create(masters, 0, `i-${String(no)}`);
     const path = "/apis/quidditch.io/v1/namespaces/default/quidditchsnapshots";

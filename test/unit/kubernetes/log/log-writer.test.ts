@@ -41,7 +41,7 @@ async function cutAfterWrite(
   return masters;
 }
 
-describe("a write that times out", () => {
+describe("a log write that times out", () => {
   it("reports an unknown outcome if a proxy sent it twice and returned HTTP 409", async () => {
     const masters = await cutAfterWrite((write) => {
       expect(write().status).toBe(201);
@@ -55,7 +55,7 @@ describe("a write that times out", () => {
     );
   });
 
-  it("fails with no_leader and is not applied if the server returned 403", async () => {
+  it("fails as definitely not applied if the API server returned HTTP 403", async () => {
     const masters = await cutAfterWrite(() => ({
       status: 403,
       body: { message: "forbidden" },

@@ -49,7 +49,7 @@ it.each([
   [1600, "is an outage if a connection is refused and no watch is open", "refused", false, true],
   [2900, "is not an outage if a call gets HTTP 503 but a watch stays open", "503", true, false],
   [1600, "is an outage if a call gets HTTP 503 and no watch is open", "503", false, true],
-] as const)("a gap of %i ms between API responses %s", async (...row) => {
+] as const)("%i ms without an API server response %s", async (...row) => {
   const [gapMs, , fault, hasWatch, expected] = row;
   expect(await isOutage(fault, gapMs, hasWatch)).toBe(expected);
 });

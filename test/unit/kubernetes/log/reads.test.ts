@@ -19,7 +19,7 @@ afterEach(async () => {
 });
 
 describe("a linearizable read", () => {
-  it("fails with 'stopping' as soon as the member stops, even if it has no timeout", async () => {
+  it("fails as soon as the master shuts down, even if the read has no timeout", async () => {
     const masters = await start();
     masters.cut(0);
     const read = codeOf(masters.plane(0).read("linearizable", { budgetMs: undefined }));
@@ -30,7 +30,7 @@ describe("a linearizable read", () => {
     expect(masters.environment.clock.monotonicMs() - beforeMs).toBeLessThan(10);
   });
 
-  it("times out with an error that names the cause if the log is damaged", async () => {
+  it("times out with an error that names the cause if the log's CRD was deleted", async () => {
     const masters = await start();
     masters.environment.server.removeDefinition("quidditchlogs");
     await masters.environment.until(

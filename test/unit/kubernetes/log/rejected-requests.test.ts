@@ -60,7 +60,7 @@ async function rejecting(
 
 describe("the leader", () => {
   it.each(["PUT leases", "PUT quidditchmasters", "GET quidditchlogs", "POST quidditchlogs"])(
-    "keeps its Lease and delays no other request if one request is throttled for 5 s (%s)",
+    "keeps its Lease while the API server throttles one '%s' request for 5 s",
     async (kind) => {
       let rejected: Request | undefined;
       const { cluster, requests } = await rejecting(1, (request) => {
@@ -89,7 +89,7 @@ describe("the leader", () => {
   );
 });
 
-describe("a master whose requests are rejected", () => {
+describe("a master", () => {
   const kinds = ["WATCH quidditchlogs", "GET quidditchlogs", "POST quidditchlogs", "GET leases"];
   const answers: readonly (readonly [string, Partial<KubeResponse>])[] = [
     ["HTTP 429 with Retry-After", { status: 429, retryAfterMs: 1000 }],
@@ -100,7 +100,7 @@ describe("a master whose requests are rejected", () => {
   ];
 
   it.each(kinds.flatMap((kind) => answers.map(([name, answer]) => [kind, name, answer] as const)))(
-    "retries '%s' at most once per second if the response is always %s",
+    "retries '%s' at most once per second if the API server keeps returning %s",
     async (rejectedKind, _, answer) => {
       const { cluster, requests } = await rejecting(1, ({ kind }) =>
         kind === rejectedKind ? answer : undefined,
@@ -125,8 +125,8 @@ describe("a master whose requests are rejected", () => {
   );
 });
 
-describe("a master whose connections are refused", () => {
-  it("sends at most 45 requests in 10 s, and becomes leader once the server is back", async () => {
+describe("a master whose connections the API server refuses", () => {
+  it("makes at most 45 attempts in 10 s", async () => {
     const { cluster } = await rejecting(1, () => undefined);
     const { server, clients } = cluster.environment;
     let attempts = 0;

@@ -25,8 +25,8 @@ function texts({ server }: ModelEnvironment): string[] {
   return items.map(({ spec }) => (spec as { readonly data: string }).data);
 }
 
-describe("a log of large batches", () => {
-  it("is compacted to limit its size in etcd, and lagging masters still catch up", async () => {
+describe("a log with large entries", () => {
+  it("is compacted in etcd without preventing lagging masters from catching up", async () => {
     const world = new ModelEnvironment();
     const masters = await KubernetesCluster.start(world, { size: 3, ringSize });
     cluster = masters;
@@ -65,7 +65,7 @@ describe("a log of large batches", () => {
 });
 
 describe("log compaction", () => {
-  it("retries after the next snapshot if the server refuses to empty a log object", async () => {
+  it("retries after the next snapshot if the API server refuses to clear an old entry", async () => {
     const clock = new VirtualClock();
     const answers = [{ kind: "refused" }, { kind: "written" }];
     const emptied: number[] = [];

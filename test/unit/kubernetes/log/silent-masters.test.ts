@@ -88,14 +88,14 @@ async function expectBothWrites(): Promise<void> {
   expect(masters.plane(lagging).local().state.indices.sortedKeys()).toEqual(["one", "two"]);
 }
 
-describe("a log rewrite without --accept-data-loss", () => {
+describe("a lossless rebuild of the log", () => {
   const cases = [50, 10_000, 3 * masterSilentMs].flatMap((afterMs) =>
     [true, false].map((isListed) => ({ afterMs, isListed, listing: isListed ? "lists" : "lacks" })),
   );
 
   it.each(cases)(
-    "is rejected while masters are unreachable " +
-      "($afterMs ms after a restore from an etcd backup that $listing them)",
+    "is rejected while masters are unreachable, " +
+      "$afterMs ms after restoring an etcd backup that $listing them",
     async ({ afterMs, isListed }) => {
       await loseTwoWrites({ isListed });
       for (const at of witnesses) masters.cut(at);
@@ -108,7 +108,7 @@ describe("a log rewrite without --accept-data-loss", () => {
   );
 
   it.each([450, 700])(
-    "is rejected on a lagging master even if the other masters' requests are delayed by %i ms",
+    "is rejected on a lagging master even if the up-to-date masters report %i ms late",
     async (delayMs) => {
       await loseTwoWrites();
       const slow = masters.environment.clients.slice(0, lagging);
@@ -137,7 +137,7 @@ describe("a log rewrite without --accept-data-loss", () => {
     },
   );
 
-  it("is rejected while masters are unreachable, even if the damage is found late", async () => {
+  it("is rejected while masters are unreachable, even if the loss of entries is noticed late", async () => {
     await loseTwoWrites();
     for (const at of witnesses) masters.cut(at);
     const end = reject(lagging, "/quidditchlogs");
@@ -147,7 +147,7 @@ describe("a log rewrite without --accept-data-loss", () => {
     expect(await rewrite(lagging)).toMatch(/have not reported their position/);
   });
 
-  it("is rejected if a master crashed during the etcd restore", async () => {
+  it("is rejected if a master crashed during an etcd restore", async () => {
     await loseTwoWrites();
     masters.kill(1);
     await masters.environment.pass(5000);
@@ -156,7 +156,7 @@ describe("a log rewrite without --accept-data-loss", () => {
   });
 
   it.each(["stopped", "killed"])(
-    "does not wait for a master that was %s long before the etcd restore",
+    "does not wait for a master that was %s long before an etcd restore",
     async (how) => {
       await start();
       const backup = masters.environment.server.backup();
@@ -170,7 +170,7 @@ describe("a log rewrite without --accept-data-loss", () => {
     },
   );
 
-  it("does not wait for a master that crashed during an earlier, harmless outage", async () => {
+  it("does not wait for a master that crashed during an earlier etcd outage without data loss", async () => {
     await start();
     await create(0, "one");
     masters.kill(1);
@@ -190,7 +190,7 @@ it.each([
   ["all requests", true],
   ["the Lease requests", false],
 ])(
-  "a lagging master rejects writes after an etcd restore, even if %s of a peer were throttled",
+  "a lagging master rejects writes after an etcd restore, even if %s of the up-to-date master were throttled",
   async (_, hasEnded) => {
     await start();
     masters.kill(0);

@@ -54,7 +54,7 @@ describe("a snapshot", () => {
     expect(await writerOf("2").newest()).toEqual({ position: 7, base: 5 });
   });
 
-  it("is replaced only by a newer snapshot, which also deletes the obsolete chunks", async () => {
+  it("is replaced, with all its stored chunks, only by a newer snapshot", async () => {
     const { server, writerOf } = setUp();
     const leftover = {
       apiVersion: "quidditch.io/v1",
@@ -75,8 +75,8 @@ describe("a snapshot", () => {
   });
 
   it.each([
-    ["a chunk was deleted", undefined, /a part of it was deleted/],
-    ["a chunk was changed", "AAAA", /cannot be decompressed/],
+    ["one of its stored chunks was deleted", undefined, /a part of it was deleted/],
+    ["one of its stored chunks was changed", "AAAA", /cannot be decompressed/],
   ])("is rejected as corrupt if %s", async (_, data, message) => {
     const { server, writerOf } = setUp();
     await writerOf("1").save({ position: 7, base: 0, state: stateOf(10) });
