@@ -30,8 +30,8 @@ const rows = [
 ];
 
 function situationOf({ unplanned, moving }: (typeof rows)[number]): string {
-  if (unplanned === 0) return "the allocator has not processed the latest change";
-  return moving.length === 0 ? "no relocation is pending" : "a shard of `logs` is about to move";
+  if (unplanned === 0) return "the shard allocator has not processed the latest cluster state";
+  return moving.length === 0 ? "no relocation is pending" : "a shard of the index `logs` is about to move";
 }
 
 it.each(rows.map((row) => [row.request, row.status, situationOf(row), row] as const))(

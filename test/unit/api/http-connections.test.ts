@@ -26,11 +26,11 @@ afterEach(() => server.stop(0));
 
 const urlOf = (path: string): string => `http://127.0.0.1:${String(port)}${path}`;
 
-describe("a request that only coordination nodes serve", () => {
+describe("a search request to a master", () => {
   it.each([
     ["GET", "/logs/_search", {}],
     ["POST", "/_search", { body: '{"query":{"match_all":{}}}' }],
-  ])("%s %s gets status 501 with the URL of the coordination nodes", async (method, path, init) => {
+  ])("%s %s gets status 501 with the URL of the nodes that serve searches", async (method, path, init) => {
     const headers = { "content-type": "application/json" };
     const response = await fetch(urlOf(path), { method, headers, ...init });
     expect(response.status).toBe(501);
@@ -43,11 +43,11 @@ describe("a request that only coordination nodes serve", () => {
   });
 });
 
-describe("invalid bytes on an HTTP connection", () => {
+describe("the HTTP server", () => {
   it.each([
     ["follow a valid request", "GET /_cluster/health HTTP/1.1\r\nhost: a\r\n\r\n{}", "200 OK"],
     ["arrive instead of a request", "{}\r\n\r\n", "400 Bad Request"],
-  ])("close the connection after one response if they %s", async (_case, sent, status) => {
+  ])("closes the connection after one response if invalid bytes %s", async (_case, sent, status) => {
     const socket = connect(port, "127.0.0.1");
     socket.end(sent);
     const text = (await socket.toArray()).join("");
@@ -94,7 +94,7 @@ describe("content negotiation", () => {
     expect(await response.text()).toBe(await plain.text());
   });
 
-  it("Vary includes Accept-Encoding even if the client accepts no compression", async () => {
+  it("the Vary header includes Accept-Encoding even if the client accepts no compression", async () => {
     const headers = { "accept-encoding": "identity", origin: new URL(urlOf("/")).origin };
     const response = await fetch(urlOf("/_cluster/health?level=shards"), { headers });
     await response.text();

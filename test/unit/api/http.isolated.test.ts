@@ -94,14 +94,14 @@ function startReplica(name: string, nodeId: string): void {
   controlPlane.accept({ kind: "shard.started", items: [item] });
 }
 
-describe("probes", () => {
+describe("a master's health probes", () => {
   it("/livez and /health return 200 even without a leader", async () => {
     controlPlane.setLeader({ ...controlPlane.leaderView, nodeId: "" });
     expect((await get("/livez")).status).toBe(200);
     expect((await get("/health")).status).toBe(200);
   });
 
-  it("/ready and /_health return 200 with a leader, else 503 with the reason", async () => {
+  it("/ready and /_health return 503 with a reason while there is no leader", async () => {
     expect(await get("/ready")).toMatchObject({ status: 200, json: { ready: true, reasons: [] } });
     expect(await get("/_health")).toMatchObject({ status: 200, json: { status: "healthy" } });
     controlPlane.setLeader({ ...controlPlane.leaderView, nodeId: "" });
@@ -115,7 +115,7 @@ describe("probes", () => {
     });
   });
 
-  it("/_health and /metrics show the feature version and the upgrade status", async () => {
+  it("/_health and /metrics show whether a rolling upgrade can be finished", async () => {
     const view = { featureVersion: 1, newest: 2, waitsFor: [] };
     const upgradeAdmin = { upgrade: () => view, finishUpgrade: () => Promise.resolve(view) };
     const upgrading = { ...testDeps(controlPlane, clock), upgradeAdmin };
@@ -129,7 +129,7 @@ describe("probes", () => {
     expect(text).toContain("\nquidditch_master_cluster_upgrade_can_finish 1\n");
   });
 
-  it("/ready gives an expired certificate as a reason, but hides peer addresses", async () => {
+  it("a failing /ready mentions an expired certificate, but no addresses of other nodes", async () => {
     const finding = (kind: Finding["kind"], text: string): Finding => ({
       ...{ kind, text, subjects: [], severity: "warning", consequences: [] },
       ...{ advice: "", commands: [] },
@@ -149,7 +149,7 @@ describe("probes", () => {
     expect((await get("/ready")).json).toEqual({ ready: false, reasons });
   });
 
-  it("/ready returns 503 while the member is stopping", async () => {
+  it("/ready returns 503 while the master is shutting down", async () => {
     server.setStopping();
     expect(await get("/ready")).toMatchObject({
       status: 503,
@@ -159,7 +159,7 @@ describe("probes", () => {
 });
 
 describe("/metrics", () => {
-  it("reports document counts only if data nodes report them", async () => {
+  it("omits the document total if indices exist but no data node has reported a count", async () => {
     const count = "\nquidditch_master_cluster_documents_total ";
     deps.nodeReports.reportedShards = [];
     expect((await get("/metrics")).text).toContain(`${count}0\n`);
@@ -251,7 +251,7 @@ describe("/metrics", () => {
     expect(text).toContain("quidditch_raft_leader_election_duration_seconds_sum 0.7");
   });
 
-  it("has series for the first 1000 indices, and sums the others as _other", async () => {
+  it("sums all indices after the first 1000 in one series with the label _other", async () => {
     const seriesOf = async (): Promise<string[]> => {
       const lines = (await get("/metrics")).text.split("\n");
       const name = "quidditch_master_cluster_shards{";
@@ -271,7 +271,7 @@ describe("/metrics", () => {
     expect((await seriesOf()).sort()).toEqual([...before, rest].sort());
   });
 
-  it("has series for the first 2000 shards, and sums the others as _other", async () => {
+  it("sums all shards after the first 2000 in one series with the label _other", async () => {
     deps.nodeReports.reportedShards = Array.from({ length: 2003 }, (_, shard) => ({
       ...{ indexName: "logs", shard, docsCount: 10, sizeBytes: 100 },
     }));
@@ -285,7 +285,7 @@ describe("/metrics", () => {
     expect(lines).toContain("quidditch_master_cluster_documents_total 20030");
   });
 
-  it("sums rare node versions as _other if there are more than 20 versions", async () => {
+  it("counts rare software versions under the label _other if nodes run more than 20 versions", async () => {
     const { attributes } = nodeRegister("n");
     for (let n = 0; n < 30; n += 1) {
       const version = n < 2 ? "9.9.9" : `1.0.${String(n)}`;
@@ -372,7 +372,7 @@ describe("/_cluster/health", () => {
     });
   });
 
-  it("waits for wait_for_status, and returns 408 on a timeout", async () => {
+  it("blocks until wait_for_status is reached or the request times out with status 408", async () => {
     const late = get("/_cluster/health?wait_for_status=green&timeout=5s");
     while (controlPlane.watchCount === 0) await turn();
     clock.advanceSync(5_000);
@@ -508,7 +508,7 @@ describe("/_cluster/health", () => {
     expect(await of("/_cluster/health?filter_path=nothing")).toEqual({});
   });
 
-  it("returns 503 without a leader, but the local state with local=true", async () => {
+  it("returns 503 without a leader, unless the request has local=true", async () => {
     controlPlane.hasLeader = false;
     const waiting = get("/_cluster/health?timeout=1s");
     await controlPlane.untilCallWaits();
@@ -602,7 +602,7 @@ describe("_cat tables", () => {
     ]);
   });
 
-  it("are sorted with ?s, and list their columns with ?help", async () => {
+  it("support the parameters ?s (sort rows) and ?help (list columns)", async () => {
     controlPlane.accept(indexCreate("b", { numberOfShards: 11 }));
     const { text } = await get("/_cat/shards?h=i,s&s=idx,shard:desc");
     expect(text).toMatch(/^b {4}10\nb {4}9\n[^]*b {4}0\nlogs 1\nlogs 0\n$/);
@@ -611,7 +611,7 @@ describe("_cat tables", () => {
     expect(await get("/_cat/shards?s=nothing")).toMatchObject({ status: 500 });
   });
 
-  it("omit unknown columns, as OpenSearch does", async () => {
+  it("ignore unknown column names in ?h, as OpenSearch does", async () => {
     const { text } = await get("/_cat/shards?h=nothing,shard,segments.codec,prirep&v");
     expect(text).toBe("shard prirep\n0     p\n1     p\n");
     const { json } = await get("/_cat/shards?h=nothing,pri*&format=json");
@@ -724,7 +724,7 @@ describe("unsupported requests", () => {
     ["GET", "/_count"],
     ["PUT", "/logs/_doc/1"],
     ["GET", "/_script_context"],
-  ])("the OpenSearch request %s %s gets status 501 with a hint", async (method, path) => {
+  ])("%s %s gets status 501 with a pointer to the list of supported APIs", async (method, path) => {
     const type = "unsupported_operation_exception";
     // The body is never read, so its format and its errors do not matter.
     const body = method === "GET" ? {} : { body: "{]", headers: { "content-type": "text/x" } };
@@ -734,7 +734,7 @@ describe("unsupported requests", () => {
   });
 });
 
-describe("hints for OpenSearch APIs that the master does not serve", () => {
+describe("OpenSearch APIs that masters do not serve", () => {
   it.each([
     ["POST", "/logs/_clone/copy", "PUT /{index}"],
     ["POST", "/logs/_shrink/copy", "PUT /{index}"],
@@ -754,7 +754,7 @@ describe("hints for OpenSearch APIs that the master does not serve", () => {
   });
 });
 
-describe("long responses", () => {
+describe("large HTTP responses", () => {
   beforeEach(() => {
     controlPlane.accept(nodeRegister("n1"));
     for (const name of ["a", "b"]) {
@@ -785,7 +785,7 @@ describe("long responses", () => {
     expect(turnsCount).toBeGreaterThan(150);
   });
 
-  it("nine concurrent requests all get the same response", async () => {
+  it("nine concurrent requests for /_cat/shards all get the same response", async () => {
     clock.ticksOnRead = true;
     const all = await Promise.all(Array.from({ length: 9 }, () => get("/_cat/shards")));
     expect(new Set(all.map(({ status }) => status))).toEqual(new Set([200]));
@@ -793,7 +793,7 @@ describe("long responses", () => {
   });
 });
 
-describe("?pretty", () => {
+describe("the query parameter ?pretty", () => {
   it.each(["/_cluster/health?pretty", "/_cat/nodes?format=json&pretty=true", "/nothing?pretty"])(
     "indents the JSON of %s and adds a final newline",
     async (path) => {
@@ -804,7 +804,7 @@ describe("?pretty", () => {
   );
 
   it.each(["/_cluster/health", "/_cluster/health?pretty=false"])(
-    "leaves the JSON on one line if it is absent or false: %s",
+    "is off for %s, so the JSON stays on one line",
     async (path) => {
       const { text } = await get(path);
       expect(text).not.toContain("\n");

@@ -24,7 +24,7 @@ it.each([
   ],
   ["shows 2048 bytes as 2kb", { current_max_bytes: 2_048 }, { current_max: "2kb" }],
   [
-    "adds nothing for unknown field names and for strings",
+    "adds no readable form for a string value or a field name without a known unit",
     { usage_nanos: 5, count: 7, limit_in_bytes: "9" },
     {},
   ],
@@ -32,7 +32,7 @@ it.each([
   expect(withReadable(given)).toEqual({ ...given, ...added });
 });
 
-it("?human adds readable fields inside lists and lazily built responses", () => {
+it("?human adds readable sizes to objects that are nested in the lists of a streamed response", () => {
   const copies = new LazyJson("[]", [["", { docs: [{ size_in_bytes: 1 }] }]]);
   const text = [...jsonPieces(withReadable(new LazyJson("{}", [["copies", copies]])), false)];
   expect(JSON.parse(text.join(""))).toEqual({

@@ -21,7 +21,7 @@ function ask(name: string, records: readonly unknown[], text = name): Uint8Array
   });
 }
 
-it("TextCache reuses a cached text until the records that it was built from change", () => {
+it("the cache of response texts reuses a text until the records that it was built from change", () => {
   const [one, other] = [{}, {}];
   expect(ask("a", [one], "first")).toEqual(bytesOf("first"));
   expect(ask("a", [one], "second")).toEqual(bytesOf("first"));
@@ -30,7 +30,7 @@ it("TextCache reuses a cached text until the records that it was built from chan
   expect(madeCount).toBe(3);
 });
 
-it("TextCache drops unused entries and keeps those in use", () => {
+it("the cache of response texts evicts only entries that were not read recently", () => {
   const record = {};
   ask("used", [record]);
   ask("unused", [record]);
@@ -43,7 +43,7 @@ it("TextCache drops unused entries and keeps those in use", () => {
   expect(madeCount).toBe(3);
 });
 
-it("TextCache does not store texts beyond its capacity", () => {
+it("the cache of response texts does not store a text that would exceed its total size limit", () => {
   const half = "x".repeat(keptTextsLengthMax / 2);
   for (let round = 0; round < 2; round += 1) {
     for (const name of ["a", "b", "c"]) ask(name, [], half);

@@ -43,15 +43,15 @@ async function turn(): Promise<void> {
   await new Promise((resolve) => setImmediate(resolve));
 }
 
-describe("LargeResponses", () => {
-  it("does not delay small responses, plain objects or cancelled calls", () => {
+describe("the throttle for large gRPC responses", () => {
+  it("does not delay a response that is small, not yet serialized, or cancelled", () => {
     const call = { origin: "a", signal: new AbortController().signal };
     expect(answers.waitToSend(Buffer.alloc(largeResponseBytes - 1), call)).toBeUndefined();
     expect(answers.waitToSend({ acknowledged: true }, call)).toBeUndefined();
     expect(answers.waitToSend(large, { ...call, signal: AbortSignal.abort() })).toBeUndefined();
   });
 
-  it("sends one response per event loop iteration, and skips stalled clients", async () => {
+  it("sends one response per event loop iteration, skipping clients that do not read", async () => {
     for (const origin of ["a", "a", "a", "b", "c"]) answer(origin);
     await Promise.resolve();
     expect(gone).toEqual(["a"]);
@@ -104,7 +104,7 @@ describe("a gRPC client that does not read its responses", () => {
     await harness.stop();
   });
 
-  it("uses little server memory, blocks no other client, and is disconnected", async () => {
+  it("is disconnected before it exhausts server memory or blocks other clients", async () => {
     const session = connect(`http://127.0.0.1:${String(harness.port)}`);
     onTestFinished(() => {
       session.destroy();

@@ -47,7 +47,7 @@ function ask(path: string, through = agent): Promise<Answer> {
   });
 }
 
-it("a stopping server answers one more request on an idle connection, then closes it", async () => {
+it("during shutdown, the HTTP server answers one last request on an idle keep-alive connection", async () => {
   expect((await ask("/livez")).connection).toBe("keep-alive");
   const stopped = server.stop(5000);
   const last = await ask("/livez");
@@ -57,7 +57,7 @@ it("a stopping server answers one more request on an idle connection, then close
   await expect(ask("/livez")).rejects.toThrow("ECONNREFUSED");
 });
 
-it("a stopping server answers a request that began before the stop", async () => {
+it("during shutdown, the HTTP server answers a request that was already in progress", async () => {
   const { socket: idle } = await ask("/livez");
   controlPlane.hasLeader = false;
   const slow = ask("/_cluster/state", new Agent());
@@ -69,7 +69,7 @@ it("a stopping server answers a request that began before the stop", async () =>
   await stopped;
 });
 
-it("a stopping server disconnects a request that exceeds the grace period", async () => {
+it("during shutdown, the HTTP server aborts a request that outlasts the grace period", async () => {
   controlPlane.hasLeader = false;
   const slow = ask("/_cluster/state").catch(String);
   await controlPlane.untilCallWaits();

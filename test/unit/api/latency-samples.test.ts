@@ -27,7 +27,7 @@ it.each([
     150,
   ],
   [
-    "is the highest finite bound if it lies in the +Inf bucket",
+    "is the highest finite bucket bound if the median lies in the histogram's +Inf bucket",
     [
       [0.1, 1],
       [Infinity, 10],
@@ -39,7 +39,7 @@ it.each([
   expect(median === null ? null : Math.round(median)).toBe(expected);
 });
 
-it("LatencySamples records one sample per interval and drops the oldest samples", async () => {
+it("the dashboard's latency history keeps a fixed number of samples, one for every 5 s", async () => {
   const clock = new VirtualClock();
   const metrics = createMetrics();
   const controlPlane = new FakeControlPlane(clock);

@@ -10,7 +10,7 @@ import { indexCreate } from "../../support/state/commands.js";
 import { wire } from "../../../src/net/protocol/load.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-it("LocalApi returns the same messages and errors as a call over gRPC", async () => {
+it("an in-process API call returns the same messages and errors as a call over gRPC", async () => {
   const clock = new VirtualClock();
   const controlPlane = new FakeControlPlane(clock);
   const api = new LocalApi(testDeps(controlPlane, clock));

@@ -44,7 +44,7 @@ afterEach(async () => {
   await app.close();
 });
 
-it("unread long responses time out, so that a waiting request can run", async () => {
+it("large HTTP responses that clients do not read time out, so that a queued request can run", async () => {
   const slow = await Promise.all(Array.from({ length: longResponsesMax }, () => fetch(url)));
   expect(slow.map(({ status }) => status)).toEqual(slow.map(() => 200));
   const next = fetch(url);
@@ -55,7 +55,7 @@ it("unread long responses time out, so that a waiting request can run", async ()
   await (await next).body?.cancel();
 });
 
-it("a long response frees its concurrency slot when the client disconnects", async () => {
+it("a large HTTP response stops counting towards the concurrency limit when its client disconnects", async () => {
   const aborter = new AbortController();
   const { signal } = aborter;
   const ask = (): Promise<Response> => fetch(url, { signal });
@@ -70,7 +70,7 @@ it("a long response frees its concurrency slot when the client disconnects", asy
   await next.body?.cancel();
 });
 
-it("a request gets status 429 if too many long responses are waiting", async () => {
+it("a request for a large HTTP response gets status 429 if the queue of such requests is full", async () => {
   const aborter = new AbortController();
   const { signal } = aborter;
   const count = longResponsesMax + longResponsesWaitingCountMax;

@@ -9,7 +9,7 @@ import { createIndex } from "../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
-it("health and allocation explain show a 30 min delay after 2 of 5 nodes are lost", async () => {
+it("the REST API shows that replica allocation is delayed by 30 min after 2 of 5 nodes fail at once", async () => {
   const cluster = StateFixture.withNodes(5);
   cluster.ok({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
   createIndex(cluster, "logs", { numberOfReplicas: 3, delayedTimeoutMs: 60_000 });

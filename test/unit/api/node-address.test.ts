@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { hostOf } from "../../../src/base/host-port.js";
 import { resolveNodeHost } from "../../../src/api/operations/node-registration.js";
 
-describe("the stored host of a registering node", () => {
+describe("the address that a master stores for a registering node", () => {
   const remote = { peerHost: "10.1.2.3", advertiseHost: "10.1.2.1" };
   it.each([
     ["the IP address that the node sends", { claimed: "10.9.9.9", ...remote }, "10.9.9.9"],
@@ -44,7 +44,7 @@ describe("the stored host of a registering node", () => {
       "127.0.0.1",
     ],
     [
-      "127.0.0.1 if the node connects from loopback and the master advertises 0.0.0.0",
+      "127.0.0.1 if the node uses loopback and the master advertises 0.0.0.0",
       { claimed: "0.0.0.0", peerHost: "127.0.0.1", advertiseHost: "0.0.0.0" },
       "127.0.0.1",
     ],
@@ -58,14 +58,14 @@ describe("the stored host of a registering node", () => {
   });
 });
 
-describe("hostOf", () => {
+describe("parsing of a caller's address", () => {
   it.each([
     ["10.0.0.1:5000", "10.0.0.1"],
     ["::ffff:10.0.0.1:5000", "10.0.0.1"],
     ["::1:5000", "::1"],
     ["[fd00::1]:5000", "fd00::1"],
     ["unknown", "unknown"],
-  ])("extracts the host from the peer address %j", (peer, host) => {
+  ])("extracts the host from %j", (peer, host) => {
     expect(hostOf(peer)).toBe(host);
   });
 });

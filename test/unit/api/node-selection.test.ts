@@ -36,7 +36,7 @@ it.each([
   ["the masters", "cluster_manager:true", "m1 m2"],
   ["the nodes without a role", "coordinating_only:true", "proxy"],
   ["data nodes without the ingest role", "data:true,ingest:false", "data-1"],
-  ["no node, because it only excludes", "data:false", ""],
+  ["no node, because it has an exclusion but no inclusion", "data:false", ""],
   ["all nodes except data nodes", "_all,data:false", "m1 m2 proxy"],
   ["all nodes except those that match m*", "_all,-m*", "data-1 data-2 proxy"],
 ])('the node filter "$1" selects %s', (_case, expression, ids) => {
@@ -44,7 +44,7 @@ it.each([
   expect(found.join(" ")).toBe(ids);
 });
 
-it("a role filter is rejected if its value is neither true nor false", () => {
+it("a node filter by role, such as data:yes, is rejected unless its value is true or false", () => {
   expect(() => runToEnd(selectNodes(nodes, "data:yes"))).toThrow(
     "only [true] or [false] are allowed",
   );
@@ -56,6 +56,6 @@ it.each([2, 100_000])("a node filter treats %i leading dashes as one dash", (cou
   expect(runToEnd(selectNodes(nodes, "-".repeat(count)))).toEqual([]);
 });
 
-it("selectNodes yields after each item of a comma-separated filter", () => {
+it("node selection can yield to the event loop after each item of a comma-separated node filter", () => {
   expect(countedSteps(selectNodes(nodes, "a*,".repeat(100))).stepsCount).toBe(100);
 });

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 
 import { isCollectingGarbage } from "../../../src/api/slicer.js";
 
-it("isCollectingGarbage reports the start and end of a major garbage collection", async () => {
+it("the master detects the start and the end of a major garbage collection", async () => {
   expect(isCollectingGarbage()).toBe(false);
   const kept: object[][] = [];
   const grow = async (until: () => boolean): Promise<void> => {

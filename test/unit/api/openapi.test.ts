@@ -57,7 +57,7 @@ describe("the OpenAPI document", () => {
     ).toEqual(served.sort());
   });
 
-  it("documents supported parameters, and does not mark them as having no effect", () => {
+  it("describes supported parameters, such as group_by of /_tasks, without the note 'no effect'", () => {
     const byRoute = new Map(operations());
     const descriptionOf = (route: string, name: string): unknown =>
       byRoute.get(route)?.parameters?.find((one) => one["name"] === name)?.["description"];
@@ -72,7 +72,7 @@ describe("the OpenAPI document", () => {
     }
   });
 
-  it("describes the purpose, input and answer of each operation", () => {
+  it("describes the purpose, parameters and responses of each operation", () => {
     for (const [route, { summary, parameters = [], responses }] of operations()) {
       expect(summary, route).toMatch(/^[A-Z`].{3,}/);
       const { content } = responses["200"] ?? responses["202"] ?? responses["404"] ?? {};

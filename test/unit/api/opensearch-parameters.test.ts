@@ -90,7 +90,7 @@ describe("OpenSearch query parameters", () => {
     },
   );
 
-  it("expand_wildcards, forbid_closed_indices and ?index change the selected indices", async () => {
+  it("?expand_wildcards, ?forbid_closed_indices and ?index control which indices a request covers", async () => {
     const ask = async (path: string): Promise<unknown> => (await http.sendJson(`GET ${path}`)).json;
     const indices = async (path: string): Promise<string[]> => {
       return Object.keys(((await ask(path)) as { indices: object }).indices);

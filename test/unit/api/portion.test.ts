@@ -20,7 +20,7 @@ function sent(pieces: readonly Piece[]): { readonly text: string; readonly count
   return { text, count: taken.length };
 }
 
-describe("ChunkBuffer", () => {
+describe("the buffer that groups an HTTP response into chunks", () => {
   it.each<[string, readonly Piece[]]>([
     ["an empty input", []],
     ["an empty string", [""]],
@@ -30,7 +30,7 @@ describe("ChunkBuffer", () => {
     ["a string longer than a chunk", ["a", long.repeat(10), "b"]],
     ["a buffer longer than a chunk", ["a", Buffer.from(long.repeat(10)), "b"]],
     ["many long strings", Array.from({ length: 50 }, (_, at) => `${String(at)}${long}`)],
-  ])("preserves the content and order of %s", (_, pieces) => {
+  ])("outputs exactly the bytes that it was given, for %s", (_, pieces) => {
     const expected = Buffer.concat(pieces.map((piece) => Buffer.from(piece))).toString();
     expect(sent(pieces).text).toBe(expected);
   });

@@ -13,7 +13,7 @@ function reasons(controlPlane: FakeControlPlane, status: Partial<MemberStatus>):
   return checks.flatMap(({ reason }) => (reason === "" ? [] : [reason]));
 }
 
-it("a member without a leader reports why it has none", () => {
+it("the readiness probe of a master without a leader includes the reason why the master is waiting", () => {
   const controlPlane = new FakeControlPlane(new VirtualClock());
   expect(reasons(controlPlane, {})).toEqual([]);
   controlPlane.leaderView = { ...controlPlane.leaderView, nodeId: "", isSelf: false };

@@ -6,7 +6,7 @@ import { indexCreate } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
 describe("query parameter parsing", () => {
-  it("uses the last value of a repeated parameter, and rejects an unknown parameter", () => {
+  it("accepts only known parameters, using the last value of a repeated one", () => {
     expect(queryOf({ level: ["a", "b"], pretty: "" }, ["level"])).toEqual({
       level: "b",
       pretty: "",
@@ -21,7 +21,7 @@ describe("query parameter parsing", () => {
     }
   });
 
-  it("matches enum values case-insensitively, and rejects other values", () => {
+  it("accepts only the listed values of an enum parameter, in any letter case", () => {
     expect(choiceOf({ s: "Green" }, "s", ["green", "red"])).toBe("green");
     expect(choiceOf({}, "s", ["green", "red"])).toBeUndefined();
     expect(() => choiceOf({ s: "blue" }, "s", ["green", "red"])).toThrow("[blue]");
@@ -55,7 +55,7 @@ describe("query parameter parsing", () => {
   });
 });
 
-describe("selectIndices", () => {
+describe("resolving an index expression", () => {
   const select = (expression: string, among: readonly string[]): readonly string[] => {
     const cluster = new StateFixture();
     for (const name of among) cluster.ok(indexCreate(name));
@@ -69,7 +69,7 @@ describe("selectIndices", () => {
   it.each([
     ["selects an index by name", "metrics", ["metrics"]],
     ["selects indices by prefix", "logs-*", ["logs-1", "logs-2"]],
-    ["sorts the indices of a list", "metrics,logs-2", ["logs-2", "metrics"]],
+    ["returns the listed indices sorted by name", "metrics,logs-2", ["logs-2", "metrics"]],
     ["selects every index", "_all", ["a.b", "logs-1", "logs-2", "metrics"]],
     ["matches a wildcard inside a name", "a*b", ["a.b"]],
     ["selects nothing if a pattern has no match", "x*", []],
@@ -78,7 +78,7 @@ describe("selectIndices", () => {
     ["applies inclusions and exclusions in order", "logs-1,*2,-logs-*,logs-2", ["logs-2"]],
     ["treats a dot as a literal character", "a.*", ["a.b"]],
     ["matches a pattern that starts with a wildcard", "*g*-*1", ["logs-1"]],
-    ["does not let the prefix and suffix of a pattern overlap", "metrics*s", []],
+    ["does not match one character of a name both before and after a wildcard", "metrics*s", []],
     ["matches two wildcards inside a name", "m*t*s", ["metrics"]],
   ])("%s: %j", (_case, expression, selected) => {
     expect(select(expression, names)).toEqual(selected);

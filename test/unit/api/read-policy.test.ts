@@ -12,8 +12,8 @@ class HastyClock extends VirtualClock {
   }
 }
 
-describe("a read with the default consistency", () => {
-  it("returns stale state without a leader, even if its timeout fires early", async () => {
+describe("a cluster state read with the default consistency", () => {
+  it("returns stale state if no leader appears, even if the wait timer fires early", async () => {
     const clock = new HastyClock();
     const controlPlane = new FakeControlPlane(clock);
     controlPlane.hasLeader = false;

@@ -48,20 +48,20 @@ it.each([
     [...["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"], "primary n1>n3 PEER runs"],
   ],
   [
-    "an EXISTING_STORE recovery for a stale primary",
+    "an EXISTING_STORE recovery for a primary that is allocated from a stale copy",
     "stale primary initializing",
     ["primary >n3 EXISTING_STORE runs"],
   ],
   [
-    "an EMPTY_STORE recovery for a forced empty primary",
+    "an EMPTY_STORE recovery for a primary that is force-allocated as empty",
     "empty primary initializing",
     ["primary >n3 EMPTY_STORE runs"],
   ],
-] as const)("recoveriesOf lists %s", (_case, situation, texts) => {
+] as const)("the shard recovery list shows %s", (_case, situation, texts) => {
   expect(recoveriesIn(situation, () => undefined)).toEqual(texts);
 });
 
-it("a moved primary recovers from its previous node, and a moved replica from the primary", () => {
+it("the recovery source of a relocated copy is the node that held the primary before the move", () => {
   expect(recoveriesIn("primary moving", completeMove)).toEqual([
     "replica n3>n2 PEER done",
     "primary n1>n3 PEER done",
@@ -83,7 +83,7 @@ it.each([
   ["once", [1], ["replica >n1 EMPTY_STORE done", "primary n1>n2 PEER done"]],
   ["twice", [1, 0], ["primary >n1 EMPTY_STORE done", "replica n1>n2 PEER done"]],
 ])(
-  "each copy keeps its recovery source after primary and replica swap roles %s",
+  "each shard copy keeps its listed recovery source after primary and replica swap roles %s",
   (_case, slots, texts) => {
     const swap = (cluster: StateFixture): void => {
       for (const slot of slots)

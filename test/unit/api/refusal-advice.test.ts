@@ -11,7 +11,7 @@ import { StateFixture } from "../../support/state/state-fixture.js";
 
 const ref = { indexName: "logs", shard: 0 };
 
-it("allocation advice points to the node's log only if the node has rejected the shard", () => {
+it("the advice for an unassigned shard refers to a data node's log only if that node rejected the shard", () => {
   const cluster = StateFixture.withNodes(1);
   createIndex(cluster, "logs", { numberOfReplicas: 0 });
   const textsWith = (isRefused: boolean): readonly (string | undefined)[] => {

@@ -6,7 +6,7 @@ import { messages } from "../../../src/net/protocol/load.js";
 import { limits } from "../../../src/state/limits.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
-it("firstFields returns a protobuf message unchanged if it is short or malformed", () => {
+it("truncating a protobuf message to N fields leaves a shorter or malformed message unchanged", () => {
   for (const bytes of [
     messages.ClusterStateResponse.serialize({ version: 2 ** 40, cluster_name: "a".repeat(300) }),
     Buffer.from([0x09, 1, 2, 3, 4, 5, 6, 7, 8, 0x0d, 1, 2, 3, 4]),
@@ -18,7 +18,7 @@ it("firstFields returns a protobuf message unchanged if it is short or malformed
   }
 });
 
-it("firstFields keeps only the given number of protobuf fields, of any wire type", () => {
+it("truncating a protobuf message to N fields keeps exactly the first N, of any wire type", () => {
   const fields = [
     [0x08, 0x80, 0x01],
     [0x12, 0x02, 0x08, 0x08],
@@ -33,7 +33,7 @@ it("firstFields keeps only the given number of protobuf fields, of any wire type
   }
 });
 
-it("CreateIndex rejects too many nested items, but accepts the largest valid mapping", async () => {
+it("the limit of 24000 list and map items per gRPC request admits the largest valid mapping", async () => {
   const harness = new GrpcHarness();
   await harness.start();
   const fields = (count: number): Record<string, { type: string }> =>

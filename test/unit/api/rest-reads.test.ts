@@ -87,7 +87,7 @@ describe("GET /{index}", () => {
     expect((await ask("/gone*?allow_no_indices=false")).status).toBe(404);
   });
 
-  it("returns settings as strings, and supports flat_settings and include_defaults", async () => {
+  it("returns settings as strings, in the form that flat_settings and include_defaults select", async () => {
     const { json } = await ask("/logs/_settings");
     const settings = { index: { number_of_shards: "2", number_of_replicas: "1" } };
     expect(json).toMatchObject({ logs: { settings } });
@@ -103,7 +103,7 @@ describe("GET /{index}", () => {
 });
 
 describe("/_cluster/state", () => {
-  it("contains only the requested parts", async () => {
+  it("contains only the sections that the path names, such as routing_table", async () => {
     const { json } = await ask("/_cluster/state/master_node,routing_table,blocks/logs");
     expect(Object.keys(json)).toEqual([
       ...["cluster_name", "cluster_uuid", "master_node", "blocks", "routing_table"],
@@ -127,7 +127,7 @@ describe("/_cluster/state", () => {
     expect(Object.keys(none.json)).toEqual(["cluster_name", "cluster_uuid"]);
   });
 
-  it("groups the copies by node, and shows closed indices as blocked", async () => {
+  it("includes routing_nodes and the blocks of closed indices by default", async () => {
     controlPlane.accept({ kind: "index.state", name: "other", state: "closed" });
     const { json } = await ask("/_cluster/state");
     expect(json).toMatchObject({
@@ -140,7 +140,7 @@ describe("/_cluster/state", () => {
     expect(unassigned).toHaveLength(4);
   });
 
-  it("waits for wait_for_metadata_version, and reports a timeout", async () => {
+  it("blocks until wait_for_metadata_version is reached or wait_for_timeout expires", async () => {
     const { version } = controlPlane.state;
     const path = `/_cluster/state/version?wait_for_metadata_version=${String(version + 1)}`;
     const waiting = ask(`${path}&wait_for_timeout=5s`);
@@ -194,7 +194,7 @@ describe("/_cluster/health/{pattern}", () => {
     ["wait_for_status=red", 200],
     ["wait_for_no_relocating_shards=true", 200],
   ])(
-    "is red if allow_no_indices=false finds no index: %s returns %i",
+    "with allow_no_indices=false and no matching index, ?%s returns %i with health red",
     async (condition, status) => {
       const got = await ask(
         `/_cluster/health/none-*?allow_no_indices=false&timeout=0&${condition}`,
@@ -204,8 +204,8 @@ describe("/_cluster/health/{pattern}", () => {
   );
 });
 
-describe("statistics", () => {
-  it("health with level=awareness_attributes counts shards per zone", async () => {
+describe("statistics APIs", () => {
+  it("/_cluster/health?level=awareness_attributes counts shards per zone", async () => {
     const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
     controlPlane.accept({ kind: "cluster.settings", changes });
     const { attributes } = nodeRegister("n2");
@@ -273,7 +273,7 @@ describe("statistics", () => {
 });
 
 describe("/_cluster/allocation/explain", () => {
-  it("explains the requested copy, or an unassigned copy if there is no body", async () => {
+  it("explains the shard copy that the body names, or any unassigned copy if there is no body", async () => {
     const wrong = await post("/_cluster/allocation/explain", { index: "logs", shard: 0 });
     const type = "action_request_validation_exception";
     expect(wrong).toMatchObject({ status: 400, json: { error: { type } } });
@@ -293,7 +293,7 @@ describe("/_cluster/allocation/explain", () => {
 });
 
 describe("POST /_search", () => {
-  it("returns the document count for size 0, and status 501 for a query", async () => {
+  it("is served by a master only as a document count (size 0, no query)", async () => {
     const { status, json } = await post("/_search", { size: 0 });
     expect(status).toBe(200);
     expect(json).toMatchObject({ hits: { total: { value: 12, relation: "eq" }, hits: [] } });
@@ -316,7 +316,7 @@ it.each([
   expect(json).toMatchObject(body);
 });
 
-it("every _cat table returns JSON and lists its columns with ?help", async () => {
+it("every _cat table supports ?format=json and ?help", async () => {
   const { text } = await ask("/_cat");
   const paths = text.split("\n").filter((path) => path !== "" && !path.includes("{"));
   expect(paths.length).toBeGreaterThan(15);

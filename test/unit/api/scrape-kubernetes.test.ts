@@ -33,7 +33,7 @@ async function samples(
   return lines.filter((line) => line.startsWith(prefix));
 }
 
-it("Kubernetes mode exports its own metrics, and none of Raft, the WAL or the disk", async () => {
+it("a master that stores its log in Kubernetes exports Kubernetes metrics instead of Raft and disk metrics", async () => {
   const own = { kubernetesStats: () => figures };
   for (const prefix of ["quidditch_master_raft", "quidditch_master_wal", "quidditch_data_disk"]) {
     expect(await samples(prefix, own)).toEqual([]);
@@ -50,7 +50,7 @@ it("Kubernetes mode exports its own metrics, and none of Raft, the WAL or the di
   ]);
 });
 
-it("the Kubernetes metrics have no samples before the master has joined", async () => {
+it("a master that stores its log in Kubernetes exports no Kubernetes metrics until it joins the cluster", async () => {
   const own = { kubernetesStats: () => undefined };
   expect(await samples("quidditch_master_kubernetes", own)).toEqual([]);
 });

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { prioritizeWrite, Slicer } from "../../../src/api/slicer.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-it("Slicer runs one step per event loop iteration, in round-robin order of the tasks", async () => {
+it("time slicing runs concurrent tasks in round-robin order, one step per event loop iteration", async () => {
   const clock = new VirtualClock();
   clock.ticksOnRead = true;
   const slices: string[] = [];
@@ -26,7 +26,7 @@ it("Slicer runs one step per event loop iteration, in round-robin order of the t
   expect(slices.map((slice) => slice[0]).join("")).toBe("abcabcabc");
 });
 
-it("Slicer prefers short tasks, but long tasks still progress", async () => {
+it("time slicing of the event loop prefers short tasks without starving long tasks", async () => {
   const clock = new VirtualClock();
   clock.ticksOnRead = true;
   const ended: string[] = [];
@@ -48,7 +48,7 @@ it("Slicer prefers short tasks, but long tasks still progress", async () => {
   expect(shortBefore).toBeLessThan(120);
 });
 
-it("Slicer starts only a few tasks per event loop iteration if 100 arrive at once", async () => {
+it("time slicing starts only a few tasks per event loop iteration if 100 tasks arrive at once", async () => {
   const clock = new VirtualClock();
   clock.ticksOnRead = true;
   const countsByTurn = new Map<number, number>();
@@ -70,7 +70,7 @@ it("Slicer starts only a few tasks per event loop iteration if 100 arrive at onc
   expect(Math.max(...countsByTurn.values())).toBeLessThan(10);
 });
 
-it("Slicer pauses longer between the steps of a task while a write is in progress", async () => {
+it("time slicing pauses a long task for more event loop iterations while a write request is in progress", async () => {
   const clock = new VirtualClock();
   clock.ticksOnRead = true;
   let turnsCount = 0;

@@ -54,7 +54,7 @@ function withCopies(record: IndexRecord, copies: readonly ShardCopy[]): IndexRec
   return { ...record, shards: record.shards.map((shard) => ({ ...shard, copies })) };
 }
 
-describe("the encoded routing of an index", () => {
+describe("the serialized routing table of an index", () => {
   const base = { slot: 0, role: "primary" as const, allocationId: "a" };
   const states: [string, ShardCopy, string, string][] = [
     ["started", { ...base, state: "STARTED", nodeId: "n1" }, "n1", "STARTED"],
@@ -89,7 +89,7 @@ describe("the encoded routing of an index", () => {
     ],
   ];
 
-  it.each(states)("is valid protobuf if a copy is %s", (_what, copy, nodeId, state) => {
+  it.each(states)("is valid protobuf if a shard copy is %s", (_what, copy, nodeId, state) => {
     const original = largeState({ indices: 1, shardsPerIndex: 300, nodes: 3 });
     const record = original.indices.get(indexNameOf(0));
     if (record === undefined) throw new Error("the index was made");
@@ -153,7 +153,7 @@ describe("a GetClusterState response", () => {
 });
 
 describe("a cached GetClusterState response", () => {
-  it("is reused until the state or the stale flag changes", async () => {
+  it("is reused until the cluster state changes or is marked as stale", async () => {
     const state = largeState({ indices: 5, shardsPerIndex: 3, nodes: 2 });
     const { answers } = newAnswers();
     const first = await answers.response(viewOf(state), all);

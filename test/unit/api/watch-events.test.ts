@@ -31,7 +31,7 @@ function fieldCounts(events: Iterable<Buffer | undefined> = []): Record<string, 
   );
 }
 
-it("watch events carry the right mapping for each index, for every watcher", () => {
+it("every watcher of the cluster state receives each index with its complete mapping", () => {
   const plane = new FakeControlPlane(new VirtualClock());
   plane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
   const counts = Object.fromEntries(
@@ -51,7 +51,7 @@ it("watch events carry the right mapping for each index, for every watcher", () 
 }, 30_000);
 
 it.each([1, 1000])(
-  "cached watch events do not keep old cluster states in memory (%i-field mapping)",
+  "cached watch events about an index with a %i-field mapping do not keep old cluster states in memory",
   async (fieldsCount) => {
     const encoded = (): { changes: unknown; states: WeakRef<object>[] } => {
       const { state: before } = new FakeControlPlane(new VirtualClock());

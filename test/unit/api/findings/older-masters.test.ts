@@ -37,7 +37,7 @@ afterAll(() => {
   server.forceShutdown();
 });
 
-it("a plain-text problem from an older master becomes a master_report finding", async () => {
+it("a problem that a master of an older release reports as plain text becomes a structured finding", async () => {
   const link = new GrpcMemberLink(systemClock, undefined);
   onTestFinished(() => {
     link.close();
@@ -47,7 +47,7 @@ it("a plain-text problem from an older master becomes a master_report finding", 
   });
 });
 
-it("the status command shows findings even if an older master lacks ListFindings", async () => {
+it("the status command lists problems even if the master's release lacks the ListFindings RPC", async () => {
   const { text } = await runStatus(port, "--json");
   expect(JSON.parse(text)).toMatchObject({
     findings: [

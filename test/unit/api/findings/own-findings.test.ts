@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 
 import { ownFindings } from "../../../../src/api/findings/master-findings.js";
 
-it("the finding cluster_moving suggests no command", () => {
+it("the notice that a cluster is moving between Raft and Kubernetes suggests no command to run", () => {
   const deps = { memberStatus: () => ({}), moveAdmin: { isMoving: true } };
   const found = ownFindings(deps as unknown as Parameters<typeof ownFindings>[0]);
   expect(found).toMatchObject([{ kind: "cluster_moving", commands: [] }]);
@@ -17,29 +17,29 @@ it.each([
   ["master_waiting", "it is waiting to join the cluster", { waitsBecause: "no peer responds" }, {}],
   [
     "master_state_differs",
-    "another master has a different state",
+    "its cluster state differs from another master's",
     { selfCheck: { differingMembersCount: 1 } },
     {},
   ],
   [
     "old_master",
-    "it has rejected a peer whose data predates a restore",
+    "it has rejected a peer with data from before the cluster was restored",
     oldMasters(false),
     { severity: "critical" },
   ],
   [
     "old_master",
-    "a peer whose data predates a restore is about to rejoin",
+    "a peer with data from before the cluster was restored is about to rejoin",
     oldMasters(true),
     { severity: "warning" },
   ],
-])("a master reports the finding %s if %s", (kind, _situation, status, rest) => {
+])("a master reports a problem of kind %s if %s", (kind, _situation, status, rest) => {
   const deps = { memberStatus: () => status };
   const found = ownFindings(deps as unknown as Parameters<typeof ownFindings>[0]);
   expect(found).toMatchObject([{ kind, ...rest }]);
 });
 
-it("a peer with an unknown CA is reported as peer_distrusted, not as master_warning", () => {
+it("a master reports a peer with an unknown CA as a distrusted peer, not as a general warning", () => {
   const deps = {
     memberStatus: () => ({}),
     warnings: () => ["m2 has an unknown CA", "the clock is wrong"],

@@ -30,7 +30,7 @@ function refusedAfter(
 const plain = { reason: "it speaks plain text" };
 
 it.each([
-  ["a known node without TLS", plain, ["n1"], "warning", "the API requires TLS"],
+  ["a registered node that does not use TLS", plain, ["n1"], "warning", "the API requires TLS"],
   ["an unknown host", { ...plain, host: "10.0.0.9" }, ["10.0.0.9"], "info", "10.0.0.9 are refused"],
   [
     "a node with a revoked certificate",
@@ -61,17 +61,17 @@ it.each([
     5,
     { reason: "revoked", subject: "quidditch://c/client/ann" },
   ],
-])("a master does not report failed connections from %s", (_name, times, peer) => {
+])("a master does not report a rejected data node for failed connections from %s", (_name, times, peer) => {
   expect(refusedAfter(times, peer).refused.findings([node as NodeRecord])).toEqual([]);
 });
 
-it("the finding about a rejected node is gone 31 s after its last connection attempt", () => {
+it("a master no longer reports a rejected data node 31 s after the node's last connection attempt", () => {
   const { refused, clock } = refusedAfter(3, plain);
   clock.nowMs = 31_000;
   expect(refused.findings([node as NodeRecord])).toEqual([]);
 });
 
-it("a finding names a node whose registration is rejected, until the node registers", () => {
+it("a master reports a node whose registration keeps failing, until that node registers", () => {
   const { refused } = refusedAfter(0, plain);
   const error = { message: "node [n3] still answers at its registered address" };
   const denied = { name: "RegisterNode", peer: "10.0.0.3:4711", caller: { nodeId: "n3" }, error };

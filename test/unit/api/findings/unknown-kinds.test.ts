@@ -5,7 +5,7 @@ import { hasFlag } from "../../../../src/base/finding-kinds.js";
 import type { Finding__Output } from "../../../../src/generated/quidditch/master/Finding.js";
 
 it.each(["kind_of_a_newer_release", "constructor"])(
-  "a finding of an unknown kind survives a protobuf round trip (kind: %j)",
+  "a problem report of the unknown kind %j survives a protobuf round trip",
   (kind) => {
     const content = { kind, subjects: ["m1"], text: "New", advice: "Wait", since_ms: 7 };
     const message = { ...content, consequences: [], commands: [], severity: "SEVERITY_NEW" };

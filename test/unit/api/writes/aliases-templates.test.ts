@@ -58,7 +58,7 @@ describe("POST /_aliases", () => {
     expect(index("a2").aliases).not.toHaveProperty("b");
   });
 
-  it("removes existing aliases, also by pattern", async () => {
+  it("removes the aliases that match a wildcard pattern", async () => {
     await create("a", { aliases: { x1: {}, x2: {}, y: {} } });
     await done("POST /_aliases", { actions: [{ remove: { index: "a", alias: "x*" } }] });
     expect(Object.keys(index("a").aliases)).toEqual(["y"]);
@@ -135,7 +135,7 @@ describe("index templates", () => {
     await done("PUT /_index_template/low", low);
   });
 
-  it("a template is merged with its components, and the index request overrides both", async () => {
+  it("the body of a create-index request overrides the index template and its component templates", async () => {
     const made = await create("logs-1", {
       settings: { refresh_interval: "1s" },
       mappings: { properties: { id: { type: "long" }, n: { type: "text" } } },
@@ -236,7 +236,7 @@ describe("index templates", () => {
   });
 });
 
-describe("doOverlap", () => {
+describe("the check whether two index patterns can match the same name", () => {
   it.each([
     ["a*", "*b", true],
     ["a*", "b*", false],
@@ -246,7 +246,7 @@ describe("doOverlap", () => {
     ["logs-*", "logs", false],
     ["a*b*c", "ac", false],
     ["*", "", true],
-  ])("returns $2 for the index patterns %j and %j", (one, other, expected) => {
+  ])("returns $2 for %j and %j", (one, other, expected) => {
     expect([doOverlap(one, other), doOverlap(other, one)]).toEqual([expected, expected]);
   });
 });

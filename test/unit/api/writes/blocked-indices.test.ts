@@ -18,7 +18,7 @@ afterEach(async () => {
 
 it.each([
   [
-    "changes, but can be read",
+    "changes but not reads",
     "read_only",
     ["DELETE /a", "DELETE /*", "POST /a/_close", "PUT /a/_alias/x"],
     "GET /a",
@@ -49,7 +49,7 @@ it.each([
   expect((await http.sendJson("PUT /a/_settings", removal)).status).toBe(200);
 });
 
-it("a write block is stored but rejects no request, as masters write no documents", async () => {
+it("an index with a write block accepts metadata reads, alias changes and deletion", async () => {
   expect((await http.sendJson("PUT /a/_block/write")).status).toBe(200);
   const { custom } = http.controlPlane.state.indices.get("a")?.settings ?? {};
   expect(custom).toMatchObject({ "index.blocks.write": "true" });

@@ -60,12 +60,12 @@ describe("request body parsing", () => {
 
   it.each([
     [
-      "curl's default Content-Type",
+      "curl's default Content-Type, application/x-www-form-urlencoded",
       "{}",
       "application/x-www-form-urlencoded",
       /^406 .*\[application\/json\]/,
     ],
-    ["text/plain, which needs no CORS preflight", "{}", "text/plain", /^406 .*text\/plain/],
+    ["text/plain, which any web page can send cross-origin", "{}", "text/plain", /^406 .*text\/plain/],
     ["a missing Content-Type", "{}", undefined, /^406 Content-Type header \[\] is not/],
     ["a Content-Type without a slash", "{}", "json", /^400 .*\[json\]/],
     ["truncated JSON", '{"settings":', json, /^400 the request body is not JSON: /],
@@ -77,9 +77,9 @@ describe("request body parsing", () => {
       "application/yaml",
       /^400 .* not YAML: line 2, column 1: the key \[a\]/,
     ],
-    ["YAML with an alias", "a: &a [1]\nb: *a", "application/yaml", /^400 .* not YAML: /],
+    ["YAML that refers to an anchor (*a)", "a: &a [1]\nb: *a", "application/yaml", /^400 .* not YAML: /],
     ["deeply nested JSON", `${"[".repeat(5_000)}${"]".repeat(5_000)}`, json, /^400 .*100 levels/],
-    ["70 kB of YAML", `a: ${"x".repeat(70_000)}`, "application/yaml", /^400 .*send JSON/],
+    ["a 70 kB YAML body as too large", `a: ${"x".repeat(70_000)}`, "application/yaml", /^400 .*send JSON/],
   ])("rejects %s", (_what, text, type, reason) => {
     expect(refusal(text, type)).toMatch(reason);
   });
@@ -94,15 +94,15 @@ describe("comments in JSON", () => {
     expect(parse(text, json)).toEqual({ a: 1 });
   });
 
-  it("do not start inside a string", () => {
+  it("are not recognized inside a string literal", () => {
     expect(parse('{"//":"/* \\" */"}', json)).toEqual({ "//": '/* " */' });
   });
 
   it.each([
     ["an unterminated comment", '{"a":1/*', "line 1, column 7: a comment has no end"],
-    ["a single slash", '{"a":1/2}', "line 1, column 7: unexpected `/`; start a comment with"],
+    ["a single slash instead of //", '{"a":1/2}', "line 1, column 7: unexpected `/`; start a comment with"],
     [
-      "a comment that starts with #",
+      "a #-style comment",
       '{"a":1 # x\n}',
       "line 1, column 8: unexpected `#`; remove the comment",
     ],
@@ -111,7 +111,7 @@ describe("comments in JSON", () => {
       '{"a":1, /*\n*/ }',
       "line 2, column 4: unexpected `}`; remove the comma before it",
     ],
-  ])("the syntax error has the right line and column for %s", (_case, text, reason) => {
+  ])("cause a syntax error with the exact position if the text has %s", (_case, text, reason) => {
     expect(refusal(text, json)).toContain(reason);
   });
 });
@@ -177,7 +177,7 @@ describe("the YAML parser", () => {
     );
   });
 
-  it.each([1, 62, 63, 64, 65, 128])("detects a syntax error after list item %i", (count) => {
+  it.each([1, 62, 63, 64, 65, 128])("detects a syntax error that follows %i valid list item(s)", (count) => {
     const start = `v: [${"1,".repeat(count)}`;
     expect(parse(`${start}]`, yaml)).toEqual({ v: Array.from({ length: count }, () => 1) });
     for (const end of [",1]", '"a" "b"]', "1", ".inf]", "{[a]: 1}]", "]]", "]\n---\nb: 1"]) {
@@ -199,7 +199,7 @@ describe("the YAML parser", () => {
     }
   });
 
-  it("reports exactly one line and column for a syntax error", () => {
+  it("states the position of a syntax error only once in the error message", () => {
     expect(refusal("a:\n  b: [1,,2]", yaml)).toMatch(/^400 [^:]*: line 2, column 9: [^:]*$/);
   });
 
@@ -217,7 +217,7 @@ describe("the YAML parser", () => {
   });
 });
 
-describe("parsing of a large body", () => {
+describe("parsing of a large request body", () => {
   const count = 10_000;
   const list = { v: Array.from({ length: count }, () => 1) };
   const map = Object.fromEntries(list.v.map((one, at) => [at.toString(36), one]));
@@ -236,7 +236,7 @@ describe("parsing of a large body", () => {
   );
 
   it.each(["json", "cbor", "smile"] as const)(
-    "accepts %s with many characters to escape",
+    "accepts %s with a string of 150000 newlines and emoji",
     (format) => {
       const value = { v: "\n😀".repeat(150_000) };
       expect(parse(encodedWhole(value, format, false), `application/${format}`)).toEqual(value);
@@ -244,7 +244,7 @@ describe("parsing of a large body", () => {
   );
 
   it.each(["cbor", "smile"] as const)(
-    "rejects %s that exceeds the size limit once control characters are escaped",
+    "rejects %s that would exceed the body size limit when converted to JSON",
     (format) => {
       const text = "\u0001".repeat(1_000_000);
       for (const value of [{ v: text }, { [text]: 1 }]) {

@@ -82,7 +82,7 @@ describe("POST /_cluster/reroute", () => {
   const copyState = (): string | undefined =>
     http.controlPlane.state.indices.get("logs")?.shards[0]?.copies[0]?.state;
 
-  it("executes allocate_empty_primary and cancel, and supports dry_run", async () => {
+  it("executes the commands allocate_empty_primary and cancel, unless dry_run is set", async () => {
     const dry = await http.sendJson(
       "POST /_cluster/reroute?dry_run=true&explain=true&metric=none",
       onto("n1", { accept_data_loss: true }),
@@ -112,7 +112,7 @@ describe("POST /_cluster/reroute", () => {
     expect(copyState()).toBe("UNASSIGNED");
   });
 
-  it("returns the routing table if there is no body, and accepts retry_failed", async () => {
+  it("accepts a request without a body, with or without retry_failed", async () => {
     const looked = await http.sendJson("POST /_cluster/reroute");
     expect(looked).toMatchObject({
       status: 200,
@@ -141,12 +141,12 @@ describe("POST /_cluster/reroute", () => {
       "unknown command [mvoe] in [commands[0]]",
     ],
     [
-      "a move has no shard",
+      "a move command omits `shard`",
       { commands: [{ move: { index: "logs" } }] },
       "[commands[0].move.shard] is required",
     ],
     [
-      "a shard is not a number",
+      "`shard` is not a number",
       { commands: [{ move: { index: "logs", shard: "a", from_node: "a", to_node: "b" } }] },
       '[commands[0].move.shard] must be a number, not [\\"a\\"]',
     ],
@@ -155,7 +155,7 @@ describe("POST /_cluster/reroute", () => {
       { commands: [{ cancel: { index: "logs", shard: 0, node: "a", force: true } }] },
       "unknown key [force] in [commands[0].cancel]",
     ],
-  ])("names the invalid field if %s", async (_case, body, text) => {
+  ])("returns an error that names the invalid field if %s", async (_case, body, text) => {
     const { status, json } = await http.sendJson("POST /_cluster/reroute", body);
     expect([status, JSON.stringify(json)]).toEqual([400, expect.stringContaining(text)]);
   });

@@ -79,7 +79,7 @@ it.each([
   expect([indices.size, tombstones.size]).toEqual([0, 0]);
 });
 
-it("DELETE /_dangling is rejected below feature version 6", async () => {
+it("DELETE /_dangling is rejected until the cluster is upgraded to a version that supports it", async () => {
   const server = await start(1);
   const answer = await server.sendJson("DELETE /_dangling/lost?accept_data_loss=true");
   expect(answer.status).toBe(400);

@@ -39,11 +39,11 @@ function useGoNodes(): void {
   }
 }
 
-describe("the replica count in REST requests", () => {
+describe("the replica count of an index", () => {
   it.each([
     ["the request has no body", undefined, 1],
-    ["the body is empty", {}, 1],
-    ["the body sets only number_of_shards", { settings: { number_of_shards: 2 } }, 1],
+    ["the request body is empty", {}, 1],
+    ["the request sets only number_of_shards", { settings: { number_of_shards: 2 } }, 1],
     ["number_of_replicas is null", { settings: { number_of_replicas: null } }, 1],
     [
       "the nested index.number_of_replicas is null",
@@ -52,12 +52,12 @@ describe("the replica count in REST requests", () => {
     ],
     ["number_of_replicas is 0", { settings: { number_of_replicas: 0 } }, 0],
     ['number_of_replicas is the string "2"', { settings: { "index.number_of_replicas": "2" } }, 2],
-  ])("is $2 for a new index if %s", async (_case, body, replicas) => {
+  ])("is $2 after creation if %s", async (_case, body, replicas) => {
     await ask(`PUT /a${now}`, body);
     expect(replicasOf("a")).toBe(replicas);
   });
 
-  it("defaults to 1 if the template omits number_of_replicas or sets it to null", async () => {
+  it("defaults to 1 if the matching template omits number_of_replicas or sets it to null", async () => {
     const settings = (replicas: unknown): object => ({
       settings: { number_of_replicas: replicas },
     });
@@ -105,7 +105,7 @@ describe("the replica count in REST requests", () => {
     expect(replicasOf("a")).toBe(0);
   });
 
-  describe("when only the hot tier supports replicas", () => {
+  describe("if only hot-tier nodes support replicas", () => {
     const preference = "index.routing.allocation.include._tier_preference";
     beforeEach(() => {
       const attributes = { ...nodeRegister("go").attributes, storageTier: "cold" };
@@ -116,7 +116,7 @@ describe("the replica count in REST requests", () => {
       ["cold", { [preference]: "cold" }, 0],
       ["warm,cold,hot", { [preference]: "warm,cold,hot" }, 0],
       ["hot,cold", { [preference]: "hot,cold" }, 1],
-    ])("defaults to $2 if the tier preference is %s", async (_case, settings, replicas) => {
+    ])("defaults to $2 for _tier_preference=%s", async (_case, settings, replicas) => {
       await ask(`PUT /new${now}`, { settings });
       await ask(`PUT /reset${now}`, { settings: { ...settings, number_of_replicas: 2 } });
       await ask("PUT /reset/_settings", { number_of_replicas: null });
@@ -126,23 +126,23 @@ describe("the replica count in REST requests", () => {
     });
 
     it.each([
-      ["the default tier is cold", "cold", {}, 0],
-      ["the default tier is warm,cold", "warm,cold", {}, 0],
-      ["a preference for hot overrides the default tier", "cold", { [preference]: "hot" }, 1],
+      ["the index's default tier is cold", "cold", {}, 0],
+      ["the index's default tier is warm,cold", "warm,cold", {}, 0],
+      ["_tier_preference=hot overrides a cold default tier", "cold", { [preference]: "hot" }, 1],
     ])("defaults to $3 if %s", (_case, defaultTier, named, replicas) => {
       const fields = { tiering: { defaultTier, tierRules: {} } };
       const { settings } = newIndexSettings({ fields, named }, http.controlPlane.state);
       expect(settings.numberOfReplicas).toBe(replicas);
     });
 
-    it("returns to 1 if one request resets both it and the tier preference", async () => {
+    it("becomes 1 if number_of_replicas and _tier_preference are reset together", async () => {
       await ask(`PUT /a${now}`, { settings: { [preference]: "cold" } });
       await ask("PUT /a/_settings", { [preference]: null, number_of_replicas: null });
       expect(replicasOf("a")).toBe(1);
     });
   });
 
-  it("cannot be an empty string", async () => {
+  it("cannot be set to an empty string", async () => {
     await ask(`PUT /a${now}`);
     for (const settings of [{ number_of_replicas: "" }, { "blocks.write": "" }]) {
       expect((await http.sendJson("PUT /a/_settings", settings)).status).toBe(400);
@@ -153,7 +153,7 @@ describe("the replica count in REST requests", () => {
   });
 });
 
-describe("the replica count of a QuidditchIndex", () => {
+describe("the replica count of an index created from a custom resource", () => {
   it.each([
     ["omits `replicas`", { shards: 1 }, 1],
     ["sets `replicas` to 0", { shards: 1, replicas: 0 }, 0],

@@ -74,7 +74,7 @@ describe("an invalid template that an earlier release stored", () => {
     await accepted("GET /_template/legacy");
   });
 
-  it("does not prevent index creation although it sorts by a text field", async () => {
+  it("does not prevent index creation although its index.sort.field is a text field", async () => {
     await http.start();
     const mappings = { properties: { a: { type: "text" } } };
     store("legacy", "sorted", {
@@ -129,7 +129,7 @@ describe("a cluster setting that an earlier release stored", () => {
     expect(http.controlPlane.state.settings).toEqual({});
   });
 
-  it("can be reset through `transient` until the upgrade is finished", async () => {
+  it("can be removed by a transient reset while a rolling upgrade is unfinished", async () => {
     await http.start(featureVersions.transientSettings - 1);
     set({ [enable]: "none" });
     await accepted("PUT /_cluster/settings", { transient: { [enable]: null } });
@@ -138,7 +138,7 @@ describe("a cluster setting that an earlier release stored", () => {
     expect(http.controlPlane.state.settings).toEqual({ [enable]: "none" });
   });
 
-  it("causes a warning if it is reset through `transient` after the upgrade", async () => {
+  it("counts as persistent after an upgrade, so a transient reset returns a warning", async () => {
     await http.start();
     set({ [enable]: "none" });
     const reset = { transient: { [enable]: null } };

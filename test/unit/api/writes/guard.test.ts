@@ -16,7 +16,7 @@ import type { TokenVerdict } from "../../../../src/security/access/tokens.js";
 import { httpPermissions, isChange } from "../../../support/api/http-permissions.js";
 import { HttpHarness } from "../../../support/api/http-harness.js";
 
-describe("isFromThisHost", () => {
+describe("the check that an HTTP request comes from localhost", () => {
   it.each([
     ["a loopback client with Host: localhost:9400", "127.0.0.1", "localhost:9400", true],
     ["a loopback client with Host: localhost", "127.0.0.1", "localhost", true],
@@ -31,51 +31,51 @@ describe("isFromThisHost", () => {
       "master-1:9400",
       false,
     ],
-    ["a loopback client with a foreign domain in Host", "127.0.0.1", "evil.example:9400", false],
-    ["a Host header with localhost as a subdomain", "127.0.0.1", "localhost.evil.example", false],
+    ["a loopback client with Host: evil.example:9400", "127.0.0.1", "evil.example:9400", false],
+    ["a loopback client with Host: localhost.evil.example", "127.0.0.1", "localhost.evil.example", false],
     [
-      "a Host header with 127.0.0.1 as a subdomain",
+      "a loopback client with Host: 127.0.0.1.evil.example:9400",
       "127.0.0.1",
       "127.0.0.1.evil.example:9400",
       false,
     ],
     ["a request without a Host header", "127.0.0.1", undefined, false],
     ["a client whose address is unknown", "", "localhost", false],
-  ])("is $3 for %s", (_case, peer, host, expected) => {
+  ])("returns $3 for %s", (_case, peer, host, expected) => {
     expect(isFromThisHost({ peer, headers: { host } })).toBe(expected);
   });
 
-  it("is false if the request has X-Forwarded-For", () => {
+  it("returns false if the request has an X-Forwarded-For header", () => {
     const headers = { host: "localhost:9400", "x-forwarded-for": "10.0.0.9" };
     expect(isFromThisHost({ peer: "127.0.0.1", headers })).toBe(false);
   });
 });
 
-describe("isOwnPage (same-origin check)", () => {
+describe("the check that a web page came from this master", () => {
   it.each([
     ["Origin and Host are both localhost", "http://localhost:9400", "localhost:9400", true],
     ["Origin and Host are the same IPv4 address", "http://10.1.2.3:9400", "10.1.2.3:9400", true],
     ["Origin and Host are the same IPv6 address", "http://[fd00::1]:9400", "[fd00::1]:9400", true],
     [
-      "Origin and Host are the same name without a domain",
+      "Origin and Host are the same host name without dots",
       "http://master-1:9400",
       "master-1:9400",
       true,
     ],
     [
-      "Origin and Host are the advertised host, in any letter case",
+      "Origin and Host are its advertised host, ignoring case",
       "https://M1.Example.org",
       "m1.example.org",
       true,
     ],
     [
-      "Origin and Host are the same foreign domain",
+      "Origin and Host both name a third-party domain",
       "http://evil.example:9400",
       "evil.example:9400",
       false,
     ],
     [
-      "Origin is a foreign domain and Host is localhost",
+      "Origin is a third-party domain and Host is localhost",
       "http://evil.example",
       "localhost:9400",
       false,
@@ -83,7 +83,7 @@ describe("isOwnPage (same-origin check)", () => {
     ["Origin and Host have different ports", "http://localhost:8080", "localhost:9400", false],
     ['Origin is "null"', "null", "localhost:9400", false],
     ["the Host header is missing", "http://localhost:9400", undefined, false],
-  ])("is $3 if %s", (_case, origin, host, expected) => {
+  ])("returns $3 if %s", (_case, origin, host, expected) => {
     expect(isOwnPage(origin, host, { advertiseHost: "m1.example.org" })).toBe(expected);
   });
 });
@@ -141,7 +141,7 @@ describe("DNS rebinding protection of the HTTP port", () => {
   const put = "PUT /a?wait_for_active_shards=0";
   const page = "https://tools.example.org";
 
-  it("accepts changes only from localhost, unless http_writes is set", async () => {
+  it("accepts write requests only from localhost, unless the option http_writes is set", async () => {
     expect((await ask(put, { host: "localhost" })).status).toBe(200);
     for (const host of ["master-1:9400", "evil.example"]) {
       const { status, text } = await ask(put, { host });
@@ -152,7 +152,7 @@ describe("DNS rebinding protection of the HTTP port", () => {
     expect((await ask(put, { host: "master-1:9400" }, { takesWrites: true })).status).toBe(200);
   });
 
-  it("rejects changes from a foreign web page whose domain resolves to this host", async () => {
+  it("rejects write requests from a third-party web page whose domain resolves to the master", async () => {
     const server = await start();
     const { state } = server.controlPlane;
     const origin = "http://evil.example:9400";
@@ -175,7 +175,7 @@ describe("DNS rebinding protection of the HTTP port", () => {
     expect(server.controlPlane.state).toBe(state);
   });
 
-  it("answers requests from other origins only if they are in http_cors_origins", async () => {
+  it("answers a cross-origin request only if the option http_cors_origins lists its origin", async () => {
     const foreign = { host: "localhost", origin: "http://evil.example" };
     for (const what of [put, "GET /_cluster/health", "OPTIONS /a"]) {
       const { status, text } = await ask(what, foreign, { takesWrites: true });
@@ -193,7 +193,7 @@ describe("DNS rebinding protection of the HTTP port", () => {
   });
 });
 
-it("the master records the caller's name and address for a change over HTTP", async () => {
+it("the master records the name and address of the client that sends an HTTP write request", async () => {
   const ann = { name: "ann", via: "token", roles: ["admin"] } as const;
   const tokenOf = (): TokenVerdict => ({ kind: "caller", caller: ann });
   const http = new HttpHarness(undefined, new Admission({ plainRoles: [], tokenOf }));

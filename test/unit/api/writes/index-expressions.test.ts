@@ -135,7 +135,7 @@ describe("date math in index names", () => {
     expect(names()).toEqual(["other"]);
   });
 
-  it("is rejected in template patterns, like other patterns that can never match", async () => {
+  it("is rejected in template patterns, because such a pattern can never match", async () => {
     for (const pattern of ["<logs-{now/d}>", "a b", "_a*", "a,b", "a#b"]) {
       for (const kind of ["_index_template", "_template"]) {
         const { status, json } = await http.sendJson(`PUT /${kind}/t`, {
@@ -172,7 +172,7 @@ describe("alias requests", () => {
   it.each([
     ["remove_index", { remove_index: { index: "gone", must_exist: false } }],
     ["add", { add: { index: "a", alias: "x", must_exist: true } }],
-  ])("the %s action rejects must_exist, as in OpenSearch", async (_case, action) => {
+  ])("POST /_aliases rejects must_exist in the %s action, as OpenSearch does", async (_case, action) => {
     http.controlPlane.accept(indexCreate("a"));
     const { status, json } = await http.sendJson("POST /_aliases", { actions: [action] });
     expect(status).toBe(400);

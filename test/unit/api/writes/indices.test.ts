@@ -113,7 +113,7 @@ describe("PUT /{index}", () => {
       reason: "Failed to parse value [x]",
     },
     {
-      fault: "a field without a type",
+      fault: "a mapping field without a type",
       path: "/a",
       body: { mappings: { properties: { f: {} } } },
       type: "mapper_parsing_exception",
@@ -134,7 +134,7 @@ describe("PUT /{index}", () => {
       reason: "unknown parameter [analyser] on mapper [f] of type [text]",
     },
     {
-      fault: "a wait for more copies than the index has",
+      fault: "a wait_for_active_shards above the number of copies per shard",
       path: "/a?wait_for_active_shards=3",
       body: { settings: { number_of_replicas: 0 } },
       type: "illegal_argument_exception",
@@ -163,8 +163,8 @@ describe("PUT /{index}", () => {
   });
 });
 
-describe("a cluster that has not finished its upgrade", () => {
-  it("accepts only mappings that members of the older release can store", async () => {
+describe("a cluster in a rolling upgrade", () => {
+  it("accepts only mappings that masters of the older release can store", async () => {
     await http.stop();
     http = new HttpHarness();
     await http.start(1);
@@ -188,7 +188,7 @@ describe("DELETE /{index}", () => {
     ["all indices except an excluded one", "*,-b", ["b"]],
     ["all indices", "_all", []],
     [
-      "the existing index and ignores the missing one",
+      "the existing index of a list that includes a missing index",
       "none,b?ignore_unavailable=true",
       ["a1", "a2", "c"],
     ],
@@ -218,7 +218,7 @@ describe("DELETE /{index}", () => {
     expect(names()).toEqual(["a", "b"]);
   });
 
-  it("rejects patterns if the cluster requires explicit names", async () => {
+  it("rejects _all and wildcards if action.destructive_requires_name is true", async () => {
     await create("a");
     const changes = { "action.destructive_requires_name": "true" };
     http.controlPlane.accept({ kind: "cluster.settings", changes });
@@ -289,7 +289,7 @@ describe("changes to existing indices", () => {
     expect([kept, added]).toEqual([1, { "index.priority": "3" }]);
   });
 
-  it("PUT _settings rejects a change of number_of_shards, and an empty body", async () => {
+  it("PUT _settings rejects a body that is empty or changes number_of_shards", async () => {
     await http.sendJson(`PUT /two${now}`, { settings: { number_of_shards: 2 } });
     await create("one");
     const { status, json } = await http.sendJson("PUT /one,two/_settings", { number_of_shards: 2 });
@@ -349,7 +349,7 @@ describe("changes to existing indices", () => {
     }
   });
 
-  it("PUT _mapping adds new fields, but rejects a change of a field's type", async () => {
+  it("PUT _mapping can add fields but not change the type of a field", async () => {
     await http.sendJson(`PUT /a${now}`, { mappings: { properties: { id: { type: "keyword" } } } });
     const added = { properties: { text: { type: "text" } } };
     expect((await http.sendJson("PUT /a/_mapping", added)).json).toEqual({ acknowledged: true });

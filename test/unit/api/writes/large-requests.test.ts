@@ -110,12 +110,12 @@ it.each([
     { actions: [{ add: { index: "logs", alias: "a", filter } }] },
     "an alias filter has more than",
   ],
-])("$1 rejects %s before other checks", async (_case, request, body, message) => {
+])("$1 rejects %s before it validates the content", async (_case, request, body, message) => {
   const { status, text } = await http.send(request, JSON.stringify(body));
   expect([status, text]).toEqual([400, expect.stringContaining(message)]);
 });
 
-it("only the first 10 unknown parameters get a 'did you mean' suggestion", async () => {
+it("only the first 10 unknown query parameters of a request get a 'did you mean' suggestion", async () => {
   const names = Object.keys(record(50, "")).map((name) => `pretty${name}`);
   const { json } = await http.sendJson(`GET /?${names.join("&")}`);
   const { reason } = (json as { error: { reason: string } }).error;
@@ -123,14 +123,14 @@ it("only the first 10 unknown parameters get a 'did you mean' suggestion", async
   expect(reason).toContain("[prettyk9]");
 });
 
-it("the time spent on a long validation does not count towards master_timeout", async () => {
+it("the time spent on validating a large request does not count towards master_timeout", async () => {
   const propose = vi.spyOn(http.controlPlane, "propose");
   const startMs = http.clock.monotonicMs();
   await pausesOf("PUT /_template/t?master_timeout=30s", { index_patterns: ["x"], mappings });
   expect(propose.mock.calls[0]?.[1].deadlineMs).toBeGreaterThan(startMs + 30_000 + count);
 });
 
-it("a reroute yields to the event loop between its commands", async () => {
+it("POST /_cluster/reroute yields to the event loop between the commands in its body", async () => {
   const commands = Array.from({ length: count }, (_, at) => ({
     allocate_replica: { index: "logs", shard: 0, node: `none-${String(at)}` },
   }));
@@ -146,7 +146,7 @@ it.each([
   ["PUT /_template/t", { template: longList }, "[template] has 20001 items"],
   ["POST /_index_template/_simulate", { composed_of: longList }, "[composed_of] has 20001 items"],
   ["PUT /logs", { settings: record(settingGroupsCountMax, {}) }, "more than 20000 objects"],
-])("%s rejects a body with too many items before other checks", async (request, body, text) => {
+])("%s rejects a body with more than 20000 list items or objects before it validates them", async (request, body, text) => {
   const { status, json } = await http.sendJson(request, body);
   expect(status).toBe(400);
   expect(JSON.stringify(json)).toContain(text);

@@ -110,7 +110,7 @@ describe("number precision in request bodies", () => {
     );
   });
 
-  it("numbers that would be rounded are rejected below feature version 7", async () => {
+  it("numbers that an older release would round are rejected until the rolling upgrade is finished", async () => {
     await http.stop();
     http = new HttpHarness();
     await http.start(6);
@@ -135,7 +135,7 @@ describe("number precision in request bodies", () => {
     expect([...itemsOf(http.controlPlane.state)]).toEqual(before);
   });
 
-  it("numbers such as 1.0 are normalized below feature version 7", async () => {
+  it("1.0 is stored as 1, as in older releases, until the rolling upgrade is finished", async () => {
     await http.stop();
     http = new HttpHarness();
     await http.start(6);
@@ -188,7 +188,7 @@ it("the error for an oversized body states the size limit", async () => {
   expect(reason).toMatch(/^413 .*more than 1048576 bytes; split it/);
 });
 
-describe("a compressed body", () => {
+describe("a request body", () => {
   const body = '{"settings":{"number_of_shards":2}}';
   const encoded = (encoding: string): Record<string, string> => ({ "content-encoding": encoding });
 
@@ -205,10 +205,10 @@ describe("a compressed body", () => {
   });
 
   it.each([
-    ["too large", "gzip", gzipSync(Buffer.alloc(200 * httpBodyBytesMax)), /^413 .*1048576 bytes/],
-    ["truncated", "gzip", gzipSync(body).subarray(0, -9), /^400 .*not valid gzip: unexpected end/],
-    ["not valid gzip", "gzip", Buffer.from(body), /^400 .*not valid gzip: incorrect header/],
-    ["in an unknown encoding", "br", Buffer.from(body), /^415 .*\[br\].*use \[gzip\]/],
+    ["too large after decompression", "gzip", gzipSync(Buffer.alloc(200 * httpBodyBytesMax)), /^413 .*1048576 bytes/],
+    ["truncated gzip", "gzip", gzipSync(body).subarray(0, -9), /^400 .*not valid gzip: unexpected end/],
+    ["labeled as gzip but not compressed", "gzip", Buffer.from(body), /^400 .*not valid gzip: incorrect header/],
+    ["in an unsupported Content-Encoding", "br", Buffer.from(body), /^415 .*\[br\].*use \[gzip\]/],
     ["compressed twice", "gzip, gzip", gzipSync(gzipSync(body)), /^415 .*use \[gzip\]/],
   ])("is rejected if it is %s", async (_what, encoding, bytes, reason) => {
     expect(await refusal(`PUT /a?${now}`, bytes, encoded(encoding))).toMatch(reason);
@@ -217,7 +217,7 @@ describe("a compressed body", () => {
 });
 
 it.each([",", "a, b,", " ", '[","]'])(
-  "a string in an analysis setting is not converted to a list: %j",
+  "the string %j in an index.analysis setting stays a string instead of becoming a list",
   async (text) => {
     const analysis = {
       tokenizer: { t: { type: "pattern", pattern: text } },

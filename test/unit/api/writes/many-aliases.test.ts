@@ -43,7 +43,7 @@ it("one request replaces an alias on 5000 indices in a single cluster state upda
   expect(http.controlPlane.state.version).toBe(version + 1);
 });
 
-it("an index accepts aliases up to the limit, and the error names that limit", async () => {
+it("an alias beyond the maximum number per index is rejected with an error that states the maximum", async () => {
   await http.start();
   createAll(["shared"]);
   const count = limits.aliasesPerIndexCountMax;
@@ -56,7 +56,7 @@ it("an index accepts aliases up to the limit, and the error names that limit", a
   expect(http.controlPlane.state.indices.get("shared")?.aliases).toEqual({});
 });
 
-it("the previous release's lower alias limits apply until the upgrade is finished", async () => {
+it("the previous release's lower limits on alias counts apply until a rolling upgrade is finished", async () => {
   await http.start(featureVersions.manyAliases - 1);
   createAll(numbered("logs-", 1001));
   const { status, json } = await change({ add: { index: "logs-*", alias: "all" } });

@@ -58,7 +58,7 @@ async function fill(): Promise<void> {
   await Promise.all(names.slice(16).map(create));
 }
 
-it("a master at its memory limit rejects new metadata, but accepts deletions", async () => {
+it("a master at its memory limit rejects requests that add metadata, but not index deletions", async () => {
   await fill();
   const { state } = http.controlPlane;
   expect(stateBytes(state)).toBeLessThanOrEqual(capacityBytes);
@@ -84,7 +84,7 @@ it("a master at its memory limit rejects new metadata, but accepts deletions", a
 });
 
 it.each([1, 100, 400])(
-  "low memory does not purge a deleted index whose mapping a new %i-shard index needs",
+  "low memory does not purge a restorable deleted index for a new %i-shard index with the same mapping",
   async (shardsCount) => {
     const put = (name: string, count: number): ReturnType<HttpHarness["sendJson"]> =>
       http.sendJson(`PUT /${name}?wait_for_active_shards=0`, {
@@ -105,7 +105,7 @@ it.each([1, 100, 400])(
   },
 );
 
-it("a master at its memory limit accepts only a small increase in replicas", async () => {
+it("a master at its memory limit accepts a small increase of number_of_replicas, but not a large one", async () => {
   await fill();
   const { controlPlane } = http;
   controlPlane.accept(indexCreate("wide", { numberOfShards: 1000, numberOfReplicas: 0 }));
@@ -118,7 +118,7 @@ it("a master at its memory limit accepts only a small increase in replicas", asy
   expect(await statusOf({ number_of_replicas: 31, "index.plugins.a": "b" })).toBe(200);
 }, 30_000);
 
-it("the memory limit counts the replicas that index.auto_expand_replicas adds", async () => {
+it("the master's memory limit for the cluster state counts the replicas that index.auto_expand_replicas adds", async () => {
   const settings = { number_of_shards: 100, number_of_replicas: 0 };
   const expanding = { auto_expand_replicas: "0-all" };
   capacities = [{ nodeId: "m2", bytes: 150 * copyBytes }];
@@ -153,18 +153,18 @@ it.each<[string, Command]>([
     indexAliases(...Object.keys(long(0)).map((alias) => aliasAdd("a", alias.padEnd(200, "x")))),
   ],
   [
-    "the tier rules of a new index",
+    "the storage tier rules of a new index",
     indexCreate("b", { tiering: { defaultTier: "", tierRules: long(8000) } }),
   ],
   [
-    "tier rules that are added to an index",
+    "storage tier rules that are added to an index",
     {
       kind: "index.settings",
       name: "a",
       patch: { tiering: { defaultTier: "", tierRules: long(8000) } },
     },
   ],
-  ["long custom settings", { kind: "index.settings", name: "a", patch: { custom: long(8000) } }],
+  ["long index setting values", { kind: "index.settings", name: "a", patch: { custom: long(8000) } }],
   [
     "the mapping of an imported dangling index",
     indexAdopt("b", ["n1"], { mappings: `{"_meta":{"pad":"${pad}"}}` }),
@@ -173,7 +173,7 @@ it.each<[string, Command]>([
     "a large mapping update",
     { kind: "index.mappings", name: "a", mapping: `{"_meta":{"pad":"${pad}"}}` },
   ],
-])("the memory estimate counts %s", (_case, command) => {
+])("the memory estimate of the cluster state includes %s", (_case, command) => {
   const { controlPlane } = http;
   const storedLength = (): number => [...itemsOf(controlPlane.state)].join("").length;
   controlPlane.accept(indexCreate("a"));
@@ -184,7 +184,7 @@ it.each<[string, Command]>([
   expect(stateBytes(controlPlane.state) - stateBytes(before.state)).toBeGreaterThan(0.9 * added);
 });
 
-it("growthBytes is 0 if an alias moves from one index to another", () => {
+it("moving an alias from one index to another does not count as growth of the cluster state", () => {
   const { controlPlane } = http;
   for (const name of ["a", "b", "c"]) controlPlane.accept(indexCreate(name));
   controlPlane.accept(indexAliases(aliasAdd("a", "x")));
@@ -194,7 +194,7 @@ it("growthBytes is 0 if an alias moves from one index to another", () => {
   expect(growthBytes(controlPlane.state, twice)).toBeGreaterThan(0);
 });
 
-it("if memory stays low, the oldest deleted index is purged so that a new index fits", async () => {
+it("a master that stays low on memory purges the oldest restorable deleted index so that a new index fits", async () => {
   const { controlPlane } = http;
   for (const name of ["old", "new"]) {
     await create(name);
@@ -223,7 +223,7 @@ it("if memory stays low, the oldest deleted index is purged so that a new index 
   expect(rebuilt.ok && stateBytes(rebuilt.state)).toBe(stateBytes(controlPlane.state));
 });
 
-it("indices with equal mappings share one object after a restart", () => {
+it("indices with equal mappings share one mapping object in memory after a master restarts", () => {
   const field = { type: "keyword", index: true, store: false, analyzer: "", properties: {} };
   const fields = Object.fromEntries(["a", "b", "c", "d", "e"].map((name) => [name, field]));
   for (const name of ["one", "two"])
@@ -239,19 +239,19 @@ it.each([
   { heap: 1048, cgroup: 2048, capacity: 693, container: "a 2048 MiB cgroup" },
   { heap: 280, cgroup: 256, capacity: 16, container: "a 256 MiB cgroup" },
   { heap: 4120, cgroup: 0, capacity: 2844, container: "no cgroup limit" },
-])("the state size limit is $capacity MiB for a $heap MiB heap and $container", (one) => {
+])("the cluster state may use $capacity MiB on a master with a $heap MiB heap and $container", (one) => {
   const limits = { heapBytes: one.heap * mebibyte, cgroupBytes: one.cgroup * mebibyte };
   expect(Math.abs(stateCapacityBytes(limits) / mebibyte - one.capacity)).toBeLessThan(1);
 });
 
-it("stateBytes counts two bytes per character for a mapping that is not Latin-1", async () => {
+it("the memory estimate of a mapping is two bytes per character if its text is not Latin-1", async () => {
   await http.sendJson("PUT /a?wait_for_active_shards=0", {
     mappings: { _meta: { a: `${pad}名` } },
   });
   expect(stateBytes(http.controlPlane.state)).toBeGreaterThan(2 * pad.length);
 });
 
-it("the state size limit drops while heap usage stays higher than estimated", () => {
+it("a master lowers its size limit for the cluster state while its heap usage stays above the estimate", () => {
   const capacity = new MeasuredCapacity({ heapBytes: 280 * mebibyte, cgroupBytes: 0 });
   const after = (liveMib: number): number => {
     capacity.note(liveMib * mebibyte, () => 100 * mebibyte, 0);
@@ -260,7 +260,7 @@ it("the state size limit drops while heap usage stays higher than estimated", ()
   expect([240, 60, 240, 234, 244, 120].map(after)).toEqual([156, 156, 156, 90, 90, 156]);
 });
 
-it("MeasuredCapacity.lastingBytes ignores heap peaks that last less than a minute", () => {
+it("a heap peak of less than a minute does not lower the long-term size limit for the cluster state", () => {
   const capacity = new MeasuredCapacity({ heapBytes: 280 * mebibyte, cgroupBytes: 0 });
   const lasting = [234, 234, 234, 234, 120, 234, 234].map((liveMib, step) => {
     capacity.note(liveMib * mebibyte, () => 100 * mebibyte, step * 25_000);

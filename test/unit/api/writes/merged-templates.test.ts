@@ -20,7 +20,7 @@ function filters(prefix: string, count: number): object {
   return { settings: Object.fromEntries(keys.map((key) => [key, "stop"])) };
 }
 
-it("a component update is rejected if an index template would then exceed a limit", async () => {
+it("a component template update is rejected if an index template that uses it would exceed 1000 settings", async () => {
   const path = "PUT /_component_template/part";
   await http.sendJson(path, { template: {} });
   const user = { index_patterns: ["a*"], composed_of: ["part"], template: filters("a", 600) };
@@ -67,7 +67,7 @@ it.each([
   { name: "a-high", source: "legacy template [high]" },
   { name: "a-own", source: "the request" },
 ])(
-  "the error for a field type conflict says that $source changed the type",
+  "if $source overrides a field's type from a lower-order template, the index creation error names both",
   async ({ name, source }) => {
     const mappingsOf = (f: object): object => ({ properties: { o: { properties: { f } } } });
     const [text, keyword] = [{ type: "text", analyzer: "english" }, { type: "keyword" }].map(

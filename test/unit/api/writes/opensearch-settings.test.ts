@@ -54,7 +54,7 @@ it.each(scopes)(
  * Each line has a scope, a name and a value that a running OpenSearch 2.19 has accepted.
  * The names are those of its registry of settings, and those that it lists with `include_defaults`.
  */
-it("the master accepts every recorded setting change that OpenSearch 2.19 accepts", async () => {
+it("the master accepts every setting value in a list that a real OpenSearch 2.19 accepted", async () => {
   const file = new URL("../../../opensearch/dynamic-settings.jsonl", import.meta.url);
   const lines = readFileSync(file, "utf8").trim().split("\n");
   const problems: string[] = [];
@@ -76,7 +76,7 @@ function exampleOf(kind: string): string {
 }
 
 it.each(["balanse", "awareness.balanse", "awareness.zone", "disk.nothing", "includes"])(
-  "no allocation filter is suggested for a misspelled setting: routing.allocation.%s",
+  "the error for the unknown setting routing.allocation.%s suggests no include, exclude or require filter",
   (end) => {
     for (const scope of scopes) {
       const problem = checkSetting(scope, `${scope}.routing.allocation.${end}`, "1") as string;
@@ -101,7 +101,7 @@ it.each(["127.0.0.0/8", "10.0.0.1,10.1.0.0/16", "fe80::/10", "300.0.0.1"])(
 );
 
 it.each(["_ip", "_host", "_host_ip", "_publish_ip"])(
-  "checkSetting rejects a CIDR range in the allocation filter %s",
+  "the setting cluster.routing.allocation.require.%s rejects a CIDR range",
   (name) => {
     const key = `cluster.routing.allocation.require.${name}`;
     expect(checkSetting("cluster", key, "10.0.0.0/8")).toContain("matches no node");
@@ -109,7 +109,7 @@ it.each(["_ip", "_host", "_host_ip", "_publish_ip"])(
 );
 
 it.each(scopes)(
-  "too many or overlong %s setting names are rejected before other checks",
+  "a request with too many or overlong %s setting names is rejected before the names are looked up",
   async (scope) => {
     const many = Array.from({ length: 5000 }, (_, at) => [`${scope}.routing.x${String(at)}`, "1"]);
     const tooMany = await change(scope, Object.fromEntries(many) as object);
@@ -125,7 +125,7 @@ it.each([
   ["index", "index.blocks.read", "true"],
   ["index", "index.default_pipeline", "p"],
 ] as const)(
-  "a change of $1 returns a warning that mentions quidditch-node",
+  "a change of $1 returns a warning about its effect on data nodes (quidditch-node)",
   async (scope, key, value) => {
     const { headers } = await change(scope, { [key]: value });
     expect(headers.get("warning")).toContain("quidditch-node");

@@ -18,7 +18,7 @@ afterEach(async () => {
   await http.stop();
 });
 
-it("a change of many indices returns the first warnings and a count of the rest", async () => {
+it("a settings update that causes warnings for 120 indices returns the first few and a count of the rest", async () => {
   for (let at = 0; at < 120; at += 1) http.controlPlane.accept(indexCreate(`logs-${String(at)}`));
   const { status, headers } = await http.sendJson("PUT /logs-*/_settings", {
     number_of_replicas: 5,
@@ -100,7 +100,7 @@ it.each([
   { fault: "an empty string", name: "zone.values", value: "", kept: [] },
   { fault: "an empty list", name: "zone.values", value: [], kept: [] },
 ])(
-  "an awareness.force setting with $fault is not stored, and causes a warning",
+  "a forced-awareness setting with $fault returns a warning instead of being stored",
   async ({ name, value, kept }) => {
     const put = (key: string, given: unknown): ReturnType<HttpHarness["sendJson"]> =>
       http.sendJson("PUT /_cluster/settings", {

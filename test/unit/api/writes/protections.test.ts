@@ -44,7 +44,7 @@ it.each([
   { name: "read_only", layer: "persistent", deletion: blocked },
   { name: "read_only", layer: "transient", deletion: blocked },
   { name: "read_only_allow_delete", layer: "persistent", deletion: "200" },
-])("the $layer setting cluster.blocks.$name blocks changes", async ({ name, layer, deletion }) => {
+])("the $layer setting cluster.blocks.$name blocks metadata changes", async ({ name, layer, deletion }) => {
   await start();
   const key = `cluster.blocks.${name}`;
   await set({ [key]: true }, layer);
@@ -58,7 +58,7 @@ it.each([
   expect(await create("books")).toBe("200");
 });
 
-it("cluster.blocks.create_index rejects new indices and allows other changes", async () => {
+it("cluster.blocks.create_index blocks index creation but no other metadata change", async () => {
   await start();
   await set({ "cluster.blocks.create_index": true });
   expect(await create("books")).toBe("403 index_create_block_exception");
@@ -83,7 +83,7 @@ it.each([
   ["cluster.blocks.read_only_allow_delete", "true"],
   ["cluster.blocks.create_index", "true"],
   ["cluster.max_shards_per_node", "1"],
-])("%s must be set again after the upgrade to take effect", async (key, value) => {
+])("%s, if set during a rolling upgrade, has no effect until it is set again afterwards", async (key, value) => {
   await start(featureVersions.protections - 1);
   const { headers } = await http.sendJson("PUT /_cluster/settings", {
     persistent: { [key]: value },
@@ -100,7 +100,7 @@ it.each([
   expect(kinds).not.toContain("setting_without_effect");
 });
 
-it("long setting values and alias filters are accepted only after the upgrade", async () => {
+it("very long setting values and alias filters are rejected until a rolling upgrade is finished", async () => {
   await start(featureVersions.longValues - 1);
   const words = Array.from({ length: 2000 }, (_, at) => `event.field_number_${String(at)}`);
   const requests = (): Promise<string[]> =>
@@ -120,7 +120,7 @@ it.each([
   ["an oversized setting", { settings: { "index.query.default_field": "x".repeat(524_289) } }],
   ["too many aliases", { aliases: Object.fromEntries(manyAliases) }],
   ["too many replicas", { settings: { number_of_replicas: 40 } }],
-  ["an oversized filter", { aliases: { a: { filter: { term: { a: "x".repeat(262_145) } } } } }],
+  ["an oversized alias filter", { aliases: { a: { filter: { term: { a: "x".repeat(262_145) } } } } }],
   ["an overlong field name", { mappings: { properties: { ["x".repeat(513)]: { type: "long" } } } }],
 ])("legacy, component and index templates with %s are rejected", async (_what, template) => {
   await start();
@@ -136,7 +136,7 @@ it.each([
   }
 });
 
-it("a template is rejected if its merged components exceed the size of one log entry", async () => {
+it("an index template is rejected if its component templates together exceed the size of one Raft log entry", async () => {
   await start();
   const put = (name: string, template: object): Promise<string> =>
     outcome(`PUT /_component_template/${name}`, { template });
@@ -152,7 +152,7 @@ it("a template is rejected if its merged components exceed the size of one log e
   expect(await create("t1")).toBe("200");
 }, 30_000);
 
-it("new index settings are rejected once their total length exceeds the limit", async () => {
+it("an index rejects further settings once all its settings together would exceed the size limit", async () => {
   await start();
   const results = new Set<string>();
   for (let at = 0; at < 17; at += 1) {
@@ -188,7 +188,7 @@ it.each([
   ["index.routing.allocation.exclude._ip", "10.0.0.0/8", "matches no node"],
   ["index.sort.field", "missing", "unknown index sort field"],
 ])(
-  "an invalid %s in an already stored template causes only a warning",
+  "index creation succeeds with a warning if a previously stored template has an invalid %s",
   async (key, value, text) => {
     await start();
     const body = `{"index_patterns":["old-*"],"template":{"settings":{"${key}":"${value}"}}}`;

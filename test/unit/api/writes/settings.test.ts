@@ -83,7 +83,7 @@ describe("setting names", () => {
     });
   });
 
-  it("names from OpenSearch and its plugins are accepted, and any stored name can be reset", () => {
+  it("a request may name a setting of OpenSearch or its plugins, or reset any stored setting", () => {
     const given = { search: { max_keep_alive: "24h" }, plugins: { index_state_management: "x" } };
     expect(known({ ...given, "made.up": null })).toEqual({
       "search.max_keep_alive": "24h",
@@ -104,7 +104,7 @@ describe("setting names", () => {
 });
 
 describe("settings in responses", () => {
-  it("are nested, except for a key whose prefix is also a setting", () => {
+  it("are nested objects, except that a.b.c keeps a dotted key if a.b is itself a setting", () => {
     const flat = { "a.b": "1", "a.b.c": "2", "a.d.e": "3", f: "4" };
     expect(nestedSettings(flat)).toEqual({ a: { b: "1", "b.c": "2", d: { e: "3" } }, f: "4" });
   });

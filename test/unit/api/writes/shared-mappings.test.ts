@@ -48,7 +48,7 @@ async function create(name: string, body: object = {}): Promise<string[]> {
   return Object.keys(found?.mappings.properties ?? {});
 }
 
-it("a new index gets the current mapping of its template, plus its own fields", async () => {
+it("a new index gets its template's current mapping plus the fields in the create request", async () => {
   await http.start();
   await putTemplate("a");
   expect(await create("logs-1")).toEqual(["a"]);
@@ -64,7 +64,7 @@ it.each([
   { featureVersion: featureVersions.mappingReferences, isShort: true, verb: "omits" },
   { featureVersion: featureVersions.mappingReferences - 1, isShort: false, verb: "repeats" },
 ])(
-  "the log entry of a new index $verb a shared mapping (feature version $featureVersion)",
+  "at cluster feature version $featureVersion, the log entry for a new index $verb a mapping that another index already has",
   async (one) => {
     await http.start(one.featureVersion);
     await putTemplate("a");
@@ -81,7 +81,7 @@ it.each<[string, Command]>([
     { kind: "index.mappings", name: "logs-1", mapping: '{"properties":{"b":{"type":"long"}}}' },
   ],
 ])(
-  "a new index gets the right mapping if an index that shares it is %s concurrently",
+  "a new index gets the requested mapping even if another index with that mapping is %s concurrently",
   async (_case, change) => {
     await http.start();
     await putTemplate("a");
@@ -93,7 +93,7 @@ it.each<[string, Command]>([
   },
 );
 
-it("random changes keep the size estimate exact and each shared mapping correct", async () => {
+it("random changes to indices with equal mappings corrupt neither a mapping nor the cluster state's size estimate", async () => {
   await http.start();
   const { controlPlane } = http;
   const random = createRandom(5);
@@ -123,7 +123,7 @@ it("random changes keep the size estimate exact and each shared mapping correct"
 });
 
 it.each(["text", "fields"])(
-  "equal mappings share memory after a restart (mappings stored as %s)",
+  "equal index mappings that are stored as %s share memory after a master restarts",
   async (form) => {
     await http.start();
     const random = createRandom(3);
