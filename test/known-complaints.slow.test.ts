@@ -54,7 +54,7 @@ const patient = { timeout: minuteMs };
 
 describe("shard placement", patient, () => {
   // Reported in es#17213, es#45851, es#38629, es#90118.
-  it("new shards are not all placed on a new node", async () => {
+  it("a new index is spread evenly, even if a newly added node is empty", async () => {
     const harness = await withDocs(4, 60);
     harness.recoveryMs = hourMs;
     await harness.join(harness.addNode("n5", true));
@@ -99,7 +99,7 @@ describe("shard placement", patient, () => {
   });
 
   // Reported in os#12250, os#16470, os#17373, os#22467.
-  it("a returning node regains primaries", async () => {
+  it("a restarted node gets as many primaries as it had before", async () => {
     const harness = await withDocs(3, 30);
     const places = placesOf(harness);
     harness.node("n1").kill();
@@ -132,7 +132,7 @@ describe("node maintenance", patient, () => {
   });
 
   // Reported in es#107909.
-  it("several nodes can restart together without making the cluster RED", async () => {
+  it("restarting all nodes reported as safe to stop together does not turn the cluster red", async () => {
     const harness = await withDocs(6, 6);
     const places = placesOf(harness);
     const { view, leaderStats } = leaderQueriesOf(harness);
@@ -151,7 +151,7 @@ describe("node maintenance", patient, () => {
   });
 
   // Reported in es#58030, es#89486.
-  it("a drain reports only the stuck copies, with the cause", async () => {
+  it("the status of a node drain lists only immovable shard copies as stuck, with the cause", async () => {
     const harness = await withDocs(3, 20);
     await harness.createIndex("wide", { numberOfReplicas: 2 });
     await harness.clock.advance(5_000);
@@ -172,7 +172,7 @@ describe("node maintenance", patient, () => {
   });
 
   // Reported in es#83983, es#56010, es#127060.
-  it("following the advice of an allocation explanation assigns the copy", async () => {
+  it("the fix that an allocation explanation suggests gets the unassigned replica assigned", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     const changes = { "cluster.routing.allocation.exclude._name": "n3" };
     await harness.propose({ kind: "cluster.settings", changes });
@@ -200,7 +200,7 @@ describe("node maintenance", patient, () => {
 
 describe("shard recovery", patient, () => {
   // Reported in es#9344, es#9226, es#57708, es#22043.
-  it("a stalled recovery restarts elsewhere", async () => {
+  it("a stalled recovery restarts on another node", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     harness.recoveryMs = Infinity;
     await harness.createIndex("docs", { numberOfReplicas: 1 });
@@ -228,7 +228,7 @@ describe("shard recovery", patient, () => {
   });
 
   // Reported in pd#5465, tikv/tikv#14214.
-  it("rebalancing does not delay a new index", async () => {
+  it("slow rebalancing does not delay the shards of a new index", async () => {
     const harness = await withDocs(4, 40);
     harness.recoveryMs = 10 * hourMs;
     await harness.join(harness.addNode("n5", true));
@@ -242,7 +242,7 @@ describe("shard recovery", patient, () => {
   });
 
   // Reported in druid#12881.
-  it("rebalancing leaves no extra copies if delete requests are lost", async () => {
+  it("rebalancing leaves no extra shard copies, even if requests to delete the old copies are lost", async () => {
     const harness = await withDocs(3, 12);
     for (const id of ["n1", "n2", "n3"]) {
       // Every first order to drop a copy is lost on its way.
@@ -263,7 +263,7 @@ describe("shard recovery", patient, () => {
 
 describe("the rebalancing planner", patient, () => {
   // Reported in es#128021, es#105832, pd#4990.
-  it("fills new nodes, and moves no copy twice", () => {
+  it("fills new nodes evenly without moving any shard copy twice", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(3);
     for (let i = 0; i < 1_500; i += 1) cluster.addIndex(`i${String(i)}`, 10);
@@ -289,7 +289,7 @@ describe("the rebalancing planner", patient, () => {
   });
 
   // Reported in os#14848, os#15872, es#53559.
-  it("does not delay new indices or primary failover", async () => {
+  it("does not delay index creation or primary failover while it is busy", async () => {
     // It has all of its work before it and never gets a turn.
     const startPlanner = (): InlinePlanner => new InlinePlanner(() => undefined);
     const harness = await LeaderFixture.start({ capable: 4, startPlanner });
@@ -307,7 +307,7 @@ describe("the rebalancing planner", patient, () => {
   });
 
   // Reported in pingcap/tidb#18012, pd#7248.
-  it("moves no shards because of load jitter", async () => {
+  it("moves no shards in response to random fluctuations of CPU and disk usage", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await createMany(harness, 20);
     const random = createRandom(1);
@@ -339,7 +339,7 @@ describe("the masters", patient, () => {
   });
 
   // Reported in es#21568, es#9018, es#21439, es#26610.
-  it("limit the number of queued proposals", async () => {
+  it("reject a write as overloaded if too many writes already wait for a leader", async () => {
     members = await SimCluster.formed({ size: 3 });
     const at = members.others(await members.leader())[0] ?? 0;
     const plane = members.plane(at);
@@ -380,7 +380,7 @@ describe("the masters", patient, () => {
   });
 
   // Reported in os#7002.
-  it("need little CPU time for a leader change with 20,000 shards", async () => {
+  it("need less than 150 ms of CPU time to change the leader in a 20,000-shard cluster", async () => {
     members = await SimCluster.formed({ size: 3 });
     const call = { origin: "test", budgetMs: 8_000 };
     for (let n = 0; n < 20; n += 1) {
@@ -408,7 +408,7 @@ describe("the masters", patient, () => {
   });
 
   // Reported in es#10935, es#18573, es#108920.
-  it("remain one cluster if they restart with an empty peers list", async () => {
+  it("do not form separate clusters if they restart with no peers configured", async () => {
     members = await SimCluster.formed({ size: 3 });
     const call = { origin: "test", budgetMs: 5_000 };
     await members.settle(members.plane(0).propose(indexCreate("before"), call));
@@ -430,7 +430,7 @@ describe("the masters", patient, () => {
 
 describe("a large cluster state", patient, () => {
   // Reported in os#22659, os#22660, os#14164.
-  it("does not make small changes slow", () => {
+  it("does not make an update of one shard slow", () => {
     const small = costOfChange(largeState({ indices: 10, shardsPerIndex: 10, nodes: 5 }));
     const large = costOfChange(largeState({ indices: 5_000, shardsPerIndex: 10, nodes: 5 }));
     expect(large.items).toBe(small.items);
@@ -440,7 +440,7 @@ describe("a large cluster state", patient, () => {
   });
 
   // Reported in os#494, es#9375, es#50241.
-  it("can be polled without overloading the master", async () => {
+  it("is served in pages, so that reading it does not block the master", async () => {
     const clock = new VirtualClock();
     const plane = new FakeControlPlane(clock);
     plane.state = largeState({ indices: 3_000, shardsPerIndex: 50, nodes: 100 });

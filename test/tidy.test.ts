@@ -38,8 +38,8 @@ const texts = [
   ...["Dockerfile", "oxlint.config.ts", ".dependency-cruiser.cjs", "package.json"],
 ].filter((file) => existsSync(join(root, file)));
 
-describe("names of numeric values", () => {
-  it("include the unit for every setting", () => {
+describe("a numeric value", () => {
+  it("in the configuration has its unit in its name", () => {
     const file = "src/config/model.ts";
     const source = ts.createSourceFile(file, read(file), ts.ScriptTarget.Latest);
     const numeric: string[] = [];
@@ -55,7 +55,7 @@ describe("names of numeric values", () => {
     expect(numeric.filter((name) => !unit.test(name))).toEqual([]);
   });
 
-  it("include the unit for every constant in a limits.ts file", () => {
+  it("exported from a limits.ts file has its unit in its name", () => {
     // A plural is a unit: messages, entries, bytes, ms, heartbeatsForwarded.
     const unit =
       /(s([A-Z][a-z]+ed)?|Count|Percent|Length|Id)(Per[A-Z]\w+?)?(Max|Min|Target|Default)?$/;
@@ -96,7 +96,7 @@ describe("source files", () => {
     expect(found).toEqual([]);
   });
 
-  it("pluralize nouns after numbers with counted(), unless the number is a limit", () => {
+  it("do not hard-code a plural noun after a number that could be 1", () => {
     const nouns =
       "aliases|copies|documents|entries|indices|items|keys|lines|masters|members|names|nodes|" +
       "problems|records|replicas|settings|shards|steps|templates|times|tokens|versions|voters|watches";

@@ -21,7 +21,7 @@ const namedParts = recordedParts.map((part) => ({
 }));
 
 it.each(namedParts)(
-  "quidditch-node responds like OpenSearch to $name",
+  "a data node responds like OpenSearch to $name",
   async ({ part }) => {
     const expected = readFileSync(recordingUrl(part), "utf8").trimEnd().split("\n");
     const exchanges = await transcriptOf(

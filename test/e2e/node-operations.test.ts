@@ -90,7 +90,7 @@ async function untilCopiesOn(nodeId: string, count: number): Promise<void> {
 }
 
 it(
-  "no write fails and no search misses a document during a drain and the rebalancing after it",
+  "writes and searches keep working while a node is drained and shards are rebalanced",
   () =>
     underLoad(async () => {
       for (const { nodeId } of cluster.nodes.slice(0, casesCount({ all: 1, long: 3 }))) {
@@ -104,7 +104,7 @@ it(
 );
 
 it(
-  "no write fails and no search misses a document during a rolling restart",
+  "writes and searches keep working during a rolling restart",
   async () => {
     const exits: unknown[] = [];
     const manager = createServer(({ url }, response) => {

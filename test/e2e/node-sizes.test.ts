@@ -86,8 +86,8 @@ async function recoverWithCrash(
 }
 
 // The full sizes mostly wait for the log to be trimmed.
-describe("a shard", { concurrent: isLongRun, timeout: patienceMs }, () => {
-  it("recovers a replica that missed 100 writes without sending all documents", async (context) => {
+describe("a data node", { concurrent: isLongRun, timeout: patienceMs }, () => {
+  it("sends only the missed writes to a replica that returns after a crash", async (context) => {
     const count = casesCount({ all: 10_000, long: 1_000_000 });
     const cluster = await startCluster(context, 2);
     await createBooks(cluster, 1);
@@ -111,7 +111,7 @@ describe("a shard", { concurrent: isLongRun, timeout: patienceMs }, () => {
     expect(await metricOf(replica, "documents")).toBe(count);
   });
 
-  it("recovers within the speed limit, and resumes its recovery after a crash", async (context) => {
+  it("resumes a rate-limited shard recovery after a crash, instead of starting over", async (context) => {
     const count = casesCount({ all: 12, long: 512 }) * 4;
     const cluster = await startCluster(context, 1);
     await createBooks(cluster, 0);
@@ -125,7 +125,7 @@ describe("a shard", { concurrent: isLongRun, timeout: patienceMs }, () => {
     await recoverWithCrash(context, cluster, { count, bytesPerSec });
   });
 
-  it("works within 256 MiB of memory, and restarts without reading all data", async (context) => {
+  it("restarts within 256 MiB of memory, without reading its whole shard from disk", async (context) => {
     if (process.getuid?.() !== 0) return skipOptional(context, "needs root for a cgroup");
     const limitMib = 256;
     const count = casesCount({ all: 24, long: 10 * limitMib }) * 4;
@@ -158,7 +158,7 @@ describe("a shard", { concurrent: isLongRun, timeout: patienceMs }, () => {
     expect(readBytes).toBeLessThan(casesCount({ all: 6, long: 64 }) * mebibyte);
   });
 
-  it("frees the space of replaced and deleted documents, except in its log", async (context) => {
+  it("reclaims the disk space of overwritten and deleted documents", async (context) => {
     const roundsCount = casesCount({ all: 12, long: 128 });
     const cluster = await startCluster(context, 2);
     await createBooks(cluster, 1);

@@ -114,8 +114,8 @@ async function throughAllMasters<T>(makeCalls: () => Promise<T>): Promise<T> {
   return made;
 }
 
-describe("OpenSearch client libraries", () => {
-  it("the JavaScript client gets the expected response to every call", async () => {
+describe("the masters' REST API", () => {
+  it("returns the expected status for each call of OpenSearch's JavaScript client", async () => {
     const client = new Client({ nodes: [...urls] });
     const outcomes = await throughAllMasters(async () => {
       const made: string[] = [];
@@ -126,17 +126,17 @@ describe("OpenSearch client libraries", () => {
     expect(surprises(outcomes)).toEqual([]);
   });
 
-  it("the Python client gets the expected response to every call", async (context) => {
+  it("returns the expected status for each call of OpenSearch's Python client", async (context) => {
     skipWithoutClients(context, "python");
     expect(surprises(await throughAllMasters(() => clientPrograms.python(urls)))).toEqual([]);
   });
 
-  it("the Go client gets the expected response to every call", async (context) => {
+  it("returns the expected status for each call of OpenSearch's Go client", async (context) => {
     skipWithoutClients(context, "go");
     expect(surprises(await throughAllMasters(() => clientPrograms.go(urls)))).toEqual([]);
   }, 60_000);
 
-  it("both Java clients get the expected response to every call", async (context) => {
+  it("returns the expected status for each call of OpenSearch's two Java clients", async (context) => {
     skipWithoutClients(context, "java");
     // OpenSearch's response is text, too, but the typed client expects JSON.
     const unreadable = ["cat.help", "nodes.hotThreads"];
@@ -164,7 +164,7 @@ async function outcomeOf(client: Client, [name, parameters = {}]: Call): Promise
 }
 
 it.each(Object.entries(dashboardCalls))(
-  "the responses have every field that %s reads",
+  "the masters' REST responses have every field that the web UI %s reads",
   async (_name, calls) => {
     const problems: string[] = [];
     for (const [position, call] of calls.entries()) {
@@ -219,7 +219,7 @@ function lines(text: string, start: string): string[] {
   return text.split("\n").filter((line) => line.startsWith(start));
 }
 
-it("the JavaScript client moves a shard, and still works after the leader is killed", async () => {
+it("OpenSearch's JavaScript client keeps managing an index after the leader is killed", async () => {
   const client = new Client({ nodes: [...urls], maxRetries: 10 });
   await client.indices.create({ index: "moved", body: { settings: { number_of_replicas: 0 } } });
   const nodeOf = async (): Promise<string | undefined> => {

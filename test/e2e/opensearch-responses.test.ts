@@ -25,7 +25,7 @@ afterAll(() => cluster.close());
 
 describe("the REST API of a master", () => {
   it.each(topics())(
-    "responds like OpenSearch to the recorded requests of the topic '%s'",
+    "matches OpenSearch's recorded responses to the '%s' group of requests",
     async (topic) => {
       const requests = requestsOf(topic);
       const found: string[] = [];
@@ -42,7 +42,7 @@ describe("the REST API of a master", () => {
   );
 });
 
-it("docs/rest.md lists every difference from OpenSearch, and there are at most 15", () => {
+it("docs/rest.md lists all intended differences from OpenSearch's responses (at most 15)", () => {
   const page = readFileSync(new URL("../../docs/rest.md", import.meta.url), "utf8");
   const reasons = topics().flatMap((topic) =>
     requestsOf(topic).flatMap(({ differs }) => differs ?? []),
@@ -51,7 +51,7 @@ it("docs/rest.md lists every difference from OpenSearch, and there are at most 1
   expect(reasons.length).toBeLessThanOrEqual(differencesCountMax);
 });
 
-it("the recorded requests cover every route that a master shares with OpenSearch", async () => {
+it("every REST route that a master shares with OpenSearch has a recorded test request", async () => {
   const response = await fetch(`${cluster.url}/_openapi.json`);
   const { paths } = (await response.json()) as { readonly paths: Record<string, object> };
   const requests = topics().flatMap(requestsOf);

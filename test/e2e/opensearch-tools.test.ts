@@ -98,7 +98,7 @@ it("elasticdump restores the settings, mappings and aliases of an index", async 
   await call("DELETE", "/books,copy");
 }, 120_000);
 
-it("elasticdump restores the three kinds of templates", async (context) => {
+it("elasticdump restores legacy, component and composable index templates", async (context) => {
   skipWithoutClients(context, "elasticdump");
   const part = { settings: { analysis }, mappings, aliases: { "{index}-all": {} } };
   const templates = {

@@ -34,7 +34,7 @@ afterAll(async () => {
 });
 
 describe("docs/rest.md", () => {
-  it("has curl commands that change the cluster, and all of them succeed", async () => {
+  it("has working curl examples that change the cluster", async () => {
     const { stdout } = await runBlock("docs/rest.md", "curl -X PUT localhost:9400/logs ", curl);
     expect(stdout.match(/"acknowledged":true/g)).toHaveLength(4);
     expect(stdout).not.toContain('"error"');
@@ -60,7 +60,7 @@ describe("docs/settings.md", () => {
 });
 
 describe("docs/undo.md", () => {
-  it("has commands that restore and protect an index, and set an expiring setting", async () => {
+  it("has working examples for undeleting an index, blocking deletion, and temporary settings", async () => {
     await runAdmin("index", "delete", "logs", "--endpoint", cluster.grpcAddress(0));
     const { stdout } = await runPage("docs/undo.md", admin);
     expect(stdout).toMatch(/^restored index logs.*blocks\.delete +true.*EXPIRES.*VERSION/ms);
@@ -68,7 +68,7 @@ describe("docs/undo.md", () => {
 });
 
 describe("docs/install.md", () => {
-  it("shows how QUIDDITCH_ADMIN_ENDPOINT gives the masters' addresses to commands", async () => {
+  it("has a working example that passes the masters' addresses in QUIDDITCH_ADMIN_ENDPOINT", async () => {
     const replaced = { "master-1:9301,master-2:9301,master-3:9301": cluster.grpcAddress(0) };
     const { stdout } = await runBlock("docs/install.md", "QUIDDITCH_ADMIN_ENDPOINT", { replaced });
     expect(stdout).toMatch(/, 1 voter, leader: /);

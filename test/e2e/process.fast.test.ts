@@ -64,14 +64,14 @@ async function lostLines(made: ProcessCluster): Promise<number> {
 }
 
 describe("a master that cannot write to stderr", () => {
-  it("acknowledges writes and counts dropped log lines if the disk is full", async () => {
+  it("keeps serving and counts dropped log lines if stderr is on a full disk", async () => {
     const made = await serving(opened("/dev/full", "w"));
     await client?.createIndex("a");
     expect(await lostLines(made)).toBeGreaterThan(0);
     expect(await made.master(0).stop()).toEqual({ code: 0, signal: null });
   }, 30_000);
 
-  it("acknowledges writes and counts dropped log lines if the reader has exited", async () => {
+  it("keeps serving and counts dropped log lines if stderr is a broken pipe", async () => {
     const made = await serving();
     made.master(0).closeStderr();
     const operator = new AllocationClient(made.grpcAddress(0));
@@ -84,7 +84,7 @@ describe("a master that cannot write to stderr", () => {
     expect(await made.master(0).stop()).toEqual({ code: 0, signal: null });
   }, 30_000);
 
-  it("acknowledges writes and counts dropped log lines if the pipe is full", async () => {
+  it("keeps serving and counts dropped log lines if stderr is a full pipe", async () => {
     const path = join(scratchDirectory(), "pipe");
     expect(spawnSync("mkfifo", [path]).status).toBe(0);
     // Opened for reading and writing, so the pipe has a reader that reads nothing.
@@ -103,7 +103,7 @@ describe("a master that cannot write to stderr", () => {
 });
 
 describe("a master", () => {
-  it("survives SIGUSR1, SIGUSR2, and SIGHUP with a valid or invalid configuration", async () => {
+  it("keeps running after SIGUSR1, SIGUSR2 and SIGHUP, even if the reloaded configuration is invalid", async () => {
     const config = join(scratchDirectory(), "master.yml");
     writeFileSync(config, "disk_low_bytes: 256MB\n");
     const made = await serving("pipe", ["--config", config]);

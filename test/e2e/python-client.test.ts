@@ -28,7 +28,7 @@ afterEach(async () => {
 });
 
 describe("a Python client", () => {
-  it("can write, watch and use gRPC reflection via a follower", async (context) => {
+  it("can change and watch the cluster state, and use gRPC reflection, through a follower", async (context) => {
     await skipWithoutPythonGrpc(context);
     const made = await ProcessCluster.create();
     cluster = made;

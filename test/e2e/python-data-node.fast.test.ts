@@ -116,8 +116,8 @@ async function contents({ copy, node }: Place): Promise<string> {
   return sources.sort().join();
 }
 
-describe("a data node written from the documentation", () => {
-  it("keeps documents after kill -9, and rejects a stale leader's request", async (context) => {
+describe("a Python data node that was written only from the docs", () => {
+  it("loses no document to kill -9 or to a stale leader's delete request", async (context) => {
     await skipWithoutPythonGrpc(context);
     cluster = await ProcessCluster.create(1);
     const stubs = await makePythonStubs(cluster.directory, ["data.proto", "master.proto"]);

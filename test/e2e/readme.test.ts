@@ -105,7 +105,7 @@ afterAll(() => {
 
 describe("the README, on a fresh clone", () => {
   it(
-    "installs, builds, serves documents until Ctrl-C, and leaves nothing behind",
+    "has a quick start that runs a working demo cluster until Ctrl-C",
     async () => {
       const session = new TerminalSession(blockText("README.md", "npm start"));
       try {
@@ -156,7 +156,7 @@ describe("the README, on a fresh clone", () => {
   );
 
   it(
-    "starts a master and a data node by hand, and shows an index",
+    "has working commands that start a master and a data node manually",
     async (context) => {
       await needNamespaces(context);
       // Without a build, the block would wait for a master until the time limit.
@@ -177,7 +177,7 @@ describe("the README, on a fresh clone", () => {
 
 describe("the tutorial", () => {
   it(
-    "prints the outputs that its page shows, in their order",
+    "has commands that print the documented outputs, in order",
     async (context) => {
       await needNamespaces(context);
       rmSync(join(clone, ".quidditch"), { recursive: true, force: true });

@@ -104,7 +104,7 @@ afterAll(async () => {
 
 // Faster: unit/cli/rollout
 it.runIf(runsSlowScenarios)(
-  "a rollout continues after a lost leader, Ctrl-C and SIGKILL, and restarts each node once",
+  "a rolling restart restarts each node once, even if the leader or the CLI is killed",
   async () => {
     const before = await movesOf();
     const line = ["node", "rollout", "--json", "--take-over", "--", restart, "{node}"];
@@ -171,7 +171,7 @@ it.runIf(runsSlowScenarios)(
 );
 
 it(
-  "a rollout exits with status 1 if the restart command is missing, fails or hangs",
+  "'node rollout' exits with status 1 if the user's restart command is missing, fails or hangs",
   async () => {
     const rollout = ["node", "rollout", "--limit", "1", "--take-over"];
     const missing = await admin(...rollout, "--", join(cluster.directory, "none"), "{node}");

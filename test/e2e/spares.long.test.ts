@@ -33,7 +33,7 @@ async function indicesOf({ grpcPort }: MasterProcessConfig): Promise<Set<string>
   }
 }
 
-it("a cluster survives losing three of five masters in turn, and wiped ones rejoin", async () => {
+it("a cluster survives losing three of five masters in turn, until they rejoin with empty disks", async () => {
   masters = await LostMasters.create();
   const running = masters;
   await running.start();

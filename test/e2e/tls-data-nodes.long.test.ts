@@ -180,7 +180,7 @@ async function storedIn(
 }
 
 it(
-  "data nodes switch to TLS and back one at a time, and no document is lost",
+  "no document is lost while data nodes enable and then disable TLS, one at a time",
   { timeout: 600_000 },
   async () => {
     const cluster = await Cluster.start();

@@ -184,7 +184,7 @@ async function copyOf(client: MasterClient): Promise<string | undefined> {
 }
 
 it(
-  "Go nodes stay registered while masters enable TLS, rotate certificates, and disable TLS",
+  "legacy Go nodes without TLS keep serving while masters enable TLS, rotate certificates, and disable TLS",
   { timeout: 900_000 },
   async () => {
     const cluster = await ProcessCluster.create(3);

@@ -149,7 +149,7 @@ function flagsFor(folder: string): string[] {
 }
 
 it(
-  "a running cluster is switched to TLS and back, and no call fails",
+  "no API call fails while a running cluster enables and then disables TLS",
   { timeout: 600_000 },
   async () => {
     const made = await ProcessCluster.create(3);

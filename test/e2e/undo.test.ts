@@ -104,7 +104,7 @@ describe("a deleted index", () => {
 
   // Faster: unit/data-nodes/deleted-indices
   it.runIf(runsSlowScenarios)(
-    "is purged early if a node's disk is nearly full, and then cannot be restored",
+    "is permanently removed before its retention ends if a node's disk is nearly full",
     async () => {
       const disk = ["--disk-bytes", "100gb", "--ballast-bytes", "70gb", "--copy-bytes", "18gb"];
       const { cluster, nodes } = await start(disk);
@@ -124,8 +124,8 @@ describe("a deleted index", () => {
 });
 
 // Faster: unit/data-nodes/expiry
-describe.runIf(runsSlowScenarios)("a setting", () => {
-  it("expires even if the leader is killed, and can be undone with 'settings revert'", async () => {
+describe.runIf(runsSlowScenarios)("a change of a cluster setting", () => {
+  it("is undone by 'settings revert', or at its expiry time even if the leader is killed", async () => {
     const { cluster } = await start();
     const enable = "cluster.routing.allocation.enable";
     await admin(cluster, `settings set ${enable}=primaries`);

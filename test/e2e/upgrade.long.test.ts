@@ -67,7 +67,7 @@ function ssh(): string {
   ].join("\n");
 }
 
-it("the upgrade script in the docs restarts the leader last, and no call fails", async () => {
+it("the script in docs/upgrade.md restarts the leader last, without failing any API call", async () => {
   const client = new MasterClient(cluster.grpcAddress(0));
   const last = await client.leaderId(3000);
   client.close();
@@ -82,7 +82,7 @@ it("the upgrade script in the docs restarts the leader last, and no call fails",
   expect(load?.failures).toEqual([]);
 }, 180_000);
 
-it("the Docker Compose script upgrades each master, and 'upgrade finish' works", async () => {
+it("the Docker Compose steps in docs/upgrade.md upgrade all three masters", async () => {
   const before = `${admin()}\ndocker() { echo "docker $*"; }`;
   const { stdout } = await runBlock("docs/upgrade.md", "docker compose", { before, timeoutMs });
   expect(stdout.match(/^docker compose up --detach --no-deps m[123]$/gm)).toHaveLength(3);

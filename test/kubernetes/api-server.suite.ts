@@ -72,7 +72,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect((await call("GET", `${logs}/swap`)).body.spec).toMatchObject({ position: 2 });
   });
 
-  it("accepts only QuidditchLog updates that clear the data or raise the position", async () => {
+  it("rejects changes to a QuidditchLog resource unless they clear its data or raise its log index", async () => {
     const path = `${logs}/older`;
     const old = versionOf(await call("POST", logs, log("older", 5)));
     const version = versionOf(await call("PUT", path, log("older", 6, old)));
@@ -84,7 +84,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect(await statusOf("PUT", path, changed({ position: 6, data: "" }))).toBe(200);
   });
 
-  it("accepts only QuidditchSnapshot updates that raise the log position", async () => {
+  it("rejects changes to a QuidditchSnapshot resource unless they raise its log index", async () => {
     const path = `${custom}/quidditchsnapshots`;
     const spec = { position: 5, chunks: 2, writer: "1", data: "x" };
     const created = await call("POST", path, snapshot("kept", spec));
@@ -98,7 +98,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect(await put({ position: 6, data: "y" })).toBe(200);
   });
 
-  it("accepts an unchanged QuidditchIndex, but rejects a new number of shards", async () => {
+  it("rejects a change to the number of shards of a QuidditchIndex resource", async () => {
     const created = await call("POST", indices, index("unchanged"));
     const path = `${indices}/unchanged`;
     expect((await call("PUT", path, created.body)).status).toBe(200);
@@ -106,7 +106,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect(await statusOf("PUT", path, index("unchanged", metadata, { shards: 2 }))).toBe(422);
   });
 
-  it("returns 404 for a missing log object, but creates a missing Lease on PUT", async () => {
+  it("creates a missing Lease on PUT, but not a missing custom resource", async () => {
     expect(await statusOf("GET", `${logs}/absent`)).toBe(404);
     expect(await statusOf("PUT", `${logs}/absent`, log("absent", 1, "7"))).toBe(404);
     expect(await statusOf("PATCH", `${logs}/absent`, { spec: { position: 1 } })).toBe(404);
@@ -114,7 +114,7 @@ function describeWrites(call: Call, statusOf: StatusOf): void {
     expect(await statusOf("PUT", `${leases}/by-put`, lease("by-put", "7"))).toBe(409);
   });
 
-  it("rejects schema violations, and drops unknown fields", async () => {
+  it("enforces the schema of a custom resource, including the pruning of unknown fields", async () => {
     const odd = (spec: object): object => ({ ...log("odd", 1), spec });
     expect(await statusOf("POST", logs, odd({ position: "one", data: "" }))).toBe(422);
     expect(await statusOf("POST", logs, odd({ position: 0, data: "" }))).toBe(422);
@@ -169,7 +169,7 @@ function describeStatus(call: Call): void {
     });
   });
 
-  it("merges patches: null removes a field, and omitted fields stay", async () => {
+  it("applies PATCH requests as JSON merge patches", async () => {
     await call("POST", indices, index("merge", { labels: { a: "1", b: "2" } }));
     const status = { state: "ACTIVE", message: "well" };
     await call("PATCH", `${indices}/merge/status`, { status, spec: { replicas: 9 } });
@@ -191,7 +191,7 @@ function describeStatus(call: Call): void {
 }
 
 function describeDeletions(call: Call, statusOf: StatusOf): void {
-  it("deletes an object once, and only if the precondition matches", async () => {
+  it("deletes an object only if the request's uid and resourceVersion preconditions match", async () => {
     const { body } = await call("POST", logs, log("gone", 1));
     const { uid, resourceVersion } = body.metadata ?? {};
     const path = `${logs}/gone`;
@@ -277,7 +277,7 @@ function describeWatches(call: Call, fixture: () => ApiServerFixture): void {
     expect(heard.ends).toEqual(["stopped"]);
   });
 
-  it("does not continue a watch or a list from a compacted version", async () => {
+  it("returns 410 for a watch or a list that continues from a compacted resourceVersion", async () => {
     const from = versionOf(await call("POST", logs, log("forgotten", 1)));
     const page = await call("GET", `${logs}?limit=1`);
     await call("POST", logs, log("forgotten-too", 1));

@@ -84,7 +84,7 @@ describe("acknowledged writes in Kubernetes mode", () => {
     await writers.finish();
   });
 
-  it("are applied exactly once if a master lags behind the oldest log entry", async () => {
+  it("are applied exactly once if a lagging master needs log entries that were overwritten", async () => {
     const { world, masters, writers } = await begun(8);
     const [, , last = 2] = masters.indexes;
     masters.cut(last);
@@ -158,7 +158,7 @@ describe("acknowledged writes in Kubernetes mode", () => {
     await writers.finish();
   });
 
-  it("are all applied, and no master starves, if all masters write continuously", async () => {
+  it("are all applied, with progress on every master, if all masters write continuously", async () => {
     const masters = await start();
     await masters.leader();
     const done = masters.indexes.map(() => 0);
@@ -177,8 +177,8 @@ describe("acknowledged writes in Kubernetes mode", () => {
   });
 });
 
-describe("a master in Kubernetes mode", () => {
-  it("cannot commit a proposal for its old epoch after it has lost leadership", async () => {
+describe("a master that stores its log in Kubernetes", () => {
+  it("cannot commit a leader-only write after it has lost leadership", async () => {
     const masters = await start();
     const old = await masters.leader();
     const { epoch } = masters.plane(old).leader();
@@ -196,7 +196,7 @@ describe("a master in Kubernetes mode", () => {
     expect(next.local().state.indices.has("late")).toBe(false);
   });
 
-  it("fails a timed-out write with no_leader only if the write was not applied", async () => {
+  it("returns a 'no leader' error only for writes that were not applied", async () => {
     const masters = await start();
     await masters.leader();
     const refused: string[] = [];
@@ -234,7 +234,7 @@ describe("a master in Kubernetes mode", () => {
     expect(second - first).toBeGreaterThanOrEqual(3000);
   });
 
-  it("does not advance the cluster's time if its own clock is an hour ahead", async () => {
+  it("does not skew the cluster's time if its clock is an hour ahead", async () => {
     const masters = await start();
     masters.wallOffsetMs.set(0, 3_600_000);
     await masters.leader();
@@ -246,7 +246,7 @@ describe("a master in Kubernetes mode", () => {
     }
   });
 
-  it("serves linearizable reads and catches up if its watch silently stalls", async () => {
+  it("stays up to date if its API server watch silently stalls", async () => {
     const masters = await start();
     await masters.leader();
     masters.environment.clients[2]?.silenceWatches();
@@ -274,10 +274,10 @@ describe("a master in Kubernetes mode", () => {
   });
 });
 
-describe("masters with a damaged log", () => {
+describe("masters that store their log in custom resources", () => {
   it.each([
     [
-      "the log objects were deleted",
+      "those resources were deleted",
       ({ environment, name }: Cluster): void => {
         const path = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
         const { items = [] } = environment.server.respond("GET", path).body;
@@ -299,7 +299,7 @@ describe("masters with a damaged log", () => {
         environment.server.removeNamespace("default");
       },
     ],
-  ])("reject writes and keep their state if %s", async (_, damage) => {
+  ])("reject writes but keep their state if %s", async (_, damage) => {
     const masters = await start();
     await masters.leader();
     await masters.settle(masters.plane(0).propose(indexCreate("kept"), caller));
@@ -308,7 +308,7 @@ describe("masters with a damaged log", () => {
     await expectStopped(masters);
   });
 
-  it("reject writes and keep their state if etcd was restored from a backup", async () => {
+  it("reject writes but keep their state if etcd was restored from an older backup", async () => {
     const masters = await start();
     await masters.leader();
     const backup = masters.environment.server.backup();

@@ -92,7 +92,7 @@ describe("a connection to the simulated API server", () => {
     expect(server.version).toBe(121);
   });
 
-  it("breaks when the server stops, and gets no response until the server restarts", async () => {
+  it("fails all requests while the server is stopped", async () => {
     const { time, server, client } = open();
     const ends: (number | string)[] = [];
     client.watch(path, "100", { onObject: () => undefined, onEnd: (why) => ends.push(why) });
@@ -122,7 +122,7 @@ describe("a connection to the simulated API server", () => {
     expect(await answer).toMatchObject({ status: 429, retryAfterMs: 1000 });
   });
 
-  it("behaves identically with the same seed", async () => {
+  it("injects the same faults when it has the same random seed", async () => {
     const run = async (seed: number): Promise<string> => {
       const { time, server, client } = open(seed);
       Object.assign(client.faults, { requestLossRate: 0.2, lateRate: 0.3, lateMaxMs: 3000 });
@@ -135,8 +135,8 @@ describe("a connection to the simulated API server", () => {
   });
 });
 
-describe("administration of the simulated API server", () => {
-  it("restores a backup, and can bump the resourceVersion as an etcd restore can", () => {
+describe("the simulated API server", () => {
+  it("restores a backup like etcd, with an optional bump of the resourceVersion", () => {
     const { server } = open();
     const lease = (name: string): string =>
       JSON.stringify({ apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata: { name } });
@@ -151,7 +151,7 @@ describe("administration of the simulated API server", () => {
     expect(server.version).toBe(backup.version + 1_000_000);
   });
 
-  it("returns 404 after a CustomResourceDefinition or a namespace is deleted", () => {
+  it("returns 404 for resources whose CustomResourceDefinition or namespace was deleted", () => {
     const { server } = open();
     const logs = "/apis/quidditch.io/v1/namespaces/default/quidditchlogs";
     server.removeDefinition("quidditchlogs");

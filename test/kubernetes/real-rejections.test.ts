@@ -49,7 +49,7 @@ function describeRejections(): void {
 
   describe("a leader on a real API server", () => {
     it.concurrent.each(["PUT leases", "POST quidditchlogs"])(
-      "keeps its Lease and delays only that request if %s gets Retry-After: 5",
+      "keeps its Lease and continues other requests while '%s' waits for Retry-After",
       async (kind) => {
         const world = new ProxiedWorld(server);
         const masters = await KubernetesCluster.start(world, { size: 2 });

@@ -84,8 +84,8 @@ describe.each([
 
   it.each<[string, string[]]>([
     ["is empty", []],
-    ["has data of quidditch-node", ["data-node.json", "shards"]],
-  ])("runs quidditch-node if its volume %s", async (_, names) => {
+    ["has that program's data", ["data-node.json", "shards"]],
+  ])("runs the default program, quidditch-node, if its volume %s", async (_, names) => {
     const { calls } = await start(service, names);
     expect(calls.map(([program]) => program)).toEqual(["quidditch-node", "quidditch-node"]);
     const sources = {
@@ -102,7 +102,7 @@ describe.each([
     );
   });
 
-  it("runs quidditch-devnode if its volume has data of quidditch-devnode", async () => {
+  it("runs quidditch-devnode instead of quidditch-node if quidditch-devnode wrote its volume", async () => {
     const { calls, output } = await start(service, ["fence.json", "shards"]);
     expect(calls.map(([program]) => program)).toEqual(["quidditch-devnode"]);
     expect(parseCommandLine(calls[0]?.slice(1) ?? [])).toMatchObject({ options: expected });
@@ -116,7 +116,7 @@ describe("the Docker Compose cluster", () => {
     expect(ports).toEqual([9200, 9201, 9202].map((port) => `127.0.0.1:${port}:9200`));
   });
 
-  it("starts the masters with --http-writes, so that nodes can forward changes", () => {
+  it("starts the masters with --http-writes, so that they accept REST writes forwarded by data nodes", () => {
     for (const at of [1, 2, 3]) {
       expect(serviceIn("docker-compose.yml", `master-${at}`).command).toContain("--http-writes");
     }

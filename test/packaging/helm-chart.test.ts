@@ -48,8 +48,8 @@ it("the manifests in the repository match what the chart renders", () => {
   }
 });
 
-describe("the Helm value controlPlane.mode", () => {
-  it("renders the manifests of mode k8s if it is not set", () => {
+describe("the Helm chart", () => {
+  it("defaults controlPlane.mode to k8s", () => {
     expect(render("q")).toEqual(render("q", "controlPlane.mode=k8s"));
   });
 
@@ -57,7 +57,7 @@ describe("the Helm value controlPlane.mode", () => {
     ["raft", "k8s", { Deployment: 0, StatefulSet: 3 }],
     ["k8s", "raft", { Deployment: 3, StatefulSet: 1 }],
   ])(
-    "renders a Deployment and a StatefulSet if it is %s and controlPlane.%s.enabled is true",
+    "renders both a Deployment and a StatefulSet of masters if mode %s is selected and mode %s is also enabled",
     (from, to, replicas) => {
       const both = render("q", `controlPlane.mode=${from}`, `controlPlane.${to}.enabled=true`);
       const names = both.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
@@ -74,7 +74,7 @@ describe("the Helm value controlPlane.mode", () => {
     },
   );
 
-  it("grants rights on quidditchlogs in mode k8s, but not in mode raft", () => {
+  it("grants access to QuidditchLog resources if controlPlane.mode is k8s, but not if it is raft", () => {
     const rights = (mode: string): readonly string[] =>
       render("q", `controlPlane.mode=${mode}`)
         .flatMap(({ rules }) => rules ?? [])
@@ -92,7 +92,7 @@ describe("the hook Jobs of a Helm upgrade", () => {
     return jobs.map((job) => job.spec?.template?.spec.containers[0].command ?? []);
   };
 
-  it.each(["k8s", "raft"])("receive the masters' rendered manifests in mode %s", (mode) => {
+  it.each(["k8s", "raft"])("get the masters' manifests as an argument in %s mode", (mode) => {
     const values = [`controlPlane.mode=${mode}`, "env[0].name=A", "env[0].value=$$(B) $(C)"];
     const [command] = commandsOf(...values);
     const options = command?.at(-1)?.replaceAll("$$", "$") ?? "";
@@ -103,28 +103,28 @@ describe("the hook Jobs of a Helm upgrade", () => {
     );
   });
 
-  it("succeed even if the image lacks quidditch-hooks, except the finish-upgrade Job", () => {
+  it("tolerate an image without the hook program, except for the Job that finalizes the upgrade", () => {
     const statuses = commandsOf(`controlPlane.finishUpgrade=${programVersion()}`).map(
       ([shell = "", ...words]) => spawnSync(shell, words.with(3, "/missing/hooks")).status,
     );
     expect(statuses).toEqual([0, 1]);
   });
 
-  it("do not finish the upgrade if finishUpgrade differs from the image's version", () => {
+  it("do not finalize the upgrade if controlPlane.finishUpgrade differs from the image's version", () => {
     const options = commandsOf(`controlPlane.finishUpgrade=${programVersion()}`)[1]?.at(-1) ?? "";
     const words = ["finish-upgrade", options.replace(programVersion(), "0.5.0")];
     const output = execFileSync(projectPath("dist/quidditch-hooks"), words, { encoding: "utf8" });
     expect(output).toContain("nothing to finish");
   });
 
-  it("omit the finish-upgrade Job if finishUpgrade names an earlier release", () => {
+  it("include no Job to finalize the upgrade if controlPlane.finishUpgrade names an earlier release", () => {
     expect(commandsOf("controlPlane.finishUpgrade=0.5.0")).toHaveLength(1);
   });
 });
 
 describe("the rendered chart", () => {
   it.each(["quidditch-cluster", "books", "my-quidditch-cluster"])(
-    "restricts the Role to the cluster's own Lease (clusterName: %s)",
+    "restricts the masters' Role to their own cluster's Lease (clusterName: %s)",
     (clusterName) => {
       const rules = render("q", `clusterName=${clusterName}`).flatMap((one) => one.rules ?? []);
       const named = rules.filter(({ resourceNames }) => resourceNames !== undefined);
@@ -153,7 +153,7 @@ describe("the Helm chart", () => {
     expect(container.env.at(-1)).toEqual({ name: "QUIDDITCH_BIND_ADDR", value: "::" });
   });
 
-  it.each(["k8s", "raft"])("mounts extra volumes in the masters in mode %s", (mode) => {
+  it.each(["k8s", "raft"])("mounts extra volumes in master pods in %s mode", (mode) => {
     const volume = ["volumes[0].name=tls", "volumes[0].secret.secretName=tls"];
     const mount = ["volumeMounts[0].name=tls", "volumeMounts[0].mountPath=/tls"];
     const { pod, container } = masterWorkloadOf(
@@ -163,7 +163,7 @@ describe("the Helm chart", () => {
     expect(container.volumeMounts?.at(-1)).toEqual({ name: "tls", mountPath: "/tls" });
   });
 
-  it.each(["k8s", "raft"])("mounts tls.existingSecret in the masters in mode %s", (mode) => {
+  it.each(["k8s", "raft"])("mounts a given TLS Secret in master pods in %s mode", (mode) => {
     const secured = ["tls.existingSecret=masters", "tls.mode=optional"];
     const { pod, container } = masterWorkloadOf(
       render("q", `controlPlane.mode=${mode}`, ...secured),
@@ -198,12 +198,12 @@ describe("the Helm chart", () => {
     }
   });
 
-  it("accepts and ignores values for other parts of the search engine", () => {
+  it("ignores the values coordination.* and data.*, which configure other components", () => {
     const values = ["coordination.replicas=3", "data.storage.size=500Gi"];
     expect(render("q", ...values)).toEqual(render("q"));
   });
 
-  it.each(["operator", "raft"])("takes replicas and resources from controlPlane.%s", (name) => {
+  it.each(["operator", "raft"])("sizes the masters from controlPlane.%s values", (name) => {
     const given = ["enabled=true", "replicas=5", "resources.memory=1Gi", "resources.cpu=2"];
     const mode = name === "raft" ? "raft" : "k8s";
     const values = given.map((value) => `controlPlane.${name}.${value}`);
@@ -217,12 +217,12 @@ describe("the Helm chart", () => {
     });
   });
 
-  it("ignores controlPlane.operator.enabled in mode raft", () => {
+  it("ignores controlPlane.operator.enabled if controlPlane.mode is raft", () => {
     const raft = "controlPlane.mode=raft";
     expect(render("q", raft, "controlPlane.operator.enabled=true")).toEqual(render("q", raft));
   });
 
-  it("renders no cluster-scoped objects if the webhook and zoneLabel are off", () => {
+  it("renders no cluster-scoped objects if the eviction webhook and the lookup of node zones are off", () => {
     const sharedKinds = (...values: string[]): string[] =>
       render("q", "dataNodes.replicas=3", "tls.issue=true", ...values)
         .map(({ kind }) => kind)
@@ -234,13 +234,13 @@ describe("the Helm chart", () => {
   it.each([
     ["enables", "TLS is off", [], true],
     ["enables", "TLS is optional", ["tls.existingSecret=masters", "tls.mode=optional"], true],
-    ["disables", "tls.issue is true", ["tls.issue=true"], false],
+    ["disables", "the chart issues TLS certificates", ["tls.issue=true"], false],
   ])("%s plain HTTP writes on the masters if %s", (_verb, _when, values, accepts) => {
     const { stdout } = helmTemplate("q", "dataNodes.replicas=3", ...values);
     expect(stdout.includes("QUIDDITCH_HTTP_WRITES")).toBe(accepts);
   });
 
-  it("suggests --reset-then-reuse-values if reused values lack a new feature's defaults", () => {
+  it("suggests --reset-then-reuse-values if an upgrade enables a new feature without its default values", () => {
     const without = ["evictions=null", "backup=null", "networkPolicy=null", "tls.issue=null"];
     expect(render("q", ...without, "dataNodes=null")).toEqual(render("q"));
     const { stderr } = helmTemplate("q", ...without, "dataNodes.replicas=3");
@@ -258,7 +258,7 @@ describe("the Helm chart", () => {
     ["clusterName=Books", "/clusterName"],
     ["tls.mode=off", "/tls/mode"],
     ["controlPlain.mode=raft", "controlPlain"],
-  ])("rejects invalid values with an error that names a setting: --set %s", (value, place) => {
+  ])("rejects --set %s with an error that names what to fix", (value, place) => {
     const { status, stderr } = helmTemplate("q", value);
     expect(status).not.toBe(0);
     expect(stderr).toContain(place);

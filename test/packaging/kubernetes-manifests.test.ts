@@ -63,7 +63,7 @@ describe.each(["kubernetes.yaml", "raft.yaml"] as const)("the manifest %s", (fil
   const manifests = renderedManifests(file);
   const { labels, pod, container } = masterWorkloadOf(manifests);
 
-  it("uses only supported kinds, and defines no object twice", () => {
+  it("defines each object once, with a supported apiVersion and kind", () => {
     const names = manifests.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
     expect(new Set(names).size).toBe(names.length);
     for (const { apiVersion, kind } of manifests) expect(kinds).toContain(`${apiVersion} ${kind}`);
@@ -91,7 +91,7 @@ describe.each(["kubernetes.yaml", "raft.yaml"] as const)("the manifest %s", (fil
     expect(pod.securityContext).toMatchObject({ runAsUser: Number(uid), runAsGroup: Number(gid) });
   });
 
-  it("probes paths that the masters serve", async () => {
+  it("has health probes whose HTTP paths the masters serve", async () => {
     const clock = new VirtualClock();
     const deps = testDeps(new FakeControlPlane(clock), clock);
     const server = createHttpServer({ host: "127.0.0.1", port: 0 }, deps);
@@ -108,7 +108,7 @@ describe.each(["kubernetes.yaml", "raft.yaml"] as const)("the manifest %s", (fil
     }
   });
 
-  it("gives a master enough time to stop", () => {
+  it("has a termination grace period that outlasts the preStop delay", () => {
     const [, beforeS = ""] = pod.containers[0].lifecycle.preStop.exec.command;
     expect(pod.terminationGracePeriodSeconds).toBeGreaterThan(Number(beforeS) + 2);
   });
@@ -138,7 +138,7 @@ function configOf(manifests: readonly Manifest[]): MasterConfig {
 }
 
 describe("the masters' configuration", () => {
-  it("takes the node ID and address from the pod in kubernetes.yaml", () => {
+  it("in kubernetes.yaml uses the pod's name as node ID and its IP as address", () => {
     expect(configOf(renderedManifests("kubernetes.yaml"))).toMatchObject({
       controlPlaneMode: "kubernetes",
       bindAddr: "0.0.0.0",
@@ -149,7 +149,7 @@ describe("the masters' configuration", () => {
     });
   });
 
-  it("lists all pods as peers in raft.yaml", () => {
+  it("in raft.yaml lists every master pod as a Raft peer", () => {
     const manifests = renderedManifests("raft.yaml");
     const { spec } = masterWorkloadOf(manifests).workload;
     const config = configOf(manifests);
@@ -160,8 +160,8 @@ describe("the masters' configuration", () => {
   });
 });
 
-describe("the chart", () => {
-  it("has rendered manifests that are up to date", () => {
+describe("the Helm chart", () => {
+  it("matches the checksum in the rendered manifests that are checked in", () => {
     const files = ["Chart.yaml", "values.yaml"].concat(
       readdirSync(`${chartFolder}/templates`)
         .sort()

@@ -164,7 +164,7 @@ function suite(): void {
   });
 
   it.for(["k8s", "raft"])(
-    "accepts masters in mode %s with a certificate",
+    "accepts the chart's manifests with a TLS Secret (controlPlane.mode=%s)",
     async (mode, context) => {
       const values = [`controlPlane.mode=${mode}`, "tls.existingSecret=masters"];
       const sets = values.flatMap((value) => ["--set", value]);
@@ -181,7 +181,7 @@ function suite(): void {
   it.each([
     ["kubernetes.yaml", [...viewRights, ...stateRights, impliedRight]],
     ["raft.yaml", [...viewRights, ...markRights]],
-  ] as const)("grants the account of %s only the rights it needs", async (file, rights) => {
+  ] as const)("grants the service account in %s only the needed rights", async (file, rights) => {
     const user = `system:serviceaccount:${namespace}:${await createAccount(file)}`;
     const isAllowed = async (verb: string, what: string): Promise<boolean> => {
       const [, group = "", resource = "", , subresource = "", , name = ""] =
@@ -210,7 +210,7 @@ function suite(): void {
     );
   });
 
-  it("lets Helm check whether an upgrade needs a Job, or would stop the cluster", async (context) => {
+  it("lets the chart detect whether an upgrade needs a hook Job or would stop the cluster", async (context) => {
     if (spawnSync(helm, ["version"]).error !== undefined) context.skip(helmMissingReason);
     const upgrade = (values: string, ...flags: readonly string[]): string => {
       const args = ["upgrade", "--install", "moving", chartFolder, "--namespace", namespace];
@@ -250,7 +250,7 @@ function suite(): void {
     expect(trial(`${raft},controlPlane.k8s.enabled=true`)).toContain("k8s.enabled=false");
   });
 
-  it("allows each request of a master, which uses all but the rarely needed rights", async () => {
+  it("allows every request that a running master sends with the chart's service account", async () => {
     const folder = mkdtempSync(join(tmpdir(), "quidditch-rights-"));
     onTestFinished(() => {
       rmSync(folder, { recursive: true });

@@ -76,7 +76,7 @@ interface Components {
 }
 
 describe("the release packages", () => {
-  it("use one owner and one timestamp, so that they are reproducible", async () => {
+  it("give all files the same owner and timestamp, so that builds are reproducible", async () => {
     expect(readdirSync(packages).sort()).toEqual([tarball, ...(hasDpkg ? [debian] : [])].sort());
     const list = "tar --list --verbose --full-time --numeric-owner";
     const lists = [`${list} --gzip --file ${tarball}`];
@@ -119,7 +119,7 @@ describe("the release packages", () => {
     expect(dist.filter((path) => /^(demo|packaging)\//.test(path))).toEqual([]);
   });
 
-  it("contain only the code files of dependencies, and native modules only for x64", () => {
+  it("omit the dependencies' non-code files and non-x64 native modules", () => {
     const files = filesBelow("usr/lib/quidditch-master/node_modules");
     expect(files.filter((path) => !/\.(c|m)?js$|\.json$|\.proto$|\.node$/.test(path))).toEqual([]);
     expect(files.filter((path) => path.endsWith(".node"))).toEqual([
@@ -136,7 +136,7 @@ describe("the release packages", () => {
     expect(node).toContain(restrictions);
   });
 
-  it("have an SBOM with the production dependencies of npm ls, each with a license", () => {
+  it("have an SBOM that lists every production dependency with its license", () => {
     const listed = readFileSync(
       join(unpacked, "usr/share/doc/quidditch-master/sbom.cdx.json"),
       "utf8",
@@ -173,7 +173,7 @@ describe("the release packages", () => {
   });
 });
 
-describe("installing a release package", () => {
+describe("a release package", () => {
   const work = join(folder, "work");
   let missing: string | undefined;
 
@@ -190,7 +190,7 @@ describe("installing a release package", () => {
     return stdout;
   }
 
-  it("the .deb replaces a manual installation", async (context) => {
+  it("in .deb format replaces a manual installation when it is installed", async (context) => {
     if (!hasDpkg) skipOptional(context, "there is no dpkg-deb");
     if (missing !== undefined) skipOptional(context, missing);
     const said = await onMachine(`
@@ -211,7 +211,7 @@ describe("installing a release package", () => {
     expect(said).toMatch(/^disabled\nquidditch-node\nquidditch-node \d/m);
   }, 60_000);
 
-  it("the .deb keeps configuration and data until they are explicitly deleted", async (context) => {
+  it("in .deb format keeps configuration and data when it is reinstalled or removed", async (context) => {
     if (!hasDpkg) skipOptional(context, "there is no dpkg-deb");
     if (missing !== undefined) skipOptional(context, missing);
     const said = await onMachine(`
@@ -232,7 +232,7 @@ describe("installing a release package", () => {
     expect(said).toContain("data is kept; to delete it: rm -r /var/lib/quidditch");
   }, 60_000);
 
-  it("the tarball installs the service, and removes the leftovers of an older release", async (context) => {
+  it("in tarball format installs the systemd service in place of an older release's files", async (context) => {
     if (missing !== undefined) skipOptional(context, missing);
     const { stdout } = await runBlock("docs/install.md", "install.sh", {
       before: `cd ${packages}

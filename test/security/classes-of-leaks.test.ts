@@ -22,7 +22,7 @@ import { scratchDirectory } from "../support/storage/scratch.js";
 
 const whole = { depth: Infinity, maxStringLength: Infinity };
 
-it("a master's internal errors appear only in its log", async () => {
+it("the details of a master's internal error appear in its log, but not in API responses", async () => {
   const harness = new GrpcHarness();
   const http = createHttpServer({ host: "127.0.0.1", port: 0 }, harness.deps);
   await harness.start();
@@ -52,7 +52,7 @@ it("a master's internal errors appear only in its log", async () => {
   expect(causes).toHaveLength(errors.length + 1);
 });
 
-it("a debug bundle contains no part of a token's secret", async () => {
+it("a debug bundle contains neither the secret of an access token nor its hash", async () => {
   const memberAdmin = new FakeMemberAdmin();
   // The program asks the HTTP port of each member, too; this one is on a socket and has none.
   memberAdmin.view = { ...memberAdmin.view, members: [] };

@@ -71,23 +71,23 @@ function widened(permission: Permission, calls: string): readonly AccessRole[] {
   );
 }
 
-describe("authorization of composite requests", () => {
+describe("API authorization", () => {
   const routes = [...httpPermissions].filter(([, permission]) => changing.has(permission));
 
-  it.each(routes)("%s needs the permissions of its gRPC equivalents", (route, permission) => {
+  it.each(routes)("%s is as restricted as its gRPC equivalents", (route, permission) => {
     const [, calls = ""] = callsOfRoutes.find(([pattern]) => pattern.test(route)) ?? [];
     expect(calls, "say in the table above which calls do the same").not.toBe("");
     expect(widened(permission, calls)).toEqual([]);
   });
 
   it.each(callsOfCalls)(
-    "%s requires the permissions of all calls with the same effect (%s)",
+    "the gRPC call %s is as restricted as the calls whose effect it includes (%s)",
     (call, calls) => {
       expect(widened(permissionOf(call), calls)).toEqual([]);
     },
   );
 
-  it("a caller that may only change indices cannot change copies or settings", async () => {
+  it("a caller that may only manage indices cannot reroute shards or change cluster settings", async () => {
     const harness = new GrpcHarness({ admission: new Admission({ plainRoles: ["coordination"] }) });
     await harness.start();
     const client = new AllocationOutcomeClient(harness.port);
@@ -107,7 +107,7 @@ describe("authorization of composite requests", () => {
   });
 });
 
-describe("authorization of composite HTTP requests", () => {
+describe("HTTP authorization", () => {
   let http: HttpHarness;
 
   /** Each caller has the role that its token names. */
@@ -160,25 +160,25 @@ describe("authorization of composite HTTP requests", () => {
       singles,
     ],
     [
-      "an index template with settings, mappings and aliases",
+      "storing an index template (settings, mappings, aliases)",
       "PUT /_index_template/t",
       { index_patterns: ["t*"], template: parts },
       singles,
     ],
     [
-      "a component template with settings, mappings and aliases",
+      "storing a component template (settings, mappings, aliases)",
       "PUT /_component_template/c",
       { template: parts },
       singles,
     ],
-  ])("%s needs the same permissions as separate requests", async (_, request, body, alone) => {
+  ])("%s needs the same permissions as one request per action", async (_, request, body, alone) => {
     for (const role of accessRoles) {
       const taken = await Promise.all(alone.map((one) => isTaken(role, one, {})));
       expect([role, await isTaken(role, request, body)]).toEqual([role, !taken.includes(false)]);
     }
   });
 
-  it("remove_index rejects patterns if action.destructive_requires_name is set", async () => {
+  it("the alias action remove_index rejects wildcards if action.destructive_requires_name is true", async () => {
     const asAdmin = (request: string, body?: unknown): Promise<{ readonly status: number }> =>
       http.sendJson(request, body, { authorization: "Bearer qm_admin" });
     for (const name of ["a", "b"]) {

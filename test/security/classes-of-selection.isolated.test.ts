@@ -99,21 +99,21 @@ describe("an index expression in an HTTP request", () => {
       .map((one) => (one === alias ? aliased : one))
       .join(",");
 
-  it("selects only the named indices for a deletion, and does not resolve aliases", async () => {
+  it("to delete indices selects only matching indices, never alias targets", async () => {
     await check(
       (expression) => new Slicer(clock).runAll(selectNamedIndices(expression, {}, state)),
       meant,
     );
   });
 
-  it("selects only the named indices and alias targets for a change", async () => {
+  it("to modify indices selects only matching indices and alias targets", async () => {
     await check(
       (expression) => new Slicer(clock).runAll(selectIndices(expression, {}, state)),
       (expression) => meant(withoutAlias(expression)),
     );
   });
 
-  it("selects only the named indices and alias targets for a read", async () => {
+  it("to read indices selects only matching indices and alias targets", async () => {
     await check(
       (expression) => {
         const view = controlPlane.local();
@@ -167,7 +167,7 @@ describe("an HTTP request that names no valid index", () => {
   });
 });
 
-describe("selection of indices and versions over gRPC", () => {
+describe("the gRPC API", () => {
   let harness: GrpcHarness;
 
   beforeEach(async () => {
@@ -180,7 +180,7 @@ describe("selection of indices and versions over gRPC", () => {
     await harness.stop();
   });
 
-  it("a response has only the named indices, with or without paging", async () => {
+  it("returns only the indices that a request names, with or without paging", async () => {
     const asked = fc.array(fc.constantFrom(...names, ...odd), { minLength: 1, maxLength: 5 });
     await fc.assert(
       fc.asyncProperty(asked, fc.boolean(), async (index_names, isPaged) => {
@@ -202,7 +202,7 @@ describe("selection of indices and versions over gRPC", () => {
     );
   });
 
-  it("a watch returns exactly the versions after from_version", async () => {
+  it("streams exactly the cluster state versions after a watch's from_version", async () => {
     const { version: last } = harness.controlPlane.state;
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 1, max: last - 1 }), async (from_version) => {

@@ -136,7 +136,7 @@ describe.each(listeners)("%s", (_, start) => {
   const times = (count: number, make: (n: number) => Buffer): Buffer =>
     Buffer.concat(Array.from({ length: count }, (_unused, n) => make(n)));
 
-  describe("HTTP/2 denial of service", () => {
+  describe("under an HTTP/2 attack", () => {
     const block = (): Buffer => encodeHeaders([...requestHeaders, ...grpcFields]);
     const floods: readonly (readonly [string, () => readonly Buffer[]])[] = [
       [
@@ -199,13 +199,13 @@ describe.each(listeners)("%s", (_, start) => {
       ["an HTTP/1.1 request", () => [Buffer.from("GET / HTTP/1.1\r\nhost: a\r\n\r\n")]],
     ];
 
-    it.each(floods)("serves other clients, with bounded memory, after %s", async (_name, parts) => {
+    it.each(floods)("keeps serving, with bounded memory, after %s", async (_name, parts) => {
       await survives(...parts());
     });
   });
 
-  describe("decompression limit", () => {
-    it("a message that exceeds the limit after decompression is rejected", async () => {
+  describe("with a gzip bomb", () => {
+    it("rejects the message for exceeding the size limit after decompression", async () => {
       const before = memoryBytes();
       const client = connect();
       client.send(head(1, server.path, [["grpc-encoding", "gzip"]]));
@@ -220,8 +220,8 @@ describe.each(listeners)("%s", (_, start) => {
     });
   });
 
-  describe("request size limit", () => {
-    it("a message that announces a size above the limit is rejected", async () => {
+  describe("with an oversized request", () => {
+    it("rejects a message whose length prefix exceeds the size limit", async () => {
       const client = connect();
       const length = server.messageBytesMax + 1;
       client.send(head(1), data(1, message(Buffer.alloc(100), { length })));
@@ -229,13 +229,13 @@ describe.each(listeners)("%s", (_, start) => {
       await othersAreServed();
     });
 
-    it("an endless body uses little memory and blocks no other client", async () => {
+    it("keeps serving other clients, with bounded memory, if the body never ends", async () => {
       const part = data(1, Buffer.alloc(256 * kiB), false);
       await survives(head(1), ...Array<Buffer>(256).fill(part));
     });
   });
 
-  describe("malformed requests", () => {
+  describe("with a malformed request", () => {
     const bodies: readonly (readonly [string, Buffer, readonly Header[]])[] = [
       [
         "invalid gzip data",
@@ -255,7 +255,7 @@ describe.each(listeners)("%s", (_, start) => {
       ["an invalid grpc-timeout", message(Buffer.alloc(0)), [["grpc-timeout", "soon"]]],
     ];
     it.each(bodies)(
-      "rejects a call with %s, and serves other clients",
+      "keeps serving after it rejects a call with %s",
       async (_name, body, fields) => {
         const client = connect();
         client.send(head(1, server.path, fields), data(1, body));
@@ -265,7 +265,7 @@ describe.each(listeners)("%s", (_, start) => {
     );
   });
 
-  describe("path matching", () => {
+  describe("with a non-canonical request path", () => {
     const variants = (path: string): readonly string[] => [
       path.slice(1),
       `/${path}`,
@@ -278,7 +278,7 @@ describe.each(listeners)("%s", (_, start) => {
       `http://127.0.0.1${path}`,
       "*",
     ];
-    it("a non-canonical spelling of a path does not reach the gRPC method", async () => {
+    it("does not call the gRPC method that the path resembles", async () => {
       const client = connect();
       for (const [n, path] of variants(server.path).entries()) {
         const id = 2 * n + 1;

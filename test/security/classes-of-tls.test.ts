@@ -125,7 +125,7 @@ describe.each(ports)("TLS on the %s port", (_, kind) => {
 
 describe("the Raft port", () => {
   it.each(["client", "node"] as const)(
-    "rejects a %s's certificate, even with a TLS session from the gRPC port",
+    "rejects a non-master certificate (role: %s), even with a TLS session from the gRPC port",
     async (holder) => {
       const api = await listener("gRPC");
       const allowed = await open(api, holder);

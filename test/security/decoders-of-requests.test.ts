@@ -76,7 +76,7 @@ describe("REST request parsers", () => {
   });
 });
 
-it("fuzzed access tokens are accepted or reported as unknown", async () => {
+it("the access token check accepts or cleanly rejects fuzzed tokens", async () => {
   const secret = newSecret();
   const hash = hashOfSecret(secret);
   const token = { name: "ci", role: "admin", hash, createdBy: "eve" } as const;

@@ -167,7 +167,7 @@ describe("the Kubernetes client", () => {
     });
   });
 
-  it("parses or cleanly rejects fuzzed settings and mappings of a QuidditchIndex", async () => {
+  it("parses or cleanly rejects fuzzed settings and mappings in a QuidditchIndex custom resource", async () => {
     const { state } = StateFixture.withNodes(2);
     const spec = {
       shards: 1,

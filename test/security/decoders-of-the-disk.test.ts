@@ -56,7 +56,7 @@ describe("snapshot decoders", () => {
   const storeOn = (disk: MemoryDisk): SnapshotStore =>
     new SnapshotStore({ disk, directory: "/snapshots", clusterUuid });
 
-  it("read or cleanly reject a fuzzed snapshot from another member", async () => {
+  it("read or cleanly reject a fuzzed Raft snapshot from another master", async () => {
     const disk = new MemoryDisk();
     await writeSnapshot(storeOn(disk), { ...id, meta: metaOf(state, clusterUuid) }, cluster);
     const whole = disk.bytesOf(`/snapshots/${snapshotId(id)}.snap`);
@@ -98,7 +98,7 @@ describe("snapshot decoders", () => {
     });
   });
 
-  it("read or cleanly reject a fuzzed snapshot in Kubernetes objects", async () => {
+  it("read or cleanly reject a fuzzed cluster state snapshot stored in custom resources", async () => {
     const texts: string[] = [];
     for await (const text of textsOf(cluster, pause)) texts.push(text);
     await fuzzDecoder({
@@ -118,7 +118,7 @@ async function linesOf(cluster: StateFixture["state"]): Promise<unknown[]> {
 }
 
 describe("file decoders", () => {
-  it("read or cleanly reject fuzzed log segments", async () => {
+  it("read or cleanly reject fuzzed segments of the Raft log", async () => {
     const written = wal.writtenDisk();
     const paths = segmentPaths(written);
     const { directory, identity, smallSegmentBytes: segmentBytes } = wal;
@@ -142,7 +142,7 @@ describe("file decoders", () => {
     });
   });
 
-  it("read or cleanly reject a fuzzed identity file", async () => {
+  it("read or cleanly reject a fuzzed file with a master's Raft member ID", async () => {
     const disk = new MemoryDisk();
     const kind = { name: "identity", version: 1, remedy: "restore it" };
     writeSmallFile(disk, "/identity", kind, { memberId: 7, nodeId: "m1" });
@@ -156,7 +156,7 @@ describe("file decoders", () => {
     });
   });
 
-  it("read or cleanly reject fuzzed records of the state store", async () => {
+  it("read or cleanly reject fuzzed records of the on-disk cluster state", async () => {
     const applied = { logIndex: 3, term: 1, hash: "h", meta: "{}" };
     const pairs = [
       ["applied", sealedApplied(applied, 2)],
@@ -202,7 +202,7 @@ describe("the state machine", () => {
 
   it.each([
     ["a command", "normal", command],
-    ["a new leader epoch", "normal", epoch],
+    ["a leader change", "normal", epoch],
     ["a membership change", "membership", membership],
   ] as const)("applies or cleanly rejects a fuzzed log entry for %s", async (_, kind, sample) => {
     await fuzzDecoder({
@@ -233,7 +233,7 @@ describe("the state machine", () => {
     });
   });
 
-  it("decodes or cleanly rejects fuzzed entry batches from the Kubernetes API", async () => {
+  it("decodes or cleanly rejects fuzzed batches of log entries stored in custom resources", async () => {
     const batch = Buffer.from(encodeBatch([command, epoch]));
     await fuzzDecoder({
       inputs: corrupted(fc.constant(batch)),

@@ -149,12 +149,12 @@ describe("fuzzed gRPC input", () => {
   });
 });
 
-describe("the gRPC client of a leader", () => {
+describe("the leader's gRPC client", () => {
   const deadlineMs = 1_000;
   const same = (bytes: Buffer): Buffer => bytes;
   const method = { path: "/test.Bytes/One", requestSerialize: same, responseDeserialize: same };
 
-  it("ends each call and leaks no connection if the response frames are fuzzed", async () => {
+  it("neither hangs nor leaks a connection if the HTTP/2 response frames are fuzzed", async () => {
     const ids = fc.constantFrom(1, 1, 1, 3, 5);
     const frames = fc.oneof(
       { weight: 3, arbitrary: ids.map((id) => grpcResponse(id, "an answer")) },
@@ -193,7 +193,7 @@ describe("the gRPC client of a leader", () => {
   });
 });
 
-describe("decoders of messages between members", () => {
+describe("decoders of messages between masters", () => {
   const { service } = wire.PeerService;
   const frames = fc
     .array(anyMessage, { maxLength: 5 })
@@ -211,7 +211,7 @@ describe("decoders of messages between members", () => {
   const readers: readonly (readonly [string, fc.Arbitrary<Buffer>, (bytes: Buffer) => unknown])[] =
     [
       [
-        "Stream request",
+        "batch of Raft messages",
         frames,
         (bytes) => {
           const { messages, report } = decoded(service.Stream.requestDeserialize, bytes);
@@ -220,7 +220,7 @@ describe("decoders of messages between members", () => {
         },
       ],
       [
-        "ForwardProposal request",
+        "forwarded proposal",
         fc.constant(
           service.ForwardProposal.requestSerialize({
             cluster_uuid: "c",
@@ -236,17 +236,17 @@ describe("decoders of messages between members", () => {
         (bytes) => decodeForward(decoded(service.ForwardProposal.requestDeserialize, bytes)),
       ],
       [
-        "Probe request",
+        "peer identification request",
         fc.constant(service.Probe.requestSerialize(probeRequest)),
         (bytes) => decodeNotice(decoded(service.Probe.requestDeserialize, bytes)),
       ],
       [
-        "Probe response",
+        "peer identification response",
         anyProtobufMessage,
         (bytes) => decodeProbe(decoded(service.Probe.responseDeserialize, bytes)),
       ],
       [
-        "Administer request",
+        "membership request",
         fc
           .constantFrom<MemberRequest>(
             { kind: "list" },
@@ -257,7 +257,7 @@ describe("decoders of messages between members", () => {
         (bytes) => decodeAdminister(decoded(service.Administer.requestDeserialize, bytes)),
       ],
       [
-        "Administer response",
+        "membership response",
         anyProtobufMessage,
         (bytes) => decodeAdministered(decoded(service.Administer.responseDeserialize, bytes)),
       ],
@@ -268,7 +268,7 @@ describe("decoders of messages between members", () => {
     await fuzzDecoder({ inputs, read, isExpectedError: isInvalid, runsCount: 600 });
   });
 
-  it("decode or cleanly reject fuzzed direct-protocol frames, with any checksum", async () => {
+  it("decode or cleanly reject fuzzed frames of the non-gRPC protocol, even with valid checksums", async () => {
     const ends = { from: 1, to: 2 };
     const records = fc
       .array(

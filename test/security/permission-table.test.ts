@@ -305,17 +305,17 @@ describe("authorization of API calls", () => {
     expect(ofApi.sort()).toEqual(paths.sort());
   });
 
-  it.each(modes)("gRPC gives each caller exactly its permissions (TLS mode '%s')", async (mode) => {
+  it.each(modes)("gRPC callers get only their roles' permissions (TLS mode '%s')", async (mode) => {
     expect(await wrongCells("gRPC", mode, grpcPermissions)).toEqual([]);
   });
 
-  it.each(modes)("HTTP gives each caller exactly its permissions (TLS mode '%s')", async (mode) => {
+  it.each(modes)("HTTP callers get only their roles' permissions (TLS mode '%s')", async (mode) => {
     expect(await wrongCells("HTTP", mode, httpPermissions)).toEqual([]);
   });
 });
 
-describe("authorization between members", () => {
-  it.each(modes)("the Raft port accepts only callers that TLS mode '%s' allows", async (mode) => {
+describe("the Raft port", () => {
+  it.each(modes)("accepts only the kinds of caller that TLS mode '%s' allows", async (mode) => {
     const tls = await certificates.openDaemonTls(mode, { clock: systemClock, log: new FakeLog() });
     const running = await startTlsListener("members", tls, (end) => ends.push(end));
     const paths = Object.values(wire.PeerService.service).map(({ path }) => path);

@@ -11,8 +11,8 @@ const folder = fileURLToPath(new URL(".", import.meta.url));
 const files = readdirSync(folder).filter((file) => file.endsWith(".txt"));
 const { UPDATE_GOLDEN: update } = globalThis.process.env;
 
-describe("Raft transcripts", () => {
-  it("finds at least 8 transcript files", () => {
+describe("Raft scenarios in golden files", () => {
+  it("at least 8 scenario files exist", () => {
     expect(files.length).toBeGreaterThanOrEqual(8);
   });
 

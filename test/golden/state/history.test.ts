@@ -63,7 +63,7 @@ function replay(history: readonly Entry[]): ClusterState {
   return state;
 }
 
-describe("replaying recorded commands", () => {
+describe("replaying recorded state machine commands", () => {
   it.each(files)("gives the results and state hashes recorded in %s", (file) => {
     for (const history of historiesIn(file)) {
       const items = [...itemsOf(replay(history))];
@@ -74,7 +74,7 @@ describe("replaying recorded commands", () => {
     }
   });
 
-  it("covers every kind of command and every kind of state record", () => {
+  it("covers every kind of command and of record in the cluster state", () => {
     expect([...accepted].sort()).toEqual(Object.keys(commandArbitraries).sort());
     const maps = ["index", "intent", "move", "node", "shard", "template", "token", "tombstone"];
     expect([...itemKinds].sort()).toEqual(

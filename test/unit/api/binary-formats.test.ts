@@ -54,7 +54,7 @@ describe.each(formats)("the %s format", (format, toJson) => {
   );
 });
 
-describe("decoding of documents from OpenSearch", () => {
+describe("the decoder of OpenSearch's binary formats", () => {
   it.each([
     ["ASCII", "n".repeat(65)],
     ["non-ASCII", "\u00e9".repeat(30)],
@@ -103,7 +103,7 @@ describe("decoding of documents from OpenSearch", () => {
 });
 
 /** The expected texts and bytes come from the parsers and generators of OpenSearch 2.19. */
-describe("decoding of single values", () => {
+describe("the REST API", () => {
   const inSmile = (hex: string): Buffer => Buffer.from(`3a290a00${hex}`, "hex");
 
   it.each([
@@ -159,7 +159,7 @@ describe("decoding of single values", () => {
     },
   );
 
-  it("rejects a number with more than 1000 digits", () => {
+  it("rejects a CBOR or Smile number with more than 1000 digits", () => {
     const bignum = Buffer.concat([Buffer.from("c25a000f0000", "hex"), Buffer.alloc(0xf0000, 1)]);
     expect(() => cborToJson(bignum)).toThrow("more than 1000 characters");
     const long = encodedWhole(parseJson("9".repeat(1_001)), "smile", false);

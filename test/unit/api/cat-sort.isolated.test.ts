@@ -38,7 +38,7 @@ const sizes = { c: [size(900)], x: [], a: [size(10)], y: [null], b: [size(1_000)
 
 describe("sorting of a _cat table", () => {
   it.each([
-    ["sorts sizes by value, with empty cells first", sizes, "one", "x y z a c b"],
+    ["sorts byte sizes numerically, with empty cells first", sizes, "one", "x y z a c b"],
     ["puts empty cells last in descending order", sizes, "one:desc", "b c a x y z"],
     ["orders empty cells by the second sort key", sizes, "one:desc,name:desc", "b c a z y x"],
     ["accepts column aliases and spaces in the sort keys", sizes, "o:asc, n:desc", "z y x a c b"],

@@ -17,7 +17,7 @@ const somebody = plainCaller(["admin"]);
 const here = { remoteAddress: "10.0.0.1" };
 const elsewhere = { remoteAddress: "10.0.0.2" };
 
-it("the rate limit rejects excess changes with a retry delay, and accepts the retry", () => {
+it("a caller that exceeds the API's write rate limit is rejected until its retry delay has passed", () => {
   const clock = new VirtualClock();
   const rates = new ChangeRates(clock);
   const ask = (caller: typeof ann, permission: Permission = "index", from = here): unknown =>
@@ -37,14 +37,14 @@ it("the rate limit rejects excess changes with a retry delay, and accepts the re
   expect(ask(ann)).toBeDefined();
 });
 
-it("the rate limit for anonymous callers applies to each host separately", () => {
+it("the API's write rate limit counts anonymous callers separately for each host", () => {
   const rates = new ChangeRates(new VirtualClock());
   for (let n = 0; n < changesPerCaller.burst; n += 1) rates.refusalOf(somebody, "index", here);
   expect(rates.refusalOf(somebody, "index", here)).toBeDefined();
   expect(rates.refusalOf(somebody, "index", elsewhere)).toBeUndefined();
 });
 
-it("TokenBuckets forgets the oldest caller if there are too many callers", () => {
+it("the rate limiter forgets its oldest caller if it tracks too many callers", () => {
   const buckets = new TokenBuckets({ burst: 1, perSecond: 0 });
   expect(buckets.take("first", 0)).toBe(true);
   expect(buckets.take("first", 0)).toBe(false);

@@ -5,7 +5,7 @@ import { createRandom } from "../../../src/base/random.js";
 import { CopiesByNode } from "../../../src/api/opensearch/responses/shard-routing.js";
 import type { IndexRecord } from "../../../src/state/model/model.js";
 
-it("CopiesByNode groups shard copies by node, including nodes not given in advance", () => {
+it("grouping shard copies by node also covers nodes that are missing from the given node list", () => {
   const random = createRandom(3);
   for (let round = 0; round < 50; round += 1) {
     const expected = new Map<string, string[]>([

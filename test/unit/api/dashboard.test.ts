@@ -75,7 +75,7 @@ describe("the dashboard page", () => {
     expect((await fetchFrom("/_dashboard/files/..%2Fmain.js")).status).toBe(404);
   });
 
-  it("is read from disk again after a read error, and then cached", async () => {
+  it("is cached only after it was read from disk successfully", async () => {
     const readdir = vi.spyOn(files, "readdir").mockRejectedValueOnce(new Error("EMFILE"));
     readdir.mockResolvedValueOnce(["index.html"] as never);
     const readFile = vi.spyOn(files, "readFile").mockResolvedValueOnce(Buffer.from("page"));
@@ -111,7 +111,7 @@ it("docs/pictures contains exactly the pictures that docs/dashboard.md shows", (
 });
 
 describe("the dashboard overview", () => {
-  it("distinguishes a spare master from a learner", async () => {
+  it("labels a standby master as 'spare', unlike other Raft learners", async () => {
     const memberAdmin = new FakeMemberAdmin();
     memberAdmin.edit(102, { suffrage: "learner" });
     memberAdmin.edit(103, { suffrage: "learner", spare: true });
@@ -151,7 +151,7 @@ describe("the dashboard overview", () => {
     });
   });
 
-  it("lists findings by severity, with the commands that resolve them", async () => {
+  it("lists cluster problems by severity, with the commands that resolve them", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     const before = await get<Overview>("overview");
@@ -189,7 +189,7 @@ describe("the dashboard overview", () => {
   });
 });
 
-describe("the dashboard's lists", () => {
+describe("the dashboard's tables", () => {
   it("show unhealthy indices and nodes first, with paging and search", async () => {
     scene.registerNodes("n1", "n2");
     for (let i = 0; i < 30; i += 1)
@@ -212,7 +212,7 @@ describe("the dashboard's lists", () => {
     ]);
   });
 
-  it("include a stopped node only if it held copies or has an announced restart", async () => {
+  it("include a stopped node only if it held shard copies or is marked for a planned restart", async () => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     scene.registerNodes("n1", "n2", "n3", "n4");
     scene.createStartedIndex("logs", ["n1", "n2"]);
@@ -240,7 +240,7 @@ describe("the dashboard's lists", () => {
     expect((await fetchFrom("/_dashboard/shards?index=none")).status).toBe(404);
   });
 
-  it("group unassigned copies by reason, with advice", async () => {
+  it("group unassigned shard copies by reason, with a suggested fix", async () => {
     scene.registerNodes("n1", "n2");
     for (const name of ["a", "b", "c"]) scene.createStartedIndex(name, ["n1", "n2"]);
     scene.commit(indexCreate("new"));
@@ -254,7 +254,7 @@ describe("the dashboard's lists", () => {
     expect(rows[1]?.advice?.text).not.toBe("");
   });
 
-  it("show the caller and action of each change, newest first", async () => {
+  it("show each shard assignment and move with its initiator, newest first", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     scene.moveCopy("logs", "n1", "n2");
@@ -264,7 +264,7 @@ describe("the dashboard's lists", () => {
     expect((await get<Page<HistoryRow>>("history?find=other")).rows).toEqual([]);
   });
 
-  it("reject invalid requests with the reason", async () => {
+  it("return status 400 with the name of an invalid query parameter", async () => {
     for (const query of [
       "from=x",
       "from=99999",

@@ -16,7 +16,7 @@ const cases: readonly (readonly [claim: string, given: string, name: string])[] 
   ["rounds down to the day", "<logs-{now/d}>", "logs-2026.12.22"],
   ["subtracts a day", "<logs-{now/d-1d}>", "logs-2026.12.21"],
   ["rounds down to the month", "<logs-{now-1M/M}>", "logs-2026.11.01"],
-  ["adds one unit if the count is omitted", "<logs-{now+d}>", "logs-2026.12.23"],
+  ["treats +d as +1d", "<logs-{now+d}>", "logs-2026.12.23"],
   ["subtracts months", "<logs-{now-10M{yyyy.MM.dd}}>", "logs-2026.02.22"],
   ["applies operations from left to right", "<logs-{now/M+30d-1M}>", "logs-2026.11.30"],
   ["formats the month", "<logs-{now/M{yyyy.MM}}>", "logs-2026.12"],
@@ -57,7 +57,7 @@ const cases: readonly (readonly [claim: string, given: string, name: string])[] 
     "a,<logs-{now/d}>,<logs-{now/d-1d}>",
     "a,logs-2026.12.22,logs-2026.12.21",
   ],
-  ["does not resolve an exclusion", "*,-<logs-{now/d}>", "*,-<logs-{now/d}>"],
+  ["does not resolve a name excluded with '-'", "*,-<logs-{now/d}>", "*,-<logs-{now/d}>"],
 ];
 
 describe("date math in index names", () => {
@@ -65,12 +65,12 @@ describe("date math in index names", () => {
     expect(resolveNames(given, nowMs)).toBe(name);
   });
 
-  it("clamps March 31 plus or minus one month to the last day of the resulting month", () => {
+  it("gives April 30 for March 31 plus a month, and February 28 for minus a month", () => {
     const lastDayMs = Date.parse("2026-03-31T12:00:00Z");
     expect(resolveNames("<a-{now-1M}>,<a-{now+1M}>", lastDayMs)).toBe("a-2026.02.28,a-2026.04.30");
   });
 
-  it("adds elapsed hours across a daylight saving change", () => {
+  it("treats +1h as 60 elapsed minutes across a daylight saving change", () => {
     const beforeChangeMs = Date.parse("2026-03-29T00:30:00Z");
     const name = "<a-{now+1h{HH.mm|Europe/Berlin}}>";
     expect(resolveNames(name, beforeChangeMs)).toBe("a-03.30");
@@ -126,7 +126,7 @@ describe("an index name with date math", () => {
 });
 
 describe("a long date math expression", () => {
-  it("creates only one formatter per time zone, regardless of letter case", () => {
+  it("reuses one Intl.DateTimeFormat per time zone, however the zone's name is capitalized", () => {
     const constructor = vi.spyOn(Intl, "DateTimeFormat");
     try {
       for (const zone of ["Europe/Vienna", "europe/vienna"]) {
@@ -142,12 +142,12 @@ describe("a long date math expression", () => {
   it.each([
     ["operations", `<{now${"-d".repeat(9_000)}}>`],
     ["dates", `<${"{now}".repeat(4_000)}>`],
-    ["names", "<{now}>,".repeat(3_000)],
-  ])("is rejected if it has too many %s", (_kind, given) => {
+    ["index names", "<{now}>,".repeat(3_000)],
+  ])("is rejected if its many %s exceed 16384 characters", (_kind, given) => {
     expect(() => resolveNames(given, nowMs)).toThrow("at most 16384 characters");
   });
 
-  it("does not count plain names towards the length limit", () => {
+  it("may exceed the length limit if the excess is index names without date math", () => {
     const plain = "a,".repeat(20_000);
     expect(resolveNames(`${plain}<{now}>`, nowMs)).toBe(`${plain}2026.12.22`);
   });

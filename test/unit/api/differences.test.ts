@@ -6,7 +6,7 @@ import type { PastDelta } from "../../../src/state/changes.js";
 import type { Template } from "../../../src/state/model/template.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
-it("a diff of two templates shows every digit of a number", () => {
+it("the diff of a changed component template shows a 19-digit number without rounding", () => {
   const { state } = new StateFixture();
   const delta: PastDelta = { before: state, after: state, changes: [] };
   const withVersion = (version: string): Template => {

@@ -39,8 +39,8 @@ beforeEach(() => {
 
 const node = { node_id: "n1", node_type: "NODE_TYPE_DATA", bind_addr: "0.0.0.0", grpc_port: 9303 };
 
-describe("the master service, called in-process without gRPC", () => {
-  it("registers a node with the source address of its call", async () => {
+describe("a master's API, called in-process", () => {
+  it("registers a node bound to 0.0.0.0 under the caller's IP address", async () => {
     expect(await call("RegisterNode", node, caller)).toMatchObject({
       acknowledged: true,
       cluster_uuid: "cluster-uuid",
@@ -87,7 +87,7 @@ describe("the master service, called in-process without gRPC", () => {
     expect(plane.state.version).toBe(1);
   });
 
-  it("forwards a heartbeat to the leader, unless it was already forwarded", async () => {
+  it("forwards a data node's heartbeat to the leader at most once", async () => {
     await call("RegisterNode", node, caller);
     plane.setLeader({ ...plane.leaderView, isSelf: false, grpcAddress: "10.0.0.2:9301" });
     await call("NodeHeartbeat", { node_id: "n1" }, caller);
@@ -96,7 +96,7 @@ describe("the master service, called in-process without gRPC", () => {
     expect(forwarded).toHaveLength(1);
   });
 
-  it("forwards calls to the leader while this member cannot write to its log", async () => {
+  it("forwards calls to the leader while the master cannot write its Raft log", async () => {
     plane.fallsBehind = true;
     plane.setLeader({ ...plane.leaderView, isSelf: false, grpcAddress: "10.0.0.2:9301" });
     expect(await call("RegisterNode", node, caller)).toMatchObject({ acknowledged: true });
@@ -105,7 +105,7 @@ describe("the master service, called in-process without gRPC", () => {
     await expect(missing).rejects.toMatchObject({ code: status.NOT_FOUND });
   });
 
-  it("records a heartbeat locally if this member is the leader", async () => {
+  it("records a data node's heartbeat locally if the master is the leader", async () => {
     await call("RegisterNode", node, caller);
     await call("NodeHeartbeat", { node_id: "n1", stats: { total_shards: 3 } }, caller);
     expect(deps.nodeReports.heartbeats).toMatchObject([

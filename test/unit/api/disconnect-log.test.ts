@@ -6,8 +6,8 @@ import { disconnectHostsMax, disconnectLogMs } from "../../../src/api/limits.js"
 import { FakeLog } from "../../support/api/grpc-harness.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-describe("the log of disconnected clients", () => {
-  it("logs one line per host and interval, with the number of disconnects", () => {
+describe("the throttled log of gRPC client disconnects", () => {
+  it("has at most one line per host and interval, with a count", () => {
     const log = new FakeLog();
     const clock = new VirtualClock();
     const disconnects = new DisconnectLog({ log, clock });
@@ -23,7 +23,7 @@ describe("the log of disconnected clients", () => {
     ]);
   });
 
-  it("forgets the oldest host when there are too many hosts", () => {
+  it("forgets its oldest host if it tracks too many hosts", () => {
     const log = new FakeLog();
     const disconnects = new DisconnectLog({ log, clock: new VirtualClock() });
     for (let n = 0; n <= disconnectHostsMax; n += 1) disconnects.add(`host-${String(n)}:1`, "x");

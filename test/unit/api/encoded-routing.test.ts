@@ -26,7 +26,7 @@ describe.each([
   [129, 1],
   [1024, 0],
   [100, 32],
-])("routing table encoding (shards: %i, replicas: %i)", (numberOfShards, numberOfReplicas) => {
+])("a routing table (shards: %i, replicas: %i)", (numberOfShards, numberOfReplicas) => {
   const before = new FakeControlPlane(new VirtualClock()).state;
   const command = indexCreate("wide", { numberOfShards, numberOfReplicas });
   const { state, changes } = apply(before, command, { nowMs: 1, epoch: 1, uuid: "u".repeat(22) });
@@ -37,7 +37,7 @@ describe.each([
     (numberOfShards * (numberOfReplicas + 1)) / copiesPerStepCountMax,
   );
 
-  it("puts the whole table in a watch event, even if it pauses after each step", () => {
+  it("arrives complete in a cluster state watch event", () => {
     let checksCount = 0;
     const isTimeUp = (): boolean => (checksCount += 1) % 2 === 0;
     let pausesCount = -1;
@@ -49,13 +49,13 @@ describe.each([
     expect(pausesCount).toBeGreaterThanOrEqual(pausesCountMin);
   });
 
-  it("puts the whole table in a watcher's initial snapshot", () => {
+  it("arrives complete in a watch's initial snapshot", () => {
     const events = [...snapshotEvents(state)];
     expect(routingIn(events)).toEqual([table]);
     expect(events.filter((one) => one === undefined).length).toBeGreaterThanOrEqual(pausesCountMin);
   });
 
-  it("puts the whole table in a GetClusterState response", () => {
+  it("arrives complete in a GetClusterState response", () => {
     const fragments = new Fragments();
     expect([...fragments.copiesSteps(record)].length).toBeGreaterThanOrEqual(pausesCountMin);
     const { indices } = messages.RoutingTable.deserialize(fragments.routing(record, true));

@@ -4,7 +4,7 @@ import { explainShard } from "../../../src/api/operations/explain-shard.js";
 import { stuckIndex, stuckCluster } from "../../support/placement/stuck-situations.js";
 import { VirtualClock } from "../../support/virtual-clock.js";
 
-it("explainShard yields to the event loop while it computes advice", async () => {
+it("an allocation explanation yields to the event loop while it searches for a fix", async () => {
   const clock = new VirtualClock();
   const leaderQueries = { reportedCopies: () => undefined };
   clock.ticksOnRead = true;

@@ -62,7 +62,7 @@ const cases: readonly (readonly [path: string, wanted: object])[] = [
   ["nodes,-nodes.roles", { nodes: [{ name: "a" }, { name: "b" }] }],
 ];
 
-describe("filter_path", () => {
+describe("the query parameter filter_path", () => {
   it.each(cases)("selects the same fields as in OpenSearch if its value is %j", (path, wanted) => {
     const query = { filter_path: path };
     expect(filtered(answer, query)).toEqual(wanted);
@@ -85,7 +85,7 @@ describe("filter_path", () => {
     expect(() => filtered(answer, { filter_path: path })).toThrow("[filter_path] can have at most");
   });
 
-  it("matches many wildcards with at most one comparison per wildcard and level", () => {
+  it("matches 190 wildcards against deeply nested JSON without exponential backtracking", () => {
     let deep: unknown = "end";
     for (let level = 0; level < 200; level += 1) deep = { a: deep };
     // A wildcard compares a name with `startsWith`.

@@ -110,7 +110,7 @@ const rows: readonly Row[] = [
     says: ["No copy of index logs can be used"],
   },
   {
-    name: "one lost node as the cause of all its missing copies",
+    name: "a lost node once, as the cause of all its missing shard copies",
     arrange: () => {
       for (const name of ["a", "b", "c"]) scene.createStartedIndex(name, ["n1", "n2"]);
       scene.loseNode("n2");
@@ -157,7 +157,7 @@ const rows: readonly Row[] = [
     says: ["too few data nodes for 5 replicas", "3 copies are missing: wide (3)"],
   },
   {
-    name: "a node that is down for an announced restart, with the time left",
+    name: "a node that is down for a planned restart, with the time left",
     arrange: () => {
       scene.createStartedIndex("logs", ["n1", "n2"]);
       intend("restart", "n2", startMs + 18 * 60_000);
@@ -167,7 +167,7 @@ const rows: readonly Row[] = [
     says: ["Data node n2 is down for its restart, 18 min left", "Start it"],
   },
   {
-    name: "a drain in progress as an info finding",
+    name: "a node drain in progress with severity 'info'",
     arrange: () => {
       intend("drain", "n1");
     },
@@ -176,7 +176,7 @@ const rows: readonly Row[] = [
     says: ["4 copies have not left yet"],
   },
   {
-    name: "that one copy remains on a draining node",
+    name: "that one shard copy remains on a draining node",
     arrange: () => {
       intend("drain", "n1");
     },
@@ -195,7 +195,7 @@ const rows: readonly Row[] = [
     says: ["Data node n1 is drained by ann", "21 days ago", "node undrain n1"],
   },
   {
-    name: "a restart that was announced a day ago and never completed",
+    name: "a planned node restart that is still unfinished after a day",
     arrange: () => {
       intend("restart", "n1");
       elapsedMs = dayMs;
@@ -204,7 +204,7 @@ const rows: readonly Row[] = [
     says: ["node include n1"],
   },
   {
-    name: "dangling indices, with the command that adopts them",
+    name: "dangling indices, with the command that imports them",
     arrange: () => {
       const dangling = [{ indexName: "old", indexUuid: "u", shard: 0 }];
       const { epoch } = controlPlane.leader();
@@ -251,7 +251,7 @@ const rows: readonly Row[] = [
     says: ["settings unset cluster.routing.allocation.enable"],
   },
   {
-    name: "disabled allocation and the resulting unassigned copies in one finding",
+    name: "disabled allocation and the resulting unassigned shards as one problem",
     arrange: () => {
       const changes = { "cluster.routing.allocation.enable": "none" };
       scene.commit({ kind: "cluster.settings", changes }, indexCreate("logs"));
@@ -266,7 +266,7 @@ const rows: readonly Row[] = [
     says: ["only 2 voting masters", "member add HOST:9300"],
   },
   {
-    name: "a lost master, and that one more loss stops the cluster",
+    name: "that losing one more master stops the cluster if one of three is lost",
     facts: () => ({
       masters: [master("m1"), master("m2"), master("m3", { isResponding: false })],
     }),
@@ -274,7 +274,7 @@ const rows: readonly Row[] = [
     says: ["The cluster stops if one more master is lost", "member replace m3 HOST:9300"],
   },
   {
-    name: "that a spare master will replace a lost master automatically",
+    name: "that a standby master will replace a lost voter automatically",
     facts: () => ({ masters: lostWithSpare }),
     finds: ["warning master_lost"],
     says: [
@@ -293,14 +293,14 @@ const rows: readonly Row[] = [
     says: ["start a new master with --join", "member replace m3 HOST:9300"],
   },
   {
-    name: "a lost spare master as an info finding",
+    name: "a lost non-voting standby master with severity 'info'",
     facts: () => ({
       masters: [...threeMasters, master("m4", { isSpare: true, isResponding: false })],
     }),
     finds: ["info master_lost"],
   },
   {
-    name: "two findings if a spare master is lost and only two voters remain",
+    name: "a lost standby master and having only two voters as separate problems",
     facts: () => ({
       masters: [master("m1"), master("m2"), master("m3", { isSpare: true, isResponding: false })],
     }),
@@ -322,7 +322,7 @@ const rows: readonly Row[] = [
     ],
   },
   {
-    name: "no automatic membership change once all masters have returned",
+    name: "nothing about past automatic membership changes if all masters respond",
     facts: () => ({ automaticChanges: ["Last automatic change, 12 minutes ago: anything."] }),
     finds: [],
   },
@@ -336,7 +336,7 @@ const rows: readonly Row[] = [
     says: ["The masters run different releases, so a lost master is not replaced"],
   },
   {
-    name: "that no fault tolerance is left after the loss of a voter and all spares",
+    name: "that no fault tolerance is left after the loss of a voter and all standby masters",
     facts: () => ({
       masters: [
         ...["m1", "m2"].map((id) => master(id, lostSpare)),
@@ -375,7 +375,7 @@ const rows: readonly Row[] = [
     ],
   },
   {
-    name: "the same problem on several masters in one finding",
+    name: "a problem only once if several masters have it",
     facts: () => {
       const finding: Finding = {
         ...{ kind: "certificate_expires_soon", subjects: [], severity: "warning" },
@@ -394,19 +394,19 @@ const rows: readonly Row[] = [
     says: ["upgrade finish"],
   },
   {
-    name: "only cluster_moved after the cluster has moved to another backend",
+    name: "only the migration after the cluster has migrated from Raft to Kubernetes storage",
     facts: () => ({ movedTo: "ask the masters in Kubernetes" }),
     finds: ["critical cluster_moved"],
     says: ["ask the masters in Kubernetes"],
   },
   {
-    name: "an unfinished move to another backend, with the command that cancels it",
+    name: "an unfinished migration from Raft to Kubernetes storage, with the command that cancels it",
     facts: () => ({ movedTo: "moved", pendingMove: { blockedBecause: undefined } }),
     finds: ["critical cluster_moved"],
     says: ["Start the masters of the new mode", '"cluster move --cancel"'],
   },
   {
-    name: "that a move to the Kubernetes backend is being cancelled",
+    name: "that a migration from Raft to Kubernetes storage is being cancelled",
     facts: () => {
       const backendMove = { id: 1, to: "kubernetes", phase: "cancelling", atMs: 0 } as const;
       const state = { ...controlPlane.state, backendMove };
@@ -416,7 +416,7 @@ const rows: readonly Row[] = [
     says: ["The move is being cancelled"],
   },
   {
-    name: "why a move to another backend is blocked",
+    name: "why a migration from Kubernetes storage to Raft is blocked",
     facts: () => ({
       backend: "kubernetes",
       movedTo: "moved",
@@ -427,8 +427,8 @@ const rows: readonly Row[] = [
   },
 ];
 
-describe("clusterFindings", () => {
-  it("lists a limited number of affected indices, and counts the rest", () => {
+describe("the cluster health check", () => {
+  it("names only some of many unavailable indices, and counts the rest", () => {
     scene.commit({ kind: "node.unregister", nodeId: "n1" });
     const count = indicesListedMax + 234;
     for (let n = 0; n < count; n += 1) {
@@ -445,7 +445,7 @@ describe("clusterFindings", () => {
     ["primaries", []],
     ["none", ["plain"]],
   ])(
-    "reports index-level and cluster-level allocation.enable separately (cluster: %s)",
+    "reports allocation.enable=none on an index separately from the cluster-wide value '%s'",
     (value, blocked) => {
       scene.registerNodes("n1");
       const changes = { "cluster.routing.allocation.enable": value };
@@ -491,7 +491,7 @@ describe("clusterFindings", () => {
     ["critical", "no leader", undefined, /^$/],
     ["warning", "the leader", "m1", /leader of the cluster is m1/],
   ])(
-    "reports a %s finding if a joining master has reached %s",
+    "reports severity '%s' for a master that has not joined yet and has reached %s",
     (severity, _what, leaderId, advice) => {
       const state = { ...controlPlane.state, clusterUuid: "" };
       const [finding] = clusterFindings(factsNow({ state, reachedLeaderId: leaderId }));
@@ -500,7 +500,7 @@ describe("clusterFindings", () => {
     },
   );
 
-  it("remembers when each finding was first seen", () => {
+  it("remembers when each problem was first seen", () => {
     const times = new StartTimes();
     const finding = (kind: Finding["kind"], startedMs?: number): Finding => ({
       ...{ kind, subjects: ["n1"], severity: "warning", text: "", consequences: [] },

@@ -22,7 +22,7 @@ function rounds(count: number, everyHours: number, mastersCount = 1): number[] {
   });
 }
 
-describe("backupFindings", () => {
+describe("the backup health check", () => {
   it.each<readonly [string, readonly number[], number]>([
     ["a single backup", [0], 72],
     ["three manual backups within minutes", [0, minute, 2 * minute], 72],
@@ -35,14 +35,14 @@ describe("backupFindings", () => {
     ["two days of daily backups by three masters", rounds(2, 24, 3), 72],
     ["hourly backups with two long gaps", [0, 50, ...rounds(25, 1).map((hour) => hour + 99)], 3],
   ])(
-    "reports an overdue backup $2 hours after the last backup (history: %s)",
+    "warns once the last backup is $2 hours old, given a history of %s",
     (_case, backups, overdueHours) => {
       expect(findingsAfter(overdueHours, backups)).toEqual([]);
       expect(findingsAfter(overdueHours + minute, backups)).toHaveLength(1);
     },
   );
 
-  it("reports nothing for a cluster without backups", () => {
+  it("reports nothing for a cluster that was never backed up", () => {
     expect(findingsAfter(10_000, [])).toEqual([]);
   });
 
@@ -50,7 +50,7 @@ describe("backupFindings", () => {
     expect(findingsAfter(-1, rounds(20, 1))).toEqual([]);
   });
 
-  it("names the last backup, the usual interval and the remedy", () => {
+  it("reports an overdue backup with the last backup's time, the usual interval and the fix", () => {
     expect(findingsAfter(4, rounds(25, 1))).toEqual([
       {
         kind: "backup_overdue",

@@ -69,23 +69,23 @@ function found(changes: Partial<ClusterFacts> = {}): string[] {
 
 it.each<[string, Partial<MasterFacts>, string[]]>([
   [
-    "that has not joined since a restore gets the finding master_not_restored",
+    "that has not rejoined since a restore from backup is reported by the health check",
     { isPlaceholder: true, isResponding: false },
     ["master_not_restored m3"],
   ],
-  ["that lags by 1000 log entries gets no finding", { lagEntriesCount: 1_000 }, []],
+  ["that lags by only 1000 log entries passes the health check", { lagEntriesCount: 1_000 }, []],
   [
-    "that lags by 1001 log entries gets the finding master_behind",
+    "that lags by 1001 log entries is reported as behind by the health check",
     { lagEntriesCount: 1_001 },
     ["master_behind m3"],
   ],
   [
-    "whose API does not respond gets the finding master_api_unreachable",
+    "whose gRPC API does not respond is reported by the health check",
     { hasSilentApi: true },
     ["master_api_unreachable m3"],
   ],
   [
-    "with little free disk space gets the finding master_disk_nearly_full",
+    "with little free disk space is reported by the health check",
     { disk: "low" },
     ["master_disk_nearly_full m3"],
   ],
@@ -101,27 +101,27 @@ it.each([
     "wrong_cluster: the node belongs to cluster other",
     "node_of_other_cluster",
   ],
-] as const)("a data node that %s gets the finding $3", (_case, status, reason, kind) => {
+] as const)("the health check reports a data node that %s", (_case, status, reason, kind) => {
   scene.loseNode("n2", { status, reason });
   expect(found()).toEqual([`${kind} n2`]);
 });
 
 it.each([
-  ["a data node at 89 percent disk usage gets no finding", 89, 1, []],
+  ["a data node at 89 percent disk usage passes the health check", 89, 1, []],
   [
-    "a data node at 91 percent disk usage gets the finding data_disk_nearly_full",
+    "the health check reports a data node at 91 percent disk usage as nearly full",
     91,
     1,
     ["data_disk_nearly_full n1"],
   ],
   [
-    "an empty data node at 96 percent disk usage gets the finding data_disk_nearly_full",
+    "the health check reports a data node without shards at 96 percent disk usage as only nearly full",
     96,
     0,
     ["data_disk_nearly_full n1"],
   ],
   [
-    "a non-empty data node at 96 percent disk usage gets the finding data_disk_full",
+    "the health check reports a data node with shards at 96 percent disk usage as full",
     96,
     1,
     ["data_disk_full n1"],
@@ -132,12 +132,12 @@ it.each([
   expect(found({ dataNodes })).toEqual(findings);
 });
 
-it("a shard copy that has been unassigned for an hour causes the finding copies_unassigned", () => {
+it("the health check reports a shard copy that has been unassigned for an hour", () => {
   scene.commit(indexCreate("logs"));
   expect(found()).toEqual(["copies_unassigned logs"]);
 });
 
-it("a shard copy that has used up its allocation retries causes the finding copy_failed", () => {
+it("the health check reports a shard copy that has used up its allocation retries", () => {
   const custom = { "index.allocation.max_retries": "1" };
   scene.commit(indexCreate("logs", { custom }));
   scene.assign("logs", 0, "n1");
@@ -145,7 +145,7 @@ it("a shard copy that has used up its allocation retries causes the finding copy
   expect(found()).toEqual(["copy_failed logs"]);
 });
 
-it("a red shard causes the finding shards_unusable only if no other finding is critical", () => {
+it("the health check reports red shards separately only if it finds no other critical problem", () => {
   scene.createStartedIndex("logs", ["n1"]);
   scene.loseNode("n1");
   expect(found()).toEqual(["node_lost n1"]);

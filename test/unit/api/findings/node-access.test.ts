@@ -75,8 +75,8 @@ const refusal: Finding = {
   commands: [],
 };
 
-describe("findings about the connections of a data node", () => {
-  it("are empty if the node reaches all masters and all other nodes", () => {
+describe("the connectivity check of data nodes", () => {
+  it("reports nothing if every node reaches all masters and all other nodes", () => {
     expect(findings({})).toEqual([]);
   });
 
@@ -88,7 +88,7 @@ describe("findings about the connections of a data node", () => {
       ["has sent no heartbeat for 60 s: m1:9301 requires TLS", "Start n1 with --ca"],
     ],
     [
-      "is rejected by the masters but reports no problem",
+      "is rejected by the masters, even if the node reports no error",
       { access: { n1: { heartbeatAgeMs: 60_000 } }, own: [refusal] },
       "node_cannot_report",
       [
@@ -119,7 +119,7 @@ describe("findings about the connections of a data node", () => {
     ],
     ["cannot register", { own: [refusal] }, "node_cannot_register", ["Masters m1 and m2: "]],
   ];
-  it.each(rows)("warn about a node that %s", (_name, facts, kind, texts) => {
+  it.each(rows)("warns about a node that %s", (_name, facts, kind, texts) => {
     const found = findings(facts);
     expect(found).toMatchObject([{ kind, subjects: ["n1"], severity: "warning" }]);
     for (const text of texts)
@@ -129,7 +129,7 @@ describe("findings about the connections of a data node", () => {
   it.each([
     ["is a legacy Go node, which sends no heartbeats", { heartbeatAgeMs: undefined }, false],
     [
-      "is unreachable, because another finding covers that",
+      "is unreachable, which another check reports",
       { isReachable: false, heartbeatAgeMs: 60_000 },
       false,
     ],
@@ -139,17 +139,17 @@ describe("findings about the connections of a data node", () => {
       false,
     ],
     ["cannot reach a master that is down", { connectionProblems: [problem({})] }, true],
-  ])("are empty if the node %s", (_name, access, isMasterLost) => {
+  ])("reports nothing if a node %s", (_name, access, isMasterLost) => {
     expect(findings({ access: { n1: access }, isMasterLost })).toEqual([]);
   });
 });
 
 it.each([
   ["names the address of a running but unreachable node", {}, "no answer at n1.example:9303"],
-  ["is empty for a node that is down", { heartbeatAgeMs: 60_000 }, ""],
-  ["is empty for a node that was killed 5 s ago", { heartbeatAgeMs: 5_000 }, ""],
-  ["is empty for a node that sent no heartbeat to this leader", { hasSentHeartbeat: false }, ""],
-])("unreachableAdvice %s", (_name, changes, advice) => {
+  ["is omitted for a node that is down", { heartbeatAgeMs: 60_000 }, ""],
+  ["is omitted for a node that was killed 5 s ago", { heartbeatAgeMs: 5_000 }, ""],
+  ["is omitted if a node sent no heartbeat to this leader", { hasSentHeartbeat: false }, ""],
+])("the hint to check for a firewall %s", (_name, changes, advice) => {
   const access = { ...healthy, isReachable: false, ...changes };
   const dataNodes = new Map([["n1", { access }]]);
   const found = unreachableAdvice({ dataNodes }, [node("n1")]);
@@ -157,7 +157,7 @@ it.each([
   else expect(found).toContain(advice);
 });
 
-it("unreachableAdvice ignores a heartbeat from before the node was lost", () => {
+it("the hint to check for a firewall is omitted if a lost node has sent no heartbeat since its loss", () => {
   const dataNodes = new Map([
     ["n1", { access: { ...healthy, isReachable: false, heartbeatAgeMs: 2_500 } }],
   ]);
@@ -165,7 +165,7 @@ it("unreachableAdvice ignores a heartbeat from before the node was lost", () => 
   expect(unreachableAdvice({ dataNodes }, [node("n1")], 60_000)).toContain("no answer at");
 });
 
-describe("the finding node_cannot_copy", () => {
+describe("the warning that two data nodes cannot connect", () => {
   const toN2 = problem({
     address: "n2.example:9303",
     isMaster: false,
@@ -177,14 +177,14 @@ describe("the finding node_cannot_copy", () => {
     detail: "No connection established. Last error: Failed to connect (2026-12-21T01:52:59Z).",
   };
 
-  it("is reported once if two data nodes cannot connect to each other", () => {
+  it("appears only once if both nodes report the failure", () => {
     const access = { n1: { connectionProblems: [toN2] }, n2: { connectionProblems: [toN1] } };
     const found = findings({ access, failures: [failure] });
     expect(found).toMatchObject([{ kind: "node_cannot_copy", subjects: ["n1", "n2"] }]);
     expect(found[0]?.text).toContain("n1 reports that n2 has a firewall");
   });
 
-  it("names both nodes if a recovery between them fails with a connection error", () => {
+  it("names both nodes if a shard recovery fails with a connection error", () => {
     const nodes = [node("n1"), node("n2", { capabilities: ["fencing", "peer_recovery", "tls"] })];
     const [found, ...others] = findings({ nodes, failures: [failure] });
     expect(others).toEqual([]);
@@ -195,13 +195,13 @@ describe("the finding node_cannot_copy", () => {
   });
 
   it.each([
-    ["a recovery failed on a full disk", { failures: [{ ...failure, detail: "disk full" }] }],
+    ["a shard recovery failed on a full disk", { failures: [{ ...failure, detail: "disk full" }] }],
     [
-      "the source node of the recovery is offline",
+      "a failed recovery's source node is offline",
       { nodes: [node("n1", { status: "offline" }), node("n2")], failures: [failure] },
     ],
     [
-      "the connection has failed for only 3 s, as during a restart",
+      "the connection has failed for only 3 s",
       { access: { n1: { connectionProblems: [{ ...toN2, lastsMs: 3_000 }] } } },
     ],
   ])("is not reported if %s", (_name, facts) => {
