@@ -27,7 +27,7 @@ function run(suite: Suite, ...blocks: readonly (readonly string[])[]): FileRepor
   return runFile(suite, "own.txt", text(...blocks));
 }
 
-describe("the parser of conformance files", () => {
+describe("the parser of etcd-style Raft test files", () => {
   it("parses comments, arguments, input and expected output", () => {
     const parsed = parseDirectives(
       "# why\n\nverb a=1 b=(2, 3) four c=()\nin put\n----\nout\n\n\nlast\n----\n",
@@ -61,13 +61,13 @@ describe("the parser of conformance files", () => {
     }).toThrow(message);
   });
 
-  it("returns no values for a missing argument", () => {
+  it("returns an empty list for an argument that a directive does not have", () => {
     const [directive] = parseDirectives("verb a=1\n----\n");
     expect(directive === undefined ? [] : valuesOf(directive, "b")).toEqual([]);
   });
 });
 
-describe("conformance files for quorums", () => {
+describe("etcd-style test files for quorum calculations", () => {
   const chart = ["    idx", "x>    4    (id=1)", "?     0    (id=2)", ">     3    (id=5)"];
   it.each([
     { name: "a majority", lines: ["committed cfg=(1,2,5) idx=(4,_,3)", "----", ...chart, "3"] },
@@ -98,7 +98,7 @@ describe("conformance files for quorums", () => {
       [...chart.slice(0, 2), "      0    (id=2)", ">     3    (id=5)", "3"],
     ],
     ["a chart of log indexes that lacks one voter", [...chart.slice(0, 3), "3"]],
-    ["an extra line from the symmetry check", [...chart, "4 <-- via symmetry", "3"]],
+    ["an extra output line marked 'via symmetry'", [...chart, "4 <-- via symmetry", "3"]],
     ["empty output", []],
   ])("fail if they expect %s", (_, expected) => {
     const lines = ["committed cfg=(1,2,5) idx=(4,_,3)", "----", ...expected];
@@ -111,7 +111,7 @@ describe("conformance files for quorums", () => {
   });
 });
 
-describe("conformance files for membership changes", () => {
+describe("etcd-style test files for membership changes", () => {
   const first = ["simple", "v1", "----", "voters=(1)", "1: StateProbe match=0 next=1"];
   it("apply each directive to the configuration that the previous one produced", () => {
     const report = run(
@@ -156,7 +156,7 @@ describe("conformance files for membership changes", () => {
     expect(counts(run(membershipSuite, lines))).toEqual([0, 1]);
   });
 
-  it("are rejected if a step is unknown", () => {
+  it("are rejected if they contain an unknown kind of membership change", () => {
     expect(() => run(membershipSuite, ["simple", "x1", "----"])).toThrow("not a step");
   });
 });
@@ -219,7 +219,7 @@ const two: readonly (readonly string[])[] = [
   ["status 1", "----", "1: StateReplicate match=5 next=6", "2: StateProbe match=4 next=5"],
 ];
 
-describe("conformance files for Raft interactions", () => {
+describe("etcd-style test files for Raft message exchanges", () => {
   it("pass if the members behave as the file expects", () => {
     expect(describeReport(run(interactionSuite, ...alone))).toEqual([
       "ok      own.txt: 5 passed, 0 failed",
@@ -236,7 +236,7 @@ describe("conformance files for Raft interactions", () => {
     ["a hard state without the vote", "Vote:1 ", ""],
     ["committed entries to be uncommitted", "  CommittedEntries:", "  Entries:"],
     ["wrong data in an entry", '1/5 EntryNormal ""', '1/5 EntryNormal "x"'],
-    ["a wrong kind of step", "> 1 handling Ready", "> 1 receiving messages"],
+    ["'receiving' instead of 'handling Ready'", "> 1 handling Ready", "> 1 receiving messages"],
     ["a wrong leader ID", "Lead:1 State:StateLeader", "Lead:0 State:StateLeader"],
   ])("fail if they expect %s (cluster of one member)", (_, was, is) => {
     const blocks = alone.map((lines) => lines.map((line) => line.replace(was, is)));
@@ -286,7 +286,7 @@ describe("conformance files for Raft interactions", () => {
     ]);
   });
 
-  it("fail if they expect ok for a dropped proposal, even with log-level none", () => {
+  it("fail if they expect 'ok' for a dropped proposal, even with logging off", () => {
     const report = run(
       interactionSuite,
       ["log-level none", "----", "ok"],
@@ -311,7 +311,7 @@ describe("conformance files for Raft interactions", () => {
     expect(describeReport(report).at(-1)).toContain("line 4 stopped with Error: no");
   });
 
-  it.each(leftOutFeatures)("are skipped if they need the feature $name", ({ name, reason }) => {
+  it.each(leftOutFeatures)("are skipped if they use $name (unsupported)", ({ name, reason }) => {
     const members = (setting: string): readonly string[] => {
       return [`add-nodes 1 voters=(1) ${setting}`, "----"];
     };
@@ -334,8 +334,8 @@ describe("conformance files for Raft interactions", () => {
   );
 });
 
-describe("the rules for comparing expected and actual output", () => {
-  it("ignore log lines, and keep all other lines", () => {
+describe("the rules for comparing output with etcd-style Raft test files", () => {
+  it("ignore only logging output, such as INFO and DEBUG lines", () => {
     const kept = ["1->2 MsgApp Term:1 Log:0/0", "  HardState Term:1 Commit:2"];
     const logged = ["INFO 1 is here", "  DEBUG 2 is there", "WARN x", "ERROR y", "ok"];
     expect(comparable([...logged, ...kept])).toEqual(kept);
@@ -350,7 +350,7 @@ describe("the rules for comparing expected and actual output", () => {
     expect(comparable(other)[0]).toBe("  Ready MustSync=true:");
   });
 
-  it("are all listed by explainRules, each with its reason", () => {
+  it("are each printed with a reason in the explanatory text", () => {
     const explained = explainRules().join("\n");
     for (const { name, reason } of [...memberRules, ...textRules, ...leftOutFeatures]) {
       expect(explained).toContain(`${name}: ${reason}`);
@@ -358,8 +358,8 @@ describe("the rules for comparing expected and actual output", () => {
   });
 });
 
-describe("a folder of conformance files", () => {
-  it("is run file by file, and is rejected if it has no files or a file is invalid", () => {
+describe("a folder of etcd-style Raft test files", () => {
+  it("gets one report per file, unless it is empty or has an invalid file", () => {
     const folder = mkdtempSync(join(tmpdir(), "conformance-"));
     try {
       expect(() => runFolder(quorumSuite, folder)).toThrow("holds no .txt file");

@@ -66,7 +66,7 @@ function codeOf(client: Client, method: Method, request: object = {}): Promise<n
 }
 
 describe("client certificates over gRPC", () => {
-  it("a caller has the permissions of its certificate", async () => {
+  it("a caller may use only the methods that the role in its certificate allows", async () => {
     const { clientOf } = await startGrpc();
     const index = { index_name: "missing" };
     const rows = [undefined, "reader", "node", "client", "m2"] as const;
@@ -119,7 +119,7 @@ describe("client certificates over gRPC", () => {
   });
 });
 
-it("over HTTP a caller has the permissions of its certificate", async () => {
+it("an HTTP caller may use only the routes that its certificate's role allows", async () => {
   const tls = await certificates.openDaemonTls("required", {
     clock: systemClock,
     log: new FakeLog(),

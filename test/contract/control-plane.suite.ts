@@ -87,14 +87,14 @@ export function controlPlaneContract(
 }
 
 function describeCalls(start: () => Promise<ControlPlaneFixture>): void {
-  it("a call waits if there is no leader yet", async () => {
+  it("a write made before the first election waits for a leader and succeeds", async () => {
     const fixture = await start();
     const calls = fixture.planes.map((plane, at) => plane.propose(create(`early-${at}`), caller));
     const results = await fixture.settle(Promise.all(calls));
     expect(results.every(({ result }) => result.ok)).toBe(true);
   });
 
-  it("a member has applied a proposal by the time propose returns", async () => {
+  it("a member applies a write to its own state before it acknowledges the write", async () => {
     const fixture = await start();
     for (const [at, plane] of fixture.planes.entries()) {
       const proposed = await fixture.settle(plane.propose(create(`own-${at}`), caller));
@@ -103,7 +103,7 @@ function describeCalls(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("a rejection is returned as a value and does not change the version", async () => {
+  it("a rejected write returns an error result and keeps the cluster state version", async () => {
     const fixture = await start();
     const plane = planeOf(fixture, 0);
     const first = await fixture.settle(plane.propose(create("twice"), caller));
@@ -128,7 +128,7 @@ function describeCalls(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("each of many concurrent writes gets exactly one version, and none is lost", async () => {
+  it("concurrent writes get distinct, consecutive cluster state versions", async () => {
     const fixture = await start();
     const calls = Array.from({ length: 60 }, (_, n) =>
       planeOf(fixture, n % fixture.planes.length).propose(create(`many-${String(n)}`), caller),
@@ -141,13 +141,13 @@ function describeCalls(start: () => Promise<ControlPlaneFixture>): void {
     expect(view.state.indices.size).toBe(60);
   });
 
-  it("a local read is marked stale and does not wait", async () => {
+  it("a read of a member's local state returns at once, marked as stale", async () => {
     const fixture = await start();
     const view = await planeOf(fixture, 0).read("local", { budgetMs: 0 });
     expect(view.stale).toBe(true);
   });
 
-  it("a write or read with an aborted signal fails with no_leader", async () => {
+  it("a read or write that is cancelled in advance fails with a no-leader error", async () => {
     const fixture = await start();
     const gone = AbortSignal.abort();
     const plane = planeOf(fixture, 0);
@@ -158,7 +158,7 @@ function describeCalls(start: () => Promise<ControlPlaneFixture>): void {
     expect(await codeOf(plane.read("linearizable", options))).toBe("no_leader");
   });
 
-  it("a stopped member fails new calls with 'stopping', and ends waiting calls", async () => {
+  it("a member that has shut down leaves no read or write waiting", async () => {
     const fixture = await start();
     const plane = planeOf(fixture, 0);
     const waiting = codeOf(plane.propose(create("w"), { origin: "test", budgetMs: undefined }));
@@ -170,7 +170,7 @@ function describeCalls(start: () => Promise<ControlPlaneFixture>): void {
 }
 
 function describeWatches(start: () => Promise<ControlPlaneFixture>): void {
-  it("every watcher on every member gets each version once and in order", async () => {
+  it("every watcher gets each cluster state version once and in order", async () => {
     const fixture = await start();
     const before = await write(fixture, 0, "before");
     await fixture.until("all have it", () =>
@@ -194,7 +194,7 @@ function describeWatches(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("a watch can start at a past or future version, and version 0 gets a snapshot", async () => {
+  it("a watch can start from a past state version, a future one, or a full snapshot", async () => {
     const fixture = await start();
     const plane = planeOf(fixture, 0);
     const first = await write(fixture, 0, "a");
@@ -212,7 +212,7 @@ function describeWatches(start: () => Promise<ControlPlaneFixture>): void {
     expect(third).toBeLessThan(fourth);
   });
 
-  it("a closed watch gets no more events, and a stop ends each open watch once", async () => {
+  it("a member's shutdown sends one end event, and only to watches that are open", async () => {
     const fixture = await start();
     const plane = planeOf(fixture, 0);
     await write(fixture, 0, "a");
@@ -226,7 +226,7 @@ function describeWatches(start: () => Promise<ControlPlaneFixture>): void {
     expect(open.got.filter((one) => one === "end")).toEqual(["end"]);
   });
 
-  it("a rejected command reaches no watcher", async () => {
+  it("a rejected write sends no event to watchers", async () => {
     const fixture = await start();
     const plane = planeOf(fixture, 0);
     await write(fixture, 0, "a");
@@ -238,7 +238,7 @@ function describeWatches(start: () => Promise<ControlPlaneFixture>): void {
 }
 
 function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
-  it("all members name the same leader, and listeners are notified", async () => {
+  it("every member reports the same elected leader to its leader-change listeners", async () => {
     const fixture = await start();
     const told: LeaderView[][] = fixture.planes.map((plane) => {
       const seen: LeaderView[] = [];
@@ -262,7 +262,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("a closed listener is not notified of leader changes", async () => {
+  it("an unsubscribed listener is not notified of leader changes", async () => {
     const fixture = await start();
     const seen: LeaderView[] = [];
     planeOf(fixture, 0)
@@ -272,7 +272,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     expect(seen).toEqual([]);
   });
 
-  it("a proposal with an epoch fails with not_leader except on that epoch's leader", async () => {
+  it("a write restricted to a leadership term succeeds only on that term's leader", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     const plane = planeOf(fixture, leader);
@@ -288,7 +288,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     }
   });
 
-  it("only the leader's completeCommands hook changes a proposed command", async () => {
+  it("a hook that modifies proposed writes takes effect only on the leader", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     const plane = planeOf(fixture, leader);
@@ -311,7 +311,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
     expect(await aliasesOf(plane, "b")).toEqual([]);
   });
 
-  it("confirmLeadership is true only on the leader, and only for the current epoch", async () => {
+  it("a leadership check succeeds only on the leader, and only for the current term", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     const { epoch } = planeOf(fixture, leader).leader();
@@ -324,7 +324,7 @@ function describeLeadership(start: () => Promise<ControlPlaneFixture>): void {
 }
 
 function describeFailures(start: () => Promise<ControlPlaneFixture>): void {
-  it("an isolated leader fails reads and confirmations, and the others continue", async () => {
+  it("an isolated leader serves no linearizable read while the majority replaces it", async () => {
     const fixture = await start();
     const old = await leaderOf(fixture);
     await write(fixture, old, "before");
@@ -345,7 +345,7 @@ function describeFailures(start: () => Promise<ControlPlaneFixture>): void {
     expect(view.state.indices.get("after")).toBeDefined();
   });
 
-  it("an isolated follower fails writes first with leader_lost, then with no_leader", async () => {
+  it("writes on an isolated follower fail with 'leader lost', later with 'no leader'", async () => {
     const fixture = await start();
     const leader = await leaderOf(fixture);
     await write(fixture, leader, "before");

@@ -32,7 +32,7 @@ async function fixtureOf(
 
 controlPlaneContract("kubernetes", (size) => fixtureOf(new ModelEnvironment(), { size }));
 // With so few slots, the log fills up in each test, and slow members need snapshots.
-controlPlaneContract("kubernetes (log limited to 8 objects)", (size) =>
+controlPlaneContract("kubernetes (log kept in only 8 custom resources)", (size) =>
   fixtureOf(new ModelEnvironment(), { size, ringSize: 8 }),
 );
 
@@ -48,7 +48,7 @@ if (apiServerSkipReason === undefined) {
     );
   });
 } else {
-  it("the control plane contract holds on a real Kubernetes API server", (context) => {
+  it("reads, writes, watches and elections work on a real Kubernetes API server", (context) => {
     context.skip(apiServerSkipReason);
   });
 }

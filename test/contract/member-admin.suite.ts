@@ -48,7 +48,7 @@ export function memberAdminContract(name: string, open: () => Promise<MemberAdmi
 }
 
 function describeLooks(start: () => Promise<MemberAdminFixture>): void {
-  it("every member shows the same members and the same leader", async () => {
+  it("all members report the same membership, with exactly one leader", async () => {
     const cluster = await start();
     const views = await Promise.all(cluster.admins.map((_, at) => look(cluster, at)));
     for (const view of views) {
@@ -66,7 +66,7 @@ function describeLooks(start: () => Promise<MemberAdminFixture>): void {
     }
   });
 
-  it("without a quorum, listing members fails, but the local view is available", async () => {
+  it("without a quorum, a member can list only its locally known membership", async () => {
     const cluster = await start();
     const { members } = await look(cluster, 0);
     const leader = members.find(({ isLeader }) => isLeader)?.nodeId;
@@ -84,7 +84,7 @@ function describeLooks(start: () => Promise<MemberAdminFixture>): void {
 }
 
 function describeChanges(start: () => Promise<MemberAdminFixture>): void {
-  it("adds a learner, and removes it permanently", async () => {
+  it("a learner that was added and then removed cannot be promoted", async () => {
     const cluster = await start();
     const peerAddress = await cluster.newcomer();
     const added = await change(cluster, 1, { kind: "add", peerAddress, suffrage: "learner" });
@@ -101,7 +101,7 @@ function describeChanges(start: () => Promise<MemberAdminFixture>): void {
     expect(await cluster.settle(codeOf(promoting))).toBe("node_not_found");
   });
 
-  it("starts a replacement by adding the new member, while the old one stays a voter", async () => {
+  it("keeps the old member as a voter at the start of its replacement", async () => {
     const cluster = await start();
     const follower = (await look(cluster, 0)).members.find((one) => !one.isLeader)?.memberId ?? 0;
     const peerAddress = await cluster.newcomer();
@@ -126,7 +126,7 @@ function describeChanges(start: () => Promise<MemberAdminFixture>): void {
 }
 
 function describeRefusals(start: () => Promise<MemberAdminFixture>): void {
-  it("rejects unknown members", async () => {
+  it("rejects a change that names an unknown member", async () => {
     const cluster = await start();
     const peerAddress = await cluster.newcomer();
     const operations: MemberOperation[] = [

@@ -96,7 +96,7 @@ describe("access tokens over gRPC", () => {
   });
 });
 
-it("over HTTP a token grants its role", async () => {
+it("an HTTP caller may use only the routes that its access token's role allows", async () => {
   const harness = await started();
   const server = createHttpServer({ host: "127.0.0.1", port: 0 }, harness.deps);
   const port = await server.bind();

@@ -22,7 +22,7 @@ afterAll(() => {
 });
 
 it(
-  "a flipped bit in any file causes no data loss and no wrong response",
+  "a flipped bit in any of a master's files causes no data loss and no wrong response",
   { timeout: 240_000 },
   async () => {
     const tally = new Tally();
@@ -37,7 +37,7 @@ it(
   },
 );
 
-it("the damage checker does not treat a rebuilt state store as a repaired log", () => {
+it("the bit-flip test tool does not count a rebuilt state store as a repaired Raft log", () => {
   const event = "state-rebuild";
   const said = [{ event, reason: "state store: it is not known how the last run ended" }];
   expect(judgeRunning(said, logFlip)).toBeUndefined();
@@ -45,7 +45,7 @@ it("the damage checker does not treat a rebuilt state store as a repaired log", 
   expect(judgeRunning([{ event: "reborn" }], logFlip)).toEqual({ outcome: "healed" });
 });
 
-it("the damage checker accepts a refusal to start only if it names the file and a remedy", () => {
+it("the bit-flip test tool requires a master's fatal error to name the file and a remedy", () => {
   const flip: Flip = { ...aFlip, kind: "small file", file: "formation" };
   const outcomeOf = (text: string): string => judgeExit(79, text, flip).outcome;
   expect(outcomeOf("file /data/formation is damaged: restore it from a copy")).toBe("refused");
@@ -57,7 +57,7 @@ it.each([
   ["log", "wal"],
   ["snapshot", "snapshots"],
   ["state store", "state/gen-2"],
-] as const)("the damage checker fails on unnoticed damage to a %s", async (kind, folder) => {
+] as const)("the bit-flip test tool fails if a master misses %s damage", async (kind, folder) => {
   const dataDir = join(base.folder, "m1");
   const names = readdirSync(join(dataDir, folder)).filter((name) => /\.(wal|snap|log)$/.test(name));
   const file = join(folder, names.sort().at(-1) ?? "");

@@ -45,7 +45,7 @@ async function shows(page: Page, section: string, text: string | RegExp): Promis
   await page.locator(`#${section}`).filter({ hasText: text }).waitFor();
 }
 
-it("each master serves the same dashboard data, without external resources", async (context) => {
+it("each master serves the full dashboard without using external resources", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   for (const [position, { page }] of pages.entries()) {
     await shows(page, "health", "Every shard has all its copies.");
@@ -59,7 +59,7 @@ it("each master serves the same dashboard data, without external resources", asy
   expect(pages.flatMap((one) => one.strayRequests)).toEqual([]);
 });
 
-it("every control has an accessible name, and Tab focuses the skip link", async (context) => {
+it("the dashboard's controls support screen readers and the keyboard", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const [first] = pages;
   if (first === undefined) throw new Error("no page is open");
@@ -111,7 +111,7 @@ it("after a failed long poll, the page retries with an ordinary request", async 
   await page.close();
 }, 120_000);
 
-it("the page asks for a token after a 401, and keeps it across a reload", async (context) => {
+it("the token that a user enters after a 401 survives a page reload", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const page = await browser.newPage();
   // Simulates a master that requires authentication, in front of the one that does not.

@@ -63,14 +63,14 @@ const leaders: readonly State[] = [
 const copies: readonly State[] = [
   nothing,
   {
-    name: "a lost node whose shards have other copies",
+    name: "a lost node with replicated data",
     heading: "attention",
     change: ({ scene }) => {
       scene.loseNode("n2");
     },
   },
   {
-    name: "a lost node that had the only copy of an index",
+    name: "a lost node with unreplicated data",
     heading: "act now",
     change: ({ scene }) => {
       scene.createStartedIndex("single", ["n3"]);
@@ -97,14 +97,14 @@ const certificate: Finding = {
 const others: readonly State[] = [
   nothing,
   {
-    name: "a certificate that expires soon",
+    name: "an expiring certificate",
     heading: "attention",
     change: ({ own }) => {
       own.push(certificate);
     },
   },
   {
-    name: "a node restart that was announced long ago",
+    name: "a long-pending node restart",
     heading: "attention",
     change: ({ scene }) => {
       const words = { owner: "ann", reason: "", replacementId: "", expiresAtMs: 0 };
@@ -112,7 +112,7 @@ const others: readonly State[] = [
     },
   },
   {
-    name: "a dangling index and a missing master after a restore",
+    name: "a dangling index; a missing master",
     heading: "attention",
     change: ({ harness, scene, masters }) => {
       masters.edit(103, { memberId: 2 ** 48 + 1, lastContactMs: undefined });
@@ -189,7 +189,7 @@ async function headingOfMetric(httpPort: number): Promise<string> {
   return countOf("warning") > 0 ? "attention" : "ok";
 }
 
-it.for(titledRows)("CLI, metrics and UI show the same health (%s)", async ([, row], context) => {
+it.for(titledRows)("CLI, metrics and UI agree on health, given %s", async ([, row], context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const { states, heading } = row;
   const { port, httpPort } = await arrange(states);
@@ -205,7 +205,7 @@ it.for(titledRows)("CLI, metrics and UI show the same health (%s)", async ([, ro
   await page.close();
 });
 
-it("a finding fits a 320 px screen, and its headline omits the setting name", async (context) => {
+it("a health alert that names a long setting fits a 320 px screen", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const setting = "cluster.routing.allocation.total_shards_per_node";
   const full: State = {
@@ -234,7 +234,7 @@ it("a finding fits a 320 px screen, and its headline omits the setting name", as
   await page.close();
 });
 
-it("the button of a long command does not wrap on a 320 px page", async (context) => {
+it("the copy button beside a long CLI command does not wrap at 320 px", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const changes = { "cluster.routing.allocation.enable": "none" };
   const change: Change = ({ scene }) => {

@@ -237,8 +237,8 @@ async function sampleDrain(
 }
 
 // Faster: unit/placement/explain/drain-progress, dashboard/dashboard, e2e/cli
-describe.runIf(runsSlowScenarios)("a drain", () => {
-  it("moves unreplicated shards first, and continues after its watcher exits", async () => {
+describe.runIf(runsSlowScenarios)("the drain of a data node", () => {
+  it("moves all shards, unreplicated ones first, even if the client disconnects", async () => {
     const args = ["--recovery-ms", "1200", "--copy-bytes", "1mb"];
     const started = await start(Array.from({ length: 6 }, () => args));
     const { asked, admin } = started;
@@ -297,8 +297,8 @@ describe.runIf(runsSlowScenarios)("a drain", () => {
   }, 90_000);
 });
 
-describe("forced awareness with three zones", () => {
-  it("loses no shard and adds no copies elsewhere when a zone fails and returns", async () => {
+describe("forced allocation awareness with three zones", () => {
+  it("does not rebuild a failed zone's replicas in the other zones", async () => {
     const zones = ["a", "b", "c", "a", "b", "c"];
     const started = await start(zones.map((zone) => ["--zone", zone]));
     const { asked, admin } = started;

@@ -178,7 +178,7 @@ describe(`the commands in ${page}`, { timeout: 120_000 }, () => {
     expect(looked.stdout).toContain('"template/');
   });
 
-  it("refuse a restore if data exists, a master is running or the backup is damaged", async () => {
+  it("refuse to restore over existing data, a running cluster, or from a bad file", async () => {
     await expect(restore()).rejects.toThrow(/is not empty .*Nothing was changed/);
     await cluster.master(0).kill();
     rmSync(cluster.config(0).dataDir, { recursive: true });
@@ -192,7 +192,7 @@ describe(`the commands in ${page}`, { timeout: 120_000 }, () => {
     await expect(restore("damaged.backup")).rejects.toThrow(/damaged\.backup.* \d+/);
   });
 
-  it("restore the state after all masters are lost, and clone the cluster", async () => {
+  it("restore the cluster state from a backup after all masters are lost", async () => {
     for (const at of [1, 2]) {
       await cluster.master(at).kill();
       rmSync(cluster.config(at).dataDir, { recursive: true });

@@ -188,9 +188,9 @@ async function interrupted(line: string): Promise<{ code: number | null; stderr:
   return { code, stderr };
 }
 
-describe("a command that waits", () => {
+describe("a long-running quidditch-admin command", () => {
   it(
-    "exits with status 130 on Ctrl-C, and says which operation continues in the cluster",
+    "says on Ctrl-C whether its operation continues in the cluster",
     { timeout: 2 * patienceMs },
     async () => {
       // A copy on each node: none can leave.
@@ -269,7 +269,7 @@ async function atTerminal(line: string, variables: Record<string, string> = {}):
 }
 
 describe("error handling of quidditch-admin", () => {
-  it.each(unknownNames)("explains why it cannot use an argument of '%s'", async (line, says) => {
+  it.each(unknownNames)("explains the invalid argument in the command '%s'", async (line, says) => {
     const { exit, text } = await run(line);
     expect({ exit, text }).toEqual({
       exit: refusedExit,
@@ -288,7 +288,7 @@ describe("error handling of quidditch-admin", () => {
     }
   });
 
-  it("reports that the role of a token is insufficient", { timeout: patienceMs }, async () => {
+  it("names the required role if a token lacks it", { timeout: patienceMs }, async () => {
     const certificates = new Certificates();
     onTestFinished(() => {
       certificates.remove();
@@ -381,7 +381,7 @@ describe("error handling of quidditch-admin", () => {
   );
 });
 
-it("live-commands.ts has a test case for every command", () => {
+it("the end-to-end tests run every quidditch-admin command", () => {
   const missing = commands.filter((spec) => !seen.has(spec));
   expect(missing.map(({ group, name }) => `${group} ${name}`)).toEqual([]);
 });

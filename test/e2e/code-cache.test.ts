@@ -14,7 +14,7 @@ const printRejections = `
     }
   };`;
 
-it.each(["quidditch-master", "quidditch-node"])("%s starts with its code cache", (program) => {
+it.each(["quidditch-master", "quidditch-node"])("V8 accepts the code cache of %s", (program) => {
   const folder = mkdtempSync(join(tmpdir(), "code-cache-"));
   onTestFinished(() => {
     rmSync(folder, { recursive: true });

@@ -60,28 +60,28 @@ describe("a master with a damaged data directory", () => {
   const isReplaced = /found a file instead of a directory, or the reverse: replace this member/;
   it.each([
     [
-      "the log directory is missing",
+      "the Raft log directory is missing",
       () => {
         rmSync(paths.wal, { recursive: true });
       },
       /wal is missing.*replace this member/,
     ],
     [
-      "the log directory is replaced by a file",
+      "the Raft log directory is replaced by a file",
       () => {
         replace(paths.wal, "file");
       },
       isReplaced,
     ],
     [
-      "a log segment is replaced by a directory",
+      "a Raft log segment is replaced by a directory",
       () => {
         replace(logEnd(paths).file, "folder");
       },
       isReplaced,
     ],
     [
-      "the identity file is replaced by a directory",
+      "its member ID file is replaced by a directory",
       () => {
         replace(paths.identity, "folder");
       },
@@ -111,7 +111,7 @@ describe("a master with a damaged data directory", () => {
       /\.snap is damaged at byte \d+: the file ends inside.*replace this member/,
     ],
     [
-      "the log belongs to another member",
+      "the Raft log belongs to another member",
       () => {
         rmSync(paths.identity);
         writeIdentity(createDisk(), paths.directory, { memberId: 7, nodeId: "m1", createdMs: 1 });
@@ -119,7 +119,7 @@ describe("a master with a damaged data directory", () => {
       /not this member's log.*nothing was changed/,
     ],
   ] as const)(
-    "exits with status 79 and logs the reason if %s",
+    "refuses to start, and logs the reason, if %s",
     async (_, spoil, words) => {
       const before = cluster.master(0).log().length;
       putBack();

@@ -100,7 +100,7 @@ it("no write is lost or repeated when a node's disk is erased and a master is ki
   expect(found.filter((one) => one.result !== "found" || one.version !== 1)).toEqual([]);
 }, 150_000);
 
-it("a node stores 4 MiB documents, and notices a closed, deleted or recreated index", async () => {
+it("reads of a 4 MiB document reflect closing, deleting and recreating its index", async () => {
   const cluster = await startMasters(1);
   const { documents } = await startNode(cluster, "n1");
   await startNode(cluster, "n2");
@@ -131,7 +131,7 @@ it("a node stores 4 MiB documents, and notices a closed, deleted or recreated in
   expect(await documents.write("books", creations(0, 1))).toMatchObject([{ version: 1 }]);
 }, 90_000);
 
-it("the manual's example runs on the built package, and a wrong call is a type error", async () => {
+it("the built data node library works in an example project, with type checking", async () => {
   const cluster = await startMasters(1);
   const cwd = createExampleProject();
   onTestFinished(() => {
@@ -156,7 +156,7 @@ it("the manual's example runs on the built package, and a wrong call is a type e
   expect(stdout).toContain("engine");
 }, 90_000);
 
-it("a stopping node unregisters before it closes its port", async () => {
+it("a data node that shuts down unregisters from the master before closing its port", async () => {
   const cluster = await startMasters(1);
   const masters = [cluster.grpcAddress(0)];
   const dataDir = join(cluster.directory, "n1");

@@ -142,8 +142,8 @@ async function writeDocuments(
   return written;
 }
 
-describe("reference data nodes", () => {
-  it("keep all documents when a node is killed, and rebalance when it returns", async () => {
+describe("four data nodes with a replicated index", () => {
+  it("keep all documents when one node is killed and later returns", async () => {
     const made = await start(4);
     const { asked } = made;
     await asked.createIndex("docs", { shards: 10, replicas: 1, delayedTimeoutMs: 2000 });
@@ -179,8 +179,8 @@ describe("reference data nodes", () => {
   }, 120_000);
 });
 
-describe("nodes that imitate the Go data node (--mode go)", () => {
-  it("make the cluster RED when a node is killed, and GREEN when it returns", async () => {
+describe("simulated legacy (Go) data nodes", () => {
+  it("make the cluster RED while one of them is down", async () => {
     const made = await start(4, ["--mode", "go"]);
     const { asked } = made;
     await asked.createIndex("docs", { shards: 10, replicas: 0, delayedTimeoutMs: 1000 });
@@ -206,7 +206,7 @@ describe("nodes that imitate the Go data node (--mode go)", () => {
     expect(ordersIn(victim)).toEqual([]);
   }, 120_000);
 
-  it("keep a shard RED with copy_missing when they return with an empty disk", async () => {
+  it("leave the cluster RED if one of them returns with an empty disk", async () => {
     const made = await start(2, ["--mode", "go"]);
     const { asked } = made;
     await asked.createIndex("docs", { shards: 4, replicas: 0 });
@@ -226,7 +226,7 @@ describe("nodes that imitate the Go data node (--mode go)", () => {
     expect(ordersIn(victim)).toEqual([]);
   }, 120_000);
 
-  it("get no replicas", async () => {
+  it("are never assigned replica shards", async () => {
     const { asked } = await start(2, ["--mode", "go"]);
     await asked.createIndex("docs", { shards: 2, replicas: 1 });
     const yellow = await eventually("primaries are started", async () => {
@@ -245,7 +245,7 @@ describe("nodes that imitate the Go data node (--mode go)", () => {
     );
   }, 60_000);
 
-  it("keep their shards when they join a new cluster, which lists them as dangling", async () => {
+  it("keep their old shards as dangling shards when they join a new cluster", async () => {
     const first = await start(1, ["--mode", "go"]);
     await first.asked.createIndex("old", { shards: 3, replicas: 0 });
     await reached(first.asked, "GREEN");

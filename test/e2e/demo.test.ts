@@ -26,7 +26,7 @@ interface Hit {
   readonly sort: readonly unknown[];
 }
 
-describe("the demo", () => {
+describe("the demo cluster", () => {
   it(
     "keeps every acknowledged document when a node is killed and erased under load",
     async (context) => {
@@ -88,7 +88,7 @@ describe("the demo", () => {
   );
 
   it(
-    "still starts quidditch-devnode if an earlier release created the demo directory",
+    "uses the older data node program if an earlier release created its data directory",
     async () => {
       const plan = await planWithFreePorts(1, 1);
       const nodes = plan.nodes.map(({ id, grpcPort }) => ({ id, grpcPort }));

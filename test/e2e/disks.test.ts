@@ -80,8 +80,8 @@ function fill(directory: string, freeBytes = 0): string {
 /** Small segments, and a mark of the disk that a small one can pass. */
 const smallMarks = "disk_low_bytes: 32MiB\nraft:\n  wal_segment_size: 16MiB\n";
 
-describe("a full disk", () => {
-  it("rejects writes with a specific error until space is free, and loses nothing", async (context) => {
+describe("a master with a full disk", () => {
+  it("rejects writes until space is freed, without losing data", async (context) => {
     const disk = smallDisk(160);
     if (disk === undefined) return skipOptional(context, "needs a user who may mount a tmpfs");
     const made = await ProcessCluster.create(1, disk);
@@ -137,7 +137,7 @@ describe("a full disk", () => {
     });
   }, 120_000);
 
-  it("makes the affected member forward reads and writes to the leader", async (context) => {
+  it("forwards reads and writes to the leader if it is a follower", async (context) => {
     const disk = smallDisk(400);
     if (disk === undefined) return skipOptional(context, "needs a user who may mount a tmpfs");
     const made = await ProcessCluster.create(3, disk);
@@ -178,7 +178,7 @@ describe("a full disk", () => {
 });
 
 describe("a member with garbage bytes after the end of its log", () => {
-  it("sets its data aside, rejoins with a new identity, and votes", async () => {
+  it("rejoins the cluster as a voter with a new member ID", async () => {
     const made = await ProcessCluster.create(3);
     cluster = made;
     made.startAll();
@@ -224,8 +224,8 @@ describe("a member with garbage bytes after the end of its log", () => {
 });
 
 // Faster: unit/cluster/recovery/revival, e2e/cli
-describe.runIf(runsSlowScenarios)("a cluster in which most logs have a damaged tail", () => {
-  it("restarts after cluster revive on the intact member, and all members rejoin", async () => {
+describe.runIf(runsSlowScenarios)("three masters, two with a damaged Raft log tail", () => {
+  it("all recover after an operator runs 'cluster revive' on the intact master", async () => {
     const made = await ProcessCluster.create(3);
     cluster = made;
     made.startAll();
@@ -279,8 +279,8 @@ describe.runIf(runsSlowScenarios)("a cluster in which most logs have a damaged t
   }, 120_000);
 });
 
-describe("a data directory", () => {
-  it("makes the master exit with status 79 if the middle of the log is corrupt", async () => {
+describe("a master", () => {
+  it("refuses to start if the middle of its Raft log is corrupt", async () => {
     const { made } = await withIndices(20);
     await made.master(0).kill();
     const { file, end } = logEnd(dataPaths(made.config(0).dataDir));
@@ -297,7 +297,7 @@ describe("a data directory", () => {
     expect(statSync(file).mtimeMs).toBe(before);
   }, 60_000);
 
-  it("opens after a torn write at the log's end, and loses no acknowledged write", async () => {
+  it("loses no acknowledged write after a torn write at the end of its Raft log", async () => {
     const { made, asked } = await withIndices(20);
     await made.master(0).kill();
     tearTail(dataPaths(made.config(0).dataDir));
@@ -311,7 +311,7 @@ describe("a data directory", () => {
     await asked.createIndex("after");
   }, 60_000);
 
-  it("cannot be opened by a second daemon", async () => {
+  it("refuses to start if another master is using its data directory", async () => {
     const { made, asked } = await withIndices(1);
     const other = await ProcessCluster.create(1);
     const place = other.config(0);
@@ -330,7 +330,7 @@ describe("a data directory", () => {
     await asked.createIndex("undisturbed");
   }, 60_000);
 
-  it("is rejected if its log was truncated", async () => {
+  it("refuses to start if its Raft log file was truncated", async () => {
     const { made } = await withIndices(20);
     await made.master(0).stop();
     const { file, end } = logEnd(dataPaths(made.config(0).dataDir));

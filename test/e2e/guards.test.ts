@@ -89,7 +89,7 @@ async function toldOverGrpc(address: string): Promise<string> {
   }
 }
 
-it("a master reveals no secret for any request", async () => {
+it("a master reveals no key, token or password in its responses or logs", async () => {
   const certificates = new Certificates();
   const audit = join(scratchDirectory(), "audit.log");
   const key = readFileSync(certificates.path("m1", "key"), "utf8");

@@ -36,7 +36,7 @@ interface Report {
 }
 
 it(
-  "after an import from a Go master, all documents on its data nodes are still found",
+  "all documents remain searchable after importing a cluster from the legacy Go master",
   { timeout: 600_000 },
   async () => {
     const cluster = await ProcessCluster.create(goNodes === undefined ? 1 : 3);

@@ -56,7 +56,7 @@ async function deleteLog(server: RealServer): Promise<void> {
 }
 
 function describeDaemons(): void {
-  it("the demo becomes green", async () => {
+  it("bring the demo cluster to green health", async () => {
     const directory = join(scratchDirectory(), "demo");
     const args = [demoProgram, "--once", "--mode", "kubernetes", "--dir", directory];
     const { code, text } = await run(process.execPath, args);
@@ -68,7 +68,7 @@ function describeDaemons(): void {
     expect(existsSync(join(directory, "m1"))).toBe(false);
   }, 180_000);
 
-  it("a cluster survives a killed leader, and cluster rewrite restores a deleted log", async () => {
+  it("keep all indices through a leader crash and the deletion of that log", async () => {
     const server = await RealServer.start();
     onTestFinished(() => server.close());
     const cluster = await startedOn(server);
@@ -116,10 +116,10 @@ function describeDaemons(): void {
   }, 120_000);
 }
 
-describe("daemons on a real Kubernetes API server", () => {
+describe("masters that store their log in a real Kubernetes API server", () => {
   if (apiServerSkipReason === undefined) describeDaemons();
   else {
-    it("are started if such a server is available", (context) => {
+    it("are tested only if an API server is available", (context) => {
       context.skip(apiServerSkipReason);
     });
   }

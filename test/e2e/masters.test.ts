@@ -98,7 +98,7 @@ describe("cluster formation", () => {
     });
   }, 60_000);
 
-  it("can be interrupted: a master that waits for its peers stops with status 0", async () => {
+  it("lets a master shut down cleanly while it waits for its peers", async () => {
     const made = await prepareMasters();
     const waiting = [made.master(0), made.master(1)];
     for (const master of waiting) {
@@ -115,7 +115,7 @@ describe("cluster formation", () => {
 
   // Faster: unit/cluster/recovery/cluster-bootstrap, npm run chaos
   it.runIf(runsSlowScenarios)(
-    "rejects a member with a wiped disk if cluster.masters.replace_lost_after is 0",
+    "rejects a member with a wiped disk if automatic replacement of members is off",
     async () => {
       const made = await prepareMasters();
       made.startAll();
@@ -177,7 +177,7 @@ describe("cluster formation", () => {
 });
 
 describe("a cluster without a quorum", () => {
-  it("the health command reports an unhealthy master, with the reason", async () => {
+  it("is reported as unhealthy, with the reason, by the 'health' command", async () => {
     const made = await prepareMasters();
     const { httpPort } = made.config(0);
     const ask = (): Promise<{ readonly code: number; readonly said: string }> =>
@@ -203,7 +203,7 @@ describe("a cluster without a quorum", () => {
     expect(await says("ready\n")).toBe(0);
   }, 60_000);
 
-  it("a default read returns the last state as stale; other reads and writes fail", async () => {
+  it("serves stale reads, but no linearizable reads or writes", async () => {
     const made = await prepareMasters();
     made.startAll();
     const leader = await waitForLeader(made);

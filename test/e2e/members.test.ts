@@ -158,8 +158,8 @@ async function expectHeld(place: MasterProcessConfig, names: readonly string[]):
   expect(names.filter((name) => !held.has(name))).toEqual([]);
 }
 
-describe("quidditch-admin member", () => {
-  it("adds a voter, transfers leadership under load, and removes the leader", async () => {
+describe("the command 'quidditch-admin member'", () => {
+  it("loses no write while it adds a voter, moves leadership and removes the leader", async () => {
     const { made, leader, followers } = await started();
     const follower = made.config(followers[0]);
     const place = await newcomer(made, "m4");
@@ -223,8 +223,8 @@ describe("quidditch-admin member", () => {
   }, 60_000);
 });
 
-describe("a master that waits to be added", () => {
-  it("reports 'attention' and names the leader in the output of 'status'", async () => {
+describe("a new master that has not been added to the cluster yet", () => {
+  it("shows a warning with the cluster's leader in 'quidditch-admin status'", async () => {
     const { made, leader } = await started();
     const place = await newcomer(made, "m4");
     const shown = await eventually("it has reached the leader", async () => {
@@ -237,8 +237,8 @@ describe("a master that waits to be added", () => {
 });
 
 // Faster: unit/cluster/replica/members, npm run chaos
-describe.runIf(runsSlowScenarios)("member replace", () => {
-  it("replaces the leader without a failed write, and the old member cannot rejoin", async () => {
+describe.runIf(runsSlowScenarios)("the command 'member replace'", () => {
+  it("permanently replaces the leader without a failed write", async () => {
     const { made, leader, followers } = await started();
     const stay = followers.map((i) => made.config(i));
     const load = new IndexLoad(stay, 4);
@@ -278,7 +278,7 @@ function fileIn(folder: string, suffix: string): string {
 }
 
 describe("quidditch-admin", () => {
-  it("explains usage errors and an unreachable master, and prints its version", async () => {
+  it("prints the right message for bad usage, an unreachable master and --version", async () => {
     expect(await runAdmin()).toMatchObject({ code: exitCode.usage, stdout: "" });
     const wrong = await runAdmin("member", "remove");
     expect(wrong.code).toBe(exitCode.usage);
@@ -292,7 +292,7 @@ describe("quidditch-admin", () => {
     expect(version.stdout).toMatch(/^quidditch-admin \d+\.\d+\.\d+ \(node v\d+/);
   });
 
-  it("verifies the log of a running master, and detects a damaged or missing segment", async () => {
+  it("detects a damaged or missing Raft log segment with 'wal verify'", async () => {
     const { made, followers } = await started();
     const [at] = followers;
     const { dataDir } = made.config(at);
@@ -324,7 +324,7 @@ describe("quidditch-admin", () => {
 });
 
 describe("a cluster without a leader", () => {
-  it("member list prints the member's local view, and exits with status 75", async () => {
+  it("makes 'member list' fail after printing the locally known members", async () => {
     cluster = await ProcessCluster.create(3);
     const made = cluster;
     made.startAll();

@@ -123,7 +123,7 @@ describe("data nodes with TLS", () => {
     }
   });
 
-  it("each gRPC method checks the role, and only document methods accept tokens", async () => {
+  it("each gRPC method allows only its documented roles and kinds of credentials", async () => {
     for (const client of clients) {
       const names = methods.map(nameOf).filter(having(client.role, rolesOfMethod));
       const expected = names.filter((name) => client.hasCertificate || name in documentRoles);
@@ -131,7 +131,7 @@ describe("data nodes with TLS", () => {
     }
   });
 
-  it("a node forwards a request with the caller's role, except for masters and nodes", async () => {
+  it("a request forwarded to a master keeps a client's role, but not a server's role", async () => {
     const master = secured.cluster.master();
     for (const client of clients) {
       const isPassedOn = !client.hasCertificate || !["master", "node"].includes(client.role ?? "");
@@ -142,7 +142,7 @@ describe("data nodes with TLS", () => {
     }
   });
 
-  it("a client cannot impersonate an admin with forged quidditch-client headers", async () => {
+  it("a client cannot impersonate an admin with forged forwarding headers", async () => {
     const admin = secured.issue("admin", "victim");
     const chain = readFileSync(admin.cert, "utf8").replaceAll(/-----[^-]+-----|\s/g, "");
     const headers = { "quidditch-client": "1.2.3.4:5", "quidditch-client-certificates": chain };
@@ -164,7 +164,7 @@ describe("data nodes with TLS", () => {
     }
   });
 
-  it("a forwarded request gets 401 once the master has revoked the certificate", async () => {
+  it("a request forwarded to a master gets 401 if the client certificate is revoked", async () => {
     const client = secured.client("leaver", true, "admin");
     expect((await sendAs(client, node, "GET /_cat/indices")).status).toBe(200);
     secured.revoke("leaver");
@@ -183,14 +183,14 @@ describe("data nodes with TLS", () => {
     }
   });
 
-  it("neither port accepts plain text", async () => {
+  it("neither the HTTP port nor the gRPC port accepts plain text", async () => {
     const plain = secured.client("plain", false);
     expect(await allowedMethods(plain, node)).toEqual([]);
     await expect(sendAs(plain, node, "GET /ready")).rejects.toThrow();
   });
 });
 
-describe("data nodes whose masters accept both TLS and plain text", () => {
+describe("a cluster in which TLS is optional", () => {
   let secured: SecuredCluster;
 
   beforeAll(async () => {
@@ -209,7 +209,7 @@ describe("data nodes whose masters accept both TLS and plain text", () => {
   };
 
   it.each(Object.entries(cases))(
-    "a TLS node accepts only the plain-text calls that '--plain-text-roles %s' allows",
+    "a data node with TLS limits plain-text calls according to '--plain-text-roles %s'",
     async (role, expected) => {
       const flags = role === "none" ? [] : ["--plain-text-roles", role];
       const node = await secured.addNode(`for-${role}`, true, flags);
@@ -217,7 +217,7 @@ describe("data nodes whose masters accept both TLS and plain text", () => {
     },
   );
 
-  it("a node without TLS gives anonymous clients the roles that the masters give them", async () => {
+  it("a data node without TLS gives anonymous clients the same roles as masters do", async () => {
     const node = await secured.addNode("plain-node", false);
     const client = secured.client("plain", false);
     expect(await allowedRoutes(client, node)).toEqual(lines.filter(having("reader", rolesOfRoute)));
@@ -238,7 +238,7 @@ describe("data nodes without TLS", () => {
 
   afterAll(() => secured.cluster.close());
 
-  it("an anonymous client may do everything, but a token limits document access", async () => {
+  it("a client's document access is restricted only if it presents a token", async () => {
     const anonymous = { ...secured.client("anonymous", false), role: "admin" } as const;
     for (const client of [anonymous, ...secured.tokenClients(false)]) {
       const expected = lines.filter(having(client.role, rolesOfRoute));

@@ -114,9 +114,9 @@ async function crashDuring(node: StartedNode, step: number, work: Promise<unknow
   await Promise.all([restart(node), ended]);
 }
 
-describe("kill -9 during index creation, writes, recovery or deletion", patience, () => {
+describe("a data node killed during shard creation, writes, recovery or deletion", patience, () => {
   it.each(isLongRun ? [1, 2, 3, 4, 5, 6, 7, 8] : [2])(
-    "loses no document (killed at file change number %i of each operation)",
+    "loses no document (killed after change number %i to its files)",
     async (step) => {
       const index = `crash-${step}`;
       const [steady, crashing] = [cluster.node(0), cluster.node(1)];
@@ -148,7 +148,7 @@ describe("kill -9 during index creation, writes, recovery or deletion", patience
 });
 
 describe("bit flips in a data node's files", patience, () => {
-  it("a damaged write-ahead log or shard.json is repaired from the other copy", async () => {
+  it("a shard with a damaged WAL or metadata file is repaired from its other copy", async () => {
     for (const index of ["wal", "record"]) await create(index, 1).then(() => fill(index));
     const node = await holderOf(cluster, "wal", "p");
     // Without a master, the copies keep their roles and stay in-sync.
@@ -165,7 +165,7 @@ describe("bit flips in a data node's files", patience, () => {
     }
   });
 
-  it("a damaged WAL of the last in-sync copy is reported, and is not served", async () => {
+  it("the last in-sync copy of a shard serves no searches if its WAL is damaged", async () => {
     await create("last", 1).then(() => fill("last"));
     const damaged = await holderOf(cluster, "last", "r");
     const intact = await holderOf(cluster, "last", "p");
@@ -182,7 +182,7 @@ describe("bit flips in a data node's files", patience, () => {
     await requireAll("last");
   });
 
-  it("a damaged database is repaired if a replica exists, and reported otherwise", async () => {
+  it("a damaged shard database is repaired if it has a replica, or else reported", async () => {
     await create("lone", 0).then(() => fill("lone"));
     await create("paired", 1).then(() => fill("paired"));
     const node = await holderOf(cluster, "lone", "p");
@@ -210,7 +210,7 @@ describe("bit flips in a data node's files", patience, () => {
     await send(cluster.master(), "DELETE /lone");
   });
 
-  it("a damaged data-node.json or fence.json makes the node exit and name the file", async () => {
+  it("a damaged node metadata file makes the node exit and name the file", async () => {
     const { process, dataDir } = cluster.node(1);
     await process.stop();
     for (const name of ["data-node.json", "fence.json"]) {
@@ -226,8 +226,8 @@ describe("bit flips in a data node's files", patience, () => {
   });
 });
 
-describe("a full disk", patience, () => {
-  it("fails only the writes of shards without a replica, and loses nothing", async (context) => {
+describe("a data node's full disk", patience, () => {
+  it("makes writes fail only for shards that have no replica", async (context) => {
     const disk = join(cluster.masters.directory, "n3");
     mkdirSync(disk);
     if (spawnSync("/bin/mount", ["-t", "tmpfs", "-o", "size=16m", "tmpfs", disk]).status !== 0) {
@@ -265,7 +265,7 @@ describe("a full disk", patience, () => {
   });
 });
 
-it("each index has two identical, intact copies after all fault tests", patience, async () => {
+it("primary and replica are identical after the crash and bit-flip tests", patience, async () => {
   await untilGreen(cluster, "*");
   await cluster.masters.master(0).kill();
   await Promise.all(cluster.nodes.map(({ process }) => process.stop()));

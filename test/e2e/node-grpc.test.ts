@@ -59,7 +59,7 @@ it("a document can be stored, replaced, read and deleted over gRPC through any n
   expect(await call("GetDocument", placeOf("a"))).toMatchObject({ found: false });
 });
 
-it("BulkIndex rejects only the items that belong to another shard", async () => {
+it("a bulk write to one shard rejects only the documents of other shards", async () => {
   const ids = ["b", "c", "d", "e"];
   const items = ids.map((id) => ({ doc_id: id, document: structOfSource(`{"n":"${id}"}`) }));
   const response = await call("BulkIndex", { index_name: "books", shard_id: 0, items });
@@ -80,7 +80,7 @@ it("BulkIndex rejects only the items that belong to another shard", async () => 
   });
 });
 
-it("Search returns only the hits that fit a gRPC message, but the exact total", async () => {
+it("a search omits hits that exceed the gRPC message limit, but counts them all", async () => {
   await cluster.createIndex("large", { mappings: { dynamic: false } });
   const source = { numbers: Array.from({ length: 20_000 }, () => 1) };
   const lines = Array.from({ length: 30 }, () => [{ index: {} }, source]).flat();
@@ -101,7 +101,7 @@ it("a query error never says 'not found', which Go clients read as a missing doc
 it.each([
   ["objects", '{"a":', "}"],
   ["arrays", "[", "]"],
-])("deeply nested %s are returned as a JSON string", async (name, open, close) => {
+])("gRPC returns a document's deeply nested %s as JSON text", async (name, open, close) => {
   const nested = (count: number): string => `${open.repeat(count)}1${close.repeat(count)}`;
   await cluster.createIndex(name, {});
   expect((await send(cluster.node(), `PUT /${name}/_doc/1`, `{"a":${nested(99)}}`)).status).toBe(

@@ -28,7 +28,7 @@ async function idsOf(line: string, body?: object): Promise<string[]> {
 }
 
 describe("a document", () => {
-  it("is written to an auto-created index, and is visible on each node at once", async () => {
+  it("is visible on every node right after a write that auto-creates its index", async () => {
     const template = { settings: { number_of_shards: 3 } };
     await send(cluster.node(), "PUT /_index_template/t", { index_patterns: ["auto*"], template });
     const writes = cluster.nodes.map((node, at) => send(node, `PUT /auto/_doc/${at}`, { at }));
@@ -133,7 +133,7 @@ describe("a search", () => {
     }
   });
 
-  it("merges the shards of several indices, and pages through them", async () => {
+  it("sorts and paginates hits across the shards of several indices", async () => {
     const sort = { n: "desc" };
     expect(await idsOf("POST /numbers-*/_search", { sort, from: 1, size: 3 })).toEqual([
       "6",
@@ -163,7 +163,7 @@ describe("a search", () => {
   });
 });
 
-describe("an unsupported feature", () => {
+describe("an unsupported OpenSearch feature", () => {
   const requests: readonly (readonly [string, string, object | undefined, number, string])[] = [
     ["an aggregation", "POST /_search", { aggs: {} }, 400, "[aggs] is not supported"],
     ["a scroll search", "POST /_search?scroll=1m", undefined, 400, "search_after"],
@@ -173,7 +173,7 @@ describe("an unsupported feature", () => {
     ["clearing a scroll", "DELETE /_search/scroll/x", undefined, 501, "search_after"],
   ];
 
-  it.each(requests)("is explained in the error for %s", async (...row) => {
+  it.each(requests)("gets an explanatory error: %s", async (...row) => {
     const [, line, body, status, words] = row;
     const response = await send(cluster.node(), line, body);
     expect([response.status, JSON.stringify(response.body)]).toEqual([
@@ -208,7 +208,7 @@ describe("an unsupported feature", () => {
   });
 });
 
-it("a node forwards cluster requests to a master, and serves its own metrics", async () => {
+it("a data node forwards cluster-level requests to a master, but not /metrics", async () => {
   expect((await send(cluster.node(), "GET /_cluster/health")).body).toMatchObject({
     number_of_data_nodes: 3,
   });
@@ -216,7 +216,7 @@ it("a node forwards cluster requests to a master, and serves its own metrics", a
   expect((await send(cluster.node(), "GET /metrics")).body).toContain("quidditch_node_ready 1");
 });
 
-it("the example in docs/documents.md works, and the page lists the node's metrics", async () => {
+it("the example and metric list in docs/documents.md match a running data node", async () => {
   const example = blockText("docs/documents.md", "curl -X PUT");
   const script = example.replaceAll("localhost:9200", cluster.node().url);
   const { stdout } = await promisify(execFile)("bash", ["-ec", script]);
@@ -228,7 +228,7 @@ it("the example in docs/documents.md works, and the page lists the node's metric
   expect(served.sort()).toEqual(listed.sort());
 });
 
-it("all nodes serve documents while the master is down, even a previously idle node", async () => {
+it("every data node serves document requests while the only master is down", async () => {
   await untilReady(await cluster.launch("unused"));
   await cluster.createIndex("alone", { settings: { number_of_shards: 3 } });
   // Each node fetches the mappings of its copies once a second.

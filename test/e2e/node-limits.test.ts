@@ -32,7 +32,7 @@ describe("an unsupported or oversized request", () => {
       undefined,
     ],
     [
-      "a target index with a search pipeline",
+      "a target index with a default search pipeline",
       "[index.search.default_pipeline]",
       "GET /piped/_search",
       undefined,

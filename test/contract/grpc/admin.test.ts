@@ -118,7 +118,7 @@ describe("ListMembers", () => {
     });
   });
 
-  it("returns the member's local view without contacting a leader", async () => {
+  it("with local=true, returns the member's own list without contacting the leader", async () => {
     const { members } = await call("ListMembers", { local: true });
     expect(members).toMatchObject({ seen_by: "m1", members: [{}, {}, {}] });
     expect(admin.listedCount).toBe(0);
@@ -127,14 +127,14 @@ describe("ListMembers", () => {
     await expect(refused).rejects.toMatchObject({ code: status.FAILED_PRECONDITION });
   });
 
-  it("omits last_contact_ms if there was no contact, but includes a value of 0", async () => {
+  it("omits last_contact_ms only for a member that was never in contact", async () => {
     admin.edit(102, { lastContactMs: 0 });
     const { members } = await call("ListMembers", {});
     expect(members?.members[1]).toMatchObject({ last_contact_ms: 0 });
     expect(members?.members[2]).not.toHaveProperty("last_contact_ms");
   });
 
-  it("rounds a fractional time since the last contact", async () => {
+  it("rounds the time since a member's last contact to whole milliseconds", async () => {
     admin.edit(102, { lastContactMs: 40.6 });
     const { members } = await call("ListMembers", {});
     expect(members?.members[1]).toMatchObject({ last_contact_ms: 41 });
@@ -157,7 +157,7 @@ describe("ListMembers", () => {
   });
 });
 
-describe("membership changes", () => {
+describe("changes to the Raft membership", () => {
   it.each([
     [
       "add a voter",
@@ -299,7 +299,7 @@ describe("membership changes", () => {
     });
   });
 
-  it("a change is refused while the server stops", async () => {
+  it("RemoveMember is refused while the gRPC server shuts down", async () => {
     const stopped = harness.server.stop(1_000);
     const { code } = await refused("RemoveMember", { member_id: 103 });
     expect([status.FAILED_PRECONDITION, status.UNAVAILABLE]).toContain(code);
@@ -308,7 +308,7 @@ describe("membership changes", () => {
   });
 });
 
-describe("a control plane that does not manage members", () => {
+describe("a master whose consensus backend has no membership management", () => {
   beforeEach(async () => {
     client.close();
     await harness.stop();

@@ -28,8 +28,8 @@ async function drain(nodeId: string): Promise<void> {
   await client.ok("SetNodeIntent", intent);
 }
 
-describe("the progress of a drain", () => {
-  it("is returned by ListNodeIntents, with the remaining copies and bytes", async () => {
+describe("the progress report of a data node's drain", () => {
+  it("has the number of shard copies and bytes that remain on the node", async () => {
     scene.registerNodes("n1", "n2", "n3");
     scene.createStartedIndex("a", ["n1"]);
     scene.createStartedIndex("b", ["n1", "n2"]);
@@ -56,7 +56,7 @@ describe("the progress of a drain", () => {
     expect(progress?.eta_seconds).toBeGreaterThan(0);
   });
 
-  it("reports what blocks a stuck copy and what would unblock it", async () => {
+  it("explains why a shard copy cannot move, and how to unblock it", async () => {
     scene.registerNodes("n1");
     scene.createStartedIndex("a", ["n1"]);
     await drain("n1");
@@ -71,8 +71,8 @@ describe("the progress of a drain", () => {
   });
 });
 
-describe("WatchDrain", () => {
-  it("reports changes, and ends when the node is empty", async () => {
+describe("a watch on the drain of a data node", () => {
+  it("reports progress until the node is empty", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("a", ["n1"]);
     await drain("n1");
@@ -174,7 +174,7 @@ describe("ExplainShard", () => {
     expect(answer.advice?.kind).toBe("KIND_WILL_BE_ASSIGNED");
   });
 
-  it("suggests the command 'node include' if a node exclusion blocks a replica", async () => {
+  it("suggests 'node include' if a replica's only possible node is excluded", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     const exclude = { node_id: "n2", kind: "NODE_INTENT_KIND_EXCLUDE", owner: "eve" } as const;
@@ -201,7 +201,7 @@ describe("ExplainShard", () => {
     expect((await client.ok("ExplainShard", {})).index_name).toBe("a");
   });
 
-  it("describes only the copy in the given slot, on at most nodes_max nodes", async () => {
+  it("can limit its explanation to one shard copy and a maximum number of nodes", async () => {
     scene.registerNodes("n1", "n2", "n3");
     scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     const asked = { index_name: "logs", slot: 1, nodes_max: 1 };
@@ -237,7 +237,7 @@ describe("SafeToRestart", () => {
   });
 });
 
-describe("the owner name in a request", () => {
+describe("the operator's name in a request to move shards", () => {
   async function planDrain(): Promise<string> {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
@@ -254,12 +254,12 @@ describe("the owner name in a request", () => {
   it.each([
     ["letters", "e".repeat(128), "e".repeat(119)],
     ["surrogate pairs", "🦉".repeat(64), "🦉".repeat(59)],
-  ])("is truncated in ListMoves if ApplyPlan sends a long name of %s", async (_, owner, shown) => {
+  ])("is truncated in the move history if ApplyPlan sends many %s", async (_, owner, shown) => {
     await client.ok("ApplyPlan", { plan_id: await planDrain(), owner });
     expect(await lastOrigin()).toBe(`operator ${shown}`);
   });
 
-  it("is truncated in ListMoves if Reroute sends a long name", async () => {
+  it("is truncated in the move history if Reroute sends 1024 characters", async () => {
     await planDrain();
     const move = { index_name: "logs", shard_id: 0, from_node: "n1", to_node: "n2" };
     await client.ok("Reroute", { commands: [{ move }], owner: "e".repeat(1_024) });
@@ -269,7 +269,7 @@ describe("the owner name in a request", () => {
   it.each([
     ["too long", "e".repeat(129)],
     ["not printable", "e\nve"],
-  ])("is rejected by ApplyPlan, without any change, if the name is %s", async (_, owner) => {
+  ])("makes ApplyPlan fail without any effect if the name is %s", async (_, owner) => {
     const request = { plan_id: await planDrain(), owner };
     const { version } = harness.controlPlane.state;
     expect((await client.refused("ApplyPlan", request)).code).toBe(status.INVALID_ARGUMENT);
@@ -277,8 +277,8 @@ describe("the owner name in a request", () => {
   });
 });
 
-describe("an allocation plan", () => {
-  it("changes nothing until ApplyPlan, and cannot be applied twice", async () => {
+describe("a what-if plan for shard allocation", () => {
+  it("takes effect only when it is applied, and only once", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     const before = harness.controlPlane.state.version;
@@ -337,7 +337,7 @@ describe("an allocation plan", () => {
     expect(refused).toMatchObject({ code: status.ABORTED, errorCode: "wrong_state" });
   });
 
-  it("expires after a while, or when there are many newer plans", async () => {
+  it("is discarded after a time limit, or when there are too many newer plans", async () => {
     scene.registerNodes("n1", "n2");
     const make = async (value: string): Promise<string> => {
       const settings = [{ key: "team.note", value }];
@@ -354,7 +354,7 @@ describe("an allocation plan", () => {
     expect((await client.refused("ApplyPlan", { plan_id: last })).text).toContain("no plan");
   });
 
-  it("is rejected if its assumptions are invalid", async () => {
+  it("is rejected if it assumes invalid changes, such as draining an unknown node", async () => {
     scene.registerNodes("n1");
     const refused = (hypothetical: object): ReturnType<AllocationOutcomeClient["refused"]> =>
       client.refused("PlanAllocation", { hypothetical });

@@ -27,8 +27,8 @@ function proposedKinds(): string[] {
   return harness.controlPlane.proposals.map(({ command }) => command.kind);
 }
 
-describe("node intents", () => {
-  it("are set with owner, reason and expiry, listed, and cancelled", async () => {
+describe("requests to drain, exclude or restart a data node", () => {
+  it("are listed with their owner, reason and expiry until they are cancelled", async () => {
     scene.registerNodes("n1");
     const set = await client.ok("SetNodeIntent", {
       node_id: "n1",
@@ -58,7 +58,7 @@ describe("node intents", () => {
     expect(again.cleared).toEqual([]);
   });
 
-  it("can be set for a node that is not registered", async () => {
+  it("are accepted for a node that is not registered", async () => {
     const intent = { node_id: "n9", kind: "NODE_INTENT_KIND_EXCLUDE", owner: "eve" } as const;
     expect((await client.ok("SetNodeIntent", intent)).is_registered).toBe(false);
     const listed = await client.ok("ListNodeIntents", { node_id: "n9" });
@@ -66,7 +66,7 @@ describe("node intents", () => {
     expect((await client.ok("ListNodeIntents", { node_id: "n1" })).intents).toEqual([]);
   });
 
-  it("are not removed by a ClearNodeIntent call for a different kind of intent", async () => {
+  it("are independent: cancelling a drain keeps the node's exclusion", async () => {
     for (const kind of ["NODE_INTENT_KIND_DRAIN", "NODE_INTENT_KIND_EXCLUDE"] as const) {
       await client.ok("SetNodeIntent", { node_id: "n1", kind, owner: "eve", reason: "old" });
     }
@@ -75,7 +75,7 @@ describe("node intents", () => {
     expect(intents.map((one) => one.intent?.kind)).toEqual(["NODE_INTENT_KIND_EXCLUDE"]);
   });
 
-  it("are rejected without a kind, a node, or the end time of a restart", async () => {
+  it("are rejected if a required field is missing", async () => {
     const noKind = await client.refused("SetNodeIntent", { node_id: "n1", owner: "eve" });
     expect(noKind).toMatchObject({ code: status.INVALID_ARGUMENT });
     expect(noKind.text).toContain("kind is required");
@@ -91,7 +91,7 @@ describe("node intents", () => {
 });
 
 describe("cluster settings", () => {
-  it("list every known key with its default, and any other keys that are set", async () => {
+  it("are listed with all known keys and their defaults, plus any custom keys", async () => {
     const before = await client.ok("GetClusterSettings", {});
     const keys = before.settings.map((one) => one.key);
     expect(keys).toEqual([...keys].sort());
@@ -127,7 +127,7 @@ describe("cluster settings", () => {
     expect(harness.controlPlane.state.settings[key]).toBeUndefined();
   });
 
-  it("are all rejected if one value is invalid, and the error lists valid values", async () => {
+  it("stay unchanged if one of the values in an update is invalid", async () => {
     const changes = [
       { key: "cluster.routing.rebalance.enable", value: "none" },
       { key: "cluster.routing.allocation.enable", value: "sometimes" },
@@ -147,7 +147,7 @@ describe("cluster settings", () => {
 });
 
 describe("indices", () => {
-  it("can be closed and reopened, and keep their copies while closed", async () => {
+  it("keep their shard copies while they are closed, and can be reopened", async () => {
     scene.registerNodes("n1");
     scene.createStartedIndex("logs", ["n1"]);
     const closed = await client.ok("CloseIndex", { index_name: "logs" });
@@ -168,7 +168,7 @@ describe("indices", () => {
   });
 });
 
-describe("ListMoves", () => {
+describe("the shard allocation history (ListMoves)", () => {
   it("lists the events of a shard, newest first", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1", "n2"]);
@@ -187,7 +187,7 @@ describe("ListMoves", () => {
     expect(short.is_truncated).toBe(true);
   });
 
-  it("lists the events of all indices page by page, and rejects a bad token or shard", async () => {
+  it("lists the events of all indices page by page", async () => {
     scene.registerNodes("n1");
     for (const name of ["a", "b", "c"]) scene.createStartedIndex(name, ["n1"]);
     const seen: string[] = [];
@@ -205,8 +205,8 @@ describe("ListMoves", () => {
   });
 });
 
-describe("recovering copies", () => {
-  it("are listed with their source and progress", async () => {
+describe("recovering shard copies", () => {
+  it("are listed with their source node and the bytes copied so far", async () => {
     scene.registerNodes("n1", "n2", "n3");
     scene.createStartedIndex("logs", ["n1", "n2"]);
     scene.createStartedIndex("shop", ["n1"]);
@@ -237,7 +237,7 @@ function descending(a: number, b: number): number {
 }
 
 describe("data nodes", () => {
-  it("are listed with their copy counts, intents, disk usage and reachability", async () => {
+  it("are listed with their shard counts, exclusions, disk usage and reachability", async () => {
     scene.registerNodes("n1", "n2");
     scene.commit({ ...nodeRegister("c1"), nodeType: "coordination" });
     scene.createStartedIndex("logs", ["n1", "n2"]);
@@ -334,7 +334,7 @@ describe("RemoveNode", () => {
 });
 
 describe("Reroute commands", () => {
-  it("move a copy, and return the decisions of the rules", async () => {
+  it("move a shard copy, and return the decision of each allocation rule", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     const move = { index_name: "logs", from_node: "n1", to_node: "n2" };
@@ -377,7 +377,7 @@ describe("Reroute commands", () => {
     expect(proposedKinds()).toEqual([]);
   });
 
-  it("are rejected with the same_shard rule if the target already has a copy", async () => {
+  it("are rejected if the target node already has a copy of the shard", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1", "n2"]);
     const move = { index_name: "logs", from_node: "n1", to_node: "n2" };
@@ -388,7 +388,7 @@ describe("Reroute commands", () => {
     expect(answers[0]?.text).toBe(against?.text);
   });
 
-  it("may name each shard only once", async () => {
+  it("are rejected if two in one request name the same shard", async () => {
     scene.registerNodes("n1", "n2", "n3");
     scene.createStartedIndex("logs", ["n1"]);
     const there = { index_name: "logs", from_node: "n1", to_node: "n2" };
@@ -399,7 +399,7 @@ describe("Reroute commands", () => {
     expect(answers[1]?.text).toContain("another order in this request is for the same shard");
   });
 
-  it("cancel a move if they name its source node or its target node", async () => {
+  it("can cancel a shard relocation by naming either its source or its target node", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     for (const node_id of ["n1", "n2"]) {
@@ -464,7 +464,7 @@ describe("Reroute commands", () => {
     },
   );
 
-  it("are rejected if missing, malformed or too many, or if the owner is too long", async () => {
+  it("are rejected if the request is empty, malformed or over a size limit", async () => {
     const none = await client.refused("Reroute", {});
     expect(none.text).toContain("commands is empty");
     const odd = await client.refused("Reroute", { commands: [{}] });
@@ -493,7 +493,7 @@ describe("RetryFailed", () => {
     return copy.state === "UNASSIGNED" ? copy.failedAttempts : -1;
   }
 
-  it("clears the failures of the named shards, or of all shards", async () => {
+  it("resets the count of failed allocations for the named shards, or for all", async () => {
     scene.registerNodes("n1", "n2");
     for (const name of ["a", "b", "c"]) failing(name);
     scene.createStartedIndex("fine", ["n1"]);

@@ -80,7 +80,7 @@ describe("the audit log of the gRPC server", () => {
     expect(audit.short).toEqual([`RegisterNode allowed ${String(version)}`]);
   });
 
-  it("blocks CreateIndex while it is unwritable, but not reads or RegisterNode", async () => {
+  it("blocks CreateIndex, but not reads or RegisterNode, if it cannot be written", async () => {
     const { harness, audit } = await started(["admin"]);
     audit.refusal = new MasterError("overloaded", "the audit log cannot be written");
     const refused = await harness.refused("CreateIndex", index);
@@ -92,7 +92,7 @@ describe("the audit log of the gRPC server", () => {
   });
 });
 
-it("repeated MoveCluster calls are audited only until the first one succeeds", async () => {
+it("repeated calls for one backend migration are audited only until one succeeds", async () => {
   const audit = new FakeAudit();
   let callsCount = 0;
   const handler = (): Promise<void> => {
@@ -122,7 +122,7 @@ it("repeated MoveCluster calls are audited only until the first one succeeds", a
   expect(audit.short.slice(3)).toEqual(["MoveCluster failed no_leader", "MoveCluster allowed"]);
 });
 
-it("a forwarded call is audited once, by the leader", async () => {
+it("a call that a follower forwards is audited only by the leader", async () => {
   const [leader, follower] = [await started(["admin"]), await started(["admin"])];
   leader.harness.controlPlane.accept(nodeRegister("n1"));
   follower.harness.controlPlane.setLeader({
@@ -152,7 +152,7 @@ it("the audit log records denied HTTP requests", async () => {
   expect(audit.short).toEqual(["GET /_cat/nodes denied permission_denied"]);
 });
 
-it("changes over HTTP are audited, and get 429 while the audit log is unwritable", async () => {
+it("a change over HTTP is either written to the audit log or rejected with 429", async () => {
   const { harness, audit } = await started(["admin"]);
   const http = createHttpServer({ host: "127.0.0.1", port: 0 }, harness.deps);
   const port = await http.bind();

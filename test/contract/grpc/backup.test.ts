@@ -69,7 +69,7 @@ describe("ReadBackup", () => {
     expect(backups.heldCount).toBe(0);
   });
 
-  it("limits concurrent backups, and cancels a backup whose caller stops reading", async () => {
+  it("counts stalled downloads against its concurrency limit until they time out", async () => {
     const backups = new CountedBackups();
     const asked = await started(backups);
     const streams = Array.from({ length: backupsMax }, () => asked.ReadBackup({}));

@@ -64,8 +64,8 @@ const fullList = Array.from({ length: limits.danglingShardsPerNodeMax }, (_, sha
   shard,
 }));
 
-describe("AdoptIndex", () => {
-  it("creates an index from the dangling copies with the highest primary terms", async () => {
+describe("importing a dangling index (AdoptIndex)", () => {
+  it("uses the copy with the highest primary term for each shard", async () => {
     show("n1", { "books/0": copy({ allocationId: "old", docsCount: 9 }) });
     show("n2", { "books/0": copy({ allocationId: "new", primaryTerm: 2 }), "books/1": copy() });
     const request = {
@@ -125,7 +125,7 @@ describe("AdoptIndex", () => {
   it.each([
     ["one shard has", ""],
     ["every shard has", "disk broke"],
-  ])("reports the cause if %s only a failed copy", async (_which, failure) => {
+  ])("fails with the disk error if %s only a failed copy", async (_which, failure) => {
     show("n1", { "books/0": copy({ failure: "disk broke" }), "books/1": copy({ failure }) });
     const request = { index_name: "books", settings: { number_of_shards: 2 } };
     const { text } = await client.refused("AdoptIndex", request);
@@ -155,7 +155,7 @@ describe("AdoptIndex", () => {
       /\[books\]\[2\] is on no data node that responds/,
     ],
     [
-      "a shard with two copies of the same primary term",
+      "to choose between two shard copies with the same primary term",
       { index_name: "twice", settings: { number_of_shards: 1 } },
       /is on several nodes \(n1 with \d+ documents?, n2 with .*--accept-data-loss/,
     ],
@@ -184,10 +184,10 @@ describe("AdoptIndex", () => {
   });
 });
 
-describe("DiscardIndex", () => {
+describe("deleting a dangling index (DiscardIndex)", () => {
   const accepted = { accept_data_loss: true };
 
-  it("discards the dangling shards of an index, on all nodes or the named ones", async () => {
+  it("discards its shards on all nodes, or only on the named nodes", async () => {
     show("n1", { "books/0": copy(), "other/0": copy({ indexUuid: "o" }) });
     show("n2", { "books/1": copy() });
     const request = { index_name: "books", node_ids: ["n2"], dry_run: true };
@@ -200,7 +200,7 @@ describe("DiscardIndex", () => {
     expect(holders).toEqual({ n1: [0], n2: [1] });
   });
 
-  it("discards a dangling copy of an existing index, and keeps the index", async () => {
+  it("discards only the dangling shard copy if the index also exists in the cluster", async () => {
     scene.createStartedIndex("books", ["n1"]);
     const indexUuid = harness.controlPlane.state.indices.get("books")?.uuid ?? "";
     const held = { "books/0": copy({ indexUuid, docsCount: 4 }) };
@@ -255,8 +255,8 @@ describe("DiscardIndex", () => {
   });
 });
 
-describe("a dangling copy of a shard that already has started copies", () => {
-  it("becomes the primary only if allocate_stale_primary sets replaces_active", async () => {
+describe("a dangling copy of a shard that already has a started primary", () => {
+  it("replaces that primary only if the reroute command explicitly allows it", async () => {
     scene.createStartedIndex("books", ["n1", "n2"]);
     const indexUuid = harness.controlPlane.state.indices.get("books")?.uuid ?? "";
     const stale = { index_name: "books", shard_id: 0, node_id: "n3", accept_data_loss: true };

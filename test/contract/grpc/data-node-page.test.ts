@@ -70,7 +70,7 @@ describe("docs/data-nodes.md", () => {
     expect(answers[1]).toBe(true);
   });
 
-  it("names the three shard methods, and how often CreateShard is tried", () => {
+  it("documents the calls that create, update and delete shards, with the retry limit", () => {
     const orders = Object.keys(wire.DataService.service).filter((name) =>
       /^(Create|Update|Delete)Shard$/.test(name),
     );

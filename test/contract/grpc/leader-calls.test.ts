@@ -56,13 +56,13 @@ describe("a member that is not the leader", () => {
     expect(follower.controlPlane.state.intents.size).toBe(0);
   });
 
-  it("passes the caller's identity to the leader", async () => {
+  it("includes the original caller's address when it forwards a call to the leader", async () => {
     await client.ok("SetNodeIntent", exclusion);
     const line = leader.deps.log.lines.find((one) => one.fields["event"] === "node-intent-set");
     expect(line?.fields["origin"]).toMatch(/^127\.0\.0\.1:\d+ by 127\.0\.0\.1:\d+$/);
   });
 
-  it("forwards Reroute, and returns the leader's errors with their code and message", async () => {
+  it("returns the leader's error code and message for a forwarded call", async () => {
     leader.controlPlane.accept(indexCreate("logs"));
     const cancel = { index_name: "logs", node_id: "n1" };
     const answer = await client.ok("Reroute", { commands: [{ cancel }] });
@@ -77,7 +77,7 @@ describe("a member that is not the leader", () => {
     expect(form).toMatchObject({ code: status.INVALID_ARGUMENT, errorCode: "invalid_argument" });
   });
 
-  it("forwards AllocateShard, so that the leader chooses a node that is ready", async () => {
+  it("forwards AllocateShard, because the leader knows which data nodes are ready", async () => {
     leader.controlPlane.accept(nodeRegister("n2"));
     leader.controlPlane.accept(indexCreate("logs"));
     leader.deps.leaderQueries.statsOverrides = { isReady: (nodeId) => nodeId === "n2" };
@@ -121,7 +121,7 @@ describe("a member that is not the leader", () => {
     expect((await answer).nodes).toHaveLength(1);
   });
 
-  it("handles the call locally once it becomes the leader", async () => {
+  it("handles a waiting call itself if it is elected leader", async () => {
     follow(follower, "");
     const answer = client.ok("ListDataNodes", {});
     setImmediate(() => {
@@ -141,14 +141,14 @@ describe("a member that is not the leader", () => {
     expect(refused.text).toContain(`the leader at 127.0.0.1:${String(port)} did not answer`);
   });
 
-  it("ends the call at the caller's deadline if the leader does not respond", async () => {
+  it("ends a forwarded call at the caller's deadline if the leader does not respond", async () => {
     leader.controlPlane.hasLeader = false;
     const refused = await client.refused("ListDataNodes", {}, { deadlineMs: 700 });
     // Either member may notice the deadline first.
     expect([status.DEADLINE_EXCEEDED, status.FAILED_PRECONDITION]).toContain(refused.code);
   });
 
-  it("reports that the leader is too old to support the call", async () => {
+  it("reports that the leader runs an older release if it lacks a forwarded method", async () => {
     const old = new Server();
     const port = await new Promise<number>((resolve, reject) => {
       old.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) => {
@@ -165,7 +165,7 @@ describe("a member that is not the leader", () => {
     expect(refused.text).toContain("it runs an older release");
   });
 
-  it("stops forwarding waiting calls once its shutdown has lasted too long", async () => {
+  it("rejects waiting calls instead of forwarding them late in its own shutdown", async () => {
     const member = new GrpcHarness();
     await member.start();
     const direct = new AllocationOutcomeClient(member.port);
@@ -205,7 +205,7 @@ describe("a follower that cannot append log entries to its disk", () => {
     expect(unknown).toMatchObject({ code: status.NOT_FOUND, text: "index not found: nope" });
   });
 
-  it("forwards writes, and resolves a node's wildcard address before forwarding", async () => {
+  it("forwards index changes and data node registrations to the leader", async () => {
     const index = { index_name: "logs", settings: {}, wait_for_active_shards: 0 };
     await follower.ok("CreateIndex", index);
     expect(leader.controlPlane.state.indices.has("logs")).toBe(true);
@@ -221,7 +221,7 @@ describe("a follower that cannot append log entries to its disk", () => {
     expect(follower.controlPlane.proposals).toEqual([]);
   });
 
-  it("returns the leader's rejection of a write, but retries a node registration", async () => {
+  it("retries RegisterNode, but not CreateIndex, if the leader is overloaded", async () => {
     const full = new MasterError("overloaded", "the disks of most members are nearly full");
     leader.controlPlane.failures.push(full, full);
     const refused = await follower.refused("CreateIndex", { index_name: "logs", settings: {} });
@@ -237,7 +237,7 @@ describe("a follower that cannot append log entries to its disk", () => {
 });
 
 describe("the leader", () => {
-  it("retries a query after an election until its leader-only services have started", async () => {
+  it("delays a query just after its election until it is ready to answer", async () => {
     leader.deps.leaderQueries.missingViewsCount = 2;
     const { nodes } = await client.ok("ListDataNodes", {});
     expect(nodes).toHaveLength(1);
@@ -256,7 +256,7 @@ describe("the leader", () => {
     expect([status.DEADLINE_EXCEEDED, status.FAILED_PRECONDITION]).toContain((await answer).code);
   });
 
-  it("does not retry a Reroute proposal that fails with leader_lost", async () => {
+  it("does not retry a Reroute whose outcome is unknown after a leader change", async () => {
     const text = "another leader, outcome unknown";
     leader.controlPlane.failures.push(new MasterError("leader_lost", text));
     leader.controlPlane.accept(nodeRegister("n2", { bindAddr: "10.0.0.2" }));

@@ -41,7 +41,7 @@ async function startedIndex(name: string, shards = 1): Promise<void> {
 }
 
 describe("CreateIndex", () => {
-  it("uses 1 replica if default_replicas is set, and number_of_replicas otherwise", async () => {
+  it("uses number_of_replicas, unless the request asks for the default of 1 replica", async () => {
     const requests = [
       { settings: {} },
       { settings: { number_of_replicas: 2 } },
@@ -58,7 +58,7 @@ describe("CreateIndex", () => {
     expect(counts).toEqual([0, 2, 1, 1]);
   });
 
-  it("returns the committed version at once if wait_for_active_shards is 0", async () => {
+  it("returns without waiting for shards if wait_for_active_shards is 0", async () => {
     const response = await harness.ok("CreateIndex", {
       index_name: "logs",
       settings: { number_of_shards: 3, number_of_replicas: 1 },
@@ -75,7 +75,7 @@ describe("CreateIndex", () => {
     expect(record?.settings).toMatchObject({ numberOfShards: 3, delayedTimeoutMs: 60_000 });
   });
 
-  it("treats zero shards as one, and a missing replica count as zero", async () => {
+  it("defaults to one shard and no replicas", async () => {
     await harness.ok("CreateIndex", { index_name: "logs", settings: {} });
     const settings = harness.controlPlane.state.indices.get("logs")?.settings;
     expect(settings).toMatchObject({ numberOfShards: 1, numberOfReplicas: 0 });
@@ -86,7 +86,7 @@ describe("CreateIndex", () => {
     expect(response).toMatchObject({ acknowledged: true, shards_acknowledged: false });
   });
 
-  it("is refused when every node keeps files of a deleted index of this name", async () => {
+  it("is refused if every data node has files of a deleted index with the same name", async () => {
     harness.controlPlane.accept(nodeRegister("n1", { capabilities: [] }));
     await startedIndex("logs");
     await harness.ok("DeleteIndex", { index_name: "logs" });
@@ -105,7 +105,7 @@ describe("CreateIndex", () => {
     expect(created.warnings[0]).toContain("only 1 of 2 data nodes can take shards of index [logs]");
   });
 
-  it("warns about replicas that no data node can create", async () => {
+  it("warns if replicas are requested but no data node supports replication", async () => {
     const settings = { number_of_replicas: 1 };
     const create = async (index_name: string): Promise<string[]> =>
       (await harness.ok("CreateIndex", { index_name, settings, wait_for_active_shards: 0 }))
@@ -205,7 +205,7 @@ describe("CreateIndex", () => {
 });
 
 describe("DeleteIndex", () => {
-  it("deletes an index, but rejects an unknown name or a wrong version or UUID", async () => {
+  it("deletes an index only if it exists and has the expected version and UUID", async () => {
     harness.controlPlane.accept(indexCreate("logs"));
     const wrong = { index_name: "logs", expected_version: 99 };
     expect(await harness.refused("DeleteIndex", wrong)).toMatchObject({ code: status.ABORTED });
@@ -259,7 +259,7 @@ describe("UpdateIndexSettings", () => {
 });
 
 describe("AllocateShard", () => {
-  it("assigns the copy to the preferred node, and a repeated call returns that node", async () => {
+  it("keeps a shard on the first preferred node if a second call prefers another", async () => {
     for (const id of ["n1", "n2"]) harness.controlPlane.accept(nodeRegister(id));
     harness.controlPlane.accept(indexCreate("logs"));
     const request = { index_name: "logs", shard_id: 0, is_primary: true, preferred_node_id: "n2" };
@@ -273,7 +273,7 @@ describe("AllocateShard", () => {
     expect(harness.controlPlane.proposals).toHaveLength(1);
   });
 
-  it("uses the best node if the preferred one cannot hold the copy", async () => {
+  it("chooses another node if the preferred node cannot hold shards", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     harness.controlPlane.accept(nodeRegister("n2", { nodeType: "coordination" }));
     harness.controlPlane.accept(indexCreate("logs"));
@@ -308,7 +308,7 @@ describe("AllocateShard", () => {
 });
 
 describe("RebalanceShards", () => {
-  it("only lists the moves in a dry run, and starts them in a real run", async () => {
+  it("starts shard relocations, unless the request is a dry run", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     await startedIndex("logs", 4);
     harness.controlPlane.accept(nodeRegister("n2"));
@@ -336,7 +336,7 @@ describe("an index-not-found error", () => {
     ["1000 Chinese characters", "索".repeat(1000)],
     ["1000 percent signs", "%".repeat(1000)],
     ["a million letters", "x".repeat(1_000_000)],
-  ])("fits the 8 KiB metadata limit of clients if the name has %s", async (_what, name) => {
+  ])("fits gRPC's 8 KiB metadata limit if the index name has %s", async (_what, name) => {
     const other = new GrpcHarness();
     await other.start();
     const { error, trailer } = await other.call("GetIndexMetadata", { index_name: name });
@@ -350,7 +350,7 @@ describe("an index-not-found error", () => {
 });
 
 describe("ReportShardStarted and ReportShardFailed", () => {
-  it("reject missing or incorrect values", async () => {
+  it("reject a missing node ID, or a missing or unknown allocation ID", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     await startedIndex("logs");
     const uuid = harness.controlPlane.state.indices.get("logs")?.uuid ?? "";
@@ -402,7 +402,7 @@ describe("RegisterNode", () => {
     capabilities: ["fencing", "peer_recovery", "of_tomorrow"],
   } as const;
 
-  it("replaces 0.0.0.0 with the caller's address, and drops unknown capabilities", async () => {
+  it("stores the caller's IP address for a node that binds to 0.0.0.0", async () => {
     const response = await harness.ok("RegisterNode", {
       ...request,
       capabilities: [...request.capabilities],
@@ -459,7 +459,7 @@ describe("RegisterNode", () => {
     expect(harness.controlPlane.state.nodes.get("n1")?.bindAddr).toBe("fe80::1");
   });
 
-  it("rejects a node without a type, and warns about unknown capabilities", async () => {
+  it("requires a node type, but only warns about an unknown node capability", async () => {
     const { node_type, ...untyped } = request;
     const refused = await harness.refused("RegisterNode", { ...untyped, capabilities: [] });
     expect(refused).toMatchObject({ code: status.INVALID_ARGUMENT });
@@ -470,7 +470,7 @@ describe("RegisterNode", () => {
     expect(warnings[0]).toContain("capability [peer-recovery] is unknown to this master");
   });
 
-  it("accepts a node with the tls capability only from feature version 6", async () => {
+  it("accepts a TLS data node only once the cluster has enabled feature version 6", async () => {
     const { state } = harness.controlPlane;
     const secured = { ...request, capabilities: ["tls"] };
     harness.controlPlane.state = { ...state, featureVersion: 1 };
@@ -481,7 +481,7 @@ describe("RegisterNode", () => {
     expect(harness.controlPlane.state.nodes.get("n1")?.capabilities).toEqual(["tls"]);
   });
 
-  it("proposes the registration without a deadline, and retries after leader_lost", async () => {
+  it("retries a registration, without a deadline, if the leader is lost", async () => {
     harness.controlPlane.failures.push(new MasterError("leader_lost", "who knows"));
     const registered = harness.call("RegisterNode", { ...request, capabilities: [] });
     const retried = new Promise<void>((resolve) => {
@@ -499,7 +499,7 @@ describe("RegisterNode", () => {
 });
 
 describe("UnregisterNode", () => {
-  it("removes a node, succeeds for an unknown node, and requires node_id", async () => {
+  it("removes the named node, and succeeds if the call is repeated", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     expect(await harness.ok("UnregisterNode", { node_id: "n1" })).toEqual({ acknowledged: true });
     expect(harness.controlPlane.state.nodes.size).toBe(0);
@@ -508,7 +508,7 @@ describe("UnregisterNode", () => {
     expect(unnamed.code).toBe(status.INVALID_ARGUMENT);
   });
 
-  it("keeps the node if process_uuid is not that of the registered process", async () => {
+  it("keeps the node if the call comes from an earlier process with that node ID", async () => {
     harness.controlPlane.accept(nodeRegister("n1", { processUuid: "second" }));
     const old = { node_id: "n1", process_uuid: "first" };
     expect(await harness.ok("UnregisterNode", old)).toEqual({ acknowledged: true });
@@ -538,7 +538,7 @@ describe("NodeHeartbeat", () => {
     expect(unnamed.code).toBe(status.INVALID_ARGUMENT);
   });
 
-  it("fails with no_leader, instead of acknowledged=false, if there is no leader", async () => {
+  it("returns an error, not a negative acknowledgement, if there is no leader", async () => {
     harness.controlPlane.hasLeader = false;
     const asked = harness.refused("NodeHeartbeat", { node_id: "n1" });
     await harness.controlPlane.untilCallWaits();
@@ -549,7 +549,7 @@ describe("NodeHeartbeat", () => {
     });
   });
 
-  it("is forwarded once by a follower", async () => {
+  it("is forwarded to the leader by a follower, which does not record it", async () => {
     const leader = new GrpcHarness();
     await leader.start();
     leader.controlPlane.accept(nodeRegister("n1"));
@@ -573,7 +573,7 @@ describe("NodeHeartbeat", () => {
   });
 });
 
-describe("error handling", () => {
+describe("the gRPC server", () => {
   it.each([
     ["no_leader", "FAILED_PRECONDITION"],
     ["not_leader", "FAILED_PRECONDITION"],
@@ -588,7 +588,7 @@ describe("error handling", () => {
     ["shard_not_found", "NOT_FOUND"],
     ["unimplemented", "UNIMPLEMENTED"],
     ["corrupt", "DATA_LOSS"],
-  ] as const)("maps the error code %s to gRPC status %s", async (code, expected) => {
+  ] as const)("returns the internal error code %s as status %s", async (code, expected) => {
     harness.controlPlane.failures.push(new MasterError(code, "said why", { shard: 7 }));
     const { error, trailer } = await harness.call("DeleteIndex", { index_name: "logs" });
     expect(error).toMatchObject({ code: status[expected], details: "said why" });
@@ -606,7 +606,7 @@ describe("error handling", () => {
     expect(harness.deps.log.lines.filter((line) => line.level === "error")).toHaveLength(1);
   });
 
-  it("delivers a long error text with a newline, non-ASCII and a lone surrogate", async () => {
+  it("delivers a long error message that has newlines and invalid Unicode", async () => {
     const text = `lone \ud800 surrogate, \n newline, ü and ${"x".repeat(10_000)}`;
     harness.controlPlane.failures.push(new MasterError("wrong_state", text, { name: "ü\n" }));
     const { error, trailer } = await harness.call("DeleteIndex", { index_name: "logs" });
@@ -615,7 +615,7 @@ describe("error handling", () => {
     expect(trailer.get("quidditch-error-details")).toEqual(['{"name":"\\u00fc\\n"}']);
   });
 
-  it("refuses metadata that is too large", async () => {
+  it("refuses a call whose metadata is too large", async () => {
     const metadata = new Metadata();
     metadata.set("x-large", "a".repeat(20_000));
     const { error } = await harness.call("GetClusterState", {}, { metadata });
@@ -623,8 +623,8 @@ describe("error handling", () => {
   });
 });
 
-describe("the time limit of a call", () => {
-  it("follows the caller's deadline up to 60 s, and is 8 s without a deadline", async () => {
+describe("the server's time limit for a gRPC call", () => {
+  it("is the caller's deadline, capped at 60 s, or 8 s by default", async () => {
     await harness.call("DeleteIndex", { index_name: "logs" });
     await harness.call("DeleteIndex", { index_name: "logs" }, { deadlineMs: 3_000 });
     await harness.call("DeleteIndex", { index_name: "logs" }, { deadlineMs: 3_600_000 });

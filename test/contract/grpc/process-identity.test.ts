@@ -33,7 +33,7 @@ describe("a data node process", () => {
     expect(harness.controlPlane.state.nodes.get("n1")?.processUuid).toBe("first");
   });
 
-  it("can register with engine_kind only after the feature version is raised", async () => {
+  it("can register its kind of storage engine only after a cluster upgrade finishes", async () => {
     const request = { ...registration, grpc_port: 0, engine_kind: "a-1", engine_grpc_port: 9303 };
     await expect(harness.ok("RegisterNode", request)).rejects.toThrow("upgrade finish");
     harness.controlPlane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -42,7 +42,7 @@ describe("a data node process", () => {
     expect(nodes).toMatchObject([{ engine_kind: "a-1", grpc_port: 9303 }]);
   });
 
-  it("must register again after a cluster upgrade enables one of its capabilities", async () => {
+  it("must register again when a cluster upgrade enables a feature that it supports", async () => {
     const able = { ...registration, capabilities: ["empty_replicas", "fencing", "index_uuids"] };
     const capabilities = (): unknown => harness.controlPlane.state.nodes.get("n1")?.capabilities;
     const heartbeat = { node_id: "n1", process_uuid: "first" };

@@ -30,7 +30,7 @@ async function assign(name: string, shard: number): Promise<void> {
 }
 
 describe("GetClusterState", () => {
-  it("always has the fields that existing clients dereference", async () => {
+  it("always sets the fields that existing clients read without a null check", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     harness.controlPlane.accept(indexCreate("logs", { numberOfShards: 2, numberOfReplicas: 1 }));
     await assign("logs", 1);
@@ -70,7 +70,7 @@ describe("GetClusterState", () => {
     });
   });
 
-  it("has only the requested parts", async () => {
+  it("returns routing, nodes and indices only if the request asks for them", async () => {
     harness.controlPlane.accept(nodeRegister("n1"));
     harness.controlPlane.accept(indexCreate("logs"));
     const nothing = await harness.ok("GetClusterState", {});
@@ -97,7 +97,7 @@ describe("GetClusterState", () => {
     expect(one.cluster_version).toBe(harness.controlPlane.state.version);
   });
 
-  it("lists all copies with include_copies, and routes to the source during a move", async () => {
+  it("routes to the source node while a shard relocates", async () => {
     for (const id of ["n1", "n2"]) harness.controlPlane.accept(nodeRegister(id));
     harness.controlPlane.accept(indexCreate("logs"));
     const placed = { index_name: "logs", is_primary: true, preferred_node_id: "n1" };
@@ -142,7 +142,7 @@ describe("GetClusterState", () => {
     expect(shown).toMatchObject({ allocation, copies: [] });
   });
 
-  it("shows a new last_seen and a new leader even if the version is unchanged", async () => {
+  it("shows new heartbeat times and a new leader even at the same state version", async () => {
     await harness.ok("GetClusterState", everything);
     harness.controlPlane.accept(nodeRegister("n1"));
     const first = await harness.ok("GetClusterState", everything);
@@ -166,7 +166,7 @@ describe("GetClusterState", () => {
     expect(Object.keys(response.routing_table?.indices ?? {}).sort()).toEqual(["a", "c"]);
   });
 
-  it("rejects too many names, and does not decode an oversized request", async () => {
+  it("rejects a request with too many index names or too many bytes", async () => {
     const many = Array.from({ length: 200_000 }, () => "");
     const refused = await harness.refused("GetClusterState", { index_names: many });
     expect(refused.code).toBe(status.INVALID_ARGUMENT);
@@ -196,7 +196,7 @@ describe("GetIndexMetadata", () => {
   });
 });
 
-describe("read consistency", () => {
+describe("a read of the cluster state", () => {
   beforeEach(() => {
     harness.controlPlane.accept(indexCreate("logs"));
   });
@@ -215,7 +215,7 @@ describe("read consistency", () => {
     expect(harness.controlPlane.waitingCount).toBe(0);
   });
 
-  it("waits 2 s for a missing leader on the first read, and 100 ms on later reads", async () => {
+  it("waits only 100 ms for a leader if an earlier read has already waited 2 s", async () => {
     harness.controlPlane.hasLeader = false;
     const first = harness.call("GetIndexMetadata", { index_name: "logs" });
     await harness.controlPlane.untilCallWaits();
@@ -238,7 +238,7 @@ describe("read consistency", () => {
     expect((await fourth).response).toMatchObject({ stale: true });
   });
 
-  it("never returns a stale state for a linearizable read", async () => {
+  it("times out instead of returning stale data if it is linearizable", async () => {
     harness.controlPlane.hasLeader = false;
     const { error } = await harness.call(
       "GetClusterState",
@@ -248,13 +248,13 @@ describe("read consistency", () => {
     expect(error?.code).toBe(status.DEADLINE_EXCEEDED);
   });
 
-  it("serves a CONSISTENCY_LOCAL read even if there is no leader", async () => {
+  it("succeeds without a leader if it asks for local consistency", async () => {
     harness.controlPlane.hasLeader = false;
     const response = await harness.ok("GetClusterState", { consistency: "CONSISTENCY_LOCAL" });
     expect(response.cluster_uuid).toBe("cluster-uuid");
   });
 
-  it("fails a default read after 8 s if the member has not joined a cluster", async () => {
+  it("fails after 8 s by default if the member has not joined a cluster", async () => {
     harness.controlPlane.hasLeader = false;
     harness.controlPlane.state = { ...harness.controlPlane.state, clusterUuid: "" };
     const read = harness.call("GetClusterState", {});

@@ -58,7 +58,7 @@ const failing: Call = (client, metadata, done) =>
 const denied: Call = (client, metadata, done) => client.RebalanceShards({}, metadata, done);
 
 describe("the gRPC server", () => {
-  it("creates a request ID for failures and for audited changes", async () => {
+  it("creates a request ID for every call except a successful read", async () => {
     const { harness, entries } = await started();
     const ids = [await idOf(harness, create), await idOf(harness, failing)];
     for (const id of ids) expect(id).toMatch(/^master-1-0-\w+$/);
@@ -83,7 +83,7 @@ describe("the gRPC server", () => {
     }
   });
 
-  it("returns the request ID to denied callers", async () => {
+  it("returns a request ID when it denies access", async () => {
     const { harness, entries } = await started("coordination");
     const id = await idOf(harness, denied);
     expect(id).toMatch(/^master-1-/);
@@ -114,7 +114,7 @@ it("a forwarded call has the same request ID on the follower and on the leader",
   expect(leader.entries).toEqual([expect.objectContaining({ requestId: id })]);
 });
 
-it("every HTTP response has x-request-id, and a caller's x-opaque-id is echoed", async () => {
+it("every HTTP response has a request ID, which the caller may supply", async () => {
   const { harness, entries } = await started();
   const http = createHttpServer({ host: "127.0.0.1", port: 0 }, harness.deps);
   const port = await http.bind();

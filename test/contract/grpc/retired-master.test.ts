@@ -74,7 +74,7 @@ async function startBalancer(portOf: () => number): Promise<string> {
   return `127.0.0.1:${String((server.address() as AddressInfo).port)}`;
 }
 
-describe.each(["raft", "kubernetes"] as const)("migration to the %s control plane", (to) => {
+describe.each(["raft", "kubernetes"] as const)("migration to new masters on %s", (to) => {
   const moved = {
     code: status.UNAVAILABLE,
     errorCode: "cluster_moved",
@@ -89,7 +89,7 @@ describe.each(["raft", "kubernetes"] as const)("migration to the %s control plan
     expect((await old.ok("GetClusterState", {})).stale).toBe(true);
   });
 
-  it("a retired master rejects reads and heartbeats until the migration is cancelled", async () => {
+  it("a replaced master rejects reads and heartbeats until the migration is undone", async () => {
     const { leaderView } = old.controlPlane;
     move(to, "finished");
     expect(await old.refused("GetClusterState", {})).toEqual(moved);
@@ -99,7 +99,7 @@ describe.each(["raft", "kubernetes"] as const)("migration to the %s control plan
     expect((await old.ok("GetClusterState", {})).cluster_uuid).toBe("cluster-uuid");
   });
 
-  it("a retired master ends watches, and accepts no new ones", async () => {
+  it("an old master ends all watches once the migration has finished", async () => {
     const { version } = old.controlPlane.state;
     const first = old.watch({});
     await first.untilVersion(version);
@@ -134,7 +134,7 @@ describe.each(["raft", "kubernetes"] as const)("migration to the %s control plan
     expect(metadata?.index_name).toBe("newer");
   });
 
-  it("a master logs only one warning about its retirement", () => {
+  it("an old master warns only once that it has been replaced", () => {
     const subscription = logRetirement(old.deps);
     move(to, "finished");
     passChecks((3 * retirementWarningMs) / retirementCheckMs);
@@ -145,12 +145,12 @@ describe.each(["raft", "kubernetes"] as const)("migration to the %s control plan
   });
 });
 
-it("a write fails with UNAVAILABLE during a migration to another control plane", async () => {
+it("a write fails with UNAVAILABLE while the cluster migrates to new masters", async () => {
   move("kubernetes", "closed");
   expect((await old.refused("CreateIndex", creation)).code).toBe(status.UNAVAILABLE);
 });
 
-it("after a migration, an old master sends GOAWAY on an idle connection", async () => {
+it("after a migration to new masters, an old one sends GOAWAY on idle connections", async () => {
   const session = connectHttp2(`http://127.0.0.1:${String(old.port)}`);
   onTestFinished(() => {
     session.destroy();
@@ -165,7 +165,7 @@ it("after a migration, an old master sends GOAWAY on an idle connection", async 
   expect(code).toBe(0);
 });
 
-it("the CLI reads migration progress from an old master, but writes to a new one", async () => {
+it("the CLI reads migration status from old masters, but sends writes to new ones", async () => {
   const successor = await startSuccessor();
   const endpoints = [old, successor].map(({ port }) => `127.0.0.1:${String(port)}`);
   const client = new MasterClient(endpoints, systemClock);
@@ -178,7 +178,7 @@ it("the CLI reads migration progress from an old master, but writes to a new one
   expect(successor.controlPlane.state.indices.has("books")).toBe(true);
 });
 
-it("quidditch-admin status reports a migration even if a later call times out", async () => {
+it("'status' reports a migration to new masters even if its second query times out", async () => {
   move("kubernetes", "finished");
   const reports = [await old.deps.findings(false)];
   Object.assign(old.deps, {
@@ -192,7 +192,7 @@ it("quidditch-admin status reports a migration even if a later call times out", 
   await expect(runAdminCommand(args, context)).rejects.toThrow("no longer serve the cluster");
 });
 
-it("an old master rejects HTTP writes during a migration, then closes connections", async () => {
+it("an old master rejects HTTP writes during and after a migration to new masters", async () => {
   const server = createHttpServer({ host: "127.0.0.1", port: 0 }, old.deps);
   const port = await server.bind();
   const agent = new Agent({ keepAlive: true });

@@ -86,7 +86,7 @@ describe("the gRPC API", () => {
   });
 
   describe("the health service", () => {
-    it("reports SERVING for the server and each service while the member serves", async () => {
+    it("reports SERVING for each service only while the master accepts calls", async () => {
       const services = ["MasterService", "AdminService", "AllocationAdmin"];
       for (const name of ["", ...services.map((one) => `quidditch.master.${one}`)]) {
         expect(await healthOf(name)).toMatchObject({ status: "SERVING" });
@@ -96,7 +96,7 @@ describe("the gRPC API", () => {
       expect((await healthOf("another.Service")).error?.code).toBe(status.NOT_FOUND);
     });
 
-    it("rejects a request over 16 KiB, as the reflection service does", async () => {
+    it("rejects a request over 16 KiB", async () => {
       const name = "a".repeat(20_000);
       expect((await healthOf(name)).error?.code).toBe(status.INVALID_ARGUMENT);
       await expect(reflect("v1", { file_containing_symbol: name })).rejects.toThrow("16384 bytes");
@@ -104,7 +104,7 @@ describe("the gRPC API", () => {
   });
 
   describe("the reflection service", () => {
-    it.each(["v1", "v1alpha"] as const)("lists the available services in %s", async (version) => {
+    it.each(["v1", "v1alpha"] as const)("lists all services over protocol %s", async (version) => {
       expect(await reflect(version, { list_services: "" })).toMatchObject({
         list_services_response: {
           service: [
@@ -117,7 +117,7 @@ describe("the gRPC API", () => {
       });
     });
 
-    it("describes MasterService with standard map entry names such as LabelsEntry", async () => {
+    it("uses protobuf's standard names for map entry types, such as LabelsEntry", async () => {
       const answer = (await reflect("v1", {
         file_containing_symbol: "quidditch.master.MasterService",
       })) as { file_descriptor_response: { file_descriptor_proto: Buffer[] } };
@@ -137,7 +137,7 @@ describe("the gRPC API", () => {
       for (const word of ["ReplaceMember", "peer_address"]) expect(text).toContain(word);
     });
 
-    it("describes the methods and fields of AllocationAdmin", async () => {
+    it("describes the methods and fields of the AllocationAdmin service", async () => {
       const answer = (await reflect("v1", {
         file_containing_symbol: "quidditch.master.AllocationAdmin",
       })) as { file_descriptor_response: { file_descriptor_proto: Buffer[] } };
@@ -146,7 +146,7 @@ describe("the gRPC API", () => {
       for (const word of ["WatchDrain", "accept_data_loss"]) expect(text).toContain(word);
     });
 
-    it("describes the health service as its own .proto file does", async () => {
+    it("describes the health service with the names from the standard health.proto", async () => {
       const answer = (await reflect("v1", {
         file_containing_symbol: "grpc.health.v1.Health",
       })) as { file_descriptor_response: { file_descriptor_proto: Buffer[] } };
@@ -167,7 +167,7 @@ describe("the gRPC API", () => {
       await other.stop(0);
     });
 
-    it("names the path in the error if the descriptor file is missing", () => {
+    it("names the path in the error if the protobuf descriptor file is missing", () => {
       const descriptorSetFile = "/nowhere/api.binpb";
       const options = { ...common(), port: 0, descriptorSetFile };
       expect(() => createGrpcServer(options, harness.deps)).toThrow("/nowhere/api.binpb");
@@ -181,7 +181,7 @@ describe("the gRPC API", () => {
       expect((await waiting).error?.code).toBe(status.UNAVAILABLE);
     });
 
-    it("keeps a connection on which thousands of calls are cancelled", async () => {
+    it("keeps a connection open even if the client cancels thousands of calls", async () => {
       const client = RawClient.withPreface(harness.port);
       const type = ["content-type", "application/grpc"] as const;
       const path = [":path", "/quidditch.master.MasterService/GetClusterState"] as const;
@@ -196,7 +196,7 @@ describe("the gRPC API", () => {
       expect(client.frames.some(({ type: kind }) => kind === frameType.goAway)).toBe(false);
     });
 
-    it("counts calls by method and status", async () => {
+    it("counts calls by method and status in its metrics", async () => {
       await harness.ok("GetClusterState", {});
       await harness.refused("DeleteIndex", { index_name: "nothing" });
       const text = await harness.deps.metrics.registry.metrics();

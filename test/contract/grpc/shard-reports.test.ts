@@ -90,7 +90,7 @@ describe("ReportShardStarted", () => {
 });
 
 describe("ReportShardFailed", () => {
-  it("is accepted from the node of a started primary, and promotes the replica", async () => {
+  it("promotes the replica if the primary's node reports the primary as failed", async () => {
     await harness.ok("ReportShardStarted", report("n2", 1));
     const detail = "checksum of segment 3";
     await harness.ok("ReportShardFailed", { ...report("n1", 0), detail });
@@ -104,7 +104,7 @@ describe("ReportShardFailed", () => {
     expect(copy(1)).toMatchObject({ reason: "allocation_failed", failedAttempts: 1 });
   });
 
-  it("requires primary_allocation_id if the primary reports a failed replica", async () => {
+  it("requires the primary's allocation ID if its node reports a failed replica", async () => {
     const byPrimary = { primary_allocation_id: "copy-0", primary_term: 1 };
     for (const wrong of [report("n1", 1), { ...report("n3", 1), ...byPrimary }]) {
       expect(await harness.refused("ReportShardFailed", wrong)).toMatchObject({

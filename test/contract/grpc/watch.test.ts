@@ -32,7 +32,7 @@ function expectWhole(watch: TestWatch, from: number): void {
   }
 }
 
-describe("changes in a watch", () => {
+describe("cluster state changes in a watch", () => {
   it("arrive in order with their event types, starting after from_version", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version, cluster_uuid: "cluster-uuid" });
@@ -76,7 +76,7 @@ describe("changes in a watch", () => {
     watch.cancel();
   });
 
-  it("arrive as BOOKMARK events if they affect only node intents", async () => {
+  it("arrive as BOOKMARK events if they only record a request such as a node drain", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version, cluster_uuid: "cluster-uuid" });
     harness.controlPlane.accept(intentSet("n1"));
@@ -105,7 +105,7 @@ describe("changes in a watch", () => {
   });
 });
 
-describe("snapshots in a watch", () => {
+describe("full-state snapshots in a watch", () => {
   it.each([
     ["from version 0", { from_version: 0 }],
     ["from a version of another cluster", { from_version: 2, cluster_uuid: "another" }],
@@ -150,7 +150,7 @@ describe("snapshots in a watch", () => {
     watch.cancel();
   });
 
-  it("are sent at once if the client has a higher version from another cluster", async () => {
+  it("are sent at once if the client's higher version came from another cluster", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version + 1_000, cluster_uuid: "another" });
     await watch.untilVersion(version);
@@ -158,7 +158,7 @@ describe("snapshots in a watch", () => {
     watch.cancel();
   });
 
-  it("are sent to a client of another cluster as soon as the member has a state", async () => {
+  it("reach a client that watched another cluster once the member has any state", async () => {
     const { state } = harness.controlPlane;
     harness.controlPlane.install(initialState());
     const watch = harness.watch({ from_version: state.version + 1_000, cluster_uuid: "another" });
@@ -169,7 +169,7 @@ describe("snapshots in a watch", () => {
     watch.cancel();
   });
 
-  it("are sent again when the member's state is replaced", async () => {
+  it("are sent when the member installs a snapshot of a newer cluster state", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version });
     harness.controlPlane.accept(indexCreate("logs"));
@@ -181,7 +181,7 @@ describe("snapshots in a watch", () => {
   });
 });
 
-describe("a watch from a version that the member does not have", () => {
+describe("a watch from a cluster state version that the member does not have", () => {
   it("waits for that version, and then delivers the later changes", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version + 1 });
@@ -220,7 +220,7 @@ async function untilWatched(count: number): Promise<void> {
   }
 }
 
-describe("a watch", () => {
+describe("a cluster state watch", () => {
   it("releases all resources when the client disconnects", async () => {
     const watch = harness.watch({ from_version: 0 });
     await watch.untilVersion(harness.controlPlane.state.version);
@@ -231,7 +231,7 @@ describe("a watch", () => {
     expect(metrics).toContain("quidditch_master_watchers 0");
   });
 
-  it("ends with UNAVAILABLE when the member stops, and the stop finishes in time", async () => {
+  it("ends with UNAVAILABLE when the gRPC server shuts down", async () => {
     const watch = harness.watch({ from_version: 0 });
     await watch.untilVersion(harness.controlPlane.state.version);
     const stopped = harness.server.stop(1_500);
@@ -241,7 +241,7 @@ describe("a watch", () => {
     expect(harness.controlPlane.watchCount).toBe(0);
   });
 
-  it("ends with UNAVAILABLE when the control plane ends its watches", async () => {
+  it("ends with UNAVAILABLE when the consensus backend stops sending changes", async () => {
     const watch = harness.watch({ from_version: 0 });
     await watch.untilVersion(harness.controlPlane.state.version);
     harness.controlPlane.endWatches();
@@ -260,7 +260,7 @@ describe("a watch", () => {
     expect(refused.endError?.details).toContain("close some of them first");
   });
 
-  it("ends with RESOURCE_EXHAUSTED if the client is too slow, and can be resumed", async () => {
+  it("can be resumed without a gap after the server drops a slow client", async () => {
     const { version } = harness.controlPlane.state;
     const watch = harness.watch({ from_version: version });
     await untilWatched(1);
