@@ -112,12 +112,12 @@ it.each([
     "fast run --testTimeout=30000 --reporter=dot",
   ],
   [
-    "--long runs the long suite, and passes a filter on to vitest",
+    "--long runs the long test suite with the given file filter",
     ["--long", "forecast"],
     "long run --testTimeout=30000 forecast",
   ],
   [
-    "--all runs all suites, and passes an option on to vitest",
+    "--all runs all test suites with the given vitest option",
     ["--all", "--reporter=dot"],
     "all run --testTimeout=30000 --reporter=dot",
   ],

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { Bag, type BagMember } from "../../../src/base/shared-timer.js";
 import { createRandom } from "../../../src/base/random.js";
 
-it("a Bag has the same members as a Set after random additions and deletions", () => {
+it("the unordered collection Bag holds the same items as a Set after random additions and deletions", () => {
   const random = createRandom(1);
   const members = Array.from({ length: 12 }, (): BagMember => ({ bagPosition: -1 }));
   const bag = new Bag<BagMember>();

@@ -40,13 +40,13 @@ describe("Cache", () => {
     expect(await source.get()).toBe(2);
   });
 
-  it("reloads on every call if ttlMs is 0 and loading takes no time", async () => {
+  it("reloads a value on every call if its time to live is 0 and loading takes no time", async () => {
     const source = new Source({ ttlMs: 0, loadPercentMax: 5 });
     expect(await source.get()).toBe(1);
     expect(await source.get()).toBe(2);
   });
 
-  it("spends at most loadPercentMax of the time on loading", async () => {
+  it("spends at most the configured percentage of the time on reloading a value", async () => {
     const source = new Source({ ttlMs: 0, loadPercentMax: 5 }, 100);
     for (let n = 0; n < 1_000; n += 1) {
       await source.get();
@@ -63,7 +63,7 @@ describe("Cache", () => {
     expect(await source.get()).toBe(2);
   });
 
-  it("does not cache a failed load, and keeps the last loaded value", async () => {
+  it("keeps the previous value instead of the error if a reload fails", async () => {
     const source = new Source({ ttlMs: 100 });
     await source.get();
     source.clock.advanceSync(100);
@@ -74,13 +74,13 @@ describe("Cache", () => {
     expect(await source.get()).toBe(3);
   });
 
-  it("passes the expired value to the next load", async () => {
+  it("passes an expired value to the function that loads its replacement", async () => {
     const source = new Source({ ttlMs: 0 });
     await source.get();
     expect(await source.cache.get("a", (last) => Promise.resolve((last ?? 0) + 10))).toBe(11);
   });
 
-  it("evicts the oldest value if there are more than countMax", async () => {
+  it("evicts the oldest value if the number of values exceeds its capacity", async () => {
     const source = new Source({ ttlMs: 100, countMax: 2 });
     for (const key of ["a", "b", "c"]) await source.get(key);
     expect(await source.get("c")).toBe(3);

@@ -40,24 +40,24 @@ const rows: readonly (readonly [ErrorCode, keyof typeof grpcStatus, number, bool
   ["internal", "internal", 500, false],
 ];
 
-describe("errorTable", () => {
-  it("has exactly the expected error codes", () => {
+describe("the table of error codes", () => {
+  it("contains exactly the codes that this test lists", () => {
     expect(Object.keys(errorTable)).toEqual(rows.map(([code]) => code));
   });
 
-  it.each(rows)("maps %s to gRPC %s and HTTP %i (retryable: %s)", (code, grpc, http, retryable) => {
+  it.each(rows)("maps the error '%s' to the gRPC status %s and the HTTP status %i", (code, grpc, http, retryable) => {
     expect(errorTable[code]).toMatchObject({ grpc: grpcStatus[grpc], http, retryable });
     expect(errorTable[code].type).toMatch(/^[a-z_]+$/);
   });
 
-  it("uses FAILED_PRECONDITION only for errors that occur before a write is proposed", () => {
+  it("uses the gRPC status FAILED_PRECONDITION only for errors that occur before a write is proposed", () => {
     const repeated = rows.filter(([, grpc]) => grpc === "failedPrecondition").map(([code]) => code);
     expect(repeated).toEqual(["not_leader", "no_leader", "stopping"]);
   });
 });
 
 describe("MasterError", () => {
-  it("carries code, details and cause", () => {
+  it("keeps the error code, details and cause that it was created with", () => {
     const cause = new Error("below");
     const error = new MasterError("wrong_state", "text", { shard: 1 }, cause);
     expect(error).toBeInstanceOf(Error);
@@ -75,13 +75,13 @@ describe("MasterError", () => {
   });
 });
 
-describe("FatalError", () => {
+describe("an error that ends the process (FatalError)", () => {
   it("carries its exit status and details", () => {
     const error = new FatalError(exitCode.dataRefused, "damaged", { file: "wal" });
     expect(error).toMatchObject({ name: "FatalError", exit: 79, details: { file: "wal" } });
   });
 
-  it("uses the exit statuses that the service files rely on", () => {
+  it("uses the exit statuses that the systemd service files rely on", () => {
     expect(exitCode).toEqual({
       clean: 0,
       bug: 1,

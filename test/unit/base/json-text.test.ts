@@ -38,20 +38,20 @@ describe("parseJson", () => {
     );
   });
 
-  it("returns a plain number if JavaScript prints that number with the same digits", () => {
+  it("returns a native JavaScript number if that loses no digit of the JSON text", () => {
     expect(parseJson("[0,-1.5,1e+21,9007199254740991]")).toEqual([0, -1.5, 1e21, 9007199254740991]);
     expect(String(parseJson("1524753829371840599"))).toBe("1524753829371840599");
   });
 });
 
-it("asInteger converts numbers such as 1.0 to integers, and leaves other values unchanged", () => {
+it("asInteger converts only whole numbers with a decimal point, such as 1.0, to integers", () => {
   const texts = ["1.0", "-20.00", "9007199254740993.0", "1.5", "1e2", '"1.0"'];
   expect(JSON.stringify(texts.map((text) => asInteger(parseJson(text))))).toBe(
     '[1,-20,9007199254740993,1.5,1e2,"1.0"]',
   );
 });
 
-describe("findJsonFault", () => {
+describe("the JSON syntax checker", () => {
   it("finds a syntax error in exactly the texts that JSON.parse rejects", () => {
     const edits = fc.array(
       fc.tuple(
@@ -127,7 +127,7 @@ function isJson(text: string): boolean {
   }
 }
 
-it("parseJson agrees with JSON.parse on random JSON, even if the text also contains 1.0", () => {
+it("parseJson agrees with JSON.parse on random values that follow a number needing exact digits, such as 1.0", () => {
   const special = '{"__proto__":{"a":1},"b":1,"2":[],"b":{"":"\\\\"}}';
   fc.assert(
     fc.property(fc.json({ stringUnit: "binary" }), (text) => {

@@ -58,8 +58,8 @@ function manyKeys(count: number): Record<string, number> {
   );
 }
 
-describe("the check for canonical JSON", () => {
-  it("accepts a text if and only if parsing and serializing it gives the same text", () => {
+describe("the check for canonical JSON (sorted keys, no whitespace)", () => {
+  it("accepts exactly the texts that parsing and serializing leave unchanged", () => {
     const insertions = fc.constantFrom(
       ...[
         "",
@@ -95,7 +95,7 @@ describe("the check for canonical JSON", () => {
 
   it.each([
     ["a duplicate key", '{"a":1,"a":1}'],
-    ["an integer key after a text key", '{"a":1,"0":1}'],
+    ["an integer key after a non-integer key", '{"a":1,"0":1}'],
     ["integer keys that are not in numeric order", '{"10":1,"9":1}'],
     ["a number with a leading zero", '{"a":01}'],
     ["text after the closing brace", '{"a":1}x'],
@@ -106,8 +106,8 @@ describe("the check for canonical JSON", () => {
   });
 });
 
-describe("large JSON values", () => {
-  it("incremental and one-shot serialization give the same canonical text", () => {
+describe("processing of large JSON values", () => {
+  it("gives the same text whether it serializes in steps or all at once", () => {
     const long = "x".repeat(smallJsonLength);
     const property = fc.property(objects, objects, (one, other) => {
       const value = { ...one, z: [other, undefined, { ...other, long }], omitted: undefined };
@@ -116,7 +116,7 @@ describe("large JSON values", () => {
     fc.assert(property, { seed: 1, numRuns: 300 });
   });
 
-  it("yields many times while it serializes, parses, builds or sorts 20,000 keys", () => {
+  it("pauses many times while it serializes, parses, builds or sorts 20,000 keys", () => {
     const value = manyKeys(20_000);
     const written = countedSteps(canonicalJsonSteps(value, 1));
     const parsed = countedSteps(parseJsonSteps(written.result ?? ""));
@@ -128,7 +128,7 @@ describe("large JSON values", () => {
       expect(stepsCount).toBeGreaterThan(15);
   });
 
-  it("keysOf returns the key list that the parser cached, without duplicates", () => {
+  it("reuses the parser's list of an object's keys instead of listing them again", () => {
     const text = JSON.stringify(manyKeys(5_000)).replace(/\}$/, ',"k1":0,"__proto__":0}');
     const value = runToEnd(parseJsonSteps(text)) as object;
     const expected = Object.keys(value);
@@ -137,7 +137,7 @@ describe("large JSON values", () => {
     expect(keysOf(value)).toEqual(expected);
   });
 
-  it("jsonStart and isLongerThan read only the first items of a long array", () => {
+  it("reads only the first items of a long array for a preview or a length check", () => {
     let readsCount = 0;
     const item = {
       get a(): number {
@@ -150,7 +150,7 @@ describe("large JSON values", () => {
     expect(readsCount).toBeLessThan(30);
   });
 
-  it("isLongerThan never overestimates the JSON length, and jsonStart returns a prefix", () => {
+  it("gives previews and length checks that are consistent with JSON.stringify", () => {
     const property = fc.property(objects, fc.nat(60), (value, length) => {
       const text = JSON.stringify(value);
       expect(isLongerThan(value, text.length)).toBe(false);

@@ -44,12 +44,12 @@ function sortedPairs(pairs: Iterable<readonly [string, number]>): (readonly [str
 }
 
 describe("PersistentMap", () => {
-  it("the colliding keys that these tests use have equal hashes", () => {
+  it("is tested with keys whose hashes really collide", () => {
     for (const group of groups) expect(new Set(group.map(hashOf)).size).toBe(1);
     expect(new Set(colliding.map(hashOf)).size).toBe(groups.length);
   });
 
-  it("behaves like a Map, and leaves earlier versions unchanged", () => {
+  it("matches a built-in Map in every version that random changes produce", () => {
     fc.assert(
       fc.property(operations, (list) => {
         const plain = new Map<string, number>();
@@ -82,7 +82,7 @@ describe("PersistentMap", () => {
     );
   });
 
-  it("iterates in an order that depends on the keys alone", () => {
+  it("iterates in the same order regardless of the order of insertion", () => {
     fc.assert(
       fc.property(
         operations,
@@ -115,7 +115,7 @@ describe("PersistentMap", () => {
     }
   });
 
-  it("keeps the last value if from() gets a key twice", () => {
+  it("keeps the last value if it is built from a list with a duplicate key", () => {
     const map = PersistentMap.from([
       ["a", 1],
       ["a", 2],

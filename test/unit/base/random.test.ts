@@ -9,7 +9,7 @@ function sequence(seed: number, count = 16): number[] {
 }
 
 describe("createRandom", () => {
-  it("gives the same sequence for the same seed, and different ones for adjacent seeds", () => {
+  it("gives each seed its own repeatable sequence", () => {
     const seeds = [0, 1, 2, 3, 2 ** 32, 2 ** 32 + 1, Number.MAX_SAFE_INTEGER];
     const sequences = seeds.map((seed) => sequence(seed).join());
     expect(seeds.map((seed) => sequence(seed).join())).toEqual(sequences);
@@ -22,7 +22,7 @@ describe("createRandom", () => {
     expect(Math.max(...numbers)).toBeGreaterThan(2 ** 31);
   });
 
-  it("distributes the values below a bound evenly", () => {
+  it("distributes random integers evenly over the requested range", () => {
     const random = createRandom(42);
     const counts = new Array<number>(10).fill(0);
     for (let n = 0; n < 10_000; n += 1) {
@@ -34,7 +34,7 @@ describe("createRandom", () => {
     expect(Math.max(...counts)).toBeLessThan(1_150);
   });
 
-  it("accepts only integer seeds, and integer bounds from 1 to 2^32", () => {
+  it("rejects a fractional seed, or an upper bound that is not an integer from 1 to 2^32", () => {
     const random = createRandom(1);
     expect(random.below(1)).toBe(0);
     expect(random.below(2 ** 32)).toBeLessThan(2 ** 32);

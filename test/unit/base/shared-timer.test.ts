@@ -9,8 +9,8 @@ function harness(): { readonly clock: VirtualClock; readonly timer: SharedTimer;
   return { clock, timer: new SharedTimer(clock), fired: [] };
 }
 
-describe("SharedTimer", () => {
-  it("fires each alarm on time, regardless of the order in which they were set", () => {
+describe("a timer that is shared by many callbacks", () => {
+  it("runs each callback on time, regardless of the order of scheduling", () => {
     const { clock, timer, fired } = harness();
     for (const ms of [8000, 50, 300]) timer.after(ms, () => fired.push(String(ms)));
     clock.advanceSync(49);
@@ -23,7 +23,7 @@ describe("SharedTimer", () => {
     expect(fired).toEqual(["50", "300", "8000"]);
   });
 
-  it("does not fire a cancelled alarm, even if a simultaneous alarm cancelled it", () => {
+  it("skips a callback that was cancelled, even by another that was due at the same time", () => {
     const { clock, timer, fired } = harness();
     timer.after(10, () => {
       fired.push("first");
@@ -35,7 +35,7 @@ describe("SharedTimer", () => {
     expect(fired).toEqual(["first"]);
   });
 
-  it("fires alarms that are set inside a callback, or after all others have fired", () => {
+  it("runs a callback that was scheduled inside another, or while the timer was idle", () => {
     const { clock, timer, fired } = harness();
     timer.after(10, () => {
       timer.after(5, () => fired.push("from within"));

@@ -26,8 +26,8 @@ class Leadership {
   }
 }
 
-describe("WhileLeading", () => {
-  it("runs one session for each epoch in which this member is the leader", () => {
+describe("a task that runs only on the leader", () => {
+  it("is started once for each term in which this master leads", () => {
     const events: string[] = [];
     const leadership = new Leadership();
     const sessions = new WhileLeading(leadership, (epoch) => {
@@ -48,7 +48,7 @@ describe("WhileLeading", () => {
     expect(events).toEqual(expected);
   });
 
-  it("retries a failed session start at the next leader change", () => {
+  it("is retried at the next leader change if it failed to start", () => {
     const leadership = new Leadership();
     leadership.set(true, 2);
     let canStart = false;

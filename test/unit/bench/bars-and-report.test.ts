@@ -11,31 +11,31 @@ function standing(p50Ms: number, perSecond: number): Standing {
   };
 }
 
-describe("performance targets", () => {
+describe("the benchmark's performance targets", () => {
   it.each([
     {
-      name: "are met if results equal the limits",
+      name: "are met if the results are exactly at the target values",
       ours: standing(1.5, 2500),
       met: [true, true, true],
     },
     { name: "fail if latency is too high", ours: standing(1.51, 2500), met: [false, true, true] },
     { name: "fail below etcd's throughput", ours: standing(1.5, 2499), met: [true, false, true] },
     { name: "fail below 1000 writes/s", ours: standing(1.5, 999), met: [true, false, false] },
-  ])("write targets $name", ({ ours, met }) => {
+  ])("for writes $name", ({ ours, met }) => {
     const verdicts = judgeWrites(ours, standing(1.25, 2500));
     expect(verdicts.map((verdict) => verdict.met)).toEqual(met);
   });
 
   it.each([
-    { name: "are met if results equal the limits", ours: standing(0.7, 5200), met: [true, true] },
+    { name: "are met at exactly the target values", ours: standing(0.7, 5200), met: [true, true] },
     { name: "fail if latency is too high", ours: standing(0.71, 5200), met: [false, true] },
     { name: "fail below etcd's throughput", ours: standing(0.7, 5199), met: [true, false] },
-  ])("read targets $name", ({ ours, met }) => {
+  ])("for reads $name", ({ ours, met }) => {
     const verdicts = judgeReads(ours, standing(0.7, 5200));
     expect(verdicts.map((verdict) => verdict.met)).toEqual(met);
   });
 
-  it("targets relative to etcd fail if there is no etcd result", () => {
+  it("are missed if they are relative to etcd and etcd was not measured", () => {
     const met = [
       ...judgeWrites(standing(1, 1000), undefined),
       ...judgeReads(standing(1, 1000), undefined),
@@ -56,7 +56,7 @@ describe("benchmark reports", () => {
     ]);
   });
 
-  it("show for each target whether it is met", () => {
+  it("show whether each performance target is met", () => {
     const verdict = { bar: "bar", measured: "1 ms" };
     const table = formatVerdicts([{ ...verdict, met: true }, { ...verdict, met: false }, verdict]);
     expect(table.slice(2)).toEqual([
@@ -66,7 +66,7 @@ describe("benchmark reports", () => {
     ]);
   });
 
-  it("show a dash for a ratio with the divisor 0", () => {
+  it("show a dash instead of a ratio whose divisor is 0", () => {
     expect(ratio(1, 2)).toBe("0.50x");
     expect(ratio(1, 0)).toBe("-");
   });

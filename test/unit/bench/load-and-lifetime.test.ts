@@ -5,7 +5,7 @@ import { Lifetime } from "../../bench/lifetime.js";
 import { measure, warmUp } from "../../bench/load.js";
 
 describe("a benchmark run", () => {
-  it("leaves failed calls out of the figures and counts them", async () => {
+  it("counts failed calls separately from successful calls", async () => {
     let calls = 0;
     const result = await measure(
       [
@@ -20,15 +20,15 @@ describe("a benchmark run", () => {
     expect(result.figures.perSecond).toBeGreaterThan(0);
   });
 
-  it("fails with the last failure when no call succeeds", async () => {
+  it("fails with the error of the last call if no call succeeds", async () => {
     const refused = new Error("refused");
     const load = measure([() => Promise.reject(refused)], 5);
     await expect(load).rejects.toMatchObject({ message: "no call succeeded", cause: refused });
   });
 });
 
-describe("warmUp", () => {
-  it("makes the requested number of calls across all callers", async () => {
+describe("the warm-up of a benchmark", () => {
+  it("makes the requested number of calls in total, not per client", async () => {
     let calls = 0;
     const call = (): Promise<void> => {
       calls += 1;
@@ -39,7 +39,7 @@ describe("warmUp", () => {
   });
 });
 
-describe("Lifetime", () => {
+describe("the cleanup after a benchmark", () => {
   it("closes each resource once, newest first, even if one of them fails", async () => {
     const closed: string[] = [];
     const lifetime = new Lifetime();
@@ -55,7 +55,7 @@ describe("Lifetime", () => {
     expect(closed).toEqual(["second", "first"]);
   });
 
-  it("calls killNow on the resources that support it", () => {
+  it("kills the resources that support it if an immediate stop is requested", () => {
     let killed = 0;
     const lifetime = new Lifetime();
     lifetime.add({ close: () => undefined });

@@ -12,20 +12,20 @@ function requestOf(title: string): Request | undefined {
   return inputs.find((input) => titleOf(input) === title)?.requests()[0];
 }
 
-describe("generated requests of the event loop stall benchmark", () => {
-  it("cover each route and each gRPC method", () => {
+describe("the benchmark requests that try to stall the event loop", () => {
+  it("cover each HTTP route and each gRPC method", () => {
     expect(targets).toEqual(expect.arrayContaining(["PUT /:index", "GET /_dashboard", "Reroute"]));
     expect(targetsWithoutInput(inputs)).toEqual([]);
     const others = inputs.filter(({ target }) => target !== "Reroute");
     expect(targetsWithoutInput(others)).toEqual(["Reroute"]);
   });
 
-  it("name only routes and methods that exist", () => {
+  it("target only HTTP routes and gRPC methods that exist", () => {
     const named = limitInputs().map(({ target }) => target);
     expect(named.filter((target) => !targets.includes(target))).toEqual([]);
   });
 
-  it("automatically cover the path, parameters and body of a newly added route", () => {
+  it("cover a new route's path, parameters and body automatically", () => {
     const schema = { type: "object", properties: { tags: { type: "array" } } };
     const body = { schema, required: true };
     const route = { paths: ["/_new/:id"], parameters: ["owner"], body };
@@ -48,7 +48,7 @@ describe("generated requests of the event loop stall benchmark", () => {
   it.each([
     ["many settings", "settings.custom: many keys"],
     ["deeply nested mappings", "mappings.value.properties.value: deep nesting"],
-  ])("fill a gRPC message up to the size limit with %s", (_, name) => {
+  ])("reach the gRPC size limit with %s", (_, name) => {
     const request = requestOf(`CreateIndex (${name})`);
     const length = request !== undefined && "message" in request ? request.message.length : 0;
     expect(length).toBeGreaterThan(requestBytesMax * 0.99);

@@ -13,8 +13,8 @@ const oneToHundred = Array.from({ length: 100 }, (_, i) => 100 - i);
 
 describe("percentile", () => {
   it.each([
-    { name: "the only value as p1", values: [7], percent: 1, expected: 7 },
-    { name: "the only value as p100", values: [7], percent: 100, expected: 7 },
+    { name: "the value of a one-item list as the 1st percentile", values: [7], percent: 1, expected: 7 },
+    { name: "the value of a one-item list as the 100th percentile", values: [7], percent: 100, expected: 7 },
     { name: "the middle of three values as p50", values: [3, 1, 2], percent: 50, expected: 2 },
     {
       name: "the second lowest of four values as p50",
@@ -61,7 +61,7 @@ describe("median", () => {
   });
 });
 
-describe("figuresOf", () => {
+describe("the summary of a benchmark run", () => {
   it("computes the throughput from the elapsed time, not from the sum of latencies", () => {
     const figures = figuresOf([1, 2, 3, 4], 500);
     expect(figures).toEqual({ p50Ms: 2, p99Ms: 4, perSecond: 8 });
@@ -72,8 +72,8 @@ describe("figuresOf", () => {
   });
 });
 
-describe("medians over rounds", () => {
-  it("are computed for each figure separately, so one bad round affects no result", () => {
+describe("the medians over repeated benchmark runs", () => {
+  it("are computed separately for p50, p99 and throughput", () => {
     const rounds = [
       { p50Ms: 1, p99Ms: 9, perSecond: 100 },
       { p50Ms: 50, p99Ms: 3, perSecond: 1 },
@@ -83,13 +83,13 @@ describe("medians over rounds", () => {
   });
 });
 
-describe("ratioByRound", () => {
-  it("is the median of the ratios within each round", () => {
+describe("the ratio between two systems in repeated benchmark runs", () => {
+  it("is the median of the ratios of the paired runs", () => {
     const ratio = ratioByRound([10, 200, 31], [10, 100, 30], (ms) => ms);
     expect(ratio).toBeCloseTo(31 / 30);
   });
 
-  it("rejects lists with different numbers of rounds", () => {
+  it("cannot be computed if their numbers of runs differ", () => {
     expect(() => ratioByRound([1], [1, 2], (ms) => ms)).toThrow("the same rounds");
   });
 });

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 
 import { Turns } from "../../bench/turns.js";
 
-it("Turns alternates between tasks, and continues after a task has failed", async () => {
+it("two benchmark tasks take turns without overlapping, even if one of them fails", async () => {
   const turns = new Turns();
   let trace = "";
   const task = (name: string, stepsCount: number): Promise<void> =>

@@ -33,7 +33,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true });
 });
 
-it("ChaosCluster lets a stopping member exit cleanly before it discards the member", async () => {
+it("the chaos test waits for a stopping master to exit cleanly before it discards that master", async () => {
   const member = cluster.join(place);
   await eventually("it runs", () => member.process.log().includes("ready") || undefined);
   const stopped = cluster.takeDown(member, "SIGTERM");
@@ -42,7 +42,7 @@ it("ChaosCluster lets a stopping member exit cleanly before it discards the memb
   expect(cluster.findings).toEqual([]);
 });
 
-it("ChaosCluster reports a member's unexpected exit as a problem", async () => {
+it("the chaos test reports a master's unexpected exit as a problem", async () => {
   const member = cluster.join(place);
   await eventually("it runs", () => member.process.log().includes("ready") || undefined);
   member.process.signal("SIGTERM");

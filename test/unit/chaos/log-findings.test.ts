@@ -7,7 +7,7 @@ function line(level: string, event: string): string {
   return JSON.stringify({ ...fields, msg: 'says "event":"started"' });
 }
 
-describe("the chaos test's log check", () => {
+describe("the chaos test's check of master logs", () => {
   it.each([
     ["error", "suspect"],
     ["warn", "reborn"],
@@ -15,7 +15,7 @@ describe("the chaos test's log check", () => {
     ["error", "states-differ"],
     ["error", "grpc-call-failed"],
   ])(
-    "reports a log line that no injected fault explains (level %s, event '%s')",
+    "reports the %s-level event '%s', which no injected fault should cause",
     (level, event) => {
       const bad = line(level, event);
       expect(logFindings([line("info", "starting"), bad, ""].join("\n"))).toEqual([bad]);
@@ -29,7 +29,7 @@ describe("the chaos test's log check", () => {
     ["error", "removed"],
     ["fatal", "fatal"],
     ["warn", "peer-silent"],
-  ])("ignores a log line that injected faults can cause (level %s, event '%s')", (level, event) => {
+  ])("ignores the %s-level event '%s', which injected faults can cause", (level, event) => {
     expect(logFindings(line(level, event))).toEqual([]);
   });
 

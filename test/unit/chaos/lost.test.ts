@@ -29,11 +29,11 @@ const index = (version: number, mark: string): { a: IndexView } => ({
 
 describe("the check for lost acknowledged writes", () => {
   it.each([
-    ["a created index exists", [created], index(5, "c")],
-    ["a later update changed the index", [updated, created], index(7, "d")],
-    ["an acknowledged deletion removed the index", [created, updated, deleted], {}],
-    ["an unacknowledged update changed the index", [created, lostUpdate], index(6, "x")],
-    ["an unacknowledged deletion removed the index", [created, lostDelete], {}],
+    ["an index exists after its acknowledged creation", [created], index(5, "c")],
+    ["an index has the value of its latest acknowledged update", [updated, created], index(7, "d")],
+    ["an index is missing after its acknowledged deletion", [created, updated, deleted], {}],
+    ["an index has the value of a later, unacknowledged update", [created, lostUpdate], index(6, "x")],
+    ["an index is missing after an unacknowledged deletion", [created, lostDelete], {}],
     [
       "a deleted index exists again because of an unacknowledged write",
       [created, deleted, lostUpdate],
@@ -46,10 +46,10 @@ describe("the check for lost acknowledged writes", () => {
 
   it.each([
     ["an index creation", [created], {}],
-    ["an update", [created, updated], index(5, "c")],
-    ["a deletion", [created, deleted], index(5, "c")],
-    ["an update, despite an unacknowledged update", [created, updated, lostUpdate], index(6, "x")],
-    ["an index creation, despite an unacknowledged update", [created, lostUpdate], {}],
+    ["an index update", [created, updated], index(5, "c")],
+    ["an index deletion", [created, deleted], index(5, "c")],
+    ["an update if the index has an older version from an unacknowledged update", [created, updated, lostUpdate], index(6, "x")],
+    ["an index creation even if an unacknowledged update followed it", [created, lostUpdate], {}],
     ["a write if the index has a value that no client wrote", [created, lostUpdate], index(8, "y")],
   ])("reports the loss of %s", (_, operations, catalogue) => {
     const problems = lostWrites({ operations }, catalogue);

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { parseOptions } from "../../chaos/options.js";
 
 describe("the chaos test's command line", () => {
-  it("accepts minutes, a seed, and exclusions", () => {
+  it("accepts a duration, a seed, and kinds of faults to omit", () => {
     const args = ["--minutes", "0.5", "--seed", "3", "--keep", "--without", "replace,transfer"];
     expect(parseOptions(args, 99)).toEqual({
       kind: "faults",
@@ -32,14 +32,14 @@ describe("the chaos test's command line", () => {
       ["--minutes", "1", "--without", "rain"],
       "--without rain: the kinds are kill,",
     ],
-    ["a count of 0 for --failover", ["--failover", "0"], "--failover is a whole number"],
+    ["0 as the number of leader kills for --failover", ["--failover", "0"], "--failover is a whole number"],
     [
       "--failover together with --minutes",
       ["--failover", "2", "--minutes", "1"],
       "--failover stands alone",
     ],
     [
-      "a fractional count for --lost-masters",
+      "a fractional number of runs for --lost-masters",
       ["--lost-masters", "0.5"],
       "--lost-masters is a whole number",
     ],

@@ -12,12 +12,12 @@ describe("the chaos test's classification of errors", () => {
     ["ALREADY_EXISTS", status.ALREADY_EXISTS, "exists"],
     ["NOT_FOUND", status.NOT_FOUND, "missing"],
     ["ABORTED", status.ABORTED, "conflict"],
-  ])("treats the gRPC status %s as a known outcome of the call", (_, code, kind) => {
+  ])("treats the gRPC status %s as a definite answer from the cluster", (_, code, kind) => {
     const outcome = outcomeOfError(failure(code), false);
     expect(outcome).toEqual({ kind: "answered", output: { kind } });
   });
 
-  it("treats NOT_FOUND as a successful read if the call was a get", () => {
+  it("treats NOT_FOUND for a read as a successful read of a missing index", () => {
     expect(outcomeOfError(failure(status.NOT_FOUND), true)).toEqual({
       kind: "answered",
       output: { kind: "read", version: undefined, index: undefined },

@@ -11,7 +11,7 @@ describe("the chaos test's fault schedule", () => {
     expect(planFaults(8, minuteMs)).not.toEqual(planFaults(7, minuteMs));
   });
 
-  it("fits every kind of fault into a run of 75 s, sorted by time", () => {
+  it("includes every kind of fault in a run of 75 s", () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {
         const durationMs = 75_000;
@@ -54,7 +54,7 @@ describe("the chaos test's fault schedule", () => {
     }
   });
 
-  it("omits excluded kinds, and fails if all kinds are excluded", () => {
+  it("omits the kinds of faults that the user excluded", () => {
     const plan = planFaults(1, 5 * minuteMs, new Set(["replace", "transfer"]));
     const kinds = new Set(plan.map((fault) => fault.kind));
     expect(kinds.has("replace") || kinds.has("transfer")).toBe(false);

@@ -5,14 +5,14 @@ import { longestGap, Recorder } from "../../chaos/recorder.js";
 
 const ms = (value: number): number => value * 1_000_000;
 
-describe("the search for the longest period without an acknowledged write", () => {
+describe("the chaos test's search for the longest write outage", () => {
   it.each([
-    ["a gap between two writes", [10, 20, 70, 80], { startMs: 20, lengthMs: 50 }],
-    ["a gap before the first write", [60, 70, 80, 90], { startMs: 0, lengthMs: 60 }],
-    ["a gap after the last write", [10, 20, 30], { startMs: 30, lengthMs: 70 }],
-    ["a gap between writes in unsorted input", [80, 10, 70, 20], { startMs: 20, lengthMs: 50 }],
-    ["the whole run if there are no writes", [], { startMs: 0, lengthMs: 100 }],
-    ["the whole run if all writes are outside the run", [-50, 150], { startMs: 0, lengthMs: 100 }],
+    ["the gap between two acknowledged writes", [10, 20, 70, 80], { startMs: 20, lengthMs: 50 }],
+    ["the time before the first write if that is the longest gap", [60, 70, 80, 90], { startMs: 0, lengthMs: 60 }],
+    ["the time after the last write if that is the longest gap", [10, 20, 30], { startMs: 30, lengthMs: 70 }],
+    ["the longest gap even if the write times are unsorted", [80, 10, 70, 20], { startMs: 20, lengthMs: 50 }],
+    ["the whole test duration if no write was acknowledged", [], { startMs: 0, lengthMs: 100 }],
+    ["the whole test duration if all writes precede or follow the test", [-50, 150], { startMs: 0, lengthMs: 100 }],
   ])("returns %s", (_, moments, gap) => {
     expect(longestGap(moments.map(ms), 0, ms(100))).toEqual(gap);
   });
@@ -22,7 +22,7 @@ describe("the chaos test's call recorder", () => {
   const get = { kind: "get", name: "a" } as const;
   const create = { kind: "create", name: "a", mark: "1" } as const;
 
-  it("records only calls that got a response and writes whose outcome is unknown", () => {
+  it("omits definite failures and unanswered reads from the history", () => {
     const recorder = new Recorder();
     const call = (
       input: typeof get | typeof create,
@@ -50,7 +50,7 @@ describe("the chaos test's call recorder", () => {
     expect(recorder.findings).toEqual([]);
   });
 
-  it("reports an unexpected status once, even if a write and a read both get it", () => {
+  it("reports an unexpected gRPC status only once if two calls receive it", () => {
     const recorder = new Recorder();
     const bug = { kind: "unknown", status: "INTERNAL: a bug", isFinding: true } as const;
     recorder.record({ client: 1, calledAt: 0, input: create }, bug);

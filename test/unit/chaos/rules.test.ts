@@ -16,7 +16,7 @@ describe("the chaos test's firewall rules", () => {
     expect(output).not.toContain("saddr");
   });
 
-  it("replace the earlier rules, and drop no packets if there are no faults", () => {
+  it("are cleared if no network fault is active", () => {
     const text = firewall([]);
     expect(text).not.toContain("drop");
     expect(text.indexOf("delete table inet chaos")).toBeLessThan(

@@ -81,8 +81,8 @@ function intents(): string[] {
   );
 }
 
-describe("the node commands", () => {
-  it("node list shows a row for each data node", async () => {
+describe("commands for data nodes", () => {
+  it("'node list' shows a row for each data node", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1", "n2"]);
     harness.deps.leaderQueries.statsByNode.set("n1", {
@@ -106,7 +106,7 @@ describe("the node commands", () => {
     expect(text).not.toContain("LOAD");
   });
 
-  it("node list shows a stopped node whose restart was announced", async () => {
+  it("'node list' includes a stopped node if an operator announced its restart", async () => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     scene.registerNodes("n1", "n2");
     await run("node restart n1");
@@ -114,7 +114,7 @@ describe("the node commands", () => {
     expect(await run("node list")).toMatch(/^n1 +stopped .* restart.*\nn2 +healthy/m);
   });
 
-  it("node list names the shards that cause a high load", async () => {
+  it("'node list' names the busiest shards of a node with a high load", async () => {
     scene.registerNodes("n1", "n2", "n3");
     const report = (nodeId: string, searches: readonly number[]): void => {
       const copies = searches.map((searchMsPerSec, shard) => ({
@@ -157,7 +157,7 @@ describe("the node commands", () => {
     });
   });
 
-  it("drain, exclude, restart and replace record their user, and can be cancelled", async () => {
+  it("'drain', 'exclude', 'restart' and 'replace' each store a cancellable request with the operator's name", async () => {
     scene.registerNodes("n1", "n2");
     expect(await run("node drain n1")).toBe("draining n1: all copies move to other nodes");
     expect(await run("node exclude n1 --owner bob")).toContain("receives no new copies");
@@ -180,7 +180,7 @@ describe("the node commands", () => {
   });
 
   it.each(["drain n99", "restart n99", "replace n99 n2"])(
-    "'node %s' is rejected for an unknown node unless --future is given",
+    "'node %s' accepts a node that has not joined yet only with --future",
     async (call) => {
       scene.registerNodes("n1", "n2", "data-3");
       const { exit, message } = await failure(`node ${call}`);
@@ -194,7 +194,7 @@ describe("the node commands", () => {
     },
   );
 
-  it("'exclude', 'undrain', 'include' and 'intents' warn about an unknown node", async () => {
+  it("a misspelled node name in a command such as 'node exclude' gives a warning", async () => {
     scene.registerNodes("data-1");
     for (const call of ["exclude", "undrain", "include", "intents"]) {
       terminal.stderr.length = 0;
@@ -207,7 +207,7 @@ describe("the node commands", () => {
     }
   });
 
-  it("node remove deletes an offline node, and rejects a healthy node", async () => {
+  it("'node remove' removes a node only if it is offline", async () => {
     scene.registerNodes("n1", "n2");
     const refused = await failure("node remove n1");
     expect(refused.exit).toBe(1);
@@ -217,7 +217,7 @@ describe("the node commands", () => {
     expect(await run("node list")).not.toMatch(/^n1 /m);
   });
 
-  it("'node intents' shows the progress of a drain, and advice for stuck copies", async () => {
+  it("the list of pending node operations shows a drain's progress, with advice for stuck shards", async () => {
     expect(await run("node intents")).toBe("no intents");
     scene.registerNodes("n1");
     scene.createStartedIndex("logs", ["n1"]);
@@ -235,7 +235,7 @@ describe("the node commands", () => {
     expect(JSON.stringify(parsed)).not.toContain('"_');
   });
 
-  it("safe-to-restart lists the nodes that can stop, and fails for an unsafe node", async () => {
+  it("'node safe-to-restart' approves only nodes whose shards have a copy elsewhere", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1", "n2"]);
     scene.createStartedIndex("alone", ["n2"]);
@@ -251,7 +251,7 @@ describe("the node commands", () => {
 });
 
 describe("node drain --wait", () => {
-  it("shows progress and ends when the node is empty", async () => {
+  it("shows progress until the node has no shards", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("a", ["n1"]);
     scene.createStartedIndex("b", ["n1"]);
@@ -310,7 +310,7 @@ describe("node drain --wait", () => {
     expect(await done).toContain("node n1 is empty");
   });
 
-  it("fails at --timeout, and says that the drain continues", async () => {
+  it("says that the drain continues if the command times out", async () => {
     scene.registerNodes("n1");
     scene.createStartedIndex("a", ["n1"]);
     const late = await failure("node drain n1 --wait --timeout 1s");
@@ -320,8 +320,8 @@ describe("node drain --wait", () => {
   });
 });
 
-describe("the shard commands", () => {
-  it("shard explain shows the node of each copy, the reason, and advice", async () => {
+describe("commands for shards", () => {
+  it("'shard explain' shows where each copy is, or why it is unassigned", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     await run("node exclude n2");
@@ -370,7 +370,7 @@ describe("the shard commands", () => {
     expect(await run("shard retry wide")).toBe("retrying the failed copies of 2 shards");
   });
 
-  it("'shard moves' shows the history of moves", async () => {
+  it("'shard moves' shows the history of a shard's assignments and relocations", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     await run("shard move logs 0 n1 n2 --reason because --owner bob");
@@ -405,7 +405,7 @@ describe("the shard commands", () => {
     expect(line).toMatch(/^\[logs\]\[0\]\/2 +replica +n2 +n3 +n1 +25% +2 KiB +\d{4}-/);
   });
 
-  it("shard move and shard cancel take effect, except with --dry-run", async () => {
+  it("'shard move' starts a relocation that 'shard cancel' can stop", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     expect(await run("shard move logs 0 n1 n2 --dry-run")).toContain(
@@ -419,7 +419,7 @@ describe("the shard commands", () => {
     expect(scene.copiesOf("logs")).toEqual(["primary STARTED n1"]);
   });
 
-  it("allocate-replica, swap-primary and allocate-stale-primary take effect", async () => {
+  it("'allocate-replica', 'swap-primary' and 'allocate-stale-primary' change the routing table", async () => {
     scene.registerNodes("n1", "n2", "n3");
     scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     await run("shard allocate-replica logs 0 n2");
@@ -434,7 +434,7 @@ describe("the shard commands", () => {
     expect(scene.copy("lost", 0)).toMatchObject({ state: "INITIALIZING", source: "stale" });
   });
 
-  it("a rejected move fails with the violated rule, also with --json", async () => {
+  it("a rejected 'shard move' reports the allocation rule that forbids the move", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1", "n2"]);
     const refused = await failure("shard move logs 0 n1 n2");
@@ -447,7 +447,7 @@ describe("the shard commands", () => {
     expect(parsed).toMatchObject({ is_accepted: false, answers: [{ is_accepted: false }] });
   });
 
-  it("shard retry retries the allocation of failed copies", async () => {
+  it("'shard retry' retries the allocation of failed copies", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     scene.assign("logs", 1, "n2");
@@ -457,8 +457,8 @@ describe("the shard commands", () => {
   });
 });
 
-describe("the plan command", () => {
-  it("shows the moves, and 'plan apply' starts them only once", async () => {
+describe("the 'plan' command, which previews shard moves", () => {
+  it("creates a plan that can be applied only once", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     const text = await run("plan --drain n1");
@@ -474,7 +474,7 @@ describe("the plan command", () => {
     expect(again.message).toContain("is out of date");
   });
 
-  it("simulates added nodes, removed nodes and zones, and changed settings", async () => {
+  it("simulates changes to nodes, zones and settings", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     const added = await run("plan --add-nodes 1,tier=hot,zone=b,disk=1073741824 --limit 0");
@@ -507,7 +507,7 @@ describe("the settings commands", () => {
 });
 
 describe("index create", () => {
-  it("applies --shards, --replicas and --set, and returns even if no shard starts", async () => {
+  it("creates the index with the given settings even if no shard starts", async () => {
     scene.registerNodes("n1");
     const filter = "index.analysis.filter.f";
     const flags = `--shards 3 --replicas 0 --set index.codec=default --set ${filter}=a=b`;
@@ -523,7 +523,7 @@ describe("index create", () => {
     });
   });
 
-  it("accepts the shard count from --set, but not from both --set and --shards", async () => {
+  it("rejects a shard count that is given with both --set and --shards", async () => {
     expect(await run("index create a --set number_of_shards=2 --json")).toContain('"index_uuid"');
     expect(harness.controlPlane.state.indices.get("a")?.settings).toMatchObject({
       numberOfShards: 2,
@@ -565,7 +565,7 @@ describe("index create", () => {
     );
   });
 
-  it("reports that the index already exists", async () => {
+  it("fails if the index already exists", async () => {
     await run("index create logs");
     expect((await failure("index create logs")).message).toContain("logs");
   });
@@ -598,8 +598,8 @@ describe("index list and index show", () => {
   });
 });
 
-describe("the index commands", () => {
-  it("index settings shows and changes settings, and index delete removes the index", async () => {
+describe("commands for indices", () => {
+  it("'index settings' shows and changes the settings of an index until it is deleted", async () => {
     scene.registerNodes("n1");
     scene.createStartedIndex("logs", ["n1"]);
     expect(await run("index settings logs")).toMatch(/^index.number_of_replicas +0$/m);
@@ -616,7 +616,7 @@ describe("the index commands", () => {
     expect((await failure("index settings logs")).message).toContain("index not found: logs");
   });
 
-  it("accept the 'index settings' command that 'shard explain' suggests", async () => {
+  it("the 'index settings' command that 'shard explain' suggests makes an unassigned replica allocatable", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     await run("index settings logs index.routing.allocation.total_shards_per_node=1");
@@ -626,7 +626,7 @@ describe("the index commands", () => {
     expect(await run("shard explain logs")).toContain("the next plan places it on n2");
   });
 
-  it("index close and index open change the state; close fails for an unknown index", async () => {
+  it("'index close' and 'index open' close and reopen an existing index", async () => {
     scene.registerNodes("n1");
     scene.createStartedIndex("logs", ["n1"]);
     expect(await run("index close logs")).toBe("closed index logs");
@@ -637,7 +637,7 @@ describe("the index commands", () => {
 });
 
 describe("a CLI command during master failures", () => {
-  it("skips an unreachable endpoint, and fails only if no endpoint is reachable", async () => {
+  it("fails only if none of the given masters is reachable", async () => {
     const [port] = await freePorts(1);
     scene.registerNodes("n1");
     const dead = `127.0.0.1:${String(port)}`;
@@ -652,7 +652,7 @@ describe("a CLI command during master failures", () => {
     ]);
   });
 
-  it("warns that the change may have been made if the leader is lost", async () => {
+  it("reports an unknown outcome if the leader is lost during a write", async () => {
     harness.controlPlane.failures.push(new MasterError("leader_lost", "the leader went away"));
     const unknown = await failure("settings set note=x");
     expect(unknown.exit).toBe(exitCode.temporary);

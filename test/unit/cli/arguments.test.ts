@@ -43,7 +43,7 @@ describe("parsing of member commands", () => {
     expect(parse(line)).toMatchObject({ kind: "command", options: command, json: false });
   });
 
-  it("contacts the local member by default", () => {
+  it("uses the master on localhost if no --endpoint is given", () => {
     expect(parse("member list")).toMatchObject({
       connection: { endpoints: ["127.0.0.1:9301"], timeoutMs: undefined },
     });
@@ -60,7 +60,7 @@ describe("parsing of member commands", () => {
     });
   });
 
-  it("accepts --json", () => {
+  it("accepts the flag --json for JSON output", () => {
     expect(parse("member list --json")).toMatchObject({ json: true });
   });
 });
@@ -88,7 +88,7 @@ describe("TLS arguments", () => {
     expect(refusal("status --cert y --key z").message).toContain("--cert needs --ca");
   });
 
-  it("tls init and tls issue parse valid arguments and reject invalid arguments", () => {
+  it("the certificate commands 'tls init' and 'tls issue' validate their arguments", () => {
     expect(parse("tls init")).toMatchObject({
       options: { directory: "quidditch-tls", cluster: "quidditch-cluster" },
     });
@@ -112,12 +112,12 @@ describe("parsing of wal and snapshot commands", () => {
     ["wal verify .", { subject: "wal", verb: "verify", path: "." }],
     ["snapshot inspect a.snap", { subject: "snapshot", verb: "inspect", path: "a.snap" }],
     ["snapshot verify a.snap", { subject: "snapshot", verb: "verify", path: "a.snap" }],
-  ] as const)("parses '%s' as an offline command with a path", (line, options) => {
+  ] as const)("parses '%s' as a command that reads local files without a master", (line, options) => {
     expect(parse(line)).toMatchObject({ isOnline: false, options, json: false });
     expect(parse(`${line} --json`)).toMatchObject({ isOnline: false, options, json: true });
   });
 
-  it("treats an argument after -- as a name, even if it looks like a flag", () => {
+  it("treats an argument after '--' as a path, even if it looks like a flag", () => {
     const options = { subject: "wal", verb: "verify", path: "-x" };
     expect(parse("wal verify -- -x")).toMatchObject({ options });
   });
@@ -162,7 +162,7 @@ describe("command-line validation", () => {
     ["member add m4:99999", "ADDRESS: "],
     ["member add http://m4:9300", "ADDRESS: "],
     ["member replace m3 m4:x", "ADDRESS: "],
-  ])("rejects '%s' with an error that contains %j", (line, text) => {
+  ])("rejects the arguments '%s' with an error that contains %j", (line, text) => {
     const { exit, message } = refusal(line);
     expect(exit).toBe(exitCode.usage);
     expect(message).toContain(text);
@@ -198,7 +198,7 @@ describe("command-line validation", () => {
   });
 });
 
-describe("typographic characters", () => {
+describe("typographic characters in arguments", () => {
   it.each([
     [
       "an index name with curly quotes",
@@ -231,14 +231,14 @@ describe("typographic characters", () => {
       "an en dash (U+2013)",
       "use - instead",
     ],
-  ])("%s is rejected, and the error names the character", (_label, args, name, remedy) => {
+  ])("are named in the error for %s", (_label, args, name, remedy) => {
     const parse = (): unknown => parseAdminArguments(args);
     expect(parse).toThrow(FatalError);
     expect(parse).toThrow(name);
     expect(parse).toThrow(remedy);
   });
 
-  it("are accepted in free text, in paths, and in names that follow --", () => {
+  it("are accepted in free text, in paths, and in names after the '--' separator", () => {
     const reason = "it’s broken – see the log";
     const drain = ["node", "drain", "n1", "--reason", reason];
     expect(parseAdminArguments(drain)).toMatchObject({ options: { reason } });
@@ -280,7 +280,7 @@ describe("parsing of units", () => {
     expect(parseAdminArguments(token)).toMatchObject({ options: { expiresInMs: ms } });
   });
 
-  it("accepts units in --days and in disk sizes, and rejects an unknown unit", () => {
+  it("accepts known units in flag values, such as '--days 30d' and 'disk=4TB'", () => {
     expect(parse("tls issue client eve --days 30d")).toMatchObject({
       options: { request: { days: 30 } },
     });
@@ -291,8 +291,8 @@ describe("parsing of units", () => {
   });
 });
 
-describe("help", () => {
-  it("exists for the program, each group and each command", () => {
+describe("the help text of the CLI", () => {
+  it("exists for the program, each command group and each command", () => {
     expect(parse("--help")).toEqual({ kind: "help", text: overviewText() });
     expect(parse("-h")).toEqual({ kind: "help", text: overviewText() });
     expect(parse("member --help")).toEqual({ kind: "help", text: overviewText("member") });
@@ -302,7 +302,7 @@ describe("help", () => {
     }
   });
 
-  it("names every flag that a command takes, and fits on a screen", () => {
+  it("lists all flags of a command within one screen", () => {
     for (const spec of commands) {
       const text = helpText(spec);
       for (const flag of spec.flags) expect(text).toContain(` --${flag}`);
@@ -312,7 +312,7 @@ describe("help", () => {
     expect(overviewText().split("\n").length).toBeLessThanOrEqual(24);
   });
 
-  it("lists all commands by group, or the commands of one group with descriptions", () => {
+  it("lists every command in the overview and on the page of its command group", () => {
     const lines = overviewText().split("\n");
     for (const { group, name, summary } of commands) {
       const groups = (line: string): string[] => line.slice(2, 16).split(/[ ,]+/);
@@ -333,7 +333,7 @@ describe("help", () => {
   });
 });
 
-it("'node rollout' is the only command whose help lists exit status 3", () => {
+it("only the help of the rolling restart command 'node rollout' lists exit status 3", () => {
   const withStatus = commands.filter((one) => /^exit status: .*\n {2}3 /m.test(helpText(one)));
   expect(withStatus.map(({ name }) => name)).toEqual(["rollout"]);
 });

@@ -58,7 +58,7 @@ async function create({ port }: GrpcHarness): Promise<RecordedTerminal> {
 }
 
 describe("backup create", () => {
-  it("records the backup's state version in the cluster", async () => {
+  it("reports to the cluster which version of the cluster state was backed up", async () => {
     const master = await startMaster();
     const { controlPlane } = master;
     controlPlane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -70,9 +70,9 @@ describe("backup create", () => {
   });
 
   it.each<readonly [string, RegExp, MasterError | undefined]>([
-    ["before 'upgrade finish'", /needs feature version 7, .*upgrade finish/, undefined],
-    ["without a leader", /no leader now$/, new MasterError("no_leader", "there is no leader now")],
-  ])("warns that the cluster cannot record a backup %s", async (_case, reason, failure) => {
+    ["if an upgrade is unfinished", /needs feature version 7, .*upgrade finish/, undefined],
+    ["if there is no leader", /no leader now$/, new MasterError("no_leader", "there is no leader now")],
+  ])("warns that the cluster did not record the completed backup %s", async (_case, reason, failure) => {
     const master = await startMaster();
     if (failure !== undefined) master.controlPlane.failures.push(failure);
     const { stdout, stderr } = await create(master);
@@ -82,7 +82,7 @@ describe("backup create", () => {
     expect(master.controlPlane.state.backups).toEqual([]);
   });
 
-  it("reports that a master's release is too old to record the backup", async () => {
+  it("says so if the master's release is too old to record completed backups", async () => {
     const older = await startOlder();
     const client = new MasterClient([older], systemClock);
     onTestFinished(() => {
@@ -116,7 +116,7 @@ async function read(...endpoints: readonly string[]): Promise<string> {
   return Buffer.concat(parts).toString();
 }
 
-it("a backup is read from the next master if the first is too old to create backups", async () => {
+it("the CLI downloads a backup from the next master if the first runs a release without backups", async () => {
   const bytes = Buffer.from("the state");
   const facts = { clusterUuid: "c", clusterName: "library", version: 7, takenAtMs: 1 };
   const backup = { ...facts, itemsCount: 1, pieces: [{ bytes, itemsCount: 1 }] };
@@ -127,7 +127,7 @@ it("a backup is read from the next master if the first is too old to create back
   expect(await read(await startOlder(), newer)).toBe("the state");
 });
 
-it("a backup fails with exit status 1 if all masters are too old to create backups", async () => {
+it("a backup fails with exit status 1 if all masters run a release without backups", async () => {
   const older = await startOlder();
   const message = `refused: ${older} runs an older release without backups. Use a master with the new release`;
   await expect(read(await startOlder(), older)).rejects.toMatchObject({ exit: 1, message });

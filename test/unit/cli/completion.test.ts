@@ -22,7 +22,7 @@ function offered(...words: readonly string[]): string[] {
 }
 
 describe("shell completion", () => {
-  it("offers groups, commands and flags", () => {
+  it("offers commands, subcommands and flags", () => {
     expect(offered("mem")).toEqual(["member"]);
     expect(offered("member", "re")).toEqual(["remove", "replace"]);
     expect(offered("member", "add", "--le")).toEqual(["--learner"]);
@@ -42,7 +42,7 @@ describe("shell completion", () => {
 });
 
 describe("manual page", () => {
-  it("lists every command, and has no text line that roff would read as a macro", () => {
+  it("lists every command in valid roff markup", () => {
     const page = manualPage("1.2.3");
     for (const { group, name } of commands) {
       expect(page).toContain(`\\fB${`${group} ${name}`.trim().replaceAll("-", "\\-")}\\fR`);

@@ -89,7 +89,7 @@ describe("irreversible commands", () => {
     await run("tls issue node n1 --dir {directory}/tls");
   });
 
-  it.each(finalCommands)("'%s' prompts in a terminal before any change", async (line, question) => {
+  it.each(finalCommands)("'%s' asks for confirmation in a terminal before it changes anything", async (line, question) => {
     if (line.startsWith("shard ")) scene.loseNode("n1");
     const { version } = harness.controlPlane.state;
     expect(await run(line, false)).toMatchObject(declined);
@@ -98,14 +98,14 @@ describe("irreversible commands", () => {
     expect(harness.controlPlane.state.version).toBe(version);
   });
 
-  it.each(finalCommands)("'%s' does not prompt with --yes or without a terminal", async (line) => {
+  it.each(finalCommands)("'%s' skips its confirmation prompt if --yes is given or there is no terminal", async (line) => {
     const withoutTerminal = await run(line);
     expect(withoutTerminal).not.toMatchObject(declined);
     expect(await run(`${line} --yes`, false)).not.toMatchObject(declined);
     expect(questions).toEqual([]);
   });
 
-  it("every command with a --yes flag, except cluster revive, is tested in this file", () => {
+  it("this file tests every command that has a confirmation prompt, except 'cluster revive'", () => {
     const tested = finalCommands.map(([line]) => line.split(" ").slice(0, 2).join(" "));
     const asking = commands.filter(({ flags }) => flags.includes("yes"));
     // revival.slow.test.ts has the data directories that this command needs.
@@ -115,7 +115,7 @@ describe("irreversible commands", () => {
 });
 
 describe("the confirmation prompt of member remove", () => {
-  it("says how many more masters can fail", async () => {
+  it("says how many master failures the cluster tolerates after the removal", async () => {
     for (const peerAddress of ["m4:9300", "m5:9300", "m6:9300"]) {
       await members.administer(
         { kind: "add", peerAddress, suffrage: "voter" },
@@ -139,7 +139,7 @@ describe("the confirmation prompt of member remove", () => {
   });
 });
 
-describe("the prompt before forcing a primary", () => {
+describe("the prompt before allocating an empty or stale primary", () => {
   const ways: Readonly<Record<string, () => void>> = {
     "does not respond": () => {
       scene.loseNode("n1");
@@ -150,7 +150,7 @@ describe("the prompt before forcing a primary", () => {
       scene.commit({ kind: "node.unregister", nodeId: "n1", incarnation });
     },
   };
-  it.each(Object.entries(ways))("warns that a node that %s has a full copy", async (_, leave) => {
+  it.each(Object.entries(ways))("warns if a complete copy is on a node that %s", async (_, leave) => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     leave();

@@ -85,7 +85,7 @@ async function said(call: string, port: Port, withTls: boolean): Promise<string[
 
 const raw = /SSL|error:|EPROTO|ECONN|Resolution|established|\d{2}[0-9A-F]{6}/;
 
-describe.each(["member list", "index create logs", "api get /_cluster/health"])("'%s'", (call) => {
+describe.each(["member list", "index create logs", "api get /_cluster/health"])("the command '%s'", (call) => {
   const isHttp = call.startsWith("api");
   const cases: readonly (readonly [Port, withTls: boolean, says: RegExp])[] = [
     ["plain gRPC", true, /does not use TLS: omit --ca, --cert and --key/],
@@ -106,14 +106,14 @@ describe.each(["member list", "index create logs", "api get /_cluster/health"])(
   ];
   const rows = cases.map((row) => [row[1] ? "with" : "without", ...row] as const);
 
-  it.each(rows)("says why it fails %s TLS flags on a %s port", async (_, port, withTls, says) => {
+  it.each(rows)("explains the mismatch if it connects %s TLS to a %s port", async (_, port, withTls, says) => {
     const lines = await said(call, port, withTls);
     expect(lines).toEqual([expect.stringMatching(says)]);
     expect(lines.join()).not.toMatch(raw);
   });
 });
 
-it("connectionReason shortens unrecognized errors of gRPC and OpenSSL", () => {
+it("the CLI shortens an unrecognized gRPC or OpenSSL connection error to its reason", () => {
   const openssl =
     "No connection established. Last error: Error: 407D6880F57F0000:error:0A0000C6:SSL routines:" +
     "ssl_cipher:unknown cipher:../deps/openssl/ssl/record.c:77:\n. Resolution note: ";
@@ -121,7 +121,7 @@ it("connectionReason shortens unrecognized errors of gRPC and OpenSSL", () => {
   expect(connectionReason("something else happened.")).toBe("something else happened");
 });
 
-it("connectionReason suggests running 'tls issue' if a master's certificate has expired", () => {
+it("the CLI suggests issuing a new certificate if a master's certificate has expired", () => {
   const details = "No connection established. Last error: Error: certificate has expired.";
   expect(connectionReason(details)).toContain("'quidditch-admin tls issue master NAME'");
 });

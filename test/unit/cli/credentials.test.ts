@@ -83,7 +83,7 @@ const rejected: readonly (readonly [string, Partial<CertificateOptions>, reason:
   ["that has expired", { fromDays: -9, toDays: -2 }, "the certificate expired at 20"],
   ["that is not valid yet", { fromDays: 1 }, "the certificate is not valid before 20"],
   [
-    "without clientAuth",
+    "that lacks the extended key usage clientAuth",
     { extendedUsages: ["serverAuth"] },
     "lacks the extended key usage clientAuth",
   ],
@@ -108,7 +108,7 @@ it.each(rejected)(
   },
 );
 
-it("names a missing intermediate certificate after a connection has failed", async () => {
+it("after a failed connection, the CLI names the intermediate CA that the client's certificate file lacks", async () => {
   const files = new MasterFiles();
   onTestFinished(() => {
     files.remove();

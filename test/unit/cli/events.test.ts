@@ -35,7 +35,7 @@ async function events(flags: string, terminal = new RecordedTerminal()): Promise
 }
 
 describe("the events command", () => {
-  it("prints one line for each past change, and then exits", async () => {
+  it("prints one line for each past change of the cluster state", async () => {
     scene.registerNodes("n1");
     scene.createStartedIndex("logs", ["n1"]);
     const { stdout } = await events("");
@@ -45,7 +45,7 @@ describe("the events command", () => {
     expect(text).toMatch(/^\d+ {2}shard \[logs\]\[0\]: primary started on n1$/m);
   });
 
-  it("prints only the changes after the version given with --since", async () => {
+  it("prints only the changes after the cluster state version given with --since", async () => {
     scene.registerNodes("n1");
     const { version } = harness.controlPlane.state;
     scene.registerNodes("n2");
@@ -54,7 +54,7 @@ describe("the events command", () => {
     expect(stdout.join("\n")).not.toContain("node n1 joined");
   });
 
-  it("prints the available events, and a notice, if older events were discarded", async () => {
+  it("adds a notice if the master has discarded the oldest events", async () => {
     const { controlPlane } = harness;
     scene.registerNodes(...Array.from({ length: 30 }, (_, at) => `n${String(at)}`));
     for (const forgottenCount of [1, 17, 29]) {
@@ -76,7 +76,7 @@ describe("the events command", () => {
     expect(documents.map(({ type }) => type)).toContain("node_joined");
   });
 
-  it("shows old and new values, and no secrets", async () => {
+  it("shows the old and new value of each change, except for secrets", async () => {
     const { controlPlane } = harness;
     scene.registerNodes("n1");
     scene.commit(

@@ -149,7 +149,7 @@ const withForms = commands
   .filter(({ flags }) => flags.includes("json"))
   .map((spec) => [`${spec.group} ${spec.name}`.trimEnd(), spec] as const);
 
-it.each(withForms)("'%s' accepts only the output formats that it supports", async (_, spec) => {
+it.each(withForms)("the command '%s' accepts exactly the output formats (-o) that it declares", async (_, spec) => {
   const { forms } = spec;
   const timeout = spec.flags.includes("timeout") ? ["--timeout", "300ms"] : [];
   const { stdout, failure } = await run(spec, harness.port, ["-o", "json", ...timeout]);

@@ -47,14 +47,14 @@ function plan(
   return planIndex(index, { ours, nodes, dataNodes: { countDocuments } });
 }
 
-describe("importing an index from the old Go master", () => {
-  it("uses the nodes that the Go master lists, even if other nodes have the shard", async () => {
+describe("importing an index from the legacy master (written in Go)", () => {
+  it("keeps that master's shard placement, even if other nodes have copies", async () => {
     const nodes = nodesOf({ a: { "logs/0": 1 }, b: { "logs/0": 900, "logs/1": 0 }, c: undefined });
     const places = ["a", "b", "c"];
     expect(await plan(indexOf("logs", places), nodes)).toEqual({ action: "take", nodeIds: places });
   });
 
-  it("with replicas, chooses the copy in which a search finds documents", async () => {
+  it("chooses the shard copy that has documents over an empty copy", async () => {
     const nodes = nodesOf({ a: { "logs/0": 0 }, b: { "logs/0": 0 } });
     const index = indexOf("logs", ["a"], 1);
     const found = { a: 0, b: 7 };
@@ -69,36 +69,36 @@ describe("importing an index from the old Go master", () => {
   const a = { "logs/0": 1 };
   it.each([
     [
-      "another index has the same name",
+      "the new cluster has another index with that name",
       indexOf("taken", ["a"]),
       { a },
       /another index taken already exists here/,
     ],
-    ["its name is invalid", indexOf("Logs", ["a"]), { a }, /rename the directory Logs/],
-    ["it has no shards", indexOf("logs", []), { a }, /has no shards/],
-    ["a shard never had a node", indexOf("logs", [""]), { a }, /was never assigned to a node/],
-    ["the Go master no longer lists its node", indexOf("logs", ["b"]), { a }, /--node b=HOST:PORT/],
+    ["the index name is invalid", indexOf("Logs", ["a"]), { a }, /rename the directory Logs/],
+    ["the index has no shards", indexOf("logs", []), { a }, /has no shards/],
+    ["a shard was never assigned to a node", indexOf("logs", [""]), { a }, /was never assigned to a node/],
+    ["a shard is assigned to an unknown node", indexOf("logs", ["b"]), { a }, /--node b=HOST:PORT/],
     [
-      "a node lacks the shard",
+      "a shard is missing from its assigned node",
       indexOf("logs", ["a", "a"]),
       { a },
       /Restore the directory logs\/shard_1/,
     ],
-    ["a node does not respond", indexOf("logs", ["a"], 1), { a, b: undefined }, /these nodes: b/],
-    ["two copies have documents", indexOf("logs", ["a"], 1), { a, b: a }, /several nodes \(a, b\)/],
+    ["a node that may have a replica does not respond", indexOf("logs", ["a"], 1), { a, b: undefined }, /these nodes: b/],
+    ["two copies of one shard both contain documents", indexOf("logs", ["a"], 1), { a, b: a }, /several nodes \(a, b\)/],
     [
-      "a copy is missing and the rest are empty",
+      "one copy of a shard is missing and the others are empty",
       indexOf("logs", ["a"], 1),
       { a: { "logs/0": 0 } },
       /some copies are missing/,
     ],
-  ] as const)("rejects the index if %s", async (_, index, nodes, text) => {
+  ] as const)("fails if %s", async (_, index, nodes, text) => {
     const planned = await plan(index, nodesOf(nodes), { a: 0 });
     expect(planned).toEqual({ action: "refused", problem: expect.stringMatching(text) as unknown });
   });
 });
 
-describe("importing a data node from the old Go master", () => {
+describe("importing a data node from the legacy master (written in Go)", () => {
   const at = (host: string): HostPort => ({ host, port: 9303 });
   const go = (host: string | undefined): GoCluster => {
     return { version: 1, indices: [], nodes: [{ nodeId: "a", host, port: 9303 }] };
@@ -121,7 +121,7 @@ describe("importing a data node from the old Go master", () => {
     return { nodeId, shards: new Map(shards.map((shard) => [shard, 1])) };
   };
 
-  it("registers the node once, at the address from the Go master or from --node", async () => {
+  it("registers a new node at its listed or manually given address", async () => {
     expect(await planned(go("x"), [])).toMatchObject({ action: "register", at: at("x") });
     expect(await planned(go("x"), [known("x", "NODE_STATUS_HEALTHY")])).toMatchObject({
       action: "here",
@@ -130,7 +130,7 @@ describe("importing a data node from the old Go master", () => {
     expect(await planned(go(undefined), [], {}, named)).toMatchObject({ at: at("y") });
   });
 
-  it("treats a known node ID at another address as the same node if the shards match", async () => {
+  it("recognizes a registered node at another address by its shards", async () => {
     const here = [known("10.0.0.1", "NODE_STATUS_HEALTHY")];
     const shown = { x: node("a", "logs/0"), "10.0.0.1": node("a", "logs/0") };
     expect(await planned(go("x"), here, shown)).toMatchObject({ action: "here" });
@@ -143,7 +143,7 @@ describe("importing a data node from the old Go master", () => {
     expect(await planned(go("x"), gone, shown)).toMatchObject({ action: "register" });
   });
 
-  it("rejects a node whose address is missing or wrong, and suggests --node", async () => {
+  it("suggests the flag --node if the node's address is missing or wrong", async () => {
     const nowhere = await planned(go(undefined), []);
     expect(nowhere?.problem).toContain("--node a=HOST:9303");
     const wrong = await planned(go("x"), [], { x: node("b") });

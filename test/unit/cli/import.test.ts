@@ -87,7 +87,7 @@ async function stateOf(
   };
 }
 
-it("import picks up index changes on the Go master, and imports nothing twice", async () => {
+it("'import' copies each index once, even if the legacy Go master's indices change during the import", async () => {
   const [before, after] = [await stateOf(7, "logs", "gone"), await stateOf(9, "logs", "late")];
   const { harness, run } = await start([before, { ...after, nodes: before.nodes ?? [] }]);
   const first = await run();
@@ -107,7 +107,7 @@ it("import picks up index changes on the Go master, and imports nothing twice", 
   expect(report.indices.map(({ outcome }) => outcome)).toEqual(["here", "here"]);
 });
 
-it("import changes nothing with --dry-run, or before the upgrade is finished", async () => {
+it("'import' changes nothing with --dry-run, or if the target cluster has an unfinished upgrade", async () => {
   const states = [await stateOf(7, "logs")];
   const dry = await start(states);
   expect((await dry.run("--dry-run")).stdout.join("\n")).toMatch(
@@ -120,20 +120,20 @@ it("import changes nothing with --dry-run, or before the upgrade is finished", a
   for (const { harness } of [dry, early]) expect(harness.controlPlane.proposals).toEqual([]);
 });
 
-it("import rejects a source that is not a Go master, and an unknown --index", async () => {
+it("'import' fails if the source is not a legacy Go master or lacks the requested index", async () => {
   const own = await start([{ ...(await stateOf(7)), cluster_uuid: "c" }]);
   await expect(own.run()).rejects.toThrow(/is not a Go master/);
   const { run } = await start([await stateOf(7, "logs")]);
   await expect(run("--index", "books")).rejects.toThrow(/has no index books/);
 });
 
-it("the error mentions --from if the Go master refuses the connection", async () => {
+it("'import' suggests another --from address if the legacy Go master refuses the connection", async () => {
   const [port = 0] = await freePorts(1);
   const read = readGoCluster({ host: "127.0.0.1", port }, 5_000);
   await expect(read).rejects.toThrow(/connection refused; .* --from for another one\n/);
 });
 
-it("the JSON report of an import keeps the shard names of a node unchanged", () => {
+it("the JSON report of an import does not convert shard names to snake_case", () => {
   const shown = {
     nodeId: "data-1",
     shards: new Map([
@@ -146,7 +146,7 @@ it("the JSON report of an import keeps the shard names of a node unchanged", () 
   });
 });
 
-it("import lists a dangling copy as left over only if its index was rejected", async () => {
+it("'import' reports a dangling shard copy only if its index could not be imported", async () => {
   const { harness, run, terminals } = await start([await stateOf(7, "Old", "logs")]);
   await run("--index", "logs");
   const { controlPlane } = harness;

@@ -34,8 +34,8 @@ async function refusalOf(line: string, logAdmin?: LogAdmin): Promise<string> {
   return thrown.message;
 }
 
-describe("member commands in Kubernetes mode", () => {
-  it("member list shows the masters without Raft votes and terms", async () => {
+describe("if masters use the Kubernetes API instead of Raft", () => {
+  it("'member list' omits votes and terms", async () => {
     await run("member list");
     expect(terminal.stdout).toEqual([
       "cluster cluster-uuid, epoch 7, 3 masters on the Kubernetes API, leader: m1",
@@ -53,7 +53,7 @@ describe("member commands in Kubernetes mode", () => {
     ["member remove m9", "kubectl scale deployment quidditch-master"],
     ["member replace m2 m4:9300", "start the new master and stop the old one"],
     ["member update m2 m4:9300", "correct advertise_addr in the configuration"],
-  ])("'%s' is rejected with a one-line error that gives an alternative", async (line, instead) => {
+  ])("'%s' is rejected with advice", async (line, instead) => {
     const text = await refusalOf(line);
     expect(text).toContain("is not available in Kubernetes mode");
     expect(text).toContain(instead);
@@ -61,14 +61,14 @@ describe("member commands in Kubernetes mode", () => {
     expect(admin.operations).toEqual([]);
   });
 
-  it("member transfer changes the leader", async () => {
+  it("'member transfer' changes the leader", async () => {
     await run("member transfer m2");
     expect(terminal.stdout[0]).toBe("m2 (id 102) is now the leader");
   });
 });
 
-describe("cluster rewrite", () => {
-  it("prints the position and version at which the new log begins", async () => {
+describe("'cluster rewrite', which rebuilds the log stored in Kubernetes", () => {
+  it("prints the new log's first position and state version", async () => {
     await run("cluster rewrite", {
       rewriteLog: () => Promise.resolve({ position: 9000, version: 77 }),
     });
@@ -94,12 +94,12 @@ describe("cluster rewrite", () => {
     expect(await refusalOf("cluster rewrite", whole)).toBe("refused: the log is whole");
   });
 
-  it("is rejected in Raft mode, and suggests cluster revive", async () => {
+  it("is rejected on masters that use Raft", async () => {
     expect(await refusalOf("cluster rewrite")).toContain("`quidditch-admin cluster revive`");
   });
 });
 
-describe("cluster move", () => {
+describe("moving a cluster between Raft and Kubernetes storage", () => {
   /** Records each call, and finishes at the third one. */
   function recording(calls: unknown[]): MoveAdmin {
     const respond = (call: unknown): Promise<MoveView> =>
@@ -111,7 +111,7 @@ describe("cluster move", () => {
     };
   }
 
-  it("sends the move ID in each repeated call, so that no second move can start", async () => {
+  it("polls with the move's ID, so that no second move starts", async () => {
     const calls: unknown[] = [];
     await run("cluster move --to kubernetes", undefined, recording(calls));
     expect(calls).toEqual([undefined, 7, 7]);
@@ -120,13 +120,13 @@ describe("cluster move", () => {
   it.each([
     ["--cancel", false],
     ["--cancel --accept-data-loss", true],
-  ])("with %s, polls until the cancellation is done", async (flags, acceptsDataLoss) => {
+  ])("with %s, waits until the move is cancelled", async (flags, acceptsDataLoss) => {
     const calls: unknown[] = [];
     await run(`cluster move ${flags}`, undefined, recording(calls));
     expect(calls).toEqual([acceptsDataLoss, acceptsDataLoss, acceptsDataLoss]);
   });
 
-  it("says that the move was not started if waiting for a Raft master times out", async () => {
+  it("is reported as not started if no Raft master appears in time", async () => {
     const calls = new Set<unknown>();
     const waiting: MoveAdmin = {
       ...recording([]),
@@ -145,7 +145,7 @@ describe("cluster move", () => {
     expect(terminal.stdout).toEqual(["waiting"]);
   });
 
-  it("rejects a misspelled --to value, and lists the valid values", async () => {
+  it("fails with the valid values if --to is misspelled", async () => {
     await expect(run("cluster move --to kubernets")).rejects.toThrow(
       '--to must be raft or kubernetes, not "kubernets"',
     );

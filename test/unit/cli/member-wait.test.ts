@@ -50,7 +50,7 @@ it.each([
   ["member add m3", [removed, ...times(70, silent), noLeader, silent]],
   ["member replace m3 m3", [...times(5, member), ...times(70, silent)]],
 ])(
-  "'%s' waits over a minute for the new master, and prints one progress line",
+  "'%s' keeps retrying if the new master takes over a minute to start",
   async (line, errors) => {
     const { failure, callsCount, stderr } = await run(line, errors);
     expect(failure).toBeUndefined();

@@ -120,7 +120,7 @@ describe("member list", () => {
     expect(terminal.stderr).toEqual([]);
   });
 
-  it("shows the zones in a last column if there are any", async () => {
+  it("adds a zone column if any master has a zone", async () => {
     admin.edit(102, { zone: "zone-b" });
     await run("member list");
     const ends = terminal.stdout.slice(2, 6).map((line) => line.trimEnd().split(/ {2,}/).at(-1));
@@ -133,7 +133,7 @@ describe("member list", () => {
     expect(rows.map((line) => line.split(" ")[0])).toEqual(["m1"]);
   });
 
-  it("warns if the cluster has moved to masters in Kubernetes mode", async () => {
+  it("warns if the cluster has migrated from these Raft masters to masters that use the Kubernetes API", async () => {
     harness = await startHarness(admin);
     const { controlPlane } = harness;
     controlPlane.leaderView = { ...controlPlane.leaderView, movedTo: "kubernetes" };
@@ -143,7 +143,7 @@ describe("member list", () => {
     ]);
   });
 
-  it("shows why each learner was added, and that a joint change is in progress", async () => {
+  it("shows the purpose of each learner during a joint consensus change", async () => {
     await admin.administer({ kind: "replace", memberId: 103, peerAddress: "m4:9300" }, noLimit);
     await admin.administer({ kind: "add", peerAddress: "m5:1", suffrage: "voter" }, noLimit);
     await admin.administer({ kind: "add", peerAddress: "m6:1", suffrage: "learner" }, noLimit);
@@ -159,7 +159,7 @@ describe("member list", () => {
     expect(lines).toContain("Removed member IDs: 3, 4, 5, 6, 7, 8, 9, 10 and 3 earlier");
   });
 
-  it("shows each member's local view and fails if there is no leader", async () => {
+  it("falls back to each master's own, possibly outdated list if there is no leader", async () => {
     const outsider = new FakeMemberAdmin();
     outsider.isInCluster = false;
     const failing = (): void => {
@@ -198,8 +198,8 @@ describe("member list", () => {
 
 const noLimit = { deadlineMs: undefined };
 
-describe("endpoint selection", () => {
-  it("skips unreachable and leaderless members, and uses the first that succeeds", async () => {
+describe("the CLI, when it chooses a master to call", () => {
+  it("skips masters that are unreachable or know no leader", async () => {
     const leaderless = new FakeMemberAdmin();
     leaderless.failures.push(new MasterError("no_leader", "no leader is known"));
     const first = await startHarness(leaderless);
@@ -216,7 +216,7 @@ describe("endpoint selection", () => {
     expect(admin.listedCount).toBe(1);
   });
 
-  it("skips Raft and HTTP ports, and reports the wrong port if no endpoint is left", async () => {
+  it("skips Raft and HTTP ports that were given by mistake", async () => {
     harness = await startHarness(admin);
     const others = [await strangeEndpoint(), await httpEndpoint()];
     await run("member list", [...others, endpointOf(harness)]);
@@ -231,7 +231,7 @@ describe("endpoint selection", () => {
     ]);
   });
 
-  it("fails with the reason for each endpoint if none succeeds", async () => {
+  it("reports the error of each endpoint if all fail", async () => {
     admin.failures.push(new MasterError("no_leader", "no leader is known for 5 s"));
     harness = await startHarness(admin);
     const [dead, silent] = [await deadEndpoint(), await silentEndpoint()];
@@ -246,14 +246,14 @@ describe("endpoint selection", () => {
     expect(lines[4]).toMatch(/^ {2}no-such-host.invalid:9301: no (such host|answer)/);
   });
 
-  it("fails with status 1 if the server does not manage members", async () => {
+  it("exits with status 1 if that master has no membership API", async () => {
     harness = await startHarness();
     const { exit, message } = await failure("member list", [endpointOf(harness)]);
     expect(exit).toBe(1);
     expect(message).toContain("does not manage the members");
   });
 
-  it("sends the change to the member that answered the preceding read", async () => {
+  it("sends a membership change to the master that returned the member list", async () => {
     harness = await startHarness(admin);
     await run("member remove m3", [await deadEndpoint(), endpointOf(harness)]);
     expect(admin.operations).toEqual([{ kind: "remove", memberId: 103 }]);
@@ -274,7 +274,7 @@ describe("a membership command", () => {
       { kind: "add", peerAddress: "m4:9300", suffrage: "learner", spare: true },
     ],
     ["member replace m3 m4 --no-wait", { kind: "replace", memberId: 103, peerAddress: "m4:9300" }],
-  ] as const)("'%s' sends exactly one change request", async (line, operation) => {
+  ] as const)("'%s' sends exactly one membership change to the cluster", async (line, operation) => {
     await run(line);
     expect(admin.operations).toEqual([operation]);
     expect(admin.listedCount).toBe(1);
@@ -282,7 +282,7 @@ describe("a membership command", () => {
     expect(terminal.stdout[1]).toMatch(/^cluster cluster-uuid/);
   });
 
-  it("prints the result of member remove and member transfer", async () => {
+  it("confirms a member's removal or a leadership transfer in its output", async () => {
     await run("member remove m3");
     expect(terminal.stdout[0]).toBe("removed m3 (id 103) permanently; it exits with status 79");
     await run("member transfer m2");
@@ -315,7 +315,7 @@ describe("a membership command", () => {
       exitCode.temporary,
       "may have been made. Before you repeat it, run: quidditch-admin member list",
     ],
-  ] as const)("exits on the error %s with status %i, without a retry", async (code, exit, text) => {
+  ] as const)("that receives the error '%s' exits with status %i, without a retry", async (code, exit, text) => {
     admin.onList = () => admin.failures.push(new MasterError(code, "the figures"));
     const failed = await failure("member remove m3");
     expect(failed.exit).toBe(exit);
@@ -326,9 +326,9 @@ describe("a membership command", () => {
   });
 
   it.each([
-    ["stops", "stopping"],
+    ["is shutting down", "stopping"],
     ["has a full disk", "falling_behind"],
-  ] as const)("is sent to the next member when the first one %s", async (_what, code) => {
+  ] as const)("is sent to another master if the contacted master %s", async (_what, code) => {
     harness = await startHarness(admin);
     const other = await startHarness(admin);
     admin.onList = () => {
@@ -339,7 +339,7 @@ describe("a membership command", () => {
     expect(terminal.stdout[0]).toBe("removed m3 (id 103) permanently; it exits with status 79");
   });
 
-  it("is sent to the next member if the first one stopped after listing the members", async () => {
+  it("is sent to another master if the contacted master stops after returning the member list", async () => {
     harness = await startHarness(admin);
     const other = await startHarness(admin);
     admin.onList = leave;
@@ -375,7 +375,7 @@ describe("a membership command", () => {
   });
 });
 
-describe("a membership change during which the leader is lost", () => {
+describe("if the leader is lost during a membership change", () => {
   /** Performs or skips the operation, and then reports an unknown outcome. */
   function lose(how: { readonly isDone: boolean }): void {
     const administer = admin.administer.bind(admin);
@@ -397,7 +397,7 @@ describe("a membership change during which the leader is lost", () => {
       "member replace m3 m4 --no-wait",
       "added m4 (id 201) as a learner; it replaces m3 after it has caught up",
     ],
-  ])("'%s' succeeds if the member list shows that it took effect", async (line, sentence) => {
+  ])("'%s' succeeds if the member list shows the change", async (line, sentence) => {
     if (line.includes("promote")) admin.edit(103, { suffrage: "learner" });
     lose({ isDone: true });
     await run(line);
@@ -413,7 +413,7 @@ describe("a membership change during which the leader is lost", () => {
     "member add m3",
     "member add m4",
     "member replace m3 m4",
-  ])("'%s' reports an unknown outcome if the member list shows no effect", async (line) => {
+  ])("'%s' reports an unknown outcome if the member list is unchanged", async (line) => {
     admin.edit(103, { suffrage: "learner" });
     lose({ isDone: false });
     const { exit, message } = await failure(line);
@@ -423,7 +423,7 @@ describe("a membership change during which the leader is lost", () => {
     expect(terminal.stdout).toEqual([]);
   });
 
-  it("is verified via another member if it removed the member that the CLI called", async () => {
+  it("the CLI confirms the contacted master's removal through another master", async () => {
     harness = await startHarness(admin);
     const other = await startHarness(admin);
     admin.edit(102, { grpcAddress: endpointOf(other) });
@@ -437,7 +437,7 @@ describe("a membership change during which the leader is lost", () => {
   });
 });
 
-describe("the MEMBER argument", () => {
+describe("the member name or ID given to a command", () => {
   it("is rejected before any change is requested if it matches no member", async () => {
     const { exit, message } = await failure("member remove m9");
     expect(exit).toBe(1);
@@ -459,7 +459,7 @@ describe("the MEMBER argument", () => {
     expect(admin.operations).toEqual([]);
   });
 
-  it("can be the member ID if two members share a node ID", async () => {
+  it("must be the numeric ID if two members have the same name", async () => {
     admin.edit(102, { nodeId: "m3" });
     expect((await failure("member remove m3")).message).toContain("use its member ID");
     await run("member remove 102");
@@ -467,7 +467,7 @@ describe("the MEMBER argument", () => {
   });
 });
 
-describe("waiting for a new member to become a voter", () => {
+describe("the CLI's wait for a new member to become a voter", () => {
   /** Runs an action at each read. The first read precedes the change. */
   function atLook(steps: Readonly<Record<number, () => void>>): void {
     admin.onList = () => {
@@ -475,7 +475,7 @@ describe("waiting for a new member to become a voter", () => {
     };
   }
 
-  it("prints the progress until the member is a voter", async () => {
+  it("prints how far the member has caught up", async () => {
     atLook({
       3: () => {
         admin.edit(201, { lagEntriesCount: 1 });
@@ -513,7 +513,7 @@ describe("waiting for a new member to become a voter", () => {
     expect(count).toBeLessThanOrEqual(5);
   });
 
-  it("in member replace, ends when the new member votes and the old one is removed", async () => {
+  it("lasts until the replaced member is removed", async () => {
     atLook({
       2: () => {
         admin.edit(201, { suffrage: "voter", promotes: false, replaces: 0 });
@@ -543,7 +543,7 @@ describe("waiting for a new member to become a voter", () => {
     expect(admin.listedCount).toBe(1);
   });
 
-  it("continues while no member answers", async () => {
+  it("continues while the cluster has no leader", async () => {
     for (const id of [101, 102, 103]) admin.edit(id, { grpcAddress: "" });
     const noLeader = (): void => {
       admin.failures.push(new MasterError("no_leader", "no leader is known"));
@@ -560,7 +560,7 @@ describe("waiting for a new member to become a voter", () => {
     expect(terminal.stdout).toContain("m4 (id 201) is now a voter");
   });
 
-  it("continues via another member if the contacted member stops", async () => {
+  it("switches to another master if the contacted master stops", async () => {
     harness = await startHarness(admin);
     const other = await startHarness(admin);
     for (const id of [101, 103]) admin.edit(id, { grpcAddress: "" });
@@ -579,7 +579,7 @@ describe("waiting for a new member to become a voter", () => {
     expect(terminal.stdout).toContain("m4 (id 201) is now a voter");
   });
 
-  it("fails at --timeout, and says how far the new member is behind", async () => {
+  it("reports the member's lag if it times out", async () => {
     const { exit, message } = await failure("member add m4 --timeout 20s");
     expect(exit).toBe(exitCode.temporary);
     expect(message).toMatch(/^m4 \(id 201\) is not a voter after \d+(\.\d)? s/);
@@ -588,7 +588,7 @@ describe("waiting for a new member to become a voter", () => {
     expect(clock.monotonicMs()).toBeGreaterThan(18_000);
   });
 
-  it("ends when the new member is removed meanwhile", async () => {
+  it("fails if that member is removed", async () => {
     atLook({
       3: () => {
         admin.drop(201);
@@ -599,7 +599,7 @@ describe("waiting for a new member to become a voter", () => {
     expect(message).toContain("was removed before it became a voter");
   });
 
-  it("with --json prints one document to stdout and the progress to stderr", async () => {
+  it("prints its progress to stderr if --json is given", async () => {
     atLook({
       3: () => {
         admin.promoteCaughtUp(201);
@@ -617,7 +617,7 @@ describe("waiting for a new member to become a voter", () => {
     expect(terminal.stderr.at(-1)).toBe("m4 (id 201) is now a voter; removed m3 permanently");
   });
 
-  it("updates the Ctrl-C message, which says whether the change was made", async () => {
+  it("says on Ctrl-C whether the member was already added", async () => {
     const notes: string[] = [];
     admin.onList = () => {
       notes.push(terminal.interruptNote);

@@ -89,7 +89,7 @@ function damage(path: string, offset: number): void {
 }
 
 describe("wal inspect", () => {
-  it("shows the log and its segments, given the data directory or the wal folder", async () => {
+  it("shows the Raft log's segments, given either the data directory or its wal folder", async () => {
     writeLog();
     const count = segments().length;
     expect(count).toBeGreaterThan(3);
@@ -111,7 +111,7 @@ describe("wal inspect", () => {
     expect(terminal.stderr).toEqual([]);
   });
 
-  it("lists every batch in the JSON output", async () => {
+  it("lists every written batch of log entries in its JSON output", async () => {
     writeLog();
     await run("wal", "inspect", "/data", true);
     expect(terminal.stdout).toHaveLength(1);
@@ -131,7 +131,7 @@ describe("wal inspect", () => {
     expect(indexes).toEqual(Array.from({ length: 60 }, (_, n) => n + 1));
   });
 
-  it("also shows a damaged log, and exits with status 0", async () => {
+  it("exits with status 0 even if the log that it shows is damaged", async () => {
     writeLog();
     damage(join("/data/wal", segments()[1] ?? ""), 600);
     expect(await run("wal", "inspect", "/data")).toBe(exitCode.clean);
@@ -157,7 +157,7 @@ describe("wal verify", () => {
     expect(text).toMatch(/expected .+, found .+; log index(es)? \d+.* (is|are) unreadable/);
   });
 
-  it("reports the file, offset and values of the damage in JSON", async () => {
+  it("reports a damaged log's file, offset, and expected and actual values in JSON", async () => {
     writeLog();
     const file = join("/data/wal", segments()[1] ?? "");
     damage(file, 3 * 512 + 40);
@@ -193,7 +193,7 @@ describe("wal verify", () => {
     }
   });
 
-  it("does not treat a torn tail as damage, because the master truncates it", async () => {
+  it("does not report an incomplete last write as damage, because the master truncates it", async () => {
     writeLog();
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 99, entries: entriesOf(61, 1, { term: 2, bytes: 900 }) }]);
@@ -210,7 +210,7 @@ describe("wal verify", () => {
     expect(terminal.stdout.join("\n")).toContain("The master removes it");
   });
 
-  it("warns if a master is running, and advises stopping it if damage is found", async () => {
+  it("warns if a running master is writing to the log", async () => {
     writeLog();
     daemon = 4711;
     expect(await run("wal", "verify", "/data")).toBe(exitCode.clean);
@@ -234,13 +234,13 @@ describe("wal verify on a data directory", () => {
 
   it.each([
     [
-      "accepts the log of the directory's own member",
+      "accepts a log from the master that owns the directory",
       "its own",
       { memberId, clusterUuid },
       /verdict +intact$/m,
     ],
     [
-      "rejects the log of another member",
+      "rejects a log that another master wrote",
       "another member's",
       { memberId: 5, clusterUuid },
       /expected a log of member 5/,
@@ -265,8 +265,8 @@ describe("wal verify on a data directory", () => {
   });
 
   it.each([
-    ["succeeds if the log ends at the applied index", 60, exitCode.clean],
-    ["fails if the log ends before the applied index", 61, exitCode.dataRefused],
+    ["succeeds if the log ends at the last entry that the state store applied", 60, exitCode.clean],
+    ["fails if the log lacks an entry that the state store already applied", 61, exitCode.dataRefused],
   ])("%s", async (_title, logIndex, code) => {
     belongTo(memberId, clusterUuid);
     writeLog();
@@ -279,7 +279,7 @@ describe("wal verify on a data directory", () => {
     expect(await run("wal", "verify", "/data")).toBe(code);
   });
 
-  it("fails if the identity file is damaged, while wal inspect succeeds", async () => {
+  it("fails if the file with the master's member ID is damaged", async () => {
     belongTo(memberId, clusterUuid);
     writeLog();
     damage("/data/identity", 30);
@@ -290,7 +290,7 @@ describe("wal verify on a data directory", () => {
 });
 
 describe("wal commands on a path without a log", () => {
-  it("exit with status 1 if a log never existed, and with 79 if it was deleted", async () => {
+  it("use different exit statuses for a deleted log and one that never existed", async () => {
     disk.makeDirectory("/data/wal");
     const none = await failure(run("wal", "verify", "/data"));
     expect(none).toMatchObject({
@@ -318,7 +318,7 @@ describe("wal commands on a path without a log", () => {
   });
 });
 
-describe("snapshots", () => {
+describe("offline inspection of a Raft snapshot file", () => {
   const meta = { version: 12, hash: "abc" };
   let path: string;
 
@@ -333,7 +333,7 @@ describe("snapshots", () => {
     path = `/data/snapshots/${id}.snap`;
   });
 
-  it("are shown with their cluster, log position, state hash and size", async () => {
+  it("shows its cluster, log position, state hash and size", async () => {
     expect(await run("snapshot", "inspect", path)).toBe(exitCode.clean);
     const text = terminal.stdout.join("\n");
     expect(text).toContain(`snapshot ${path}`);
@@ -351,7 +351,7 @@ describe("snapshots", () => {
     }
   });
 
-  it("are shown in JSON with their header fields", async () => {
+  it("includes the header fields in the JSON output", async () => {
     expect(await run("snapshot", "verify", path, true)).toBe(exitCode.clean);
     expect(JSON.parse(terminal.stdout[0] ?? "")).toMatchObject({
       header: { log_index: 40, term: 3, meta },
@@ -361,7 +361,7 @@ describe("snapshots", () => {
     });
   });
 
-  it("are reported as damaged if any byte changed", async () => {
+  it("reports damage if any byte was changed", async () => {
     const { bytes } = disk.stat(path) ?? { bytes: 0 };
     expect(bytes).toBeGreaterThan(100);
     for (let offset = 0; offset < bytes; offset += 7) {
@@ -375,7 +375,7 @@ describe("snapshots", () => {
     expect(await run("snapshot", "verify", path)).toBe(exitCode.clean);
   });
 
-  it("are refused in the data directory of another cluster", async () => {
+  it("fails if the file is in another cluster's data directory", async () => {
     belongTo(1, "c");
     expect(await run("snapshot", "verify", path)).toBe(exitCode.dataRefused);
     const text = terminal.stdout.join("\n");
@@ -385,7 +385,7 @@ describe("snapshots", () => {
     expect(await run("snapshot", "verify", "/data/copy")).toBe(exitCode.clean);
   });
 
-  it("cannot be verified if the path is a directory or does not exist", async () => {
+  it("fails if the path is a directory or does not exist", async () => {
     for (const folder of ["/data", "/data/snapshots"]) {
       const { exit, message } = await failure(run("snapshot", "verify", folder));
       expect(exit).toBe(1);
@@ -402,7 +402,7 @@ describe("snapshots", () => {
 });
 
 describe("detection of a running master", () => {
-  it("finds the process that has the lock file open", async () => {
+  it("finds the process that has the data directory's lock file open", async () => {
     const directory = scratchDirectory();
     createDisk().makeDirectory(join(directory, "lock"));
     expect(runningMaster(directory)).toBeUndefined();
@@ -426,8 +426,8 @@ describe("detection of a running master", () => {
   });
 });
 
-describe("otherOwner", () => {
-  it("returns the owner of the data directory, unless that is the current user", () => {
+describe("the check of who owns the data directory", () => {
+  it("returns the owner's name only if it differs from the current user", () => {
     const directory = scratchDirectory();
     const { uid, username } = userInfo();
     expect(otherOwner(directory)).toBeUndefined();

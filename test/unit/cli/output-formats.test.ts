@@ -21,7 +21,7 @@ function printed(document: unknown, form: OutputForm): string[] {
 }
 
 describe("output formats", () => {
-  it("-o name prints names, -o wide prints a table, and -o yaml prints YAML", () => {
+  it("-o prints the same result as names, as a table or as YAML", () => {
     expect(printed(nodes, "name")).toEqual(["n1", "n2"]);
     expect(printed(nodes, "wide")).toEqual([
       "NODE_ID  ADDRESS        SHARDS",
@@ -31,7 +31,7 @@ describe("output formats", () => {
     expect(printed({ a: [1] }, "yaml")).toEqual(["---", "a:\n  - 1"]);
   });
 
-  it("yaml and wide print large numbers without rounding", () => {
+  it("-o yaml and -o wide print large numbers without rounding", () => {
     const terminal = new RecordedTerminal();
     const text = '{"name":"a","id":1524753829371840599,"list":[1.0,1e400]}';
     for (const form of ["yaml", "wide"] as const) withOutputFormat(terminal, form).out(text);
@@ -43,13 +43,13 @@ describe("output formats", () => {
     ]);
   });
 
-  it("treat a document without a list as one row, and an empty list as no rows", () => {
+  it("-o name prints one line for a single object and none for an empty list", () => {
     expect(printed({ name: "logs", shards: 2 }, "name")).toEqual(["logs"]);
     expect(printed({ indices: [], cluster_version: 7 }, "name")).toEqual([]);
     expect(printed({ index_name: "logs", warnings: [] }, "name")).toEqual(["logs"]);
   });
 
-  it("-o name prints only names, never the text of a problem", () => {
+  it("-o name omits the problem descriptions that a result contains", () => {
     const remarks = [{ text: "nobody leads the cluster" }];
     const leaderless = { may_stop: false, node_id: "", members: [], obstacles: remarks };
     expect(printed(leaderless, "name")).toEqual([]);

@@ -24,7 +24,7 @@ async function startRefusingServer(): Promise<number> {
 it.each([
   ["small", ""],
   ["large", "x".repeat(100_000)],
-])("sends a %s change to the next master if the first refuses the stream", async (_, padding) => {
+])("the CLI sends a %s write request to the next master if the first refuses the HTTP/2 stream", async (_, padding) => {
   const master = new GrpcHarness();
   await master.start();
   onTestFinished(() => master.stop());

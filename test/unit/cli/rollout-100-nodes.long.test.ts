@@ -10,7 +10,7 @@ import { inBackground, RolloutFixture } from "../../support/cli/simulated-rollou
 
 const minuteMs = 60_000;
 
-it("restarts 100 nodes in three zones within 30 minutes, although the leader and the command are killed", async () => {
+it("a rolling restart of 100 nodes finishes within 30 minutes, although the leader and the CLI are killed midway", async () => {
   const scene = await RolloutFixture.create({
     nodesCount: 100,
     zones: ["a", "b", "c"],

@@ -39,7 +39,7 @@ function expectFinished(scene: RolloutFixture, rollout: SimulatedRollout, exit =
   expect(scene.state.intents.size).toBe(0);
 }
 
-describe("batching in node rollout", () => {
+describe("a rolling restart of data nodes", () => {
   it("restarts a whole zone at a time, even if recoveries end at different times", async () => {
     const scene = await sceneOf({ nodesCount: 6, shardsCount: 12, recoveryMs: 4_000 });
     const rollout = await scene.run(command, scene.restartAfter(3_000));
@@ -47,7 +47,7 @@ describe("batching in node rollout", () => {
     expect(setsOf(rollout)).toEqual(["n1, n4", "n2, n5", "n3, n6"]);
   });
 
-  it("gives a restarted node no primary until Go coordination nodes can reach it", async () => {
+  it("assigns no primary to a restarted node until the legacy coordinating nodes can reach it", async () => {
     const scene = await sceneOf();
     const changes = { "cluster.routing.allocation.coordination_delays": "on" };
     await scene.propose({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -72,7 +72,7 @@ describe("batching in node rollout", () => {
     expect(rollout.terminal.stderr.join()).toContain("until Go coordination nodes reach");
   });
 
-  it("without zones, keeps a copy of each shard running and obeys --limit", async () => {
+  it("restarts at most --limit nodes at a time in a cluster without zones", async () => {
     const scene = await sceneOf({ nodesCount: 6, zones: [], shardsCount: 3 });
     const rollout = await scene.run(`--limit 2 ${command}`, scene.restartAfter(3_000));
     expectFinished(scene, rollout);
@@ -112,8 +112,8 @@ describe("batching in node rollout", () => {
   });
 });
 
-describe("an interrupted rollout", () => {
-  it("reruns the restart command for nodes that were marked but not yet restarted", async () => {
+describe("an interrupted rolling restart", () => {
+  it("resumes with the node whose restart was announced but did not happen", async () => {
     const scene = await sceneOf();
     const first = scene.start(command, (nodeId, signal) =>
       nodeId === "n2" ? new Promise(() => undefined) : scene.restartAfter(3_000)(nodeId, signal),
@@ -151,8 +151,8 @@ describe("an interrupted rollout", () => {
   });
 });
 
-describe("concurrent rollouts", () => {
-  it("the second rollout fails while the first is still running", async () => {
+describe("concurrent rolling restarts", () => {
+  it("the second fails while the first is running", async () => {
     const scene = await sceneOf();
     const first = scene.start(command, async (nodeId, signal) => {
       if (nodeId === "n1") await pause(scene.cluster.clock, 40_000);
@@ -166,7 +166,7 @@ describe("concurrent rollouts", () => {
     expectFinished(scene, first);
   });
 
-  it("each node is restarted only once if two rollouts start together", async () => {
+  it("each node is restarted only once if two runs start together", async () => {
     const scene = await sceneOf({ nodesCount: 6 });
     const both = [command, `--yes ${command}`].map((line) =>
       scene.start(line, scene.restartAfter(3_000)),
@@ -175,7 +175,7 @@ describe("concurrent rollouts", () => {
     expectFinished(scene, both.find(({ exit }) => exit === 0) ?? expect.unreachable());
   });
 
-  it("a rollout backs off if a restart of another node is announced at the same time", async () => {
+  it("a run waits if an operator announces another node's restart at the same moment", async () => {
     const scene = await sceneOf();
     const rollout = scene.start(command, scene.restartAfter(1_000));
     const terms = { replacementId: "", owner: "bob", reason: "", expiresAtMs: 0 };
@@ -189,7 +189,7 @@ describe("concurrent rollouts", () => {
     expect(rollout.terminal.stderr.at(-1)).toContain("the announced restart of n2");
   });
 
-  it("only one of two conditional restart intents for the same node succeeds", async () => {
+  it("only one of two requests to reserve the same node for a restart succeeds", async () => {
     const scene = await sceneOf({ indicesCount: 0 });
     const service = serviceOf(scene.cluster);
     const caller = { peerAddress: "admin:1", signal: new AbortController().signal };
@@ -210,8 +210,8 @@ describe("concurrent rollouts", () => {
   });
 });
 
-describe("safety checks of node rollout", () => {
-  it("if a restart command fails, waits for the rest of the batch and then stops", async () => {
+describe("for safety, a rolling restart", () => {
+  it("stops after the current batch of nodes if one node's restart command fails", async () => {
     const scene = await sceneOf({ nodesCount: 6 });
     const rollout = await scene.run(command, (nodeId, signal) =>
       nodeId === "n1" ? Promise.resolve("failed") : scene.restartAfter(8_000)(nodeId, signal),
@@ -222,7 +222,7 @@ describe("safety checks of node rollout", () => {
     expectFinished(scene, await scene.run(command, scene.restartAfter(1_000)));
   });
 
-  it("aborts a restart command that hangs, and stops", async () => {
+  it("stops if a node's restart command hangs", async () => {
     const scene = await sceneOf();
     const signals: AbortSignal[] = [];
     const rollout = await scene.run(`--expires 15s ${command}`, (_, signal) => {
@@ -243,7 +243,7 @@ describe("safety checks of node rollout", () => {
     );
   });
 
-  it("stops if a node does not return, and continues only with --accept-health", async () => {
+  it("continues past a node that stays down only with --accept-health", async () => {
     const scene = await sceneOf();
     const restart: Restart = (nodeId, signal) =>
       nodeId === "n2"
@@ -260,7 +260,7 @@ describe("safety checks of node rollout", () => {
     expect(scene.redShardsCountMax).toBe(0);
   });
 
-  it("stops if the copies of a restarted node fail, even if the next batch is safe", async () => {
+  it("stops if shard copies fail to recover on a restarted node", async () => {
     const scene = await sceneOf({ replicasCount: 2, shardsCount: 1 });
     const rollout = await scene.run(command, async (nodeId, signal) => {
       await scene.restartAfter(4_000)(nodeId, signal);
@@ -282,7 +282,7 @@ describe("safety checks of node rollout", () => {
     expect(scene.redShardsCountMax).toBe(1);
   });
 
-  it("restarts legacy Go nodes, which have no replicas, only with --allow-downtime", async () => {
+  it("requires --allow-downtime for legacy data nodes, which do not support replicas", async () => {
     const leader = await LeaderFixture.start({ go: 2 });
     await leader.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 1 });
     await leader.clock.advance(2_000);
@@ -319,13 +319,13 @@ describe("safety checks of node rollout", () => {
   );
 });
 
-describe("node rollout without a restart command", () => {
+describe("a rolling restart that an external script drives", () => {
   function nodesOf({ terminal }: SimulatedRollout): string[] {
     const { nodes } = JSON.parse(terminal.stdout.join("")) as { nodes: { node_id: string }[] };
     return nodes.map((node) => node.node_id);
   }
 
-  it("marks one batch for restart per call, and exits with status 3 at the end", async () => {
+  it("returns one batch of nodes per CLI call until all are restarted", async () => {
     const scene = await sceneOf();
     let call = await scene.run("--json");
     for (; call.exit === 0; call = await scene.run("--json")) {
@@ -338,7 +338,7 @@ describe("node rollout without a restart command", () => {
     expect(nodesOf(call)).toEqual([]);
   });
 
-  it("gives an unfinished batch to a second call only with --take-over", async () => {
+  it("returns an unfinished batch of nodes again only with --take-over", async () => {
     const scene = await sceneOf();
     expect(nodesOf(await scene.run("--json"))).toEqual(["n1"]);
     const again = await scene.run("--json --timeout 40s");
@@ -348,7 +348,7 @@ describe("node rollout without a restart command", () => {
     expect(scene.state.intents.size).toBe(0);
   });
 
-  it("--dry-run changes nothing", async () => {
+  it("lists the next nodes without changing anything if --dry-run is given", async () => {
     const scene = await sceneOf();
     const { version } = scene.state;
     const rollout = await scene.run(`--dry-run ${command}`);
@@ -364,11 +364,11 @@ it.each([
   ["--", "COMMAND is missing"],
   ["--limit 0", "--limit"],
   ["--cancel --dry-run", "--cancel takes no"],
-])("rejects 'node rollout %s' with an error that contains %j", (line, text) => {
+])("the rolling restart command 'node rollout %s' is rejected with %j", (line, text) => {
   expect(() => parseAdminArguments(["node", "rollout", ...line.split(" ")])).toThrow(text);
 });
 
-it("a large rollout is stored in several settings, and is unreadable if one is missing", () => {
+it("the progress record of a rolling restart of 1,000 nodes is split across several cluster settings", () => {
   const processes = new Map(Array.from({ length: 1_000 }, (_, n) => [`n${String(n)}`, "12345678"]));
   const counts = { redShardsCount: 0, missingCopiesCount: 2, newestIndexAtMs: 5 };
   const record = { owner: "eve", startedAtMs: 7, downNodes: ["n3"], processes, ...counts };

@@ -79,7 +79,7 @@ describe("the index settings command", () => {
     expect(text).toContain("does not take [maybe]; use [true] or [false]");
   });
 
-  it("shows and resets settings that an older release stored as custom settings", async () => {
+  it("can reset a setting that an older release stored without validating it", async () => {
     const custom = {
       "index.number_of_shards": "4",
       number_of_replicas: "3",
@@ -96,13 +96,13 @@ describe("the index settings command", () => {
     expect(logs().settings.custom["number_of_replicas"]).toBeUndefined();
   });
 
-  it("stores a custom setting, and warns that it has no effect on the masters", async () => {
+  it("stores a user-defined setting with a warning that it has no effect", async () => {
     const text = await run("index settings logs team=search");
     expect(text).toContain("warning: [team] has no effect here");
     expect(logs().settings.custom).toEqual({ team: "search" });
   });
 
-  it("accepts a filter that matches no data node, with a warning", async () => {
+  it("warns if an allocation filter matches no data node", async () => {
     const text = await run("index settings logs index.routing.allocation.require.zone=moon");
     expect(text).toContain("warning: no data node can take copies of [logs]: node [n1]");
   });
@@ -126,7 +126,7 @@ describe("the cluster settings command", () => {
     expect(await refusal(`settings unset ${key}`)).toContain("nearest known name");
   });
 
-  it("accepts a setting that keeps all copies off some nodes, and names those nodes", async () => {
+  it("warns about the nodes on which a new setting forbids all shards", async () => {
     const text = await run("settings set cluster.routing.allocation.awareness.attributes=rack");
     expect(text).toContain("warning: no copies are allowed on n1, n2: n1 has no label");
     const again = await run("settings set cluster.routing.allocation.enable=all");
@@ -137,13 +137,13 @@ describe("the cluster settings command", () => {
 describe("an allocation filter by address", () => {
   const key = "index.routing.allocation.exclude._host_ip";
 
-  it("is rejected before the upgrade is finished, and suggests upgrade finish", async () => {
+  it("is rejected until the cluster has finished upgrading to a version that supports it", async () => {
     const text = await refusal(`index settings logs ${key}=10.0.0.1`);
     expect(text).toContain(`setting [${key}] needs feature version 6, and the cluster has 1`);
     expect(text).toContain("quidditch-admin upgrade finish");
   });
 
-  it.each(["_ip", "_host_ip", "_publish_ip", "_host"])("matches nodes by %s", async (attribute) => {
+  it.each(["_ip", "_host_ip", "_publish_ip", "_host"])("matches nodes by the attribute %s", async (attribute) => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     const prefix = "index.routing.allocation.require";
     const text = await run(`index settings logs ${prefix}.${attribute}=10.0.0.*`);
@@ -153,8 +153,8 @@ describe("an allocation filter by address", () => {
   });
 });
 
-describe("the plan command", () => {
-  it("lists the settings and drains that a plan sets, in the preview and on apply", async () => {
+describe("the 'plan' command, which previews shard moves", () => {
+  it("lists the setting changes and node drains that the plan includes", async () => {
     const key = "cluster.routing.allocation.enable";
     const shown = await run(`plan --set ${key}=none --drain n2 --set-index logs:blocks.write=TRUE`);
     const changes = [
@@ -190,7 +190,7 @@ it.each([
   ["cluster.routing.allocation.enable", "its previous value", "primaries", "primaries"],
   ["cluster.metadata.note", "no value", undefined, "unset"],
 ])(
-  "'settings get' shows that the temporary setting %s will revert to %s",
+  "'settings get' shows that %s, if set with --expires, will revert to %s",
   async (key, _outcome, before, shown) => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     if (before !== undefined) await run(`settings set ${key}=${before}`);

@@ -30,8 +30,8 @@ function status(flags = "", port = harness.port): ReturnType<typeof runStatus> {
   return runStatus(port, flags);
 }
 
-describe("status", () => {
-  it("shows the heading, health, leader, masters and nodes", async () => {
+describe("the status command", () => {
+  it("shows the overall verdict, health, leader, masters and data nodes", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1", "n2"]);
     expect(await status()).toEqual({
@@ -47,7 +47,7 @@ describe("status", () => {
     });
   });
 
-  it("exits with status 0 and gives advice if the cluster is yellow", async () => {
+  it("gives advice without failing if the cluster is yellow", async () => {
     scene.registerNodes("n1");
     scene.createStartedIndex("logs", ["n1"], { numberOfReplicas: 1 });
     const { text, exit } = await status();
@@ -57,7 +57,7 @@ describe("status", () => {
     expect(text).toContain("\n  1 copy is missing: logs (1)\n  Add data nodes");
   });
 
-  it("exits with status 10 and names the cause first if the cluster is red", async () => {
+  it("fails with the root cause if the cluster is red", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     scene.loseNode("n1");
@@ -70,7 +70,7 @@ describe("status", () => {
     );
   });
 
-  it("marks each finding with its severity, such as [act now]", async () => {
+  it("marks each reported problem with its severity, such as [act now]", async () => {
     admin.edit(103, { lastContactMs: 60_000 });
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
@@ -80,7 +80,7 @@ describe("status", () => {
     expect(text).toMatch(/^Master m3 does not answer.* \[attention\]$/m);
   });
 
-  it("counts a stopped node in the total while the cluster waits for its return", async () => {
+  it("counts a stopped data node only if the cluster waits for its shards to return", async () => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     scene.registerNodes("n1", "n2", "n3");
     scene.createStartedIndex("logs", ["n1", "n2"]);
@@ -99,7 +99,7 @@ describe("status", () => {
       false,
     ],
     ["indefinitely", undefined, /^ {2}return of m3 with an empty disk; .*, no fixed end\)$/m, true],
-  ])("says that a master with an empty disk waits %s", async (_, untilMs, line, isManual) => {
+  ])("reports that a master that lost its data waits %s to rejoin", async (_, untilMs, line, isManual) => {
     scene.registerNodes("n1");
     admin.edit(103, { lastContactMs: 60_000 });
     const waitingMasters = [{ nodeId: "m3", sinceMs: 1_700_000_000_000, untilMs }];
@@ -121,7 +121,7 @@ describe("status", () => {
     );
   });
 
-  it("says what to do when masters that lost their data founded a new cluster", async () => {
+  it("advises a restore if the masters lost their data and formed a new cluster", async () => {
     scene.registerNodes("n1", "n2", "n3");
     const reason = "wrong_cluster: the node belongs to cluster old";
     for (const nodeId of ["n1", "n2"]) scene.loseNode(nodeId, { status: "unhealthy", reason });
@@ -130,7 +130,7 @@ describe("status", () => {
     expect(text).toContain("  If these masters lost their data, restore the cluster");
   });
 
-  it("names dangling indices, and copies that are not in use", async () => {
+  it("lists dangling indices and unused shard copies on data nodes", async () => {
     scene.registerNodes("n1", "n2");
     scene.createStartedIndex("logs", ["n1"]);
     const indexUuid = harness.controlPlane.state.indices.get("logs")?.uuid ?? "";
@@ -148,7 +148,7 @@ describe("status", () => {
     expect(text).toContain("quidditch-admin shard explain logs 0");
   });
 
-  it("names a master that does not answer, and warns about the next failure", async () => {
+  it("warns that one more failure stops the cluster if one of three masters is unresponsive", async () => {
     admin.edit(103, { lastContactMs: 60_000 });
     scene.registerNodes("n1");
     const { text, exit } = await status();
@@ -161,7 +161,7 @@ describe("status", () => {
     expect(text).toContain("\n  quidditch-admin member replace m3 HOST:9300");
   });
 
-  it("advises an empty data directory for a master that is missing since a restore", async () => {
+  it("advises an empty data directory for a master that has not rejoined since a backup was restored", async () => {
     admin.edit(103, { memberId: 2 ** 48 + 1, lastContactMs: undefined });
     const { text } = await status();
     expect(text).toContain("Master m3 has not joined since the cluster was restored from a backup");
@@ -176,7 +176,7 @@ describe("status", () => {
     expect(text).toContain("m3 does not answer: its machine responds, but no master runs there");
   });
 
-  it("shows a problem that a master other than the given endpoint reports", async () => {
+  it("includes problems from masters other than the one given with --endpoint", async () => {
     const other = new FakeMemberAdmin();
     other.known = () => ({ ...other.view, seenBy: "m3" });
     const selfCheck = healthySelfCheck({ differingMembersCount: 2 });
@@ -211,7 +211,7 @@ describe("status", () => {
     expect((await status()).text).toContain("The disk of the data directory is full on master m3");
   });
 
-  it("names the setting that switches allocation off", async () => {
+  it("names the responsible setting if shard allocation is disabled", async () => {
     scene.registerNodes("n1");
     const changes = { "cluster.routing.allocation.enable": "none" };
     scene.commit({ kind: "cluster.settings", changes });
@@ -220,7 +220,7 @@ describe("status", () => {
     expect(text).toContain("settings unset cluster.routing.allocation.enable");
   });
 
-  it("exits with 10 without a leader, and counts the masters that answer", async () => {
+  it("fails with the number of reachable masters if there is no leader", async () => {
     for (const memberId of [101, 102, 103]) admin.edit(memberId, { isLeader: false });
     loseLeader();
     const { text, exit } = await status();
@@ -232,12 +232,12 @@ describe("status", () => {
     expect(text).toContain("Start m2 and m3");
   });
 
-  it("exits with 75 if no master answers", async () => {
+  it("exits with status 75 (temporary failure) if no master responds", async () => {
     const [port = 0] = await freePorts(1);
     expect(await status("", port)).toEqual({ exit: exitCode.temporary, text: "" });
   });
 
-  it("prints one document with --json, and keeps the fields of earlier releases", async () => {
+  it("keeps the fields of earlier releases in its --json output", async () => {
     scene.registerNodes("n1");
     scene.loseNode("n1");
     const document: unknown = JSON.parse((await status("--json")).text);

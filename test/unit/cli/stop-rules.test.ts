@@ -39,21 +39,21 @@ function order(seen: ClusterFacts): string {
     .join(" ");
 }
 
-describe("the order in which masters are stopped", () => {
+describe("the restart order of masters in an upgrade", () => {
   const upgrade = { feature_version: 4, newest_feature_version: 5, can_finish: false };
   it.each([
     ["the followers first and the leader last", sight(), "m2 m3 m1"],
-    ["only masters on an older release", sight([{}, { release: "1.10.0" }]), "m3 m1"],
+    ["only the masters that still run the older release", sight([{}, { release: "1.10.0" }]), "m3 m1"],
     ["only the leader if the others are upgraded", sight([{ release: "1.8.0" }]), "m1"],
     ["a master too old to report its release", sight([{}, {}, { release: "" }]), "m3"],
     [
-      "only the master with a lower feature version if the releases are equal",
+      "only the master that supports fewer features if all report the same release",
       sight([], { upgrade: { ...upgrade, waits_for: [{ node_id: "m3", feature_version: 4 }] } }),
       "m3",
     ],
-    ["all masters if none is known to be older", sight([{}, { release: undefined }]), "m2 m3 m1"],
+    ["all masters if none is known to run an older release", sight([{}, { release: undefined }]), "m2 m3 m1"],
     [
-      "unreachable masters along with older masters",
+      "an unreachable master along with those on the older release",
       sight([{}, { release: undefined }, { release: "2.0.0" }]),
       "m2 m1",
     ],
@@ -62,17 +62,17 @@ describe("the order in which masters are stopped", () => {
   });
 });
 
-describe("stopping a master", () => {
+describe("stopping a master for an upgrade", () => {
   it("is allowed for every master of a healthy cluster", () => {
     for (const { nodeId } of sight().masters) expect(obstaclesTo(nodeId, sight())).toEqual([]);
   });
 
   it.each([
-    ["a peer is offline", sight([{}, {}, { isSilent: true }]), "m3 does not answer the leader"],
-    ["another master lags", sight([{ behindCount: 1 }]), "m1 is 1 entry behind"],
-    ["a disk is nearly full", sight([{}, {}, { troubles: ["no room"] }]), "m3: no room"],
+    ["another master does not respond to the leader", sight([{}, {}, { isSilent: true }]), "m3 does not answer the leader"],
+    ["another master is behind in applying the log", sight([{ behindCount: 1 }]), "m1 is 1 entry behind"],
+    ["another master's disk is nearly full", sight([{}, {}, { troubles: ["no room"] }]), "m3: no room"],
     ["that master's own disk is full", sight([{}, { troubles: ["no room"] }]), "m2: no room"],
-    ["a peer is unreachable", sight([], { unchecked: "m3 says nothing" }), "m3 says nothing"],
+    ["the CLI cannot reach another master", sight([], { unchecked: "m3 says nothing" }), "m3 says nothing"],
     [
       "membership is changing",
       sight([], { changes: ["m4 is about to vote"] }),
@@ -85,11 +85,11 @@ describe("stopping a master", () => {
     expect(others).toEqual([]);
   });
 
-  it("is allowed if the master to stop is the only one that is unresponsive or behind", () => {
+  it("is allowed if only that master is unresponsive or behind", () => {
     expect(obstaclesTo("m2", sight([{}, { isSilent: true, behindCount: 9 }]))).toEqual([]);
   });
 
-  it("is not blocked by a lost spare (non-voting) master, which the stop order omits", () => {
+  it("is not blocked by an unreachable non-voting spare master", () => {
     const spare = { isSilent: true, isLostSpare: true, isVoter: false, behindCount: 9 };
     const lost = { ...healthy, nodeId: "m4", ...spare };
     const facts = sight([], { masters: [...sight().masters, lost] });

@@ -36,7 +36,7 @@ async function start(featureVersion = 6): Promise<Scene> {
   return { harness, run };
 }
 
-it("a token works until it is revoked, and its secret is never stored or logged", async () => {
+it("an access token works from creation to revocation without its secret being stored or logged", async () => {
   const { harness, run } = await start();
   const { controlPlane } = harness;
   const callerOf = (secret: string): unknown =>
@@ -74,22 +74,22 @@ it("a token works until it is revoked, and its secret is never stored or logged"
 });
 
 it.each([
-  ["the upgrade is not finished", "token create ci --role reader", 1, /upgrade finish/],
+  ["the cluster has an unfinished upgrade", "token create ci --role reader", 1, /upgrade finish/],
   [
-    "the role is unknown",
+    "the requested role is unknown",
     "token create ci --role king",
     6,
     /use admin, operator, coordination, node, reader, metrics/,
   ],
-  ["the token does not exist", "token revoke ci", 6, /there is no token \[ci\]/],
-] as const)("a token command reports that %s", async (_label, line, featureVersion, text) => {
+  ["the token to revoke does not exist", "token revoke ci", 6, /there is no token \[ci\]/],
+] as const)("an access token command fails with an explanation if %s", async (_label, line, featureVersion, text) => {
   const { run } = await start(featureVersion);
   const refused: unknown = await run(line).catch((thrown: unknown) => thrown);
   expect(refused).toBeInstanceOf(FatalError);
   expect((refused as FatalError).message).toMatch(text);
 });
 
-it("token create requires --role, and a unit for --expires", () => {
+it("'token create' rejects a missing --role, or an --expires value without a unit", () => {
   const parse = (line: string) => (): unknown => parseAdminArguments(line.split(" "));
   expect(parse("token create ci")).toThrow("--role is required");
   expect(parse("token create ci --role reader --expires 3")).toThrow("--expires");

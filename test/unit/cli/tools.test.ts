@@ -43,7 +43,7 @@ function endpoint(): string[] {
   return ["--endpoint", `127.0.0.1:${String(harness.port)}`];
 }
 
-describe("api get", () => {
+describe("the HTTP client command 'api get'", () => {
   /** The address of a server that knows one path. */
   async function serve(): Promise<string> {
     const server = createServer((request, response) => {
@@ -64,14 +64,14 @@ describe("api get", () => {
     await run([path, "--endpoint", await serve()]);
   }
 
-  it("finds the HTTP port if the endpoint environment variable has the gRPC port", async () => {
+  it("discovers the master's HTTP port if the environment gives only its gRPC port", async () => {
     const httpAddress = await serve();
     Object.assign(harness.deps.self, { httpAddress });
     await run(["/ready"], `127.0.0.1:${String(harness.port)}`);
     expect(terminal.stdout).toEqual(['{"path":"/ready"}']);
   });
 
-  it("explains a refused HTTP connection if the endpoint variable lists gRPC ports", async () => {
+  it("explains the failure if an HTTP port discovered through gRPC refuses the connection", async () => {
     const [port = 0] = await freePorts(1);
     Object.assign(harness.deps.self, { httpAddress: `127.0.0.1:${String(port)}` });
     const asked = run(["/ready"], `127.0.0.1:${String(harness.port)}`);
@@ -82,14 +82,14 @@ describe("api get", () => {
     );
   });
 
-  it("prints the response body, and exits with status 1 on an HTTP error", async () => {
+  it("prints the response body even if the HTTP status is an error", async () => {
     await get("/ready");
     expect(terminal.stdout).toEqual(['{"path":"/ready"}']);
     await expect(get("/nothing")).rejects.toMatchObject({ exit: 1 });
     expect(terminal.stdout.at(-1)).toBe('{"path":"/nothing"}');
   });
 
-  it("connects with TLS if --ca is given, and sends the token from --token-file", async () => {
+  it("sends the token from --token-file over TLS", async () => {
     const certificates = new Certificates();
     onTestFinished(() => {
       certificates.remove();
@@ -112,8 +112,8 @@ describe("api get", () => {
   });
 });
 
-describe("debug bundle", () => {
-  it("contains the available data, and the reason for each missing part", async () => {
+describe("the diagnostics file that 'debug bundle' writes", () => {
+  it("contains the program version, the indices and the data nodes", async () => {
     scene.registerNodes("n1");
     scene.createStartedIndex("logs", ["n1"]);
     const folder = mkdtempSync(join(tmpdir(), "bundle-"));
@@ -138,7 +138,7 @@ describe("debug bundle", () => {
     });
   });
 
-  it("contains all indices and data nodes if their lists have several pages", async () => {
+  it("contains all indices and data nodes even if the API paginates them", async () => {
     for (let no = 0; no < 1_001; no += 1) {
       const name = `n${String(no)}`;
       scene.commit(indexCreate(name), nodeRegister(name, { bindAddr: `${name}.invalid` }));
@@ -154,7 +154,7 @@ describe("debug bundle", () => {
   });
 });
 
-it("debug log-level calls each master, and names those that do not answer", async () => {
+it("'debug log-level' names the masters that it could not reach to change their log level", async () => {
   const [nobody = 0] = await freePorts(1);
   const levels = { configured: "info", setFor: () => undefined } as const;
   const loud = new GrpcHarness({ logLevels: levels });
@@ -169,7 +169,7 @@ it("debug log-level calls each master, and names those that do not answer", asyn
   expect(terminal.stdout).toEqual([expect.stringContaining(": debug until")]);
 });
 
-it("a confirmation prompt accepts yes, and treats y or the end of the input as no", async () => {
+it("a confirmation prompt accepts only the full word 'yes', not 'y' or empty input", async () => {
   const output = new PassThrough();
   for (const [input, answer] of [
     ["yes\n", true],

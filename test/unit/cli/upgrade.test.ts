@@ -61,7 +61,7 @@ async function start(): Promise<{
   return { admin, members, selfCheck, run };
 }
 
-it("upgrade finish is rejected while a member is not connected, and names the member", async () => {
+it("'upgrade finish' fails with the name of a master that is not connected", async () => {
   const { run } = await start();
   const waits = "The upgrade is not finished (feature version 1; 2 is available). It waits for m3.";
   expect(await run("member list")).toContain(waits);
@@ -73,7 +73,7 @@ it("upgrade finish is rejected while a member is not connected, and names the me
   expect(refused).toMatchObject({ exit: 1, message });
 });
 
-it("upgrade finish raises the feature version, and a second call changes nothing", async () => {
+it("'upgrade finish' enables the new release's features only once if it is run twice", async () => {
   const { admin, run } = await start();
   admin.view = { ...admin.view, waitsFor: [] };
   expect(await run("member list")).toContain("Run: quidditch-admin upgrade finish");
@@ -87,7 +87,7 @@ it("upgrade finish raises the feature version, and a second call changes nothing
   });
 });
 
-describe("upgrade check", () => {
+describe("the check before stopping a master for an upgrade", () => {
   /** Three members that keep up. */
   async function settled(): Promise<Awaited<ReturnType<typeof start>>> {
     const started = await start();
@@ -104,7 +104,7 @@ describe("upgrade check", () => {
     return `${String(thrown.exit)} ${thrown.message}`;
   }
 
-  it("names the master to stop next, and the order of the others", async () => {
+  it("prints the order in which to stop the masters", async () => {
     const { run } = await settled();
     const text = "m2 can be stopped now; order: m2, m3, m1 (leader)";
     expect(await run("upgrade check")).toBe(text);
@@ -121,7 +121,7 @@ describe("upgrade check", () => {
     });
   });
 
-  it("exits with status 1 and the reasons if stopping the next master is unsafe", async () => {
+  it("fails with the reasons if stopping that master is unsafe", async () => {
     const { run, members, selfCheck } = await settled();
     members.edit(103, { lastContactMs: 60_000 });
     expect(await refusal(run("upgrade check"))).toContain("1 m2 cannot be stopped now:\nm3 does");
@@ -133,7 +133,7 @@ describe("upgrade check", () => {
     expect(await refusal(run("upgrade check m9"))).toContain("1 there is no member m9");
   });
 
-  it("fails and names a master that the leader reaches but the CLI does not", async () => {
+  it("fails if the CLI cannot reach another running master", async () => {
     const { run, members } = await settled();
     const [port = 0] = await freePorts(1);
     members.edit(103, { grpcAddress: `127.0.0.1:${String(port)}` });
@@ -146,7 +146,7 @@ describe("upgrade check", () => {
     expect(await run("upgrade check m3")).toContain("m3 can be stopped now");
   });
 
-  it("with --wait retries through an election until the master can be stopped", async () => {
+  it("keeps retrying during a leader election if --wait is given", async () => {
     const { run, members } = await settled();
     members.edit(103, { lastContactMs: 60_000 });
     members.failures.push(new MasterError("no_leader", "nobody leads"));
@@ -157,21 +157,21 @@ describe("upgrade check", () => {
     expect(members.listedCount).toBeGreaterThanOrEqual(40);
   });
 
-  it("reports what blocks the stop, not a timeout, if --wait exceeds --timeout", async () => {
+  it("reports the obstacle, not a timeout, if --wait is longer than --timeout", async () => {
     const { run, members } = await settled();
     members.edit(103, { lastContactMs: 60_000 });
     const text = await refusal(run("upgrade check m2 --wait 12s --timeout 2s"));
     expect(text).toContain("1 m2 cannot be stopped now:\nm3 does not answer the leader");
   });
 
-  it("fails without waiting if the stop is blocked permanently", async () => {
+  it("fails immediately if too few voters would remain for a quorum", async () => {
     const { run, members } = await settled();
     members.drop(103);
     expect(await refusal(run("upgrade check m2 --wait 10m"))).toContain("Add members first");
     expect(members.listedCount).toBeLessThan(5);
   });
 
-  it("exits with status 1 if there is no leader, and with 75 if no master answers", async () => {
+  it("distinguishes a missing leader from unreachable masters by its exit status", async () => {
     const { run, members } = await settled();
     members.failures.push(new MasterError("no_leader", "nobody leads"));
     expect(await refusal(run("upgrade check"))).toContain(

@@ -31,7 +31,7 @@ async function listed(): Promise<unknown> {
 }
 
 it.each(["?node_names=m2", "?node_ids=102", "/m2", "?node_names=m1"])(
-  "a voting exclusion is rejected if one of three masters is already excluded (%s)",
+  "a request to exclude a second of three masters from voting is rejected (%s)",
   async (second) => {
     expect(await statusOf(`POST ${path}?node_names=m3`)).toBe(200);
     expect(await statusOf(`POST ${path}?node_ids=103`)).toBe(200);
@@ -53,12 +53,12 @@ it("at most one of two concurrent voting exclusions is accepted", async () => {
   expect(await listed()).toHaveLength(acceptedCount);
 });
 
-it("an exclusion that fails on an overlong name does not block the next request", async () => {
+it("a voting exclusion that fails on an overlong node name does not block the next exclusion", async () => {
   expect(await statusOf(`POST ${path}?node_names=m2,${"x".repeat(250)}`)).toBe(400);
   expect(await statusOf(`POST ${path}?node_names=m3`)).toBe(200);
 });
 
-it("the unknown ID or name of an excluded master is _absent_, as in OpenSearch", async () => {
+it("the voting exclusion of an unknown node shows the missing ID or name as '_absent_', as in OpenSearch", async () => {
   await http.sendJson(`POST ${path}?node_names=a`);
   await http.sendJson(`POST ${path}?node_ids=b`);
   expect(await listed()).toEqual([
@@ -76,7 +76,7 @@ it("exclusions do not appear in GET /_cluster/settings", async () => {
 });
 
 it.each([featureVersions.transientSettings - 1, featureVersionMax])(
-  "PUT /_cluster/settings cannot add or remove an exclusion (feature version %i)",
+  "PUT /_cluster/settings cannot add or remove a voting exclusion (cluster at feature version %i)",
   async (featureVersion) => {
     await http.stop();
     http = new HttpHarness(undefined, undefined, { memberAdmin });
@@ -94,6 +94,6 @@ it.each([featureVersions.transientSettings - 1, featureVersionMax])(
   },
 );
 
-it("DELETE of the exclusions rejects ?timeout, as in OpenSearch", async () => {
+it("DELETE /_cluster/voting_config_exclusions rejects the timeout parameter, as in OpenSearch", async () => {
   expect(await statusOf(`DELETE ${path}?timeout=5s`)).toBe(400);
 });

@@ -136,7 +136,7 @@ describe("backup files", () => {
     }
   });
 
-  it("a backup appears only when complete, and never overwrites an existing file", async () => {
+  it("a failed backup neither leaves a partial file nor overwrites an existing one", async () => {
     const pieces = backupOf(stateOf("c1"), 1_000);
     const path = `${folder}/mine`;
     const full = emptyFolder();
@@ -160,7 +160,7 @@ describe("backup files", () => {
     expect(bytesAt(disk, path)).toEqual(before);
   });
 
-  it("pruning deletes the oldest backups, unless damaged or from another cluster", async () => {
+  it("pruning deletes the oldest backups, except those that are damaged or from another cluster", async () => {
     const disk = emptyFolder();
     const [own, other] = [stateOf("c1"), stateOf("c2")];
     const at = (version: number, cluster = own): ReadBackupResponse__Output[] =>
@@ -192,7 +192,7 @@ describe("backup files", () => {
     expect((await removeOldBackups(disk, folder, kept)).removed).toEqual([]);
   });
 
-  it("pruning keeps new backups after a restore, although their versions are lower", async () => {
+  it("pruning keeps backups taken after a restore, although older backups have higher cluster state versions", async () => {
     const disk = emptyFolder();
     const state = stateOf("c1", 0);
     const keptAfter = async (version: number): Promise<number[]> => {
@@ -209,7 +209,7 @@ describe("backup files", () => {
     expect(await keptAfter(140)).toEqual([120, 130, 140]);
   });
 
-  it("pruning keeps the backup just written, even if another has a higher version", async () => {
+  it("pruning keeps the backup just written, even if another has a higher cluster state version", async () => {
     const disk = emptyFolder();
     const state = stateOf("c1", 0);
     for (const version of [100, 102, 101]) {
@@ -277,7 +277,7 @@ describe("backup restore", () => {
     ["a directory", { directory: "/copy" }, true, " /copy"],
     ["--new-uuid", { directory: "/copy", isCopy: true }, true, " /copy --new-uuid"],
     ["--endpoint", {}, false, " --endpoint m1:9301 --endpoint m2:9301"],
-  ])("suggests runuser to the wrong OS user (given %s)", async (_, options, isLocal, rest) => {
+  ])("called with %s by the wrong OS user prints the same command with 'runuser'", async (_, options, isLocal, rest) => {
     const done = restore(emptyFolder(), options, { owner: "q", connection: { isLocal } });
     await expect(done).rejects.toThrow(
       new RegExp(`runuser -u q -- quidditch-admin backup restore ${path}${rest}$`),
@@ -285,7 +285,7 @@ describe("backup restore", () => {
   });
 
   it.each([false, true])(
-    "can be repeated after any failed write (--new-uuid: %s)",
+    "can be repeated after any failed disk write (option --new-uuid=%s)",
     async (isCopy) => {
       const { disk: saved } = await create(emptyFolder(), path, backupOf(stateOf("c1", 1), 1_000));
       const whole = saved.restart();
@@ -303,8 +303,8 @@ describe("backup restore", () => {
   );
 });
 
-describe("state export", () => {
-  it("prints each record under its name, without the hashes of secrets", async () => {
+describe("the JSON export of a backup's cluster state", () => {
+  it("omits the hashes of access tokens from the records", async () => {
     const cluster = StateFixture.withNodes(1);
     const hash = "0123456789abcdef".repeat(4);
     cluster.upgrade();

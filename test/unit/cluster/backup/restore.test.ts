@@ -133,9 +133,9 @@ function names(members: SimCluster, at: number): string[] {
   return [...members.plane(at).local().state.indices.keys()].sort();
 }
 
-describe("a restore that was killed", { timeout }, () => {
+describe("an interrupted restore", { timeout }, () => {
   it.each(["", "/*", "/*/snapshots", "/*/snapshots/*"])(
-    "blocks the master's start until it is repeated (path not yet created: set-aside%s)",
+    "must be repeated before the master can start (killed before creating 'set-aside%s' in the data directory)",
     async (pattern) => {
       const members = await formed(1);
       await backUp(members, 0);
@@ -157,7 +157,7 @@ describe("a restore that was killed", { timeout }, () => {
   );
 });
 
-describe("two restores at the same time", { timeout }, () => {
+describe("two concurrent restores into the same data directory", { timeout }, () => {
   it("end with one success and one error", async () => {
     const members = await formed(1);
     await backUp(members, 0);
@@ -174,8 +174,8 @@ describe("two restores at the same time", { timeout }, () => {
   });
 });
 
-describe("a cluster whose masters all lost their data", { timeout }, () => {
-  it("is restored on one master, and the others join with empty data directories", async () => {
+describe("a cluster with a backup", { timeout }, () => {
+  it("recovers from the loss of all disks by restoring one master, which the others join", async () => {
     const members = await formed();
     const before = members.plane(2).local().state;
     await backUp(members, 2);
@@ -204,7 +204,7 @@ describe("a cluster whose masters all lost their data", { timeout }, () => {
     expect(names(members, 2)).toEqual(["first", "second", "third"]);
   });
 
-  it("is not restored while an old master with newer data answers", async () => {
+  it("is not rolled back by a restore while a master with newer data is reachable", async () => {
     const members = await formed();
     await backUp(members, 0);
     await createIndexAt(members, 0, "later");
@@ -248,7 +248,7 @@ describe("a cluster whose masters all lost their data", { timeout }, () => {
   });
 });
 
-describe("a restored cluster", { timeout }, () => {
+describe("a cluster that was restored from a backup", { timeout }, () => {
   /** Restores the backup on a new machine at place 5, under the name of the first master. */
   async function restoreElsewhere(members: SimCluster): Promise<void> {
     const master = { dataDir: members.paths(5).directory, nodeId: "m1" };
@@ -257,7 +257,7 @@ describe("a restored cluster", { timeout }, () => {
     await members.leader([5]);
   }
 
-  it.each([1, 3])("makes old masters exit on their return (old cluster size: %i)", async (size) => {
+  it.each([1, 3])("makes the masters of the original %i-master cluster exit if they return", async (size) => {
     const members = await formed(size);
     await backUp(members, 0);
     for (const at of members.members) await members.stop(at);
@@ -276,7 +276,7 @@ describe("a restored cluster", { timeout }, () => {
     await createIndexAt(members, 5, "third");
   });
 
-  it("reports a master from before the restore that connects with release 0.5", async () => {
+  it("reports a returning master of the original cluster, even one on an old release", async () => {
     const members = await formed(3);
     const old = { memberId: members.idOf(1), nodeId: "m2", address: members.addressOf(1) };
     await backUp(members, 0);
@@ -288,7 +288,7 @@ describe("a restored cluster", { timeout }, () => {
     ]);
   });
 
-  it("is replaced by a later restore of the same backup", async () => {
+  it("shuts down if it meets a later restore of that backup", async () => {
     const members = await formed(1);
     await backUp(members, 0);
     await members.stop(0);
@@ -309,7 +309,7 @@ describe("a restored cluster", { timeout }, () => {
     await createIndexAt(members, 0, "fourth");
   });
 
-  it("can add a second master on which the same backup was restored", async () => {
+  it("admits a second master that was restored from the same backup", async () => {
     const members = await formed();
     await backUp(members, 0);
     for (const at of members.members) await members.stop(at);
@@ -347,8 +347,8 @@ describe("a restored cluster", { timeout }, () => {
   });
 });
 
-describe("a backup of a cluster in Kubernetes mode", { timeout }, () => {
-  it("is restored without the Raft members from before the move to Kubernetes", async () => {
+describe("a backup of a cluster that stores its state in Kubernetes", { timeout }, () => {
+  it("is restored without the cluster's former Raft members", async () => {
     const source = await formed();
     const state = assertDefined(source.member(0).running, "it runs").machine.state;
     const there = { ...state.cluster, home: "kubernetes" as const };
@@ -388,7 +388,7 @@ describe("a backup of a cluster in Kubernetes mode", { timeout }, () => {
 });
 
 describe("backup restore", { timeout }, () => {
-  it("fails on a non-empty directory, running master, wrong OS user or missing file", async () => {
+  it("is rejected for a non-empty data directory, a running master, the wrong OS user or a missing backup file", async () => {
     const members = await formed();
     const path = await backUp(members, 0);
     const { clusterUuid } = members.member(0);
@@ -435,7 +435,7 @@ describe("backup restore", { timeout }, () => {
 });
 
 describe("the content of a backup", { timeout }, () => {
-  it("is one consistent state version, even during concurrent writes", async () => {
+  it("is a single version of the cluster state, even during concurrent writes", async () => {
     const members = await formed();
     await members.waitForAgreement();
     const { state } = members.plane(0).local();
