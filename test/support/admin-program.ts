@@ -11,8 +11,8 @@ export interface AdminRun {
   readonly stderr: string;
 }
 
-/** A process of quidditch-admin that may still be running. */
 export interface StartedAdmin {
+  /** Resolves when the process has ended, whatever its exit status. */
   readonly done: Promise<AdminRun>;
   /** Standard output so far. */
   stdout(): string;

@@ -41,15 +41,15 @@ export class AllocationClient {
     return this.#client.WatchDrain({ node_id: nodeId });
   }
 
-  /** Returns the shard history (assignments, moves) after a state version, oldest entry first. */
-  async movesSince(version: number): Promise<MoveEntry__Output[]> {
+  /** Returns the assignments and moves after this version of the cluster state, oldest first. */
+  async movesSince(sinceVersion: number): Promise<MoveEntry__Output[]> {
     const moves: MoveEntry__Output[] = [];
-    let token = "";
+    let pageToken = "";
     do {
-      const page = await this.#movesPage(version, token);
+      const page = await this.#movesPage(sinceVersion, pageToken);
       moves.push(...page.moves);
-      token = page.next_page_token;
-    } while (token !== "");
+      pageToken = page.next_page_token;
+    } while (pageToken !== "");
     return moves;
   }
 
@@ -64,8 +64,8 @@ export class AllocationClient {
     this.#client.close();
   }
 
-  #movesPage(version: number, token: string): Promise<ListMovesResponse__Output> {
-    const request = { since_version: version, page_token: token };
+  #movesPage(sinceVersion: number, pageToken: string): Promise<ListMovesResponse__Output> {
+    const request = { since_version: sinceVersion, page_token: pageToken };
     return unary<ListMovesResponse__Output>((deadline, callback) => {
       this.#client.ListMoves(request, { deadline }, callback);
     });

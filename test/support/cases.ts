@@ -1,20 +1,19 @@
-/** Scales a test file to the kind of run: which scenarios run, and how many random cases. */
+/** Lets a test choose its scenarios and its number of random cases by how `npm test` was called. */
 
-/** `fast` in `npm test`, `all` with the flag `--all`, and `long` with the flag `--long`. */
+/** `fast` by default, `all` with `--all`, `named` with file arguments, and `long` with `--long`. */
 const runKind = globalThis.process.env["TEST_PART"];
 
-/** True with `npm test -- --long`. */
 export const isLongRun: boolean = runKind === "long";
 
 /**
- * False in `npm test` and `npm test -- --all`, which skip each slow scenario that a faster test
- * also covers. A comment on each such scenario names the faster test.
+ * True with `--long`, or if the command line names test files. Other runs of `npm test` skip each
+ * slow scenario that a faster test also covers. A comment on the scenario names the faster test.
  */
 export const runsSlowScenarios: boolean = runKind !== "fast" && runKind !== "all";
 
 /**
  * Selects the number of random cases: `fast` in `npm test`, `long` in `npm test -- --long`, and
- * otherwise `all`. Not for tests which assert that their cases cover every kind of event.
+ * otherwise `all`. Do not use it if the test needs many cases to pass, as for a coverage check.
  */
 export function casesCount(counts: {
   readonly fast?: number;

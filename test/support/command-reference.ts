@@ -20,7 +20,7 @@ const connectionFlags: readonly FlagName[] = [
   "timeout",
 ];
 
-/** Keeps the introduction of the page, and replaces the rest. @throws if the heading is missing */
+/** Regenerates the text `page` from the heading "Connection flags" on. @throws if it is missing */
 export async function commandReference(page: string): Promise<string> {
   return withGeneratedPart(page, [
     "## Connection flags",
@@ -40,24 +40,24 @@ function groupRow(group: GroupName): string[] {
 }
 
 function commandBlocks(command: Command): string[] {
-  const { summary, details, flags, forms, exitStatusText } = command;
+  const { summary, details, flags, forms: outputFormats, exitStatusText } = command;
   const [usage = ""] = helpText(command).split("\n", 1);
-  // An empty line of the details separates two paragraphs.
-  const paragraphs = details.map((line) => line || "\n").join(" ");
+  // Joins the lines of `details`. An empty one becomes "\n", which separates paragraphs below.
+  const detailsText = details.map((line) => line || "\n").join(" ");
   const hasConnectionFlags = connectionFlags.every((name) => flags.includes(name));
-  // Shared flags are described once. A command repeats one only if it has a different help text.
+  // A command's table omits `--json` and the connection flags, unless it overrides their help.
   const isShared = (name: FlagName): boolean =>
     (name === "json" || (hasConnectionFlags && connectionFlags.includes(name))) &&
     flagRow(name, command).join() === flagRow(name).join();
   const specificFlags = flags.filter((name) => !isShared(name));
   const notes = [
     ...(hasConnectionFlags ? ["Accepts the [connection flags](#connection-flags)."] : []),
-    ...(flags.includes("json") ? [`Output formats: ${forms.join(", ")}.`] : []),
+    ...(flags.includes("json") ? [`Output formats: ${outputFormats.join(", ")}.`] : []),
   ];
   return [
     `### ${callOf(command)}`,
     `\`${usage.replace("usage: ", "")}\``,
-    ...`${summary}. ${paragraphs}`.split("\n").map((text) => markdownOf(text.trim())),
+    ...`${summary}. ${detailsText}`.split("\n").map((text) => markdownOf(text.trim())),
     ...(specificFlags.length === 0 ? [] : [flagTable(specificFlags, command)]),
     notes.join(" "),
     ...(exitStatusText === "" ? [] : [`Exit status: ${markdownOf(exitStatusText)}.`]),
@@ -72,6 +72,6 @@ function flagTable(names: readonly FlagName[], command?: Command): string {
 }
 
 function flagRow(name: FlagName, command?: Command): string[] {
-  const { value, text } = flagOf(name, command);
-  return [value === undefined ? `\`--${name}\`` : `\`--${name} ${value}\``, markdownOf(text)];
+  const { value, text: help } = flagOf(name, command);
+  return [value === undefined ? `\`--${name}\`` : `\`--${name} ${value}\``, markdownOf(help)];
 }

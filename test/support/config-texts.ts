@@ -11,7 +11,7 @@ import { topics } from "../../src/config/settings.js";
 import { allSettings as nodeSettings } from "../../src/sqlite-node/config/node-config.js";
 import { tableOf } from "./markdown.js";
 
-/** Regenerates the tables of the page. @throws if one of the headings has no table */
+/** Takes and returns the text of docs/configuration.md. @throws if a heading has no table */
 export async function configurationPage(page: string): Promise<string> {
   const tables = new Map([
     ...topics.map((topic) => [topic.title, topicTable(topic)] as const),
@@ -30,33 +30,33 @@ export async function configurationPage(page: string): Promise<string> {
 }
 
 /** Keeps the first paragraph of config/master.yml, and generates the rest. */
-export function masterSampleFile(file: string): string {
-  const [head = ""] = file.split("\n\n", 1);
+export function masterSampleFile(oldText: string): string {
+  const [head = ""] = oldText.split("\n\n", 1);
   return `${[head, ...topics.map(topicLines)].join("\n\n")}\n`;
 }
 
 /** Keeps the first paragraph of config/node.yml, and generates the rest. */
-export function nodeSampleFile(file: string): string {
-  const [head = ""] = file.split("\n\n", 1);
+export function nodeSampleFile(oldText: string): string {
+  const [head = ""] = oldText.split("\n\n", 1);
   return `${[head, ...nodeSettings.map(settingLines)].join("\n\n")}\n`;
 }
 
 const settingColumns = ["setting", "meaning", "takes", "default"];
 
 function topicTable({ settings }: Topic): string {
-  const rows = settings.map((row) => [...settingCells(row), row.isReloaded ? "reload" : "restart"]);
+  const rows = settings.map((one) => [...settingCells(one), one.isReloaded ? "reload" : "restart"]);
   return tableOf([...settingColumns, "changes with"], rows);
 }
 
 function settingCells(setting: AnySetting): readonly string[] {
   const { flag, env, parse } = setting;
   const names = [labelOf(setting), ...(flag === undefined ? [] : [`--${flag}`]), env[0] ?? ""];
-  const value = defaultText(setting);
+  const defaultValue = defaultText(setting);
   return [
     names.map((name) => `\`${name}\``).join("<br>"),
     descriptionOf(setting),
     parse.allowed,
-    value === undefined ? (setting.without ?? "-") : `\`${value}\``,
+    defaultValue === undefined ? (setting.without ?? "-") : `\`${defaultValue}\``,
   ];
 }
 
@@ -80,19 +80,20 @@ function topicLines({ title, settings }: Topic): string {
 }
 
 function settingLines(setting: AnySetting): string {
+  // `without` describes in words what happens if a setting without a default value is not set.
   const { without: ifUnset } = setting;
   const defaultNote = ifUnset === "required" ? " Required." : ` Default: ${ifUnset ?? ""}.`;
   const text = `${descriptionOf(setting)}${ifUnset === undefined ? "" : defaultNote}`;
   const value = setting.example ?? defaultText(setting) ?? "";
-  return `${commentOf(text)}\n#${labelOf(setting)}: ${value}`;
+  return `${yamlCommentOf(text)}\n#${labelOf(setting)}: ${value}`;
 }
 
-function descriptionOf({ help, more }: AnySetting): string {
+function descriptionOf({ help, more: details }: AnySetting): string {
   const first = `${capitalized(help)}.`;
-  return more === undefined ? first : `${first} ${more}`;
+  return details === undefined ? first : `${first} ${details}`;
 }
 
-function commentOf(text: string): string {
+function yamlCommentOf(text: string): string {
   const lines = wrapped(text.replaceAll("`", "").split(" "), 100 - "# ".length);
   return lines.map((line) => `# ${line}`).join("\n");
 }

@@ -1,7 +1,7 @@
 /**
- * The HTTP requests of two OpenSearch dashboards, elasticvue 1 and cerebro 0.9, with the response
- * fields that they read. An end-to-end test replays them in order. `made` is the name of the index
- * that the requests create.
+ * The HTTP requests of two web UIs for OpenSearch, elasticvue 1 and cerebro 0.9, with the response
+ * fields that they read. An end-to-end test replays them in order. The requests create an index
+ * and a template, both with the name `made`.
  */
 
 type FieldType = "string" | "number" | "object" | "boolean" | "string or null";
@@ -201,7 +201,7 @@ export const dashboardCalls: Readonly<Record<string, readonly DashboardCall[]>> 
   cerebro,
 };
 
-/** Sends a request as the dashboards do. Returns a line for each problem. */
+/** Sends a request as the dashboards do. Returns a message for each wrong status or field type. */
 export async function replayDashboardCall(
   url: string,
   call: DashboardCall,
@@ -213,9 +213,9 @@ export async function replayDashboardCall(
   const response = await fetch(`${url}${path}`, { method, headers, ...bodyOption });
   const text = await response.text();
   if (response.status !== status) return [`${request}: status ${String(response.status)}: ${text}`];
-  const value: unknown = text === "" ? undefined : JSON.parse(text);
+  const json: unknown = text === "" ? undefined : JSON.parse(text);
   return Object.entries(fields).flatMap(([field, type]) => {
-    const found = valuesAt(value, partsOf(field));
+    const found = valuesAt(json, partsOf(field));
     const wrong = found.filter((item) => !hasType(item, type));
     const wrongTexts = found.length === 0 ? ["nothing"] : wrong.map((item) => JSON.stringify(item));
     return wrongTexts.map((item) => `${request}: ${field} is ${item}, not a ${type}`);
@@ -227,7 +227,7 @@ function hasType(value: unknown, type: FieldType): boolean {
   return typeof value === type && value !== null;
 }
 
-/** Splits a path at its dots. The `_cat` column `node.role` stays one key. */
+/** Splits a path at its dots. The `_cat` column `node.role` is one key that contains a dot. */
 function partsOf(field: string): readonly string[] {
   const [first = "", ...others] = field.split(".");
   return field.startsWith("*.node.") ? [first, others.join(".")] : [first, ...others];

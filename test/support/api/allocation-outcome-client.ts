@@ -14,7 +14,7 @@ import {
 import type { WatchDrainResponse__Output } from "../../../src/generated/quidditch/master/WatchDrainResponse.js";
 
 interface CallOptions {
-  /** Timeout of the call. Default: none. */
+  /** Time from the start of the call to its deadline. Default: no deadline. */
   readonly deadlineMs?: number;
   readonly metadata?: Metadata;
 }
@@ -30,7 +30,7 @@ export interface WatchedDrain {
   readonly events: WatchDrainResponse__Output[];
   /** Resolves with undefined if the stream ended without an error. */
   readonly ended: Promise<ServiceError | undefined>;
-  /** Resolves when `count` events have arrived, or the stream has ended. */
+  /** Resolves when `count` events have arrived, or the stream has ended. One caller at a time. */
   until(count: number): Promise<void>;
   cancel(): void;
 }
@@ -42,6 +42,7 @@ export class AllocationOutcomeClient {
     this.#client = new wire.AllocationAdmin(
       `127.0.0.1:${String(port)}`,
       credentials.createInsecure(),
+      // Prevents gRPC from sharing a connection with other clients in this process.
       { "grpc.use_local_subchannel_pool": 1 },
     );
   }

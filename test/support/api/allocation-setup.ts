@@ -1,6 +1,6 @@
 /**
- * Sets up nodes, indices and shard copies in the state of a fake control plane, for API tests. A
- * `slot` is the number of a copy within its shard. The first primary has slot 0.
+ * Commits nodes, indices and shard copies to a `FakeControlPlane` (the cluster state without Raft).
+ * For API tests. A `slot` is the number of a copy within its shard. The initial primary has slot 0.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
@@ -16,7 +16,7 @@ import { indexCreate, nodeRegister } from "../state/commands.js";
 import type { PartialAssignment } from "../state/state-fixture.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
-/** Each method that takes an index `name` acts on shard 0 of that index. */
+/** Each method that takes the `name` of an index acts on shard 0 of that index. */
 export class AllocationSetup {
   readonly #controlPlane: FakeControlPlane;
   #idsCount = 0;
@@ -25,7 +25,7 @@ export class AllocationSetup {
     this.#controlPlane = controlPlane;
   }
 
-  /** Commits commands that must be accepted. */
+  /** Fails if the state machine rejects a command. */
   commit(...commands: readonly Command[]): void {
     for (const command of commands) this.#controlPlane.accept(command);
   }
@@ -71,7 +71,6 @@ export class AllocationSetup {
     this.commit({ kind: "shard.started", items: [item] });
   }
 
-  /** Moves a copy to another node, and completes the move. */
   moveCopy(name: string, fromNode: string, toNode: string): void {
     this.start(name, this.startMove(name, fromNode, toNode));
   }
@@ -85,7 +84,7 @@ export class AllocationSetup {
     const allocationId = this.#newAllocationId();
     this.#commitAssignment(name, { action: "relocate", slot, nodeId: toNode, allocationId });
     const target = this.shard(name).copies.find((copy) => copy.allocationId === allocationId);
-    return assertDefined(target, "the copy that arrives").slot;
+    return assertDefined(target, "the target copy of the move").slot;
   }
 
   fail(name: string, slot: number): void {
@@ -95,7 +94,7 @@ export class AllocationSetup {
     this.commit({ kind: "shard.failed", epoch: 0, items: [item] });
   }
 
-  /** Sets a node's status, as the leader does. Default: offline, because heartbeats stopped. */
+  /** Commits the leader's verdict on a node's health. Default: offline, as heartbeats stopped. */
   loseNode(
     nodeId: string,
     verdict: Pick<NodeVerdict, "status" | "reason"> = { status: "offline", reason: "silent" },
@@ -119,9 +118,9 @@ export class AllocationSetup {
     return this.shard(name).copies.map(({ role, state, nodeId }) => `${role} ${state} ${nodeId}`);
   }
 
-  #commitAssignment(name: string, decision: PartialAssignment): void {
+  #commitAssignment(name: string, partial: PartialAssignment): void {
     const expectedShardVersion = this.shard(name).version;
-    const assignment: Assignment = { ...this.#refOf(name), expectedShardVersion, ...decision };
+    const assignment: Assignment = { ...this.#refOf(name), expectedShardVersion, ...partial };
     this.commit({
       kind: "shard.assign",
       epoch: 0,

@@ -1,5 +1,5 @@
 /**
- * Calls the real handlers of one master's three gRPC services as functions, in virtual time.
+ * Calls the real gRPC handlers of one master as plain functions, in virtual time.
  * Simulated clients and data nodes get the behaviour of the API without gRPC. Watches are not
  * supported, because they are streams.
  */
@@ -31,13 +31,12 @@ import type { NetworkCall } from "../devnode/node-network.js";
 export interface DirectServiceDeps extends Omit<ServerDeps, "whatIf" | "self"> {
   /** Host name that this master advertises. */
   readonly advertiseHost: string;
-  /** Version of the program that this master reports. */
+  /** Software version that this master reports. */
   readonly release?: string;
-  /** Sends a call to the leader at `address`, marked as `forwarded`. The promise may hang. */
+  /** Delivers a call to the leader at `address`. The promise may never settle. */
   readonly forwardToLeader: (call: CallToLeader, address: string) => Promise<object>;
 }
 
-/** A call that is forwarded to another master. */
 export type CallToLeader = Omit<NetworkCall, "to">;
 
 export interface DirectCaller {
@@ -47,7 +46,7 @@ export interface DirectCaller {
   readonly signal: CancelSignal;
   /** Time until the caller's deadline. Absent or Infinity if it has none. */
   readonly deadlineMs?: number;
-  /** True for a heartbeat that another master forwarded. */
+  /** True if the caller is a master that forwards the heartbeat of a data node. */
   readonly forwarded?: boolean;
 }
 
@@ -56,19 +55,19 @@ export type DirectCall = (method: string, request: object, caller: DirectCaller)
 
 type Handler = (call: object, done: (error: ServiceError | null, value?: object) => void) => void;
 
-/** Returns the function that calls the handlers of one simulated master. Needs no cleanup. */
+/** Creates the handlers of one simulated master. There is nothing to close afterwards. */
 export function createDirectService(options: DirectServiceDeps): DirectCall {
   const self = { nodeId: "", version: options.release ?? "", grpcAddress: "", httpAddress: "" };
   const deps = { ...options, whatIf: inlineWhatIf, self: { ...self, dataDirectory: undefined } };
   // This server never stops, and sends large responses without delay.
   const serverState = { stopping: false, largeResponses: { waitToSend: () => undefined } };
-  const fragments = new Fragments();
+  const encodedRecords = new Fragments();
   const reader = new Reader(deps, () => {
     deps.metrics.staleRead();
   });
-  const forwarder = {
+  const heartbeatForwarder = {
     forward: (request: object, address: string): void => {
-      if (address === "") return;
+      if (address === "") return; // The leader's address is unknown.
       const { signal } = new AbortController();
       const call = { method: "NodeHeartbeat", request, deadlineMs: heartbeatForwardMs, signal };
       // Errors are ignored, because the node soon sends another heartbeat.
@@ -77,12 +76,12 @@ export function createDirectService(options: DirectServiceDeps): DirectCall {
   };
   const handlerDeps = {
     ...withSharedCalls({ ...deps, reader }, leaderLinkOf(deps)),
-    fragments,
-    forwarder,
+    fragments: encodedRecords,
+    forwarder: heartbeatForwarder,
     lateCapabilities: new LateCapabilities(),
     watches: new Watches(deps, serverState),
     admission: new Admission({ plainRoles: ["admin"] }),
-    responses: new StateResponses({ ...deps, fragments }),
+    responses: new StateResponses({ ...deps, fragments: encodedRecords }),
   };
   const drains = new DrainWatches(handlerDeps, serverState);
   const handlers = serviceImplementation({ ...handlerDeps, drains }, serverState);
@@ -96,7 +95,7 @@ export function createDirectService(options: DirectServiceDeps): DirectCall {
         if (error === null && value !== undefined) {
           resolve(receivedResponse(methodDefinitions, method, value));
         } else {
-          const { code = status.UNKNOWN, details = "neither answer nor error" } = error ?? {};
+          const { code = status.UNKNOWN, details = "neither response nor error" } = error ?? {};
           reject(Object.assign(new CallError(code, details), { metadata: error?.metadata }));
         }
       });

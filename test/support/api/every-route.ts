@@ -1,7 +1,7 @@
 /**
- * Requests every route of the OpenAPI document once, reads before writes. The server uses a fake
- * control plane with indices, recovering copies and templates. Tests compare the responses with
- * schemas.
+ * Starts a master's HTTP server, and requests each route of its OpenAPI document once, GET routes
+ * first. The cluster state has an index, a recovering replica and templates. Tests validate the
+ * responses against schemas.
  */
 import { HttpHarness } from "./http-harness.js";
 import { assignCopy, startPrimary } from "./start-primary.js";
@@ -37,7 +37,7 @@ interface ResponseSchema {
 /** Body of the index template `t1`, which is composed of the component template `part`. */
 const template = { index_patterns: ["x*"], composed_of: ["part"], priority: 3 };
 
-/** Default values of path parameters. */
+/** Values for the path parameters of GET routes. The index `logs` has the alias `all`. */
 const parameterValues: Readonly<Record<string, string>> = {
   index: "logs",
   name: "all",
@@ -73,7 +73,7 @@ const readPaths: Readonly<Record<string, string>> = {
 const mapping = { properties: { at: { type: "date" } } };
 const actions = [{ add: { index: "logs", alias: "more" } }, { remove_index: { index: "gone" } }];
 
-/** All requests except GET, in the order in which they must be sent. */
+/** All requests except GET. Order matters: later ones use what earlier ones have created. */
 const writes: readonly (readonly [route: string, path: string, body?: object])[] = [
   ["PUT /{index}", "/gone?wait_for_active_shards=0", { mappings: mapping }],
   ["POST /_aliases", "/_aliases", { actions }],
@@ -189,11 +189,12 @@ export async function requestEveryRoute(): Promise<{
   };
   try {
     const awareness = "cluster.routing.allocation.awareness";
-    const zones = {
+    const zoneSettings = {
       [`${awareness}.attributes`]: "zone",
       [`${awareness}.force.zone.values`]: "a,b",
     };
-    server.controlPlane.accept({ kind: "cluster.settings", changes: zones });
+    server.controlPlane.accept({ kind: "cluster.settings", changes: zoneSettings });
+    // The setup discards the responses, so its `route` arguments contain only the method.
     await send("PUT ", "/_component_template/part", { template: { settings: {} } });
     await send("PUT ", "/_index_template/t1", template);
     await send("PUT ", "/_template/old", { index_patterns: ["y*"] });

@@ -1,6 +1,6 @@
 /**
- * Fakes the queries with which the API reads the leader's data about nodes and shards. A test sets
- * the results. `view` returns the cluster state, but only while `FakeControlPlane` is the leader.
+ * Fakes the API's access to what only the leader holds in memory: node statistics, shard reports
+ * and planned moves. Tests set the results in public fields. Followers get no `view` of the state.
  */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import type { UpcomingMoves } from "../../../src/placement/explain/explain.js";
@@ -16,17 +16,16 @@ import { type PendingMoves, noMoves } from "../../../src/data-nodes/allocation/p
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
 export class FakeLeaderQueries implements LeaderQueries {
-  /** Overrides fields in the result of `leaderStats`. */
   statsOverrides: Partial<LeaderStats> = {};
   plannedMoves: PendingMoves = noMoves;
   readonly statsByNode: Map<string, ReportedNodeStats> = new Map<string, ReportedNodeStats>();
-  /** Recovered bytes by node and shard, such as `n1 logs/0`. */
+  /** Bytes that each recovery has copied. Keys name the node and the shard: `n1 logs/0`. */
   readonly recoveredByCopy: Map<string, number> = new Map<string, number>();
   /** Reported copies by node ID and shard (`logs/0`). Nodes without an entry sent no report. */
   readonly copiesByNode: Map<string, Readonly<Record<string, readonly NodeReportedCopy[]>>> =
     new Map();
   viewReadsCount = 0;
-  /** Number of upcoming calls of `view` that return undefined, as just after an election. */
+  /** Number of further calls for which `view` returns undefined, as on a newly elected leader. */
   missingViewsCount = 0;
   readonly #controlPlane: FakeControlPlane;
 
@@ -40,8 +39,8 @@ export class FakeLeaderQueries implements LeaderQueries {
       this.missingViewsCount -= 1;
       return undefined;
     }
-    const { isSelf } = this.#controlPlane.leaderView;
-    return isSelf ? new ClusterView(this.#controlPlane.state, 0) : undefined;
+    const { isSelf: isLeader } = this.#controlPlane.leaderView;
+    return isLeader ? new ClusterView(this.#controlPlane.state, 0) : undefined;
   }
 
   moves(): UpcomingMoves {

@@ -1,6 +1,6 @@
 /**
- * Fakes `MemberAdmin`, which lists and changes the Raft members, on the leader m1 of the members
- * m1, m2 and m3. A test decides when a learner catches up, and how the next call fails.
+ * Fakes `MemberAdmin`, which lists and changes the Raft members. The members are m1 (the leader),
+ * m2 and m3. A test decides when a learner catches up, and how the next call fails.
  */
 import { MasterError } from "../../../src/base/errors.js";
 import type {
@@ -25,8 +25,8 @@ function memberView(
     grpcAddress: `${nodeId}:9301`,
     suffrage: "voter",
     isLeader: false,
-    promotes: false,
-    replaces: 0,
+    promotes: false, // True for a learner that becomes a voter once it has caught up.
+    replaces: 0, // ID of the member that is removed at that promotion, or 0 for none.
     term: 7,
     lastLogIndex: 120,
     commitLogIndex: 119,
@@ -40,7 +40,7 @@ function memberView(
 export class FakeMemberAdmin implements MemberAdmin {
   view: MembersView = {
     clusterUuid: "cluster-uuid",
-    epoch: 7,
+    epoch: 7, // The leader's Raft term.
     members: [
       memberView(101, "m1", { isLeader: true }),
       memberView(102, "m2"),
@@ -56,7 +56,7 @@ export class FakeMemberAdmin implements MemberAdmin {
   readonly options: CallOptions[] = [];
   /** If false, `known` returns undefined, as on a master that has not joined a cluster. */
   isInCluster = true;
-  /** Number of calls of `members`. */
+  /** Number of calls of `members` so far. */
   listedCount = 0;
   /** Called before `members` returns its result, so that a test can advance the time. */
   onList: () => void = () => undefined;
@@ -71,7 +71,7 @@ export class FakeMemberAdmin implements MemberAdmin {
     return Promise.resolve(this.view);
   }
 
-  /** Returns m1's local view of the members. Unlike `members`, this call never fails. */
+  /** Returns the members as m1 knows them locally. Unlike `members`, this call never fails. */
   known(): MembersView | undefined {
     return this.isInCluster ? { ...this.view, seenBy: "m1" } : undefined;
   }
@@ -92,7 +92,7 @@ export class FakeMemberAdmin implements MemberAdmin {
     this.view = { ...this.view, members };
   }
 
-  /** Makes a learner a voter. If `replaces` names a member (is not 0), removes that member. */
+  /** Makes a learner a voter. Also removes the member that it `replaces`, if there is one. */
   promoteCaughtUp(memberId: number): void {
     const { replaces } = this.#memberOrThrow(memberId);
     this.edit(memberId, { suffrage: "voter", promotes: false, replaces: 0, lagEntriesCount: 0 });
@@ -136,14 +136,14 @@ export class FakeMemberAdmin implements MemberAdmin {
     const memberId = this.#nextMemberId;
     this.#nextMemberId += 1;
     const host = peerAddress.replace(/:.*/, "");
-    const joined = memberView(memberId, host, {
+    const learner = memberView(memberId, host, {
       peerAddress,
       grpcAddress: "",
       suffrage: "learner",
       lagEntriesCount: 100,
       ...overrides,
     });
-    this.view = { ...this.view, members: [...this.view.members, joined] };
+    this.view = { ...this.view, members: [...this.view.members, learner] };
     return memberId;
   }
 

@@ -1,6 +1,6 @@
 /**
- * A master's real gRPC server with a fake control plane, and a real gRPC client, on loopback.
- * `testDeps` creates the server's fake dependencies, which the HTTP tests also use.
+ * A master's real gRPC server and a real client, on loopback. `FakeControlPlane` stands in for Raft
+ * and holds the cluster state. The HTTP tests also use the server's fake dependencies, `testDeps`.
  */
 import { type ClientReadableStream, credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
 
@@ -49,13 +49,12 @@ export interface Outcome<T> {
   readonly trailer: Metadata;
 }
 
-/** Fakes the leader's controller, which tracks the data nodes. Records the server's calls. */
+/** Fakes the part of the leader that tracks data nodes. Records the calls from the gRPC server. */
 export class FakeNodeReports {
   readonly heartbeats: { readonly nodeId: string; readonly stats: ReportedStats }[] = [];
   readonly registrationChecks: { readonly nodeId: string; readonly address: NodeAddress }[] = [];
   readonly lastSeen: Map<string, number> = new Map<string, number>();
   allowsRegistration: boolean = true;
-  /** Nodes that respond to a probe. */
   readonly respondingNodes: Set<string> = new Set<string>();
   reportedShards: readonly ReportedShardStats[] = [
     { indexName: "logs", shard: 0, docsCount: 5, sizeBytes: 700 },
@@ -84,7 +83,6 @@ export class FakeNodeReports {
   }
 }
 
-/** A logger that validates and records its lines. */
 export class FakeLog implements Logger {
   readonly lines: { readonly level: string; readonly fields: LogFields }[] = [];
   readonly error: Logger["error"] = this.#recorder("error");
@@ -118,7 +116,7 @@ export function testDeps(
   } {
   const metrics = createMetrics();
   let idsCount = 0;
-  const status = (): RaftStatus => ({
+  const fakeStatus = (): RaftStatus => ({
     isLeader: controlPlane.leaderView.isSelf,
     term: controlPlane.leaderView.epoch,
     commitIndex: 12,
@@ -162,8 +160,8 @@ export function testDeps(
       idsCount += 1;
       return `allocation-${String(idsCount)}`;
     },
-    memberStatus: status,
-    raftStatus: status,
+    memberStatus: fakeStatus,
+    raftStatus: fakeStatus,
     reader: new Reader({ controlPlane, clock }, () => {
       metrics.staleRead();
     }),
@@ -171,7 +169,7 @@ export function testDeps(
   return withFindings(withLeaderLink(deps, security), noOtherMasters);
 }
 
-/** A fake link to the other masters. They report no findings (problems that `status` prints). */
+/** Fakes peers without findings. A finding is a problem that `quidditch-admin status` prints. */
 export const noOtherMasters: MemberLink = {
   report: () => Promise.resolve({ findings: [] }),
   clusterFindings: () => Promise.resolve(undefined),
@@ -232,7 +230,7 @@ export class GrpcHarness {
   async stop(): Promise<void> {
     this.#client?.close();
     await this.server.stop(0);
-    this.clock.advanceSync(0);
+    this.clock.advanceSync(0); // Runs the timers that are already due.
   }
 
   get client(): InstanceType<typeof wire.MasterService> {
@@ -248,7 +246,7 @@ export class GrpcHarness {
     });
   }
 
-  /** Calls a unary method; never rejects. */
+  /** Calls a unary method. A failure is returned in `error`, not thrown. */
   call<M extends UnaryMethod>(
     method: M,
     request: RequestOf<M>,
@@ -281,14 +279,13 @@ export class GrpcHarness {
     });
   }
 
-  /** Calls a unary method that must succeed. */
   async ok<M extends UnaryMethod>(method: M, request: RequestOf<M>): Promise<ResponseOf<M>> {
     const { response, error } = await this.call(method, request);
     if (response === undefined) throw error ?? new Error("neither response nor error");
     return response;
   }
 
-  /** Calls a unary method that must fail, and returns its status and message. */
+  /** Calls a unary method that must fail, and returns its gRPC status and error code trailer. */
   async refused<M extends UnaryMethod>(
     method: M,
     request: RequestOf<M>,
@@ -308,14 +305,13 @@ export class GrpcHarness {
 export interface ReceivedEvent {
   readonly version: number;
   readonly type: string;
-  /** True for the last event of its version. */
+  /** True for the last of the events that belong to this version of the cluster state. */
   readonly last: boolean;
   /** Size of the encoded payload. */
   readonly bytes: number;
   readonly change: ClusterStateChange__Output;
 }
 
-/** Records the events of a `WatchClusterState` stream. */
 export class TestWatch {
   readonly events: ReceivedEvent[] = [];
   endError: ServiceError | undefined;
@@ -348,7 +344,7 @@ export class TestWatch {
     }
   }
 
-  /** Resolves when all events of the version have arrived. */
+  /** Resolves when all events up to this version of the cluster state have arrived. */
   async untilVersion(version: number): Promise<void> {
     const endsVersion = (event: ReceivedEvent): boolean => event.version >= version && event.last;
     await this.until(({ events }) => events.some(endsVersion));

@@ -1,4 +1,4 @@
-/** A real HTTP server over a fake control plane with the data nodes n1 and n2, on loopback. */
+/** A master's real HTTP server on loopback, without Raft. Has the data nodes n1 and n2. */
 import type { Admission } from "../../../src/api/admission.js";
 import type { ServerDeps } from "../../../src/api/deps.js";
 import { Writer } from "../../../src/api/operations/indices.js";
@@ -25,16 +25,16 @@ export class HttpHarness {
 
   /** `admission` decides the role of each caller. By default, all callers are administrators. */
   constructor(
-    openness: HttpAccessOptions = defaultHttpAccess,
+    access: HttpAccessOptions = defaultHttpAccess,
     admission?: Admission,
     overrides: Pick<ServerDeps, "memberAdmin" | "capacities"> = {},
   ) {
     const base = { ...this.deps, ...overrides, writer: new Writer({ ...this.deps, ...overrides }) };
     const deps = { ...base, admission: admission ?? this.deps.admission };
-    this.#server = createHttpServer({ host: "127.0.0.1", port: 0, openness }, deps);
+    this.#server = createHttpServer({ host: "127.0.0.1", port: 0, openness: access }, deps);
   }
 
-  /** A `featureVersion` of 0 imitates a cluster that was never upgraded. */
+  /** Enables the cluster's features up to `featureVersion`. Pass 0 for a cluster never upgraded. */
   async start(featureVersion: number = featureVersionMax): Promise<void> {
     this.port = await this.#server.bind();
     this.controlPlane.accept({ kind: "cluster.upgrade", featureVersion });
@@ -58,7 +58,7 @@ export class HttpHarness {
     return this.#server.stop(0);
   }
 
-  /** Sends a request such as `PUT /logs`, with the body as JSON. */
+  /** Sends the body as JSON, and parses the response. `request` has the form `PUT /logs`. */
   async sendJson(
     request: string,
     body?: unknown,

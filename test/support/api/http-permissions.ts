@@ -1,4 +1,4 @@
-/** The permission that each HTTP route requires, by method and path. */
+/** The permission that each HTTP route requires, by keys such as `PUT /{index}`. */
 import { dashboardRoutes } from "../../../src/api/dashboard/routes.js";
 import { routes } from "../../../src/api/http/routes.js";
 import type { Permission } from "../../../src/security/access/callers.js";
@@ -9,7 +9,7 @@ export const httpPermissions: ReadonlyMap<string, Permission> = new Map(
   ),
 );
 
-/** True if routes with this permission can change the cluster. */
+/** True if routes with this permission can change the cluster. `open` marks a public route. */
 export function isChange(permission: Permission | undefined): boolean {
   return permission !== undefined && !["open", "metrics", "read"].includes(permission);
 }

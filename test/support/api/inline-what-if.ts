@@ -1,4 +1,4 @@
-/** Computes dry runs of shard placement in this thread. The real master uses worker threads. */
+/** Simulates shard placement after a change, a node loss or a rebalance, without worker threads. */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { Planner } from "../../../src/placement/balancer/planner.js";
 import { checkLosses } from "../../../src/placement/explain/loss-check.js";

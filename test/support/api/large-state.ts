@@ -1,4 +1,4 @@
-/** Builds cluster states of any size directly from records, for tests of large responses. */
+/** Builds cluster states of any size without applying commands, for tests of large responses. */
 import { PersistentMap } from "../../../src/base/persistent-map.js";
 import { carryTotals } from "../../../src/state/health.js";
 import {
@@ -9,7 +9,7 @@ import {
 } from "../../../src/state/model/model.js";
 import { indexSettings } from "../state/commands.js";
 
-/** Numbers of indices, shards and nodes. Every shard gets one started copy. */
+/** Each shard gets one started copy. The nodes appear only as IDs in these copies. */
 export interface StateSize {
   readonly indices: number;
   readonly shardsPerIndex: number;
@@ -45,11 +45,11 @@ export function withMovedShard(state: ClusterState, indexNumber: number): Cluste
   const record = state.indices.get(name);
   if (record === undefined) throw new Error(`no index ${name}`);
   const moved = shardRecord(0, nodeIdOf(state.version % 1_000));
-  const after = { ...record, shards: record.shards.with(0, moved) };
-  const indices = state.indices.set(name, after);
+  const changedIndex = { ...record, shards: record.shards.with(0, moved) };
+  const indices = state.indices.set(name, changedIndex);
   const next = { ...state, version: state.version + 1, indices };
   const ref = { indexName: name, indexUuid: record.uuid, shard: 0 };
-  // Updates the cached health counts, as applying a command does.
+  // Derives the cached health counts of `next` from those of `state`, as the state machine does.
   carryTotals(state, next, [{ kind: "shard", ...ref, before: record.shards[0], after: moved }]);
   return next;
 }

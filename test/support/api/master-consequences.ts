@@ -1,4 +1,4 @@
-/** Computes the warnings of `quidditch-admin status`, for tests whose masters have no API. */
+/** Computes what `quidditch-admin status` would report about masters, without an API server. */
 import { masterFindings } from "../../../src/api/findings/master-findings.js";
 import { initialState } from "../../../src/state/model/model.js";
 
@@ -12,8 +12,9 @@ interface Master {
   readonly promotes: boolean;
 }
 
-/** Returns the effects that `status` lists for the problems of these masters. Assumes a leader. */
+/** Returns the consequences that `status` prints with each problem. Assumes there is a leader. */
 export function consequencesOf(masters: readonly Master[]): string[] {
+  // All inputs except `masters` describe a cluster without problems.
   const findings = masterFindings({
     state: initialState(),
     nowMs: 0,

@@ -1,8 +1,8 @@
-/** Assigns and starts copies of shard 0 in the state of a fake control plane, for HTTP tests. */
+/** Assigns and starts copies of an index's shard 0, by committing commands. For HTTP tests. */
 import type { FakeControlPlane } from "../fake-control-plane.js";
 
 interface NewCopy {
-  /** The node must be registered. */
+  /** ID of a data node that is already registered. */
   readonly nodeId: string;
   readonly allocationId: string;
   /** Number of the copy in its shard: 0 for the primary, higher for a replica. */

@@ -1,4 +1,4 @@
-/** Metrics that no test reads. They are shared, because `createMetrics` starts real timers. */
+/** Metrics for tests that ignore them. One shared instance, as each instance starts real timers. */
 import { type ClusterMetrics, createMetrics } from "../../../src/api/metrics.js";
 
 export const unreadMetrics: ClusterMetrics = createMetrics();

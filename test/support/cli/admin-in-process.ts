@@ -1,10 +1,10 @@
-/** Runs quidditch-admin in this process, for commands that a test repeats often. */
+/** Runs quidditch-admin in the test's process, which is faster than spawning a new one. */
 import { FatalError } from "../../../src/base/errors.js";
 import { runCommandLine } from "../../../src/cli/run.js";
 import type { AdminRun } from "../admin-program.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
 
-/** Runs a command, and returns the output that a process would have printed. */
+/** Runs a command, and returns the exit status and output that a separate process would have. */
 export async function runAdminInProcess(...args: readonly string[]): Promise<AdminRun> {
   const terminal = new RecordedTerminal();
   const code = await runCommandLine(args, terminal).catch((thrown: unknown) => {

@@ -1,7 +1,8 @@
 /**
  * Commands of quidditch-admin with their expected output. They run in this order against a live
  * cluster with the masters m1 to m3 and the data nodes n1 to n3. Before test/e2e/cli.test.ts runs
- * a command, it replaces the placeholders in braces with addresses, paths and IDs.
+ * a command, it fills in {peerN} (Raft address of master N), {data} (m1's data directory),
+ * {scratch} (a temporary directory), {plan} (the last plan's ID) and {nobody} (an unused address).
  */
 import { exitCode, type ExitCode, refusedExit as refused } from "../../../src/base/errors.js";
 
@@ -10,7 +11,7 @@ export interface LiveCommand {
   readonly line: string;
   readonly output: RegExp;
   readonly exit?: ExitCode;
-  /** Command line for the run with JSON output, if `line` cannot be repeated. */
+  /** Replaces `line` in the second run, if `line` cannot be repeated. The test adds `--json`. */
   readonly json?: string;
 }
 
@@ -129,17 +130,17 @@ export const liveCommands: readonly LiveCommand[] = [
   { line: "api get /_cluster/health", output: /"status":"green"/ },
 ];
 
-/** Commands with unknown names, and the expected hints. */
+/** Commands that name an index, node or other object that does not exist, and their errors. */
 export const unknownNames: readonly (readonly [line: string, output: RegExp])[] = [
   ...["show nope", "settings nope", "open nope", "close nope", "delete nope --yes"].map(
-    (call) => [`index ${call}`, /^refused: index not found: nope; .*index list' shows/] as const,
+    (args) => [`index ${args}`, /^refused: index not found: nope; .*index list' shows/] as const,
   ),
   ["shard explain nope 0", /^refused: index not found: nope/],
   ["shard move nope 0 n1 n2", /^refused: .*nope/m],
   ["node remove n9", /^refused: .*n9.*node list/],
   ["node safe-to-restart n9", /^refused: .*n9.*node list/],
   ...["remove m9", "promote m9", "transfer m9", "update m9 127.0.0.1:1"].map(
-    (call) => [`member ${call}`, /^there is no member m9; the members are m\d/] as const,
+    (args) => [`member ${args}`, /^there is no member m9; the members are m\d/] as const,
   ),
   ["upgrade check m9", /^there is no member m9; the members are m\d/],
   ["token revoke nope", /^refused: there is no token \[nope\].*token list/],

@@ -9,11 +9,11 @@ import type { Terminal } from "../../../src/cli/output/terminal.js";
 interface RunOptions {
   readonly clock: Clock;
   readonly terminal: Terminal;
-  /** Environment variables that configure the connection. */
+  /** Environment variables, such as the one for the endpoint. */
   readonly variables?: ConnectionVariables;
 }
 
-/** Runs as the user `eve`. @throws FatalError if the command fails */
+/** The user name is always `eve`. @throws FatalError if the command fails */
 export async function runAdminCommand(
   args: readonly string[],
   options: RunOptions,

@@ -1,10 +1,9 @@
-/** Runs `quidditch-admin status` in this process, against a gRPC port on loopback. */
+/** Runs `quidditch-admin status` in this process against a local gRPC port. `text` is stdout. */
 import { FatalError, exitCode } from "../../../src/base/errors.js";
 import { VirtualClock } from "../virtual-clock.js";
 import { runAdminCommand } from "./run-admin-command.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
 
-/** Returns the standard output and the exit code. */
 export async function runStatus(
   port: number,
   flags = "",

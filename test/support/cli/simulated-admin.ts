@@ -1,4 +1,4 @@
-/** Runs quidditch-admin in virtual time, against a leader's real API handlers and controller. */
+/** Runs quidditch-admin in virtual time, against the real API handlers of a simulated leader. */
 import { Metadata, type ServiceError, status } from "@grpc/grpc-js";
 
 import type { ServerDeps } from "../../../src/api/deps.js";
@@ -17,10 +17,11 @@ import { silentLogger } from "../cluster/silent-logger.js";
 import type { FakeControlPlane } from "../fake-control-plane.js";
 import { RecordedTerminal } from "./recorded-terminal.js";
 
-/** The parts of a simulated leader that the API needs. */
 export interface Leader {
   readonly clock: Clock;
+  /** Holds the cluster state, in place of Raft. */
   readonly plane: FakeControlPlane;
+  /** The leader's real logic that manages data nodes and shards. */
   readonly controller: Controller;
 }
 
@@ -30,7 +31,7 @@ interface ClientHooks {
   readonly isKilled?: () => boolean;
 }
 
-/** Runs one command to its end. `output` is stdout, followed by stderr. */
+/** Runs a command line such as `node list`. `output` is stdout, followed by stderr. */
 export async function runSimulatedAdmin(
   leader: Leader,
   line: string,
@@ -76,13 +77,13 @@ export function clientOf(leader: Leader, { beforeCall, isKilled }: ClientHooks =
     read: call,
     change: call,
     changeNow: call,
+    // The real client uses these three to reach other masters.
     rotate: doNothing,
     learn: doNothing,
     readFromEach: () => Promise.resolve([]),
   } as Partial<MasterClient> as MasterClient;
 }
 
-/** Returns a function that calls the leader's gRPC handlers directly. */
 export function serviceOf(
   { clock, plane, controller }: Leader,
   overrides: Pick<ServerDeps, "capacities"> = {},

@@ -1,6 +1,6 @@
 /**
  * Runs `quidditch-admin node rollout`, the rolling restart of data nodes, in virtual time with the
- * real API handlers and the real controller.
+ * leader's real API handlers and its real logic for data nodes and shards.
  */
 import { FatalError } from "../../../src/base/errors.js";
 import { parseAdminArguments } from "../../../src/cli/command-line/arguments.js";
@@ -34,7 +34,7 @@ export class SimulatedRollout {
 
   /**
    * @param line Arguments after `node rollout`. A restart command must end with the node ID.
-   * @param restart Runs in place of that command. The default fails.
+   * @param restart Runs in place of that command. The default returns the error text "is wrong".
    */
   constructor(leader: Leader, line: string, restart: Restart = () => Promise.resolve("is wrong")) {
     const args = ["node", "rollout", ...line.split(" ").filter((word) => word !== "")];
@@ -53,11 +53,12 @@ export class SimulatedRollout {
         isKilled: () => this.#isKilled,
       }),
     };
-    const execute = (words: readonly string[], signal: AbortSignal): ReturnType<Restart> => {
-      const nodeId = words.at(-1) ?? "";
+    const execute = (argv: readonly string[], signal: AbortSignal): ReturnType<Restart> => {
+      const nodeId = argv.at(-1) ?? "";
       this.commands.push(nodeId);
       return restart(nodeId, signal);
     };
+    // Tells the runs of a test apart, without the real CLI's random number.
     const runId = `r${String(leader.plane.appliedCommands.length)}-${line.length.toString(16)}-`;
     runRollout(invocation.options as RolloutOptions, context, { runId, execute }).then(
       (exit) => (this.exit = exit),
@@ -99,7 +100,6 @@ export class RolloutFixture {
   redShardsCountMax = 0;
   /** Copies that were assigned to a node which did not have their shard at the start. */
   readonly strayCopies: string[] = [];
-  /** ID of the node for each call of `stop`, in order. */
   readonly stopped: string[] = [];
 
   private constructor(cluster: DevNodeCluster) {
@@ -112,7 +112,7 @@ export class RolloutFixture {
     const initialNodesCount = 0;
     const cluster = await DevNodeCluster.withNodes(seed, initialNodesCount);
     const fixture = new RolloutFixture(cluster);
-    cluster.plane.fixture.isThorough = false;
+    cluster.plane.fixture.isThorough = false; // Skips slow checks after each command.
     cluster.plane.useClock(cluster.clock);
     if (zones.length > 0) {
       const changes = { "cluster.routing.allocation.awareness.attributes": "zone" };
@@ -170,7 +170,7 @@ export class RolloutFixture {
     };
   }
 
-  /** Stops n2, n4, … gracefully, as SIGTERM does. Kills n1, n3, … */
+  /** Covers both ways to stop: even-numbered nodes shut down gracefully, and the others crash. */
   async stop(nodeId: string): Promise<void> {
     const node = this.cluster.node(nodeId);
     this.stopped.push(nodeId);
@@ -193,7 +193,7 @@ export class RolloutFixture {
 
   async until(isDone: () => boolean): Promise<void> {
     const hourMs = 3_600_000;
-    if (!(await this.cluster.clock.advanceUntil(isDone, hourMs))) throw new Error("not in time");
+    if (!(await this.cluster.clock.advanceUntil(isDone, hourMs))) throw new Error("timed out");
   }
 
   async run(line: string, restart?: Restart): Promise<SimulatedRollout> {

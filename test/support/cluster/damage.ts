@@ -1,4 +1,4 @@
-/** Damages the data directory of a stopped member, as disk faults and operators can. */
+/** Damages a stopped Raft member's data directory, as a disk fault or an operator's error would. */
 import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { assert, assertDefined } from "../../../src/base/assert.js";
@@ -52,7 +52,7 @@ export function tearTail(paths: DataPaths): void {
     disk,
     directory: wal,
     identity: { memberId, clusterUuid },
-    witnesses: [],
+    witnesses: [], // No log positions that must be present.
     segmentBytes: statSync(file).size,
     snapshot: undefined,
   });
@@ -81,24 +81,23 @@ export function logEnd(paths: DataPaths): { readonly file: string; readonly end:
   return { file, end };
 }
 
-/** Flips the lowest bit of the byte at `offset`. */
 export function flipBit(path: string, offset: number): void {
   const bytes = readFileSync(path);
   bytes[offset] = (bytes[offset] ?? 0) ^ 1;
   writeFileSync(path, bytes);
 }
 
-/** Makes the state store look as if the machine had crashed and rebooted. */
+/** Makes the state store (the cluster state on disk) look as if the machine had crashed. */
 export function simulateUncleanReboot(paths: DataPaths): void {
   const disk = createDisk();
   const fileKind = { name: "state session", version: 1, remedy: "none" };
   const path = join(paths.state, "session");
   const session = readSmallFile(disk, path, fileKind);
-  assert(isRecord(session), "a store that was closed has a session");
+  assert(isRecord(session), "the state store has a session file");
   writeSmallFile(disk, path, fileKind, { ...session, bootId: "another", clean: false });
 }
 
-/** Copies a directory, and returns a function that restores the copy. */
+/** Copies a directory. The returned function resets the directory to that copy. */
 export function copyDirectory(directory: string): () => void {
   const copy = `${directory}-copy`;
   rmSync(copy, { recursive: true, force: true });
@@ -109,7 +108,7 @@ export function copyDirectory(directory: string): () => void {
   };
 }
 
-/** Applies a command to the stored cluster state and its hash, but not to the log. */
+/** Applies a command to the stored state, with a valid hash, so that it diverges from the log. */
 export async function alterStoredState(paths: DataPaths, command: Command): Promise<void> {
   const disk = createDisk();
   const bootId = readBootId(disk);
@@ -122,12 +121,12 @@ export async function alterStoredState(paths: DataPaths, command: Command): Prom
   const loaded = await loadItems(store, (items) => hashItems(items, hashText));
   assert(loaded.kind === "loaded", "the store of a stopped member is intact");
   const meta = assertDefined(decodeMeta(loaded.applied.meta, []), "the metadata is intact");
-  const noPause = (): Promise<void> => Promise.resolve();
-  const collected = await collectState({ pages: () => [[...loaded.items]] }, noPause);
-  const machine = buildMachineState(loaded.applied, meta, collected);
-  assert(typeof machine !== "string", "the items form a valid state");
-  const context = { nowMs: machine.timeMs, uuid: "a".repeat(22), epoch: machine.leader.epoch };
-  const { state, result } = apply(machine.cluster, command, context);
+  const noYield = (): Promise<void> => Promise.resolve();
+  const collected = await collectState({ pages: () => [[...loaded.items]] }, noYield);
+  const restored = buildMachineState(loaded.applied, meta, collected);
+  assert(typeof restored !== "string", "the items decode to a state, not to an error message");
+  const context = { nowMs: restored.timeMs, uuid: "a".repeat(22), epoch: restored.leader.epoch };
+  const { state, result } = apply(restored.cluster, command, context);
   assert(result.ok, "the command applies");
   const hash = hashItems(itemsOf(state), hashText);
   const alteredMeta = encodeMeta({ ...meta, hash, version: state.version });

@@ -1,6 +1,6 @@
 /**
- * A fake network between masters in one process. Each master has a `FakeTransport`, the `Peer`
- * here. A subclass decides when a frame (a batch of messages) arrives, and which faults occur. In
+ * A fake network between masters in one process. The type parameter `Peer` is a master's transport.
+ * A subclass decides when a frame (a batch of messages) arrives, and which faults occur. In
  * `MemoryNetwork` the test injects faults, and in `SimNetwork` a seed selects them.
  */
 import type { Clock } from "../../../src/base/clock.js";
@@ -21,14 +21,14 @@ export interface PeerCall<Peer, T> {
   readonly timeoutMs: number;
   /** Creates the error for a call without a response. */
   readonly noResponseError: () => MasterError;
-  /** Runs in the process of the receiver. */
+  /** Handles the call, in the simulated process of the receiver. */
   readonly serve: (receiver: Peer) => Promise<T>;
 }
 
 export interface NetworkOptions {
   /** True if members connect as soon as they know each other, not with their first message. */
   readonly connectsEagerly: boolean;
-  /** True if state reports, probes and admin calls are encoded and decoded, as in production. */
+  /** True if status reports, probes and membership calls go through their real wire encoding. */
   readonly encodesCalls: boolean;
 }
 
@@ -37,15 +37,13 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
   /** Addresses by host name. */
   readonly names: Map<string, string> = new Map<string, string>();
   readonly #transports = new Map<string, Peer>();
-  /** Called when a member joins its cluster. */
   onJoined: (cluster: ClusterPeers) => void = () => undefined;
   /** Called when a probe, its response, or a hello (first message of a connection) arrives. */
   onContact: (receiver: Peer, sender: Peer) => void = () => undefined;
   /** Called when the master on machine `observerIndex` notices that `member` has ended. */
   onGone: (observerIndex: number, member: MemberId) => void = () => undefined;
-  /** Called when the transfer of a snapshot begins. */
   onSnapshotOpened: () => void = () => undefined;
-  /** Returns true to fail the leader's response to a proposal that a follower has forwarded. */
+  /** Returns true if a forwarded proposal must fail after the leader has handled it. */
   breaksForward: (request: ForwardRequest, receiver: Peer) => boolean = () => false;
   /** If false, every peer counts as connected, so no member searches for a peer's new address. */
   tracksConnections = true;
@@ -66,7 +64,7 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
   /** Called when a follower forwards a proposal to the leader. */
   abstract onForward(request: ForwardRequest): void;
 
-  /** Returns true if a frame to a member that is down fails visibly, false if it is just lost. */
+  /** Returns true if the sender of a frame learns that the receiver is down. */
   abstract refusesFrame(): boolean;
 
   /** Returns true if a call to an address without a listener is refused, false if it times out. */
@@ -114,6 +112,7 @@ export abstract class FakeNetwork<Peer extends Endpoint<Peer>> {
       };
       const receiver = this.at(address);
       if (receiver === undefined) {
+        // The caller sends the refusal to itself, so that it arrives with a network delay.
         if (this.refusesCall()) respond(from, reject, noResponseError());
         return;
       }

@@ -42,8 +42,7 @@ import {
   resultThroughWire,
 } from "./through-wire.js";
 
-/** Maximum time for which the receiver of a snapshot waits for the next chunk. */
-const chunkTimeoutMs = 3000;
+const snapshotChunkTimeoutMs = 3000;
 
 /** The event loop of a master's process, such as a `ProcessLoop`. A test can pause or end it. */
 interface HostLoop {
@@ -58,7 +57,6 @@ export class FakeTransport implements Transport {
   readonly options: GrpcTransportOptions;
   readonly handlers: PeerHandlers;
   readonly loop: HostLoop;
-  /** Index of the simulated machine that runs this process. */
   readonly machineIndex: number;
   readonly #network: FakeNetwork<FakeTransport>;
   /** Peers whose hello (the first message on a connection) this transport has accepted. */
@@ -67,7 +65,7 @@ export class FakeTransport implements Transport {
   readonly #guests = new Map<MemberId, string>();
   /** Last seen address of each member, which can differ from its address in the membership. */
   readonly #seenAddresses = new Map<MemberId, string>();
-  /** Peers that rejected this member's hello, because they know a newer incarnation. */
+  /** Peers that rejected this member's hello, because the cluster was since restored or revived. */
   readonly #rejectedBy = new WeakSet<FakeTransport>();
   #cluster: ClusterPeers | undefined;
   #droppedCount = 0;
@@ -90,7 +88,7 @@ export class FakeTransport implements Transport {
 
   listen(): Promise<number> {
     this.#network.add(this);
-    return Promise.resolve(1);
+    return Promise.resolve(1); // An arbitrary port number.
   }
 
   join(cluster: ClusterPeers): void {
@@ -100,7 +98,7 @@ export class FakeTransport implements Transport {
   }
 
   setPeers(peers: PeerSet): void {
-    const { clusterUuid } = assertDefined(this.#cluster, "peers are those of a cluster");
+    const { clusterUuid } = assertDefined(this.#cluster, "`join` was called before");
     this.#cluster = { clusterUuid, ...peers };
     for (const other of [...this.#acceptedPeers]) {
       const { memberId } = other.options;
@@ -192,7 +190,7 @@ export class FakeTransport implements Transport {
     const noResponseError = (): MasterError => new MasterError("internal", "the connection broke");
     const address = this.#addressOf(from);
     if (address === undefined) throw noResponseError();
-    const call = { address, timeoutMs: chunkTimeoutMs, noResponseError };
+    const call = { address, timeoutMs: snapshotChunkTimeoutMs, noResponseError };
     const chunks = await this.#network.call(this, {
       ...call,
       kind: "openSnapshot",
@@ -258,6 +256,7 @@ export class FakeTransport implements Transport {
     if (isKnown && this.#cluster !== undefined) this.handlers.onPeerLost(memberId);
   }
 
+  /** Connects if necessary. An empty `onArrival` therefore only opens the connection. */
   #sendToPeer(to: MemberId, onArrival: (other: FakeTransport) => void): void {
     const address = this.#addressOf(to);
     const other = address === undefined ? undefined : this.#network.at(address);
@@ -289,7 +288,7 @@ export class FakeTransport implements Transport {
     return refusal === undefined;
   }
 
-  /** Sends a refusal to `other`. `senderId` is the member that `other` tried to reach. */
+  /** Sends `other` a refusal in the name of `senderId`, the member that `other` tried to reach. */
   #refuse(
     other: FakeTransport,
     refusal: Pick<Refusal, "code" | "newer">,

@@ -1,4 +1,4 @@
-/** Common test steps on a `SimCluster`. The parameter `at` is the index of a member. */
+/** Test steps on a `SimCluster` of in-process masters. `at` is a member's zero-based position. */
 import { expect } from "vitest";
 
 import { indexCreate } from "../state/commands.js";
@@ -12,7 +12,7 @@ export async function createIndexAt(cluster: SimCluster, at: number, name: strin
   expect(result.ok).toBe(true);
 }
 
-/** Initializes the cluster at feature version 1: no standby members, no rejoin with empty disks. */
+/** Initializes the cluster without upgrading it, so that spares (standby learners) are disabled. */
 export async function initWithoutSpares(cluster: SimCluster): Promise<void> {
   const { clusterUuid } = cluster.member(0);
   const command = { kind: "cluster.init", clusterName: "test", clusterUuid } as const;
@@ -31,17 +31,17 @@ export function indexNamesAt(cluster: SimCluster, at: number): string[] {
   return [...cluster.plane(at).local().state.indices.keys()].sort();
 }
 
-/** Waits until exactly the members with these indexes are voters, and have the same state. */
+/** Waits until the members at these positions are the only voters, and have the same state. */
 export async function untilAllVote(
   cluster: SimCluster,
-  indexes: readonly number[] = cluster.members,
+  positions: readonly number[] = cluster.members,
 ): Promise<void> {
   await cluster.until("all vote", () =>
-    indexes.every((at) => {
+    positions.every((at) => {
       const voters = votersAt(cluster, at);
-      const hasAll = indexes.every((index) => voters.includes(cluster.idOf(index)));
-      return hasAll && voters.length === indexes.length;
+      const hasAll = positions.every((other) => voters.includes(cluster.idOf(other)));
+      return hasAll && voters.length === positions.length;
     }),
   );
-  await cluster.waitForAgreement(indexes);
+  await cluster.waitForAgreement(positions);
 }

@@ -8,7 +8,7 @@ export interface MemberSummary {
   readonly isAway: boolean;
   /** True if the machine was reinstalled, and so has a new member ID. */
   readonly isNew: boolean;
-  /** True for a standby learner. A member with both `spare` and `promotes` is a demoted voter. */
+  /** True for a standby learner. If it also `promotes`, it is a former voter that was demoted. */
   readonly spare?: boolean | undefined;
   /** True if the member becomes a voter once it has caught up. */
   readonly promotes: boolean;

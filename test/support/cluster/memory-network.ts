@@ -1,5 +1,5 @@
 /**
- * The `FakeNetwork` of unit tests. Messages go through their real encoding, and arrive in their
+ * An in-memory network between masters, for unit tests. Messages are really encoded, and arrive in
  * order in the next iteration of the event loop. Faults occur only if the test injects them.
  */
 import type { Message } from "../../../src/raft/types.js";
@@ -9,7 +9,7 @@ import { messagesThroughWire } from "./through-wire.js";
 
 export class MemoryNetwork extends FakeNetwork<FakeTransport> {
   readonly #isolated = new Set<FakeTransport>();
-  /** Returns true for a message that is lost. */
+  /** Returns true for each Raft message that the network must lose. */
   drops: ((message: Message) => boolean) | undefined;
   /** Returns the fault to inject when a follower next forwards a proposal to the leader. */
   forwardFault: (() => "none" | "loseRequest" | "loseAnswer" | "repeat") | undefined;
@@ -22,7 +22,7 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
     super({ connectsEagerly: true, encodesCalls: true });
   }
 
-  /** Silently drops all frames from and to this member. */
+  /** Silently drops all messages and calls from and to this member, until `heal`. */
   isolate(transport: FakeTransport): void {
     this.#isolated.add(transport);
   }
@@ -35,7 +35,7 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
     if (this.#areConnected(from, to)) to.loop.soon(onArrival);
   }
 
-  /** Probes and snapshots have no timeout, because virtual time runs ahead of the real disk. */
+  /** Serves probes and snapshots without a timeout, which slow real disk I/O could trigger. */
   override async call<T>(from: FakeTransport, call: PeerCall<FakeTransport, T>): Promise<T> {
     const { kind, address, noResponseError, serve } = call;
     if (kind === "forward") return this.#forward(from, call);
@@ -78,7 +78,7 @@ export class MemoryNetwork extends FakeNetwork<FakeTransport> {
     const serve = async (receiver: FakeTransport): Promise<T> => {
       if (fault === "none") return call.serve(receiver);
       if (fault === "loseAnswer") await call.serve(receiver);
-      // The call never gets a response, and times out.
+      // With "loseRequest" and "loseAnswer", no response arrives, and the call times out.
       return new Promise(() => undefined);
     };
     return super.call(from, { ...call, serve });

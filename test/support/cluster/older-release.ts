@@ -1,4 +1,4 @@
-/** Imitates the hello (first message of a connection) of release 0.5, which has no incarnation. */
+/** Imitates the hello (first message of a connection) that a master of release 0.5 sends. */
 import { rejectHello } from "../../../src/net/peers/greeting.js";
 import type { PeerAddress, RefusalCode } from "../../../src/net/peers/types.js";
 import type { SimCluster } from "./sim-cluster.js";
@@ -12,6 +12,7 @@ export function greetAsOlderRelease(
   const { handlers } = cluster.transport(at);
   const { memberId: selfId, members, removed } = handlers.describe();
   const { clusterUuid } = cluster.member(at);
+  // Lacks the newer field `incarnation`, which identifies the cluster's last restore or revival.
   const hello = {
     clusterUuid,
     memberId,
@@ -20,9 +21,9 @@ export function greetAsOlderRelease(
     peerAddress: address,
     grpcAddress: "",
     seenAddress: "",
-    boot: { count: 2, nonces: [2, 1] },
+    boot: { count: 2, nonces: [2, 1] }, // The sender's second start, with an ID for each start.
     featureVersion: 10,
   };
-  const peers = { clusterUuid, members, removed };
-  return rejectHello(hello, { selfId, cluster: peers, guests: new Set(), handlers })?.code;
+  const membership = { clusterUuid, members, removed };
+  return rejectHello(hello, { selfId, cluster: membership, guests: new Set(), handlers })?.code;
 }

@@ -2,9 +2,10 @@
 import type { Clock } from "../../../src/base/clock.js";
 
 export class ProcessLoop {
+  /** The given clock, except that its timers go through `run`. */
   readonly clock: Clock;
   #state: "running" | "paused" | "ended" = "running";
-  #delayed: (() => void)[] = [];
+  #heldCallbacks: (() => void)[] = [];
 
   constructor(clock: Clock) {
     this.clock = {
@@ -28,7 +29,7 @@ export class ProcessLoop {
   /** Runs the callback now or, if paused, on `resume`. Drops it if the process has ended. */
   run(callback: () => void): void {
     if (this.#state === "running") callback();
-    else if (this.#state === "paused") this.#delayed.push(callback);
+    else if (this.#state === "paused") this.#heldCallbacks.push(callback);
   }
 
   /** Runs the callback in the next iteration of the event loop. */
@@ -42,16 +43,16 @@ export class ProcessLoop {
     this.#state = "paused";
   }
 
-  /** Runs the timers and messages that the pause has delayed, in their original order. */
+  /** Runs the callbacks that became due during the pause, in their original order. */
   resume(): void {
     this.#state = "running";
-    const delayed = this.#delayed;
-    this.#delayed = [];
-    for (const callback of delayed) this.run(callback);
+    const held = this.#heldCallbacks;
+    this.#heldCallbacks = [];
+    for (const callback of held) this.run(callback);
   }
 
   end(): void {
     this.#state = "ended";
-    this.#delayed = [];
+    this.#heldCallbacks = [];
   }
 }

@@ -38,7 +38,6 @@ import { majorityCount } from "../../../src/raft/quorum.js";
 import type { MembershipChange } from "../../../src/raft/types.js";
 import { membersText } from "./members-text.js";
 
-/** Members are identified by member ID. */
 export interface ModelOptions {
   readonly voters: readonly number[];
   /** Standby learners, which can replace lost voters. */
@@ -54,7 +53,7 @@ const newIdOffset = 10;
 export class ReplacementModel {
   /** The membership, with a record for each member. */
   directory: Directory;
-  /** Automatic changes so far. `rule` is the number of the rule in `nextChange` that decided. */
+  /** Automatic changes so far. `rule` tells which of the numbered rules of `nextChange` applied. */
   readonly changes: { readonly atSecond: number; readonly rule: number }[] = [];
   /** Software release of each member, by member ID. The default is "1". */
   readonly release: Map<number, string> = new Map<number, string>();
@@ -63,11 +62,11 @@ export class ReplacementModel {
   readonly stuck: Set<number> = new Set<number>();
   /** Members whose logs are always two entries behind the leader's. */
   readonly slow: Set<number> = new Set<number>();
-  /** Results of `decideBootstrap` on reinstalled machines, oldest first. */
+  /** Startup decisions of reinstalled machines, such as to wait, oldest first. */
   readonly bootstrapSteps: BootstrapStep[] = [];
-  /** Latest result of `nextChange`. */
+  /** The leader's latest decision on an automatic change. */
   decision: Decision = { kind: "none" };
-  /** Version 9 is the first with spares. */
+  /** Feature level of the cluster. Spares need at least 9. */
   featureVersion = 9;
   /** True while the leader runs another membership change. */
   isBusy = false;
@@ -78,8 +77,7 @@ export class ReplacementModel {
   #leader: number | undefined;
   #memberWatch = new MemberWatch();
   readonly #bootstrapRecord: BootstrapRecord;
-  /** Reinstalled machines that are not members again yet. */
-  readonly #rejoining = new Set<PeerAddress>();
+  readonly #awaitingRejoin = new Set<PeerAddress>();
 
   constructor({ voters, spares = [], lostAfterChecks = 3, zones = {} }: ModelOptions) {
     this.lostAfterChecks = lostAfterChecks;
@@ -132,16 +130,17 @@ export class ReplacementModel {
   reinstall(...machines: readonly number[]): void {
     this.stop(...machines);
     for (const machine of machines) {
-      this.#rejoining.add({ ...peer(machine), memberId: machine + newIdOffset });
+      this.#awaitingRejoin.add({ ...peer(machine), memberId: machine + newIdOffset });
     }
   }
 
-  /** Applies a membership change. If that enters joint consensus, also completes the transition. */
+  /** Applies a membership change completely, including both phases of joint consensus. */
   commit(change: MembershipChange): void {
     const next = applyMembershipEntry(this.directory, encodeMembershipChange(change));
     if (typeof next === "string") throw new Error(next);
     this.directory = next;
     if (next.membership.votersOutgoing.length === 0) return;
+    // An empty change leaves joint consensus.
     this.commit({ transition: "auto", steps: [], context: new Uint8Array() });
   }
 
@@ -151,15 +150,15 @@ export class ReplacementModel {
   }
 
   pass(seconds: number): void {
-    for (let n = 0; n < seconds; n += 1) this.#check();
+    for (let n = 0; n < seconds; n += 1) this.#passOneSecond();
   }
 
-  #check(): void {
+  #passOneSecond(): void {
     this.#second += 1;
     this.#elect();
     if (this.#leader === undefined) return;
-    this.#changeAutomatically(this.#observe(this.#leader));
-    for (const rejoiner of this.#rejoining) this.#tryRejoin(rejoiner, this.#leader);
+    this.#changeAutomatically(this.#replicateAndObserve(this.#leader));
+    for (const rejoiner of this.#awaitingRejoin) this.#tryRejoin(rejoiner, this.#leader);
   }
 
   /** A reinstalled machine probes its peers, and replaces its old identity if the rules allow. */
@@ -196,13 +195,13 @@ export class ReplacementModel {
     if (emptyDiskProblem(view, request, absence) !== undefined) return;
     const newcomer = assertDefined(this.#probe(address), "the process responds");
     this.run(planRejoin(view, newcomer, request, !this.isAway(memberId)));
-    this.#rejoining.delete(rejoiner);
+    this.#awaitingRejoin.delete(rejoiner);
   }
 
   /** Returns the probe response of the process at `address`, or undefined if none runs there. */
   #probe(address: string): PeerProbeResponse | undefined {
     const { members, membership, removed } = this.directory;
-    const rejoiner = [...this.#rejoining].find((member) => member.address === address);
+    const rejoiner = [...this.#awaitingRejoin].find((member) => member.address === address);
     const running =
       rejoiner ??
       members.find((member) => member.address === address && !this.isAway(member.memberId));
@@ -224,11 +223,11 @@ export class ReplacementModel {
       peers: this.#bootstrapRecord.members.map((member) => member.address),
     };
     if (rejoiner !== undefined) return emptyDiskResponse;
-    const current = members.map((member) => {
+    const withSuffrage = members.map((member) => {
       const suffrage = membership.voters.includes(member.memberId) ? "voter" : "learner";
       return { ...member, suffrage } as const;
     });
-    const cluster = { bootstrapRecord: this.#bootstrapRecord, members: current, removed };
+    const cluster = { bootstrapRecord: this.#bootstrapRecord, members: withSuffrage, removed };
     return { ...emptyDiskResponse, ...cluster, takesEmptyDisks: true };
   }
 
@@ -263,8 +262,8 @@ export class ReplacementModel {
     this.#memberWatch = new MemberWatch();
   }
 
-  /** Replicates the log, and returns what the leader `selfId` then knows about the members. */
-  #observe(selfId: number): ReplacementInput {
+  /** Returns the leader's view of the members after one more entry. `selfId` is the leader. */
+  #replicateAndObserve(selfId: number): ReplacementInput {
     const { members: records, membership } = this.directory;
     const lastLogIndex = this.#second;
     for (const { memberId: id } of records) {

@@ -1,4 +1,4 @@
-/** A logger that validates its arguments and prints nothing. */
+/** A logger that prints nothing, but throws if a real logger's line would be invalid. */
 import type { Logger } from "../../../src/base/log.js";
 import { assertValidLogCall } from "../log-lines.js";
 

@@ -1,5 +1,5 @@
 /**
- * A cluster of masters in one process, for unit tests: the real control plane, log, snapshots and
+ * A cluster of masters in one process, for unit tests: the real Raft, log, snapshots and
  * state store, with a network in memory. Methods identify a member by its zero-based index `at`.
  * Virtual time advances only while a test waits, by 1 ms per iteration of the event loop, so long
  * waits are fast and do not depend on the machine's speed.
@@ -47,17 +47,15 @@ export interface SimClusterOptions {
 interface RunningMember {
   readonly member: RaftMember;
   readonly loop: ProcessLoop;
-  /** Replaced when the member gets a new identity. */
   transport: FakeTransport;
   /** Settles when the member has joined the cluster, or has failed to. */
   readonly joined: Promise<void>;
 }
 
 const rareSnapshots: SnapshotPolicy = { entriesCount: 1_000_000, logBytes: 2 ** 40 };
-/** Maximum virtual time that `SimCluster.#step` catches up after this thread was blocked. */
+/** Limit of `#creditMs`, so that virtual time does not race ahead after the thread was blocked. */
 const creditMsMax = 50;
-/** Virtual time after which a wait counts as failed. */
-const waitTimeoutMs = 60_000;
+const waitTimeoutVirtualMs = 60_000;
 
 export class SimCluster {
   readonly clock: VirtualClock = new VirtualClock();
@@ -73,7 +71,7 @@ export class SimCluster {
   readonly #random: Random;
   readonly #running: (RunningMember | undefined)[] = [];
   #joiningCount = 0;
-  /** Queued restarts of members that received new `peers` in an invitation to found a cluster. */
+  /** Queue of restarts. A member restarts when other masters invite it to found a cluster. */
   #invitedRestarts: Promise<void> = Promise.resolve();
   #lastStepRealMs = performance.now();
   /** Virtual time by which `#step` may still advance the clock. Grows as real time passes. */
@@ -111,6 +109,7 @@ export class SimCluster {
     return cluster;
   }
 
+  /** Returns the member's control plane, through which tests propose commands and read state. */
   plane(at: number): PlaneWithTimeouts {
     return planeWithTimeouts(this.#runningAt(at).member.controlPlane, this.clock);
   }
@@ -144,7 +143,6 @@ export class SimCluster {
     return Array.from({ length: this.#options.size }, (_, at) => at);
   }
 
-  /** Indexes of the running members. */
   running(): number[] {
     return [...this.#running.keys()].filter((at) => this.#running[at] !== undefined);
   }
@@ -158,7 +156,6 @@ export class SimCluster {
     return `master-${String(at + 1)}:9300`;
   }
 
-  /** Returns the member's response to a probe, or undefined if it is not running. */
   probeResponse(at: number): PeerProbeResponse | undefined {
     return this.#running[at]?.transport.handlers.describe();
   }
@@ -176,7 +173,7 @@ export class SimCluster {
     });
   }
 
-  /** Removes the data directory of a member that does not run. */
+  /** Removes the data directory of a stopped member. */
   wipe(at: number): void {
     rmSync(this.#dataDir(at), { recursive: true, force: true });
   }
@@ -216,9 +213,9 @@ export class SimCluster {
     return promise;
   }
 
-  /** Lets time pass until `condition` is true. */
+  /** Lets time pass until `condition` is true. Throws after 60 s of virtual time. */
   async until(description: string, condition: () => boolean): Promise<void> {
-    const endMs = this.clock.monotonicMs() + waitTimeoutMs;
+    const endMs = this.clock.monotonicMs() + waitTimeoutVirtualMs;
     while (!condition()) {
       if (this.clock.monotonicMs() > endMs) throw new Error(`never: ${description}`);
       await this.#step();
@@ -244,7 +241,6 @@ export class SimCluster {
     if (hashes.size !== 1) throw new Error(`hashes differ: ${[...hashes].join(" ")}`);
   }
 
-  /** Stops a member gracefully. */
   async stop(at: number): Promise<void> {
     const { member } = this.#runningAt(at);
     const joined = this.#runningAt(at).joined.catch(() => undefined);
@@ -253,7 +249,7 @@ export class SimCluster {
     this.#running[at] = undefined;
   }
 
-  /** Kills a member. Work that it has already begun cannot reach the other members. */
+  /** Ends a member abruptly, like a power loss: its peers get no connection reset. */
   kill(at: number): void {
     const { loop, transport } = this.#runningAt(at);
     this.network.isolate(transport);
@@ -303,6 +299,7 @@ export class SimCluster {
           const transportDeps = { network: this.network, loop, machineIndex: at };
           transport = new FakeTransport(options, handlers, transportDeps);
           const running = this.#running[at];
+          // The same process creates a second transport when its member gets a new identity.
           if (running?.loop === loop) running.transport = transport;
           return transport;
         },
@@ -395,7 +392,7 @@ export class SimCluster {
   }
 }
 
-/** Returns a directory with fast syncs, if the system has one. */
+/** Prefers a file system in memory, where fsync is fast. */
 function fastDirectory(): string {
   const exists = statSync("/dev/shm", { throwIfNoEntry: false })?.isDirectory() === true;
   return exists ? "/dev/shm" : tmpdir();

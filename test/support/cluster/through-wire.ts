@@ -1,4 +1,4 @@
-/** Encodes and decodes peer messages like the real transport, for the fake networks. */
+/** Each function returns what a peer would receive: the value after real encoding and decoding. */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Message } from "../../../src/raft/types.js";
 import { decodeMessages, encodeMessage } from "../../../src/net/peers/message-codec.js";

@@ -1,6 +1,6 @@
 /**
- * Wraps a `ControlPlane` or a `MemberAdmin`, so that tests can pass a relative timeout (`budgetMs`)
- * instead of an absolute deadline. All other arguments are passed unchanged.
+ * Wraps a `ControlPlane` (reads and changes the cluster state) or a `MemberAdmin` (the membership),
+ * so that tests can pass a relative timeout, `budgetMs`, instead of an absolute deadline.
  */
 import type { Clock } from "../../../src/base/clock.js";
 import type {

@@ -1,5 +1,5 @@
 /**
- * Runs the leader's shard allocation synchronously on a {@link StateFixture}, without nodes or
+ * Runs the leader's shard allocation synchronously on a cluster state in memory, without nodes or
  * timers. First, `computeMoves` computes the moves that would balance the cluster. Then `plan`
  * decides which copies to assign or move now. Each applied decision is recorded in `steps`.
  */
@@ -27,7 +27,7 @@ export interface AllocationStep {
   readonly reason: string;
   /** Previous node of the copy. Empty if it was unassigned. */
   readonly from: string;
-  /** `ClusterView.topologyNo`, the counter of topology changes, at the time of the decision. */
+  /** Counter of the changes to nodes and settings, at the time of the decision. */
   readonly topologyNo: number;
 }
 
@@ -35,6 +35,7 @@ interface CopyRef {
   /** Name of the index. */
   readonly name: string;
   readonly shard: number;
+  /** Number of the copy within its shard. */
   readonly slot: number;
 }
 
@@ -44,25 +45,24 @@ export class AllocationDriver {
   readonly moves: DesiredMoves = new DesiredMoves();
   readonly steps: AllocationStep[] = [];
   nowMs = 1_000;
-  #stats: Partial<LeaderStats>;
+  #statsOverrides: Partial<LeaderStats>;
   #planNo = 0;
 
   constructor(cluster: StateFixture, stats: Partial<LeaderStats> = {}) {
     this.cluster = cluster;
     this.view = new ClusterView(cluster.state, this.nowMs);
-    this.#stats = stats;
+    this.#statsOverrides = stats;
   }
 
   get leaderStats(): LeaderStats {
-    return { ...noLeaderStats, ...this.#stats, nowMs: this.nowMs };
+    return { ...noLeaderStats, ...this.#statsOverrides, nowMs: this.nowMs };
   }
 
-  /** Overrides some of the leader's statistics, such as disk usage. */
   setLeaderStats(overrides: Partial<LeaderStats>): void {
-    this.#stats = { ...this.#stats, ...overrides };
+    this.#statsOverrides = { ...this.#statsOverrides, ...overrides };
   }
 
-  /** Applies a command to the state and to the view. */
+  /** Applies a command to the state, and updates `view`, the allocator's index of the state. */
   apply(command: Command): Applied {
     const before = this.cluster.state;
     const applied = this.cluster.apply(command);
@@ -92,12 +92,12 @@ export class AllocationDriver {
     const planner = new Planner();
     const { leaderStats, view } = this;
     planner.feed(feedOfState(view.state, 0));
-    const ready = view.dataNodes.map(({ nodeId }) => ({
+    const readiness = view.dataNodes.map(({ nodeId }) => ({
       kind: "ready" as const,
       nodeId,
       isReady: leaderStats.isReady(nodeId),
     }));
-    planner.feed(ready);
+    planner.feed(readiness);
     planner.begin({ nowMs: this.nowMs });
     const workUnitsPerStep = 1_000_000;
     while (planner.step(workUnitsPerStep) === "more");
@@ -145,7 +145,7 @@ export class AllocationDriver {
       // Ends when no unassigned shard is due for a check, and no desired move is left to examine.
       if (steps.length === 0 && !this.view.pending.hasReady && !this.moves.hasMore) return all;
     }
-    throw new Error("planning does not come to rest");
+    throw new Error("planning did not end within 1,000 rounds");
   }
 
   /** Returns the initializing copies of the shards whose primary is assigned. */
@@ -154,9 +154,9 @@ export class AllocationDriver {
     for (const index of this.view.state.indices.sortedValues()) {
       for (const shard of index.shards) {
         const { number, copies } = shard;
-        const hasSource = primaryOf(shard)?.state !== "UNASSIGNED";
+        const isPrimaryAssigned = primaryOf(shard)?.state !== "UNASSIGNED";
         for (const { state, slot } of copies) {
-          if (state === "INITIALIZING" && hasSource)
+          if (state === "INITIALIZING" && isPrimaryAssigned)
             refs.push({ name: index.name, shard: number, slot });
         }
       }
@@ -164,7 +164,7 @@ export class AllocationDriver {
     return refs;
   }
 
-  /** Reports an initializing copy as started. */
+  /** Completes the recovery of an initializing copy. */
   start(copy: CopyRef): void {
     const { allocationId } = this.cluster.copy(copy.name, copy.slot, copy.shard);
     const { primaryTerm } = this.cluster.shard(copy.name, copy.shard);
@@ -182,7 +182,7 @@ export class AllocationDriver {
       this.settle();
       const { moves } = this.computeMoves();
       if (this.planAndApplyAll().length > 0) continue;
-      // A move of the kind `place` is for an unassigned copy, so no assigned copy needs to move.
+      // Moves of the kind `place` may remain: they only choose a node for an unassigned copy.
       if (this.moves.isDone && moves.every((move) => move.kind === "place")) return;
     }
     throw new Error("plans do not converge");
@@ -196,6 +196,6 @@ export class AllocationDriver {
       if (copies.length === 0) return;
       for (const copy of copies) this.start(copy);
     }
-    throw new Error("the cluster does not come to rest");
+    throw new Error("recoveries did not end within 1,000 rounds");
   }
 }

@@ -1,6 +1,6 @@
 /**
- * A leader with default settings and data nodes that report noisy workloads, in virtual time. Tests
- * can read the true workloads, so they do not depend on the leader's statistics.
+ * For tests of load balancing: a leader and fake data nodes in virtual time. The nodes report each
+ * copy's workload with random errors. Tests judge the balance by the true workloads.
  */
 import { createRandom, type Random } from "../../../src/base/random.js";
 import type { ReportedShard } from "../../../src/data-nodes/requests/data-node.js";
@@ -23,8 +23,8 @@ export class BusyCluster {
   readonly #random: Random;
   readonly #bytesByShard = new Map<string, number>();
   readonly #nodeIds: string[] = [];
-  /** Sequence number of the last move before `ageTwoHours`. `moves` returns only later ones. */
-  #sinceSeq = 0;
+  /** Sequence number of the last move of the setup, which ends with `ageTwoHours`. */
+  #lastSetupMoveSeq = 0;
 
   private constructor(leader: LeaderFixture, seed: number) {
     this.leader = leader;
@@ -34,7 +34,7 @@ export class BusyCluster {
   static async withNodes(count: number, seed = 1): Promise<BusyCluster> {
     const cluster = new BusyCluster(await LeaderFixture.start({ isUpgraded: true }), seed);
     const { plane, clock } = cluster.leader;
-    plane.fixture.isThorough = false;
+    plane.fixture.isThorough = false; // Skips slow checks after each command.
     plane.useClock(clock);
     await cluster.addNodes(count);
     return cluster;
@@ -75,11 +75,11 @@ export class BusyCluster {
     return keys;
   }
 
-  /** Lets the initial moves finish, and then sets the wall clock two hours ahead. */
+  /** Ends the setup: lets its moves finish, and skips two hours so that they are not recent. */
   async ageTwoHours(): Promise<void> {
     await this.advance(10_000);
     this.leader.clock.wallOffsetMs += 2 * hourMs;
-    this.#sinceSeq = this.leader.plane.fixture.state.lastMoveSeq;
+    this.#lastSetupMoveSeq = this.leader.plane.fixture.state.lastMoveSeq;
   }
 
   /**
@@ -90,7 +90,7 @@ export class BusyCluster {
     const cold = [...keys];
     const takeRandomKey = (): string[] => cold.splice(this.#random.below(cold.length), 1);
     const hot = Array.from({ length: keys.length / 20 }, takeRandomKey).flat();
-    // Each shard has two copies.
+    // Assumes one replica per shard. Both copies have the shard's workload.
     const total = (meanWorkloadPerNode * this.#nodeIds.length) / 2;
     this.#distribute(hot, total * 0.8);
     this.#distribute(cold, total * 0.2);
@@ -141,7 +141,7 @@ export class BusyCluster {
   /** Returns a record for each move that began after {@link ageTwoHours}, oldest first. */
   moves(): MoveRecord[] {
     return [...this.leader.plane.fixture.state.moves.values()]
-      .filter((move) => move.event === "relocating" && move.seq > this.#sinceSeq)
+      .filter((move) => move.event === "relocating" && move.seq > this.#lastSetupMoveSeq)
       .sort((one, other) => one.seq - other.seq);
   }
 
@@ -150,13 +150,13 @@ export class BusyCluster {
     const lastMs = new Map<string, number>();
     return this.moves().flatMap((move) => {
       const key = keyOf(move);
-      const isAgain = move.atMs - (lastMs.get(key) ?? -Infinity) < hourMs;
+      const isRepeat = move.atMs - (lastMs.get(key) ?? -Infinity) < hourMs;
       lastMs.set(key, move.atMs);
-      return isAgain ? [key] : [];
+      return isRepeat ? [key] : [];
     });
   }
 
-  /** Like {@link movedTwice}, but counts only second moves of the same copy. */
+  /** Like {@link movedTwice}, but only if the second move leaves the target of the first. */
   copiesMovedTwice(): string[] {
     const arrivedMs = new Map<string, number>();
     return this.moves().flatMap((move) => {

@@ -1,7 +1,7 @@
 /**
- * A fake data node without sockets, for tests of the leader's controller. It imitates either a node
- * with all capabilities (optional features, such as fencing and peer recovery), or the older Go
- * data node, which has none. A test can kill, silence and restart the fake, and wipe its disk.
+ * A fake data node without sockets, for tests of how the leader manages nodes. It imitates a node
+ * with all capabilities (optional features, such as peer recovery), or the older data node in Go,
+ * which has none. A test can kill, silence and restart the fake, and wipe its disk.
  */
 import type { DiskStats, NodeCpuLoad } from "../../../src/placement/view/leader-stats.js";
 import { shardKey } from "../../../src/placement/view/cluster-view.js";
@@ -36,15 +36,15 @@ export class FakeDataNode {
   responseDelayMs = 0;
   /** Node ID in responses. A test can change it to imitate another node at this address. */
   reportedNodeId: string;
-  /** Process UUID in responses. The node registers with `processUuid`, which can differ. */
+  /** Process UUID in responses. A test can change it to imitate another process at this address. */
   reportedProcessUuid = "";
+  /** Process UUID with which the node registers. Shard requests must carry it. */
   processUuid = "";
   engineKind: string | undefined;
-  /** Time since the last call from the Go implementation's REST front end. */
+  /** Reported time since a Go coordination node (the REST front end) last called this node. */
   coordinationCallAgeMs: number | undefined;
   disk: DiskStats | undefined;
   cpuLoad: NodeCpuLoad | undefined;
-  /** Returns the reported size of a shard, in bytes. */
   bytesOf: (shard: ReportedShard) => number = () => 0;
   /** Milliseconds per second that a started copy spends on searches. Undefined: not measured. */
   workloadOf: ((shard: ReportedShard) => number) | undefined;
@@ -56,21 +56,20 @@ export class FakeDataNode {
   requestsToLoseCount = 0;
   /** Received shard requests, such as `create logs/0`. */
   readonly shardRequests: string[] = [];
-  /** Received shard requests with all their fields. */
+  /** The same requests, with all their fields. */
   readonly received: (ShardRequest & ShardRequestAuthority)[] = [];
   /** Cluster UUID and newest leader epoch (Raft term) that the node has accepted. */
   clusterUuid = "";
   epoch = 0;
   /** Number of GetNodeStats calls so far. */
   probesCount = 0;
-  /** Callbacks of connected clients, called when the process ends. */
-  readonly #onDisconnect = new Set<() => void>();
-  /** Shards on the disk, and shards that the process has open, by `index/shard`. */
+  readonly #disconnectListeners = new Set<() => void>();
+  /** Keyed by `index/shard`. Stored shards are on disk, and loaded ones are open in the process. */
   readonly #storedShards = new Map<string, ReportedShard>();
   readonly #loadedShards = new Map<string, ReportedShard>();
   /** Waits on the test's clock. A hung node uses it to block its callers. */
   wait: (ms: number) => Promise<void> = () => Promise.resolve();
-  /** If true, the node accepts every recovery and then discards it. */
+  /** If true, the node acknowledges requests to recover a copy, but does not create the copy. */
   forgetsRecoveries = false;
   /** Called when a copy begins to recover. The test ends the recovery with `completeRecovery`. */
   onRecovery: (shard: ReportedShard) => void = () => undefined;
@@ -99,8 +98,8 @@ export class FakeDataNode {
   kill(): void {
     this.condition = "dead";
     this.#loadedShards.clear();
-    for (const notify of this.#onDisconnect) notify();
-    this.#onDisconnect.clear();
+    for (const notify of this.#disconnectListeners) notify();
+    this.#disconnectListeners.clear();
   }
 
   /** Starts a new process, which opens the shards on the disk. */
@@ -122,12 +121,12 @@ export class FakeDataNode {
     if (shard !== undefined) this.#store({ ...shard, phase: "started" });
   }
 
-  /** Returns the client through which the controller calls this node. */
+  /** Returns the client through which the leader calls this node. */
   client(onDisconnect?: () => void): DataNodeClient {
     return {
       getNodeStats: ({ includeShards, includeWorkloads = false, leader }, limits) => {
         this.probesCount += 1;
-        if (onDisconnect !== undefined) this.#onDisconnect.add(onDisconnect);
+        if (onDisconnect !== undefined) this.#disconnectListeners.add(onDisconnect);
         return this.#respond(limits, () => {
           if (this.capable) this.epoch = Math.max(this.epoch, leader?.epoch ?? 0);
           return this.#stats(includeShards, includeWorkloads);
@@ -278,6 +277,7 @@ export class FakeDataNode {
       case "update":
         return failure("unimplemented", grpcStatus.internal, "unknown method UpdateShard");
       case "delete":
+        // Like the Go data node, this only closes the shard, and leaves its files on the disk.
         if (!this.#loadedShards.delete(key)) {
           return errorResponse(grpcStatus.internal, `shard ${name} not found`);
         }

@@ -23,8 +23,7 @@ export class InlinePlanner implements PlannerPort {
   #requestNo = 0;
   #onResult: ((result: PlanResult) => void) | undefined;
   #slicesCount = 0;
-  /** Number of slices after which the next interim result is delivered. */
-  #nextInterimSlice = 0;
+  #nextInterimAtSlice = 0;
   #isSliceScheduled = false;
   #isClosed = false;
 
@@ -32,8 +31,9 @@ export class InlinePlanner implements PlannerPort {
     this.#defer = defer;
   }
 
+  /** Passes changes of the cluster to the planner. */
   feed(items: Iterable<FeedItem>): void {
-    assert(!this.#isClosed, "a closed planner is not fed");
+    assert(!this.#isClosed, "`feed` is not called after `close`");
     for (const item of items) {
       // `PlanRunner` accepts items only in the packed form in which a worker thread receives them.
       for (const packed of this.#packer.pack(item)) this.#runner.apply(packed);
@@ -41,11 +41,11 @@ export class InlinePlanner implements PlannerPort {
   }
 
   request(request: PlanRequest, onResult: (result: PlanResult) => void): PlanHandle {
-    assert(!this.#isClosed, "a closed planner gets no request");
+    assert(!this.#isClosed, "`request` is not called after `close`");
     this.#requestNo += 1;
     this.#onResult = onResult;
     this.#slicesCount = 0;
-    this.#nextInterimSlice = limits.interimAfterSlicesCount;
+    this.#nextInterimAtSlice = limits.interimAfterSlicesCount;
     const requestNo = this.#requestNo;
     this.#runner.request(requestNo, request);
     this.#scheduleSlice();
@@ -66,20 +66,20 @@ export class InlinePlanner implements PlannerPort {
     this.#isSliceScheduled = true;
     this.#defer(() => {
       this.#isSliceScheduled = false;
-      if (this.#runner.hasWork) this.#slice();
+      if (this.#runner.hasWork) this.#runSlice();
     });
   }
 
-  /** Runs one slice. Delivers the final result, or interim results at growing intervals. */
-  #slice(): void {
+  /** Delivers the final plan, or the best plan so far at growing intervals. */
+  #runSlice(): void {
     this.#slicesCount += 1;
-    let numbered: NumberedResult | undefined = this.#runner.slice(limits.unitsPerSliceCount);
+    let latest: NumberedResult | undefined = this.#runner.slice(limits.unitsPerSliceCount);
     if (this.#runner.hasWork) {
       this.#scheduleSlice();
-      if (this.#slicesCount < this.#nextInterimSlice) return;
-      this.#nextInterimSlice = this.#slicesCount * limits.interimGrowthRatio;
-      numbered = this.#runner.interim();
+      if (this.#slicesCount < this.#nextInterimAtSlice) return;
+      this.#nextInterimAtSlice = this.#slicesCount * limits.interimGrowthRatio;
+      latest = this.#runner.interim();
     }
-    if (numbered?.requestNo === this.#requestNo) this.#onResult?.(numbered.result);
+    if (latest?.requestNo === this.#requestNo) this.#onResult?.(latest.result);
   }
 }

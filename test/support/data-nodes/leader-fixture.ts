@@ -1,6 +1,6 @@
 /**
- * A leader in memory: the real controller, which manages data nodes and shards, with a fake control
- * plane, a virtual clock and fake data nodes. Tests change nodes, advance time, and read the state.
+ * A leader in memory: the real controller, which manages data nodes and shards, with fakes for
+ * Raft (`plane`), the clock and the data nodes. Tests change nodes, advance time, and read state.
  */
 import { createRandom } from "../../../src/base/random.js";
 import { createController, type Controller } from "../../../src/data-nodes/controller.js";
@@ -34,11 +34,10 @@ export class LeaderFixture {
   readonly #nodes = new Map<string, FakeDataNode>();
   /** Number of new, empty replicas that the leader cancelled because they started too late. */
   lateReplicasCount = 0;
-  /** Duration of each recovery on a fake node. */
   recoveryMs = 50;
   /** If true, the leader postpones its health checks, as during a major garbage collection. */
   isCollectingGarbage = false;
-  /** Log events of the controller, oldest first. */
+  /** Fields of the controller's log lines of level `info`, oldest first. */
   readonly logged: LogFields[] = [];
   #idsCount = 0;
 
@@ -80,11 +79,11 @@ export class LeaderFixture {
 
   /** Starts a leader whose data nodes are registered and have passed a health check. */
   static async start(options: {
-    /** Number of nodes with all capabilities: n1, n2, … */
+    /** Number of nodes with all optional features, such as peer recovery: n1, n2, … */
     readonly capable?: number;
-    /** Number of imitations of the Go data node: g1, g2, … */
+    /** Number of nodes without them, like the older data node in Go: g1, g2, … */
     readonly go?: number;
-    /** If true, the cluster has the newest feature version. */
+    /** If true, the cluster enables all features of this release. */
     readonly isUpgraded?: boolean;
     readonly startPlanner?: () => PlannerPort;
     readonly requestsQueuedCountMax?: number;
@@ -197,4 +196,5 @@ export class LeaderFixture {
   }
 }
 
+/** Lets an index use nodes of every storage tier. */
 const anyTier = { defaultTier: "", tierRules: {} };

@@ -1,5 +1,5 @@
 /**
- * Runs the leader's reconciliation of node reports with the cluster state, without timers. Each
+ * Runs the leader's code that brings data nodes in line with the cluster state, without timers. A
  * new report or state change marks the affected shards for a check. A test decides when reports
  * are requested, when they arrive, and when marked shards are checked.
  */
@@ -36,7 +36,7 @@ export interface ManualLeaderDeps {
   readonly dialDataNode: (address: string) => DataNodeClient;
 }
 
-/** Becomes the leader of `plane` when it is created. */
+/** The constructor makes `plane`, which holds the cluster state in place of Raft, the leader. */
 export class ManualLeader {
   readonly #deps: ManualLeaderDeps;
   readonly #abort = new AbortController();
@@ -56,15 +56,15 @@ export class ManualLeader {
     const { signal } = this.#abort;
     const trackers = new Map<string, NodeTracker>();
     const sizes = new ShardSizes(view, trackers);
-    // Marks the open shards (those with unfinished work) for another check.
-    const markOpen = (): void => {
+    // Marks the shards with unfinished work, on all nodes.
+    const recheck = (): void => {
       for (const tracker of trackers.values()) tracker.markOpen();
     };
-    const shared = { controlPlane: plane, clock, epoch, signal, log: silentLogger };
+    const baseDeps = { controlPlane: plane, clock, epoch, signal, log: silentLogger };
     const workloads = new WorkloadTracker(view, plane);
     const statsSources = { view, trackers, sizes, workloads, unfencedDelays, controlPlane: plane };
     this.#session = {
-      ...shared,
+      ...baseDeps,
       random,
       onShardRequestFinished: () => undefined,
       onLateReplicas: () => undefined,
@@ -78,11 +78,12 @@ export class ManualLeader {
       workloads,
       changedStats: new ChangedStats(),
       leaderStats: (nowMs) => leaderStatsOf(statsSources, nowMs),
-      fence: new LeadershipFence({ ...shared, gapMs: Infinity, onConfirmed: markOpen }),
-      proposer: new Proposer(shared),
+      // With an infinite `gapMs`, no pause makes this leader suspect that it was replaced.
+      fence: new LeadershipFence({ ...baseDeps, gapMs: Infinity, onConfirmed: recheck }),
+      proposer: new Proposer(baseDeps),
       wake: () => undefined,
     };
-    this.#events = new ShardEvents({ proposer: this.#session.proposer, epoch, onLost: markOpen });
+    this.#events = new ShardEvents({ proposer: this.#session.proposer, epoch, onLost: recheck });
     this.#driver = new ShardRequestDriver(this.#session, this.#events, maybeRequested, {
       electionTimeoutMs: 1_000,
     });
@@ -124,7 +125,7 @@ export class ManualLeader {
     );
     return () => {
       if (!response.ok || trackers.get(nodeId) !== tracker) return;
-      // A report is binding if earlier leaders can no longer change the shards of the node.
+      // A report is binding if the node rejects earlier leaders, which have a lower epoch (term).
       const isBinding = hasCapability(tracker.record, "fencing") && response.value.epoch >= epoch;
       const report = { shards: response.value.shards, requestedAtVersion, isBinding };
       tracker.liveness = { ...tracker.liveness, reachable: true };
@@ -147,7 +148,6 @@ export class ManualLeader {
     throw new Error("checks of shards do not end");
   }
 
-  /** Assigns the unassigned copies to nodes. */
   async assignCopies(): Promise<void> {
     const { view, leaderStats, newId, proposer, epoch } = this.#session;
     const stats = leaderStats(this.#deps.clock.nowMs);

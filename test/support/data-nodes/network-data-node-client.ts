@@ -15,7 +15,7 @@ import type { DataNodeStats__Output } from "../../../src/generated/quidditch/dat
 import type { NodeNetwork } from "../devnode/node-network.js";
 import { limitedCall } from "../limited-call.js";
 
-/** Creates a client for a node's `host:port`, like the controller's `dialDataNode`. */
+/** `address` is the node's `host:port`. Calls never reject: a failure is part of the result. */
 export function createNetworkDataNodeClient(
   address: string,
   deps: { readonly network: Pick<NodeNetwork, "callNode">; readonly clock: Clock },
@@ -28,11 +28,11 @@ export function createNetworkDataNodeClient(
     ) => {
       const { deadlineMs } = limits;
       try {
-        const value = await limitedCall(deps.clock, limits, (signal) =>
+        const received = await limitedCall(deps.clock, limits, (signal) =>
           deps.network.callNode({ to: address, method, request, deadlineMs, signal }),
         );
         const response =
-          method === "GetNodeStats" ? nodeResponseOf(value as DataNodeStats__Output) : value;
+          method === "GetNodeStats" ? nodeResponseOf(received as DataNodeStats__Output) : received;
         return { ok: true, value: response as DataNodeExchanges[M]["response"] };
       } catch (thrown) {
         return { ok: false, failure: failureOf(statusOf(thrown), textOf(thrown)) };
