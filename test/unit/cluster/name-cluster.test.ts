@@ -9,8 +9,8 @@ import { VirtualClock } from "../../support/virtual-clock.js";
 
 const leader = { epoch: 3, nodeId: "m1", grpcAddress: "", electedAtMs: 0, isSelf: true };
 
-describe("a cluster without a name", () => {
-  it("makes the leader retry cluster.init every second until its leadership ends", async () => {
+describe("the leader of a new cluster", () => {
+  it("retries a failed cluster initialization every second until it loses leadership", async () => {
     const clock = new VirtualClock();
     const proposed: number[] = [];
     let now: LeaderView = leader;

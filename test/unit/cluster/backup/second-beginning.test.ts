@@ -16,8 +16,8 @@ async function restored<T>({ clock }: DevNodeCluster, restoring: Promise<T>): Pr
   return ended;
 }
 
-describe("a cluster that is restored twice from the same data", { timeout: 30_000 }, () => {
-  it("is accepted by the data nodes, and keeps documents written between restores", async () => {
+describe("a cluster whose masters are restored twice from the same backup", { timeout: 30_000 }, () => {
+  it("keeps the documents that were written between the two restores", async () => {
     const cluster = await DevNodeCluster.withNodes(1, 3);
     await cluster.createIndex("logs", 2, 1);
     expect(await cluster.untilComplete("logs")).toBe(true);
@@ -35,8 +35,8 @@ describe("a cluster that is restored twice from the same data", { timeout: 30_00
   });
 });
 
-describe("a restore that finds the data nodes of another cluster", { timeout: 30_000 }, () => {
-  it("waits, and names the data nodes that belong to the other cluster", async () => {
+describe("restoring the masters from the backup of another cluster", { timeout: 30_000 }, () => {
+  it("waits, and names the data nodes whose data does not belong to that cluster", async () => {
     const cluster = await DevNodeCluster.withNodes(1, 3);
     await cluster.createIndex("logs", 3, 1);
     expect(await cluster.untilComplete("logs")).toBe(true);

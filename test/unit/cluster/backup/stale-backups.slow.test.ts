@@ -7,8 +7,8 @@ import { describe, expect, it } from "vitest";
 
 import { runChaos } from "../../../support/devnode/simulated-chaos.js";
 
-describe("restoring an outdated backup after random faults", { timeout: 60_000 }, () => {
-  it("loses no document; each shard regains all copies or waits for an operator", async () => {
+describe("restoring the masters from an outdated backup after random faults", { timeout: 60_000 }, () => {
+  it("loses no acknowledged document", async () => {
     let undecidedCount = 0;
     // 10 ends before a new primary is notified. In 63 a lost master has just consented to the
     // removal of a replica. In 66 no copy is chosen, and there are more copies than places.

@@ -25,12 +25,12 @@ function lived(
   return { cluster, leader: { ...noEpochLeader, epoch, ...backendField(leads) } };
 }
 
-describe("mayWrite (which storage backend may append to the log)", () => {
+describe("the cluster's storage mode (Raft or Kubernetes)", () => {
   it.each([
     // Columns: title; backend of the state, last leader, writer; may write first entry, command
-    ["lets a Raft master write to a cluster in Raft mode", "raft", "raft", "raft", true, true],
+    ["lets a Raft-mode master write if the mode is Raft", "raft", "raft", "raft", true, true],
     [
-      "does not let a Kubernetes master write to a cluster in Raft mode",
+      "blocks writes by a Kubernetes-mode master if the mode is Raft",
       "raft",
       "raft",
       "kubernetes",
@@ -38,7 +38,7 @@ describe("mayWrite (which storage backend may append to the log)", () => {
       false,
     ],
     [
-      "lets a Raft master keep writing during a move to Kubernetes mode",
+      "lets a Raft-mode master keep writing during a migration to Kubernetes",
       "kubernetes",
       "raft",
       "raft",
@@ -46,7 +46,7 @@ describe("mayWrite (which storage backend may append to the log)", () => {
       true,
     ],
     [
-      "lets a Kubernetes master write only a leader's first entry during a move to Kubernetes mode",
+      "lets a Kubernetes-mode master write only its leader announcement during a migration to Kubernetes",
       "kubernetes",
       "raft",
       "kubernetes",
@@ -54,7 +54,7 @@ describe("mayWrite (which storage backend may append to the log)", () => {
       false,
     ],
     [
-      "lets a Kubernetes master write to a cluster in Kubernetes mode",
+      "lets a Kubernetes-mode master write if the mode is Kubernetes",
       "kubernetes",
       "kubernetes",
       "kubernetes",
@@ -62,7 +62,7 @@ describe("mayWrite (which storage backend may append to the log)", () => {
       true,
     ],
     [
-      "does not let a Raft master write to a cluster in Kubernetes mode",
+      "blocks writes by a Raft-mode master if the mode is Kubernetes",
       "kubernetes",
       "kubernetes",
       "raft",
@@ -70,7 +70,7 @@ describe("mayWrite (which storage backend may append to the log)", () => {
       false,
     ],
     [
-      "lets a Kubernetes master keep writing during a move to Raft mode",
+      "lets a Kubernetes-mode master keep writing during a migration to Raft",
       "raft",
       "kubernetes",
       "kubernetes",
@@ -78,7 +78,7 @@ describe("mayWrite (which storage backend may append to the log)", () => {
       true,
     ],
     [
-      "lets a Raft master write only a leader's first entry during a move to Raft mode",
+      "lets a Raft-mode master write only its leader announcement during a migration to Raft",
       "raft",
       "kubernetes",
       "raft",
@@ -93,7 +93,7 @@ describe("mayWrite (which storage backend may append to the log)", () => {
     expect(movedTo(state, asks)).toBe(home === asks ? undefined : home);
   });
 
-  it("allows only a leader's first entry in an empty log, on either backend", () => {
+  it("always requires an empty log to begin with a leader announcement", () => {
     for (const home of homes) {
       const none = { cluster: initialState(), leader: noEpochLeader };
       expect(mayWrite(none, home, "epoch")).toBe(true);
@@ -103,7 +103,7 @@ describe("mayWrite (which storage backend may append to the log)", () => {
   });
 });
 
-describe("a takeover of the Kubernetes log by Raft masters", () => {
+describe("a migration from Kubernetes storage to Raft storage", () => {
   const entry = (more: Partial<Envelope>): Uint8Array =>
     encodeEnvelope({
       kind: "epoch",
@@ -116,7 +116,7 @@ describe("a takeover of the Kubernetes log by Raft masters", () => {
       ...more,
     });
 
-  it("is detected from a Raft leader's first entry, and from no other entry", () => {
+  it("is detected only from the log entry that announces a Raft leader", () => {
     const leader = { ...noEpochLeader, epoch: 4, nodeId: "m1" };
     expect(takeoverLeader(entry({ payload: encodeLeader(leader) }))).toEqual(leader);
     const other = { ...leader, ...backendField("kubernetes") };

@@ -9,7 +9,7 @@ function never(): () => void {
 }
 
 describe("the time budget of a call", () => {
-  it("expires at the deadline, and ends all waits", async () => {
+  it("ends all pending waits at its deadline", async () => {
     const clock = new VirtualClock();
     const budget = new Budget({ deadlineMs: 100 }, clock);
     const waits = Promise.all([budget.wait(never), budget.wait(never)]);
@@ -32,14 +32,14 @@ describe("the time budget of a call", () => {
     expect(isExpired(await wait)).toBe(true);
   });
 
-  it("ends a wait when expire() is called", async () => {
+  it("ends a pending wait when it is expired explicitly", async () => {
     const budget = new Budget({ deadlineMs: undefined }, new VirtualClock());
     const wait = budget.wait(never);
     budget.expire();
     expect(isExpired(await wait)).toBe(true);
   });
 
-  it("returns the awaited result once and removes its listener", async () => {
+  it("ends a wait with the first of two results that arrive in time", async () => {
     const clock = new VirtualClock();
     const budget = new Budget({ deadlineMs: 100 }, clock);
     let announce: ((value: number) => void) | undefined;
@@ -57,7 +57,7 @@ describe("the time budget of a call", () => {
     expect(stopped).toBe(1);
   });
 
-  it("accepts a result that arrives synchronously while its listener is being added", async () => {
+  it("ends a wait whose result arrives synchronously, as the wait begins", async () => {
     let stopped = 0;
     const budget = new Budget({ deadlineMs: 100 }, new VirtualClock());
     const wait = budget.wait<number>((resolve) => {
@@ -70,7 +70,7 @@ describe("the time budget of a call", () => {
     expect(stopped).toBe(1);
   });
 
-  it("lets pause() return false only if the deadline cuts the pause short", async () => {
+  it("reports whether a sleep finished or was cut short by the deadline", async () => {
     const clock = new VirtualClock();
     const budget = new Budget({ deadlineMs: 100 }, clock);
     const short = budget.pause(60);

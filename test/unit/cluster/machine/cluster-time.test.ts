@@ -8,7 +8,7 @@ import { indexCreate, intentSet } from "../../../support/state/commands.js";
 const dayMs = 24 * 3_600_000;
 const minuteMs = 60_000;
 
-describe("the time of the cluster", () => {
+describe("the clock that stamps log entries", () => {
   it("equals the wall clock while no log timestamp is ahead of that clock", () => {
     const clock = new VirtualClock();
     const machine = { state: { timeMs: clock.wallMs() - minuteMs } };
@@ -33,11 +33,11 @@ describe("the time of the cluster", () => {
   });
 });
 
-describe("the time limit of an announced node restart", () => {
+describe("the time limit that an operator sets for a node's restart", () => {
   let cluster: SimCluster;
   afterEach(() => cluster.close());
 
-  it("is not shortened if the leader's clock was a day ahead earlier", async () => {
+  it("is not shortened by an earlier jump of the leader's clock", async () => {
     cluster = await SimCluster.formed({ size: 1 });
     const plane = cluster.plane(0);
     const options = { origin: "test", budgetMs: 8000 };

@@ -30,7 +30,7 @@ function plain(envelope: Envelope): unknown {
   return { ...envelope, payload: [...envelope.payload] };
 }
 
-describe("the envelope of a log entry", () => {
+describe("a log entry's envelope (header and payload)", () => {
   it("is decoded unchanged from any offset in a buffer", () => {
     fc.assert(
       fc.property(envelopes, fc.nat(9), (envelope, shift) => {
@@ -66,7 +66,7 @@ describe("the envelope of a log entry", () => {
     );
   });
 
-  it("is either rejected or re-encoded identically after any header byte is changed", () => {
+  it("is never silently repaired by the decoder if a header byte is changed", () => {
     fc.assert(
       fc.property(envelopes, fc.nat(headBytes - 1), fc.nat(255), (envelope, at, value) => {
         const bytes = encodeEnvelope(envelope);
@@ -85,9 +85,9 @@ describe("the envelope of a log entry", () => {
     ["a newer format version", 0, 2, "entry format 2 is newer"],
     ["format version 0", 0, 0, "entry format 0"],
     ["an unknown entry kind", 1, 2, "entry kind 2 is newer"],
-    ["an origin length that exceeds the buffer", 2, 255, "origin is cut off"],
-    ["an invalid number", 4, 0xff, "an invalid number"],
-    ["a negative number", 12, 0xc0, "an invalid number"],
+    ["a length field that exceeds the buffer", 2, 255, "origin is cut off"],
+    ["a header number that is not a safe integer", 4, 0xff, "an invalid number"],
+    ["a negative number in its header", 12, 0xc0, "an invalid number"],
   ])("is rejected with a reason if it has %s", (_, at, value, words) => {
     const bytes = encodeEnvelope({
       kind: "command",
@@ -102,7 +102,7 @@ describe("the envelope of a log entry", () => {
     expect(decodeEnvelope(bytes)).toContain(words);
   });
 
-  it("truncates an origin field that is too long, and keeps the payload", () => {
+  it("stores only the first 512 bytes of a long requester name", () => {
     const payload = new Uint8Array([1, 2, 3]);
     const tag = { member: 1, boot: 1, sequence: 1 };
     const head = { kind: "command", epoch: 1, timeMs: 1, tag, uuid: "u".repeat(22) } as const;
@@ -112,7 +112,7 @@ describe("the envelope of a log entry", () => {
     expect([...found.payload]).toEqual([1, 2, 3]);
   });
 
-  it("cannot be encoded with a number that the decoder would reject", () => {
+  it("cannot be encoded with a header number beyond the safe integers", () => {
     const tag = { member: 2 ** 60, boot: 1, sequence: 1 };
     const head = { kind: "command", epoch: 1, timeMs: 1, tag, uuid: "u".repeat(22) } as const;
     expect(() => encodeEnvelope({ ...head, origin: "", payload: new Uint8Array() })).toThrow(

@@ -90,7 +90,7 @@ function machineWith(...commands: readonly Command[]): Machine {
 }
 
 describe("the state machine", () => {
-  it("advances the version, the log position and the state hash for a command", () => {
+  it("updates its version, log position and state hash when it applies a command", () => {
     const machine = machineWith(nodeRegister("n1"), indexCreate("a"), indexCreate("b"));
     expect(machine.state).toMatchObject({ logIndex: 3, term: 4 });
     expect(machine.state.cluster.version).toBe(3);
@@ -112,7 +112,7 @@ describe("the state machine", () => {
     ["an accepted command", indexCreate("b")],
     ["a rejected command", indexCreate("a")],
     ["a node registration", nodeRegister("n1")],
-  ])("gives the same outcome for %s with and without prepare()", (_, prepared) => {
+  ])("gives the same outcome for %s whether or not it is computed before the commit", (_, prepared) => {
     const [machine, other] = [machineWith(indexCreate("a")), machineWith(indexCreate("a"))];
     const next = entry(2, command(prepared));
     const before = machine.state;
@@ -161,7 +161,7 @@ describe("the state machine", () => {
     expect(machine.applyEntry(next).result?.ok).toBe(false);
   });
 
-  it("discards a prepared entry that another leader has overwritten", () => {
+  it("discards the precomputed outcome of an entry that a new leader has overwritten", () => {
     const machine = machineWith(indexCreate("a"));
     machine.prepare(entry(2, command(indexCreate("lost"))));
     machine.applyEntry(entry(2, command(indexCreate("b")), 5));
@@ -169,7 +169,7 @@ describe("the state machine", () => {
     expect(machine.state.cluster).toEqual(cluster);
   });
 
-  it("records the leader from a leader's first entry, without changing the version", () => {
+  it("records a new leader without raising the cluster state version", () => {
     const machine = machineWith(indexCreate("a"));
     const data = envelope(encodeLeader(leader), { kind: "epoch", timeMs: 200 });
     expect(machine.applyEntry(entry(2, data))).toMatchObject({ isEpochStart: true, tag });
@@ -232,14 +232,14 @@ describe("the state machine", () => {
     expect(() => machine.applyEntry(again)).toThrow("member 3 was removed before");
   });
 
-  it("never lets the cluster time decrease", () => {
+  it("keeps its latest timestamp if a later entry has an earlier one", () => {
     const machine = machineWith(indexCreate("a"));
     machine.applyEntry(entry(2, command(indexCreate("b"), 40)));
     expect(machine.state.timeMs).toBe(100);
   });
 
   it.each<[string, Uint8Array]>([
-    ["an entry without an envelope", new Uint8Array([1, 2, 3])],
+    ["an entry without a valid header", new Uint8Array([1, 2, 3])],
     [
       "an entry in a newer format",
       Uint8Array.from(command(indexCreate("b")), (b, at) => (at === 0 ? 9 : b)),
@@ -250,9 +250,9 @@ describe("the state machine", () => {
     ],
     ["an unknown command", envelope('{"kind":"index.fly"}')],
     ["a truncated command", envelope('{"kind":"index.cre')],
-    ["a leader record without an epoch", envelope("{}", { kind: "epoch" })],
-    ["a leader record that is not an object", envelope("7", { kind: "epoch" })],
-    ["a truncated leader record", envelope("{", { kind: "epoch" })],
+    ["a leader announcement without an epoch number", envelope("{}", { kind: "epoch" })],
+    ["a leader announcement that is not a JSON object", envelope("7", { kind: "epoch" })],
+    ["a truncated leader announcement", envelope("{", { kind: "epoch" })],
   ])("exits with status 79 instead of applying %s", (_, data) => {
     const machine = machineWith(indexCreate("a"));
     const before = machine.state;
@@ -277,10 +277,10 @@ describe("the state machine", () => {
   });
 });
 
-describe("the stored form of the state (metadata and items)", () => {
+describe("the on-disk format of the cluster state", () => {
   const meta = metaOf({ ...emptyMachineState(founders), leader }, "c");
 
-  it("decodes the metadata unchanged", () => {
+  it("round-trips the state's metadata unchanged", () => {
     expect(decodeMeta(encodeMeta(meta), founders)).toEqual(meta);
   });
 
@@ -299,7 +299,7 @@ describe("the stored form of the state (metadata and items)", () => {
     }
   });
 
-  it("uses the founding members for metadata from release 0.1.0, which has no member list", () => {
+  it("assumes the initial members if old metadata has no member list", () => {
     const { directory, ...old } = JSON.parse(encodeMeta(meta)) as Record<string, unknown>;
     expect(directory).toBeDefined();
     expect(decodeMeta(JSON.stringify(old), founders)).toEqual(meta);
@@ -307,7 +307,7 @@ describe("the stored form of the state (metadata and items)", () => {
     expect(decodeMeta(JSON.stringify(old), others)).toBeUndefined();
   });
 
-  it("builds the state if the items match its hash, and reports a mismatch otherwise", async () => {
+  it("is loaded only if its key-value pairs match the stored hash", async () => {
     const { state } = machineWith(indexCreate("a"), nodeRegister("n"));
     const own = metaOf(state, "c");
     const items = [...itemsOf(state.cluster)];
@@ -324,7 +324,7 @@ describe("the stored form of the state (metadata and items)", () => {
     expect(fewer).toContain("the items hash to");
   });
 
-  it("round-trips an item as a line of text, and rejects malformed lines", () => {
+  it("accepts only well-formed text lines as key-value pairs", () => {
     expect(decodeItemLine(encodeItemLine(["k\n", "v\u2028"]).trimEnd())).toEqual([
       "k\n",
       "v\u2028",
@@ -377,7 +377,7 @@ describe("a snapshot", () => {
     expect((await readSnapshot(store, machine.state, reader)).state.hash).toBe(machine.state.hash);
   });
 
-  it("is rejected if its metadata is unreadable, and leaves no file open", async () => {
+  it("is rejected without leaking a file handle if its metadata is unreadable", async () => {
     const disk = new MemoryDisk();
     const store = new SnapshotStore({ disk, directory: "/s", clusterUuid: "c" });
     const id = { logIndex: 5, term: 1 };
@@ -388,7 +388,7 @@ describe("a snapshot", () => {
     expect(disk.openFileCount).toBe(0);
   });
 
-  it("is verified after a download, and discarded if it is not the announced one", async () => {
+  it("is discarded after a download if it is truncated or has an unexpected log position", async () => {
     const { disk, machine } = await written();
     const bytes = disk.bytesOf(`/s/${snapshotId(machine.state)}.snap`);
     const other = new SnapshotStore({ disk: new MemoryDisk(), directory: "/s", clusterUuid: "c" });

@@ -84,8 +84,8 @@ function wholeHash({ cluster }: MachineState): string {
   return hashState(cluster, hashText);
 }
 
-describe("the incremental state hash", () => {
-  it("equals the full state hash at every position, even if read later", () => {
+describe("the incremental hash of the cluster state", () => {
+  it("equals a hash computed from scratch at every log position", () => {
     const random = createRandom(11);
     const scene = new StoredMachine();
     const unread: MachineState[] = [];
@@ -105,7 +105,7 @@ describe("the incremental state hash", () => {
     scene.checkStored();
   });
 
-  it.each([1, 2, 3, 4])("matches the stored items when computed in steps (seed %i)", (seed) => {
+  it.each([1, 2, 3, 4])("equals a hash computed from scratch even if computed in small steps (seed %i)", (seed) => {
     const random = createRandom(seed);
     const slices: (() => void)[] = [];
     const scene = new StoredMachine({ soon: (slice) => slices.push(slice), sliceLength: 500 });
@@ -166,7 +166,7 @@ describe("the incremental state hash", () => {
     expect(scene.foldsCount).toBeGreaterThan(0);
   });
 
-  it("is still correct for an old state after a snapshot has replaced that state", () => {
+  it("can be read for an old state that a snapshot has replaced", () => {
     const scene = new StoredMachine();
     const replaced = scene.apply(indexCreate("old"));
     const other = new StoredMachine();

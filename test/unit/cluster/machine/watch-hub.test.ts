@@ -34,15 +34,15 @@ function hubAt(count: number): { readonly hub: WatchHub; readonly publish: () =>
   return { hub, publish };
 }
 
-describe("a new watch", () => {
+describe("a new watch on the cluster state", () => {
   it.each<[string, number | undefined, string[]]>([
-    ["only new changes if it names no version", undefined, ["5>6"]],
+    ["only new changes if it has no start version", undefined, ["5>6"]],
     ["only new changes if it starts at the current version", 5, ["5>6"]],
     ["the missed changes if it starts at an earlier version", 3, ["3>4", "4>5", "5>6"]],
     ["all changes if it starts at version 1", 1, ["1>2", "2>3", "3>4", "4>5", "5>6"]],
     ["a snapshot, then changes, if it starts at version 0", 0, ["=5", "5>6"]],
-    ["nothing yet if it starts one version ahead of this member", 6, []],
-    ["nothing yet if it starts far ahead of this member", 100, []],
+    ["nothing yet if it starts one version in the future", 6, []],
+    ["nothing yet if it starts many versions in the future", 100, []],
   ])("receives %s", (_, from, expected) => {
     const { hub, publish } = hubAt(5);
     const sink = new RecordingSink();
@@ -51,7 +51,7 @@ describe("a new watch", () => {
     expect(sink.got).toEqual(expected);
   });
 
-  it("receives only later versions if it starts at a version ahead of this member", () => {
+  it("receives only the changes after its start version if that version is in the future", () => {
     const { hub, publish } = hubAt(2);
     const sink = new RecordingSink();
     hub.subscribe(4, sink);
@@ -59,7 +59,7 @@ describe("a new watch", () => {
     expect(sink.got).toEqual(["4>5", "5>6"]);
   });
 
-  it("receives an empty snapshot, then changes, if the state is still at version 0", () => {
+  it("receives an empty snapshot, then changes, if the state is at version 0", () => {
     const { hub, publish } = hubAt(0);
     const sink = new RecordingSink();
     hub.subscribe(0, sink);
@@ -68,8 +68,8 @@ describe("a new watch", () => {
   });
 });
 
-describe("the watch history", () => {
-  it("is not replayed to a watcher whose version is too old; a snapshot is sent instead", () => {
+describe("the change history for resuming watches", () => {
+  it("falls back to a snapshot if a watch's start version is too old", () => {
     const { hub } = hubAt(historyVersionsMax + 10);
     const [old, oldest] = [new RecordingSink(), new RecordingSink()];
     hub.subscribe(9, old);
@@ -79,7 +79,7 @@ describe("the watch history", () => {
     expect(oldest.got[0]).toBe("10>11");
   });
 
-  it("drops old versions if they contain too many changes", () => {
+  it("drops its oldest versions if it holds too many changes in total", () => {
     let state = at(0);
     const hub = new WatchHub(state);
     const heavy = Array.from({ length: 40_000 }, () => ({ kind: "cluster" }) as const);
@@ -111,7 +111,7 @@ function churnMappings(hub: WatchHub, count: number): void {
   }
 }
 
-describe("the size limit of the watch history", () => {
+describe("the memory limit of the change history for watches", () => {
   it("counts the size of index mappings", () => {
     const hub = new WatchHub(at(0));
     churnMappings(hub, 400);
@@ -175,8 +175,8 @@ describe("the size limit of the watch history", () => {
   });
 });
 
-describe("past versions in the watch history", () => {
-  it("are delivered as changes only, because their full states are not retained", async () => {
+describe("the change history for watches", () => {
+  it("replays past versions without keeping their full states in memory", async () => {
     const { hub, publish } = hubAt(1);
     const passed = new WeakRef(assertDefined(stateOf(hub), "a state"));
     for (let n = 0; n < 3; n += 1) publish();
@@ -188,7 +188,7 @@ describe("past versions in the watch history", () => {
   });
 });
 
-describe("replacing the whole state in the watch hub", () => {
+describe("replacing the whole cluster state", () => {
   it("sends a snapshot only to watchers that are behind the new version", () => {
     const { hub } = hubAt(5);
     const sinks = [undefined, 8, 20].map((from) => {
@@ -201,7 +201,7 @@ describe("replacing the whole state in the watch hub", () => {
     expect(sinks.map((sink) => sink.got)).toEqual([["=8", "8>9"], ["8>9"], []]);
   });
 
-  it("clears the history, so a watcher that resumes gets a snapshot", () => {
+  it("makes a watch that resumes from an earlier version get a snapshot", () => {
     const { hub } = hubAt(5);
     hub.replace(at(8));
     const sink = new RecordingSink();
@@ -221,7 +221,7 @@ function stateOf(hub: WatchHub): ClusterState | undefined {
   return found;
 }
 
-describe("the watch hub", () => {
+describe("the dispatcher of cluster state watches", () => {
   it("sends no change to a watch that was just closed by another watch's callback", () => {
     const { hub, publish } = hubAt(1);
     const victim = new RecordingSink();
@@ -275,7 +275,7 @@ describe("the watch hub", () => {
     expect(inner.got).toEqual(["2>3"]);
   });
 
-  it("ends every watch exactly once when the hub closes", () => {
+  it("ends each watch exactly once when the dispatcher closes", () => {
     const { hub } = hubAt(1);
     const sink = new RecordingSink();
     hub.subscribe(undefined, sink);

@@ -68,7 +68,7 @@ describe("probing a member's address", () => {
     expect(await asked).toEqual(["10.0.0.2:9300"]);
   });
 
-  it("gives no result while the name server hangs, and starts no second lookup", async () => {
+  it("starts no second DNS lookup while the first one hangs", async () => {
     const one = scene("silent");
     for (let n = 0; n < 3; n += 1) {
       const asked = one.ask("master-2:9300");

@@ -75,8 +75,8 @@ async function become(expected: string, at: number): Promise<void> {
   await running().until(`the members are ${expected}`, () => roles(at) === expected);
 }
 
-describe("a lost member", () => {
-  it("is replaced as voter by a spare, and becomes a spare if it returns with data", async () => {
+describe("a voter that goes offline", () => {
+  it("swaps roles with a spare (a non-voting standby master)", async () => {
     const members = await formed();
     await addSpare(3);
     await become("123|4", 0);
@@ -98,7 +98,7 @@ describe("a lost member", () => {
     await propose(indexCreate("after"));
   });
 
-  it("stays a voter if it returns before the timeout", async () => {
+  it("keeps its vote if it returns before the replacement timeout", async () => {
     const members = await formed();
     await addSpare(3);
     const leader = await members.leader();
@@ -110,7 +110,7 @@ describe("a lost member", () => {
     expect(roles(leader)).toBe("123|4");
   });
 
-  it("is not replaced early after a long pause of all machines", async () => {
+  it("is not replaced early because all other masters were paused for a long time", async () => {
     const members = await formed();
     await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "30s" } });
     await addSpare(3);
@@ -125,7 +125,7 @@ describe("a lost member", () => {
     expect(roles(leader)).toBe("123|4");
   });
 
-  it("is listed with the time since its last message, even if it was the leader", async () => {
+  it("is listed with the time since its last contact, even if it was the leader", async () => {
     const members = await formed();
     const former = await members.leader();
     const formerId = members.idOf(former);
@@ -138,7 +138,7 @@ describe("a lost member", () => {
     expect(Math.abs(members.clock.monotonicMs() - stoppedMs - lastContactMs)).toBeLessThan(1000);
   });
 
-  it("is replaced with a spare even if it was the leader", async () => {
+  it("is replaced by a standby master even if it was the leader", async () => {
     const members = await formed();
     await addSpare(3);
     const lost = await members.leader();
@@ -157,7 +157,7 @@ describe("a master with an erased disk", () => {
     await running().restart(at);
   }
 
-  it("replaces its previous identity once that identity counts as lost", async () => {
+  it("replaces its old member ID once that ID has been offline long enough", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [lost = 0] = members.others(leader);
@@ -173,7 +173,7 @@ describe("a master with an erased disk", () => {
   });
 
   it.each(["is stopped", "has rejoined"])(
-    "is listed as a waiting master until it %s",
+    "is shown in the member list as waiting to rejoin until it %s",
     async (end) => {
       const members = await formed();
       await propose({ kind: "cluster.settings", changes: { [replaceLostAfter]: "20s" } });
@@ -220,7 +220,7 @@ describe("a master with an erased disk", () => {
     expect(members.status(leader).votersCount).toBe(3);
   });
 
-  it("rejoins as a spare if a spare has already replaced it as voter", async () => {
+  it("rejoins as a non-voting standby if another master has taken over its vote", async () => {
     const members = await formed();
     await addSpare(3);
     const leader = await members.leader();
@@ -234,7 +234,7 @@ describe("a master with an erased disk", () => {
     expect(members.admin(leader).known()?.removed).toHaveLength(1);
   });
 
-  it("does not count as intact, so a damaged member keeps its data", async () => {
+  it("does not count toward the majority that lets a damaged member discard its data", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [erased = 0, damaged = 0] = members.others(leader);
@@ -290,7 +290,7 @@ describe("a master with an erased disk", () => {
     );
   });
 
-  it("rejoins the existing cluster after all three founders were lost one by one", async () => {
+  it("rejoins its cluster even if all three initial members were erased", async () => {
     const members = await formed();
     for (const at of [3, 4]) await addSpare(at);
     for (const at of members.members) {
@@ -308,14 +308,14 @@ describe("a master with an erased disk", () => {
   });
 });
 
-describe("a spare (a standby master without a vote)", () => {
-  it("is rejected if the cluster's feature version does not support spares", async () => {
+describe("a spare (non-voting standby master)", () => {
+  it("is rejected until the cluster is upgraded to a version that supports spares", async () => {
     const members = await formed(8);
     await expect(addSpare(3)).rejects.toThrow("a spare needs feature version 9");
     await members.stop(3);
   });
 
-  it("adds itself to the cluster if joinsAsSpare is set", async () => {
+  it("joins without an operator's command if it is configured to join as a spare", async () => {
     const members = await formed();
     await members.startJoining(3, { joinsAsSpare: true, zone: "z" });
     await members.settle(members.joined(3));
@@ -327,7 +327,7 @@ describe("a spare (a standby master without a vote)", () => {
     expect(spare).toMatchObject({ spare: true, promotes: false, zone: "z" });
   });
 
-  it("replaces the longest-absent spare if the cluster already has nine members", async () => {
+  it("replaces the longest-absent spare if the cluster has the maximum of nine members", async () => {
     const members = await formed();
     for (const at of [3, 4, 5, 6, 7, 8]) await addSpare(at);
     await expect(addSpare(9)).rejects.toThrow("the cluster already has 9 members, the maximum");
@@ -351,7 +351,7 @@ describe("a spare (a standby master without a vote)", () => {
 });
 
 describe("the availability zones of masters", () => {
-  it("are recorded for all members, and updated after a restart", async () => {
+  it("are updated in the member list when a master restarts in another zone", async () => {
     const members = await formed();
     const zones = (): (string | undefined)[] =>
       members

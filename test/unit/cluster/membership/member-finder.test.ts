@@ -6,7 +6,7 @@ import { MemberFinder } from "../../../../src/cluster/raft-backend/membership/me
 import type { PeerProbeResponse } from "../../../../src/net/peers/types.js";
 import { VirtualClock } from "../../../support/virtual-clock.js";
 
-it("MemberFinder keeps probing a peer address at which a removed member responds", async () => {
+it("a member keeps probing a configured peer address at which a removed member responds", async () => {
   const clock = new VirtualClock();
   const probed: string[] = [];
   const finder = new MemberFinder({
@@ -51,7 +51,7 @@ it("MemberFinder keeps probing a peer address at which a removed member responds
   expect(probed).toEqual([own, connected, removed, removed, removed]);
 });
 
-it("MemberFinder probes former member addresses, and marks those that are no longer in use", () => {
+it("a member treats a probed address as obsolete only if no current member or configured peer uses it", () => {
   const clock = new VirtualClock();
   const probed: unknown[] = [];
   const finder = new MemberFinder({

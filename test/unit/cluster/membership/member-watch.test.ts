@@ -34,9 +34,9 @@ function steadyAt(
 
 describe("promotion of a learner", () => {
   it.each<[string, (check: number) => State, number]>([
-    ["is allowed after the minimum number of checks if it keeps up", () => ({}), steadyChecksMin],
+    ["is allowed once it has kept up with the log for enough consecutive checks", () => ({}), steadyChecksMin],
     [
-      "is allowed if its lag is exactly at the limit",
+      "is allowed if it lags by exactly the maximum number of entries",
       () => ({ lagEntriesCount: promoteLagEntriesMax }),
       6,
     ],
@@ -49,22 +49,22 @@ describe("promotion of a learner", () => {
   });
 
   it.each<[string, (check: number) => number, number]>([
-    ["is not allowed if it has no entries", () => 0, -1],
-    ["is delayed if it had no entries at first", (check) => (check < 3 ? 0 : 40 + check), 8],
+    ["is not allowed if its log is empty", () => 0, -1],
+    ["is delayed if its log was empty at first", (check) => (check < 3 ? 0 : 40 + check), 8],
     ["is not allowed if it stops accepting entries", (check) => Math.min(43, 40 + check), -1],
     ["is allowed if it has all entries", (check) => 40 + check, steadyChecksMin],
-  ])("%s (the leader has only a few entries)", (_, matchAt, expected) => {
+  ])("%s, even when the leader's log is short", (_, matchAt, expected) => {
     const lastAt = (check: number): number => 40 + check;
     const stateAt = (check: number): State => ({ lagEntriesCount: lastAt(check) - matchAt(check) });
     expect(steadyAt(stateAt, lastAt)).toBe(expected);
   });
 });
 
-describe("the leader's health tracking of members", () => {
+describe("the leader's periodic health check of members", () => {
   const leader = { term: 1, lastLogIndex: 10, voters, lostAfterChecks };
   const seen = (watch: MemberWatch): unknown => watch.members.get(4);
 
-  it("counts missed checks up while a member is away, and down while it keeps up", () => {
+  it("counts a member's absence up while it is unreachable, and down while it keeps up", () => {
     const watch = new MemberWatch();
     const absences = [{}, silent, silent, silent, {}, behind, {}, {}, {}].map((state) => {
       watch.check([observe(4, state)], leader);
@@ -76,8 +76,8 @@ describe("the leader's health tracking of members", () => {
 
   it.each([
     ["an absent member", silent],
-    ["a member that keeps up", {}],
-  ])("is reset for %s when the leader is reelected", (_, state) => {
+    ["a healthy member", {}],
+  ])("resets the counters of %s after a reelection", (_, state) => {
     const [reelected, fresh] = [new MemberWatch(), new MemberWatch()];
     for (let check = 0; check < 20; check += 1) reelected.check([observe(4, state)], leader);
     for (const watch of [reelected, fresh])
@@ -87,9 +87,9 @@ describe("the leader's health tracking of members", () => {
   });
 
   it.each([
-    ["caps the count of missed checks if a member returns after a day", 86_400, [9, 8, 7]],
-    ["caps the count of missed checks if a member returns exactly at the timeout", 10, [9, 8, 7]],
-    ["keeps the count of missed checks if a member returns before the timeout", 9, [8, 7, 6]],
+    ["caps a member's counted absence at the replacement timeout if it returns after a day", 86_400, [9, 8, 7]],
+    ["counts a member's absence down if it returns exactly at the replacement timeout", 10, [9, 8, 7]],
+    ["reduces a member's counted absence only gradually if it returns before the replacement timeout", 9, [8, 7, 6]],
   ])("%s", (_, absentChecks, expected) => {
     const watch = new MemberWatch();
     watch.check([observe(4)], leader);
@@ -102,7 +102,7 @@ describe("the leader's health tracking of members", () => {
     expect(absences).toEqual(expected);
   });
 
-  it("resets the count of missed checks when the voters change", () => {
+  it("resets a member's counted absence when the set of voters changes", () => {
     const watch = new MemberWatch();
     for (const at of [1, 2, 3]) {
       watch.check([observe(4, silent)], leader);
@@ -113,7 +113,7 @@ describe("the leader's health tracking of members", () => {
     expect(watch.checksSinceChange).toBe(0);
   });
 
-  it("is reset by forget()", () => {
+  it("counts a member's healthy checks from zero after an explicit reset", () => {
     const watch = new MemberWatch();
     for (let check = 0; check < 9; check += 1) watch.check([observe(4)], leader);
     watch.forget();
@@ -121,7 +121,7 @@ describe("the leader's health tracking of members", () => {
     expect(seen(watch)).toMatchObject({ steadyChecks: 0 });
   });
 
-  it("counts how long a member has been joining, regardless of its progress", () => {
+  it("counts how long a new learner has waited for promotion, whatever its lag", () => {
     const watch = new MemberWatch();
     const joining = [0, 5, 4, 4, 0].map((lagEntriesCount, check) => {
       watch.check([observe(4, { lagEntriesCount, isJoining: check > 0 })], leader);

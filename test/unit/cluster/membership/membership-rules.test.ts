@@ -87,7 +87,7 @@ function refusal(plan: Plan): string {
 }
 
 describe("a joining master", () => {
-  it("is added as a learner, and its intended role is recorded", () => {
+  it("starts as a learner even if it is to become a voter", () => {
     expect(withFourth.directory.membership).toMatchObject({ voters: [1, 2, 3], learners: [4] });
     expect(withFourth.directory.members.at(-1)).toEqual({
       memberId: 4,
@@ -113,7 +113,7 @@ describe("a joining master", () => {
       "invalid_argument: m2 at h2:1 is already a member",
     ],
     [
-      "its ID was removed",
+      "its member ID was removed from the cluster earlier",
       removedFourth,
       newcomer(4),
       "h4:1",
@@ -155,7 +155,7 @@ describe("a joining master", () => {
       "m3 already has the address h3:1",
     ],
     [
-      "it does not support the feature version of an upgrade in progress",
+      "its release is too old for a cluster upgrade in progress",
       { ...three, featureVersion: 8, requiredVersion: 9 },
       newcomer(4, { featureVersion: 8 }),
       "h4:1",
@@ -173,7 +173,7 @@ describe("a joining master", () => {
     expect(refusal(planAdd(view, answer, { ...addFourth, peerAddress }))).toContain(text);
   });
 
-  it("may replace a member of a full cluster, and reuse its name and address", () => {
+  it("may replace a member even if the cluster has the maximum number of members", () => {
     const nine = { ...three, directory: founders(9) };
     const answer = newcomer(10, { nodeId: "m3" });
     const plan = planReplace(nine, answer, { ...replaceThird, peerAddress: "h3:1" });
@@ -208,7 +208,7 @@ describe("a joining master", () => {
     expect(refusal(second)).toContain("wrong_state: m4 already replaces m3");
   });
 
-  it("replaces a learner at once and takes over that learner's pending promotion", () => {
+  it("takes over the pending promotion of a learner that it replaces", () => {
     const request = { kind: "replace", memberId: 4, peerAddress: "h5:1" } as const;
     const { directory } = after(replacing, planReplace(replacing, newcomer(5), request));
     expect(directory.membership).toMatchObject({ voters: [1, 2, 3], learners: [5] });
@@ -240,7 +240,7 @@ describe("a member that rejoins with a new ID", () => {
     expect(planRejoin(waiting, back, request, false)).toEqual({ kind: "done", memberId: 7 });
   });
 
-  it("replaces its own pending learner if it rejoins a second time", () => {
+  it("replaces the learner from its first attempt if it rejoins a second time", () => {
     const again = { ...request, newMemberId: 8 };
     const { directory } = after(waiting, planRejoin(waiting, newcomer(8), again, false));
     expect(directory.membership).toMatchObject({ voters: [1, 2, 3], learners: [8] });
@@ -248,26 +248,26 @@ describe("a member that rejoins with a new ID", () => {
     expect(directory.members.at(-1)?.replaces).toBe(3);
   });
 
-  describe("after the same backup was restored on two masters", () => {
+  describe("after two masters restored one backup", () => {
     const self = { memberId: 9, nodeId: "m1", address: "h9:1" };
     const restored = { ...three, directory: restoredDirectory(three.directory, self), selfId: 9 };
     const placeOf = (name: string): number =>
       restored.directory.members.find(({ nodeId }) => nodeId === name)?.memberId ?? 0;
     const misled = { ...request, memberId: placeOf("m2"), reason: restoreReason };
 
-    it("replaces the placeholder member that has its name", () => {
+    it("replaces the backup's member of the same name", () => {
       const { directory } = after(restored, planRejoin(restored, back, misled, false));
       expect(directory.members.map(({ nodeId }) => nodeId).sort()).toEqual(["m1", "m2", "m3"]);
       expect(directory.removed).toContain(placeOf("m3"));
     });
 
-    it("is refused if a real member already has its name", () => {
+    it("is refused if the leader has its name", () => {
       const plan = planRejoin(restored, back, { ...misled, nodeId: "m1" }, false);
       expect(refusal(plan)).toContain("the member at h9:1 already has node ID m1");
     });
   });
 
-  it("is refused as a copy if the old member still runs at the recorded address", () => {
+  it("is refused as a clone if its old ID is running at another address", () => {
     const text = refusal(planRejoin(three, back, { ...request, peerAddress: "h9:1" }, true));
     expect(text).toContain("this directory is a copy of m3, which runs at h3:1");
     expect(text).not.toContain("replace");
@@ -275,7 +275,7 @@ describe("a member that rejoins with a new ID", () => {
 
   it.each<[string, PlanView, PeerProbeResponse, Partial<typeof request>, string]>([
     [
-      "it has a different address",
+      "its address differs from that of its old ID",
       three,
       back,
       { peerAddress: "h9:1" },
@@ -309,14 +309,14 @@ describe("a member that rejoins with a new ID", () => {
   });
 });
 
-describe("planning a promotion or removal", () => {
+describe("the leader's validation of membership changes", () => {
   const near = { isReachable: true, lagEntriesCount: 1000 };
   const learnerOnly = after(
     three,
     planAdd(three, newcomer(4), { ...addFourth, suffrage: "learner" }),
   );
 
-  it("marks a nearly caught-up learner for promotion, and accepts a repeated request", () => {
+  it("accepts the promotion of a nearly caught-up learner, even if requested twice", () => {
     const plan = planPromote(learnerOnly, 4, near, 1000);
     expect(after(learnerOnly, plan).directory.members.at(-1)?.promotes).toBe(true);
     expect(planPromote(withFourth, 4, near, 1000)).toEqual({ kind: "done", memberId: 4 });
@@ -336,7 +336,7 @@ describe("planning a promotion or removal", () => {
     expect(refusal(planPromote(learnerOnly, memberId, progress, 1000))).toContain(text);
   });
 
-  it("adds a learner to the voters, or swaps it with the member that it replaces", () => {
+  it("removes a voter on a learner's promotion only if the learner replaces that voter", () => {
     const fourth = withFourth.directory.members.at(-1);
     const added = after(withFourth, planPromotion(withFourth, fourth ?? fail()));
     expect(added.directory.membership).toMatchObject({ voters: [1, 2, 3, 4], learners: [] });
@@ -350,7 +350,7 @@ describe("planning a promotion or removal", () => {
     expect(late.directory.membership.voters).toEqual([1, 2, 4]);
   });
 
-  it("does not let the leader replace or remove itself, and keeps the only voter", () => {
+  it("requires a leadership transfer before the leader is replaced or removed", () => {
     const third = { ...replacing, selfId: 3 };
     const successor = third.directory.members.at(-1) ?? fail();
     expect(planPromotion(third, successor)).toEqual({ kind: "handOver" });
@@ -427,7 +427,7 @@ describe("the quorum check of a membership change", () => {
   });
 });
 
-describe("the outcome check of a `member` command whose response was lost", () => {
+describe("checking a `member` command after a lost response", () => {
   function described(...members: Partial<MemberView>[]): MembersDescription {
     const nobody: MemberView = {
       memberId: 1,
@@ -463,14 +463,14 @@ describe("the outcome check of a `member` command whose response was lost", () =
     ["`add` took effect if the new member is listed", { ...addFourth }, there, true, 4],
     ["`add` had no effect if the new member is missing", { ...addFourth }, described(), false, 0],
     [
-      "`add` had no effect if the address belongs to an older member",
+      "`add` had no effect if an earlier member has the requested address",
       { ...addFourth, peerAddress: "h1:1" },
       first,
       false,
       0,
     ],
     [
-      "`replace` took effect if a successor is recorded",
+      "`replace` took effect if the new member is listed as the replacement",
       { ...replaceThird, memberId: 2 },
       there,
       true,
@@ -491,14 +491,14 @@ describe("the outcome check of a `member` command whose response was lost", () =
       4,
     ],
     [
-      "`replace` had no effect if the address belongs to an older member",
+      "`replace` had no effect if an earlier member has the requested address",
       { ...replaceThird, peerAddress: "h1:1" },
       first,
       false,
       0,
     ],
     [
-      "`replace` took effect if a successor is recorded at the same address",
+      "`replace` took effect if the replacement is listed at the old member's address",
       { ...replaceThird, memberId: 7, peerAddress: "h7:1" },
       sameHost,
       true,
@@ -540,7 +540,7 @@ describe("the outcome check of a `member` command whose response was lost", () =
       4,
     ],
     [
-      "`promote` had no effect if the member is still a spare",
+      "`promote` had no effect if the member remains a non-voting standby",
       { kind: "promote", memberId: 4 } as const,
       formerVoter,
       false,
@@ -574,7 +574,7 @@ describe("the outcome check of a `member` command whose response was lost", () =
       false,
       0,
     ],
-  ])("reports that %s", (...row) => {
+  ])("finds that %s", (...row) => {
     const [, request, view, reached, subject] = row;
     const asked = { firstLeader: 1, before: new Set([1, 2, 3, 7]) };
     expect(isGoalReached(request, view, asked)).toBe(reached);
@@ -582,7 +582,7 @@ describe("the outcome check of a `member` command whose response was lost", () =
   });
 });
 
-describe("a member that moved", () => {
+describe("a member whose address has changed", () => {
   it("gets its new address recorded only if it responds at that address", () => {
     const moved = after(three, planUpdate(three, newcomer(2), moveSecond));
     expect(moved.directory.members.map(({ address }) => address)).toEqual(["h1:1", "h7:1", "h3:1"]);

@@ -44,13 +44,13 @@ async function write(members: SimCluster, name: string, at = 0): Promise<void> {
   expect(result.ok).toBe(true);
 }
 
-describe("a cluster whose members change addresses", () => {
+describe("a three-member cluster", () => {
   it.each([
-    ["all get new addresses", elsewhere],
-    ["all three rotate their addresses", ["10.0.0.2:9300", "10.0.0.3:9300", "10.0.0.1:9300"]],
-    ["two swap addresses", ["10.0.0.2:9300", "10.0.0.1:9300", "10.0.0.3:9300"]],
+    ["all members move", elsewhere],
+    ["the members rotate their addresses", ["10.0.0.2:9300", "10.0.0.3:9300", "10.0.0.1:9300"]],
+    ["two members swap addresses", ["10.0.0.2:9300", "10.0.0.1:9300", "10.0.0.3:9300"]],
     ["one member takes another's old address", ["10.0.0.2:9300", elsewhere[1], elsewhere[2]]],
-  ])("keeps its data and records the new addresses if %s", async (_, to) => {
+  ])("records the new member addresses without data loss if %s", async (_, to) => {
     const members = await formed();
     await write(members, "before");
     const ids = members.members.map((at) => members.idOf(at));
@@ -74,7 +74,7 @@ describe("a cluster whose members change addresses", () => {
 });
 
 describe("a member with a new address", () => {
-  it("keeps its data and records the address if it is the only member", async () => {
+  it("records that address without data loss if it is the only member", async () => {
     const members = await formed(1);
     await write(members, "before");
     await members.stop(0);
@@ -99,7 +99,7 @@ describe("a member with a new address", () => {
     expect(recorded(members, dead)[moved]).toBe(elsewhere[moved]);
   });
 
-  it("finds another moved member, and a third member learns both new addresses", async () => {
+  it("forms a quorum with another member that also has a new address", async () => {
     const members = await formed();
     const addresses = [members.addressOf(0), elsewhere[1] ?? "", elsewhere[2] ?? ""];
     for (const at of [1, 2]) await members.stop(at);
@@ -136,7 +136,7 @@ describe("a member with a new address", () => {
 });
 
 describe("the host name of a member", () => {
-  it("is replaced in the log by the IP address if it resolves to another host", async () => {
+  it("is replaced in the member list by an IP address if it resolves to the wrong host", async () => {
     cluster = await SimCluster.formed({ size: 3, named: true });
     const members = cluster;
     const leader = await members.leader();
@@ -150,7 +150,7 @@ describe("the host name of a member", () => {
     await members.waitForAgreement();
   });
 
-  it("stays in the log if it resolves correctly, even if the member announces an IP", async () => {
+  it("stays in the member list if it resolves correctly, even if the member announces an IP", async () => {
     cluster = await SimCluster.formed({ size: 3, named: true });
     const members = cluster;
     const leader = await members.leader();

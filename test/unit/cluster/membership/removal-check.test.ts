@@ -68,14 +68,14 @@ function removedMember(
   return [check, observed];
 }
 
-describe("a removed member", () => {
+describe("a member that was removed while offline", () => {
   it("stops at once if a known voter rejects its connection", async () => {
     const [check, observed] = removedMember(() => undefined);
     await check.onRejected(2, "h2:1");
     expect(observed).toEqual({ isStopped: true, probesCount: 0, found: [] });
   });
 
-  it("stops once most of the current voters reject it", async () => {
+  it("stops once most of the current voters reject its connection", async () => {
     const [check, observed] = removedMember((id) => answerOf(id, [2, 4, 5]));
     await check.onRejected(4, "h4:1");
     expect(observed.isStopped).toBe(false);
@@ -90,7 +90,7 @@ describe("a removed member", () => {
     expect(observed).toEqual({ isStopped: false, probesCount: 2, found: [] });
   });
 
-  it("connects to newly added voters, and stops when one rejects the connection", async () => {
+  it("stops when a voter that was added later rejects its connection", async () => {
     const [check, observed] = removedMember((id) => answerOf(id, [2, 7, 8]));
     await check.onRejected(4, "h4:1");
     expect(observed).toMatchObject({ isStopped: false, found: [peer(7), peer(8)] });
@@ -98,7 +98,7 @@ describe("a removed member", () => {
     expect(observed.isStopped).toBe(true);
   });
 
-  it("verifies a rejection at the sender's new address if the sender has moved", async () => {
+  it("confirms its removal with a peer at that peer's new address", async () => {
     const [check, observed] = removedMember((id, address) =>
       address === "h4:2" ? answerOf(id, [4]) : undefined,
     );
@@ -106,7 +106,7 @@ describe("a removed member", () => {
     expect(observed.isStopped).toBe(true);
   });
 
-  it("connects to the new address of a voter that has not rejected it yet", async () => {
+  it("connects to a voter's new address to confirm the removal", async () => {
     const moved = (memberId: number): PeerAddress => ({
       ...peer(memberId),
       address: `h${String(memberId)}:2`,
@@ -121,16 +121,16 @@ describe("a removed member", () => {
   });
 
   it.each<readonly [string, PeerProbeResponse]>([
-    ["a member other than the probed one", answerOf(9, [4])],
-    ["a member that does not list the removal", { ...answerOf(4, [4]), removed: [] }],
-    ["a member that lists no voters", answerOf(4, [])],
+    ["a peer other than the probed one", answerOf(9, [4])],
+    ["a peer that does not know of the removal", { ...answerOf(4, [4]), removed: [] }],
+    ["a peer that lists no voters", answerOf(4, [])],
   ])("ignores a probe response from %s", async (_, answer) => {
     const [check, observed] = removedMember(() => answer);
     await check.onRejected(4, "h4:1");
     expect(observed.isStopped).toBe(false);
   });
 
-  it("opens no connection after shutdown", async () => {
+  it("opens no connection to confirm its removal after it has shut down", async () => {
     const closed = new AbortController();
     const [check, observed] = removedMember((id) => answerOf(id, [2, 7, 8]), closed.signal);
     const checking = check.onRejected(4, "h4:1");
@@ -139,7 +139,7 @@ describe("a removed member", () => {
     expect(observed).toEqual({ isStopped: false, probesCount: 1, found: [] });
   });
 
-  it("sends one probe at a time to a peer, and repeats a failed one", async () => {
+  it("sends a peer one probe at a time to confirm its removal", async () => {
     const answers = [undefined, answerOf(4, [4])];
     const [check, observed] = removedMember(() => answers.shift());
     await Promise.all([check.onRejected(4, "h4:1"), check.onRejected(4, "h4:1")]);

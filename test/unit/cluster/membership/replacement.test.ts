@@ -74,7 +74,7 @@ function warnings(model: ReplacementModel): string[] {
   );
 }
 
-describe("automatic replacement of lost members", () => {
+describe("automatic replacement of lost masters", () => {
   const threeLosses = [
     [stop(1), "234 | 1x 5"],
     [start(), "234 | 1x 5"],
@@ -83,7 +83,7 @@ describe("automatic replacement of lost members", () => {
     [stop(3), "3x45 | 1x 2x"],
   ] as const;
 
-  it("promotes a spare in place of a lost voter, which later returns as a spare", () => {
+  it("swaps the roles of a lost voter and a non-voting standby", () => {
     expectSteps(prepared([1, 2, 3], [4]), [
       [stop(3), "124 | 3x"],
       [start(3), "124 | 3"],
@@ -98,7 +98,7 @@ describe("automatic replacement of lost members", () => {
     expect(warnings(model)).toEqual([expect.stringContaining("stops if one more master is lost")]);
   });
 
-  it("creates no second cluster if the lost founders return with empty disks", () => {
+  it("creates no second cluster if all initial members return with empty disks", () => {
     const model = prepared([1, 2, 3], [4, 5]);
     expectSteps(model, threeLosses);
     model.reinstall(1, 2, 3);
@@ -117,7 +117,7 @@ describe("automatic replacement of lost members", () => {
     );
   });
 
-  it("changes nothing without a majority", () => {
+  it("changes no membership while a majority of the voters is down", () => {
     const model = prepared([1, 2, 3], [4, 5]);
     model.stop(2, 3);
     model.pass(30);
@@ -128,7 +128,7 @@ describe("automatic replacement of lost members", () => {
     expect(model.text).toBe("134 | 2x 5");
   });
 
-  it("shrinks five voters to three, and grows back only when both lost voters return", () => {
+  it("shrinks five voters to three until both lost voters have returned", () => {
     expectSteps(prepared([1, 2, 3, 4, 5]), [
       [stop(5), "12345x"],
       [stop(), "12345x"],
@@ -148,7 +148,7 @@ describe("automatic replacement of lost members", () => {
     ]);
   });
 
-  it("ignores short absences, however often they occur", () => {
+  it("is not triggered by a voter's short outages, even if they repeat", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], lostAfterChecks: 10 });
     model.pass(settling);
     for (const member of [1, 2, 3, 1, 2, 3]) {
@@ -169,7 +169,7 @@ describe("automatic replacement of lost members", () => {
     ]);
   });
 
-  it("lets a wiped master replace its old identity, and then rejects its old disk", () => {
+  it("retires the old member ID of a master that returns with an empty disk", () => {
     const model = prepared([1, 2, 3]);
     const oldDisk = { directory: model.directory, selfId: 3 };
     model.reinstall(3);
@@ -209,17 +209,17 @@ describe("automatic replacement of lost members", () => {
   });
 });
 
-describe("an automatic replacement", () => {
+describe("replacing a lost voter with a standby master", () => {
   const waits: readonly (readonly [string, (model: ReplacementModel) => void, string])[] = [
     [
-      "waits until all members support spares",
+      "waits until the cluster is upgraded to a version that supports standbys",
       (model) => {
         model.featureVersion = 8;
       },
       "`quidditch-admin upgrade finish`",
     ],
     [
-      "waits for a running membership change",
+      "waits for another membership change to finish",
       (model) => {
         model.isBusy = true;
       },
@@ -240,7 +240,7 @@ describe("an automatic replacement", () => {
       "until most voters keep up",
     ],
     [
-      "waits for a spare with free disk space",
+      "waits while the standby's disk is nearly full",
       (model) => {
         model.diskLow.add(4);
       },
@@ -259,7 +259,7 @@ describe("an automatic replacement", () => {
     });
   });
 
-  it("waits only a limited time for a joining member that stays behind", () => {
+  it("waits only a limited time for a joining member that keeps lagging", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], lostAfterChecks: 10 });
     model.pass(settling);
     model.slow.add(5);
@@ -271,7 +271,7 @@ describe("an automatic replacement", () => {
     expect(model.text).toBe("124 | 3x 5");
   });
 
-  it("waits for a joining member that keeps up, even if that member started late", () => {
+  it("waits for a joining member that catches up after a slow start", () => {
     const model = prepared([1, 2, 3], [4]);
     model.stuck.add(5);
     add(model, 5, { promotes: true });
@@ -283,7 +283,7 @@ describe("an automatic replacement", () => {
     expect(model.changes).toEqual([]);
   });
 
-  it("reports the remaining time while it waits", () => {
+  it("reports the time that remains until the voter counts as lost", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], lostAfterChecks: 10 });
     model.pass(settling);
     model.stop(3);
@@ -297,7 +297,7 @@ describe("an automatic replacement", () => {
 });
 
 describe("automatic membership changes", () => {
-  it("demote no voters while disabled, but still promote demoted voters that return", () => {
+  it("only give returning voters their votes back if replacement of lost masters is off", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     stop(4, 5)(model);
     model.lostAfterChecks = 0;
@@ -307,7 +307,7 @@ describe("automatic membership changes", () => {
     ]);
   });
 
-  it("leave at least the lost-member timeout between two replacements", () => {
+  it("replace at most one lost voter per replacement timeout", () => {
     const model = prepared([1, 2, 3, 4, 5], [6, 7]);
     stop(4, 5)(model);
     model.pass(10);
@@ -316,7 +316,7 @@ describe("automatic membership changes", () => {
     expect((second?.atSecond ?? 0) - (first?.atSecond ?? 0)).toBeGreaterThanOrEqual(lost);
   });
 
-  it("promote a new spare in place of a lost voter that was already demoted", () => {
+  it("promote a new standby master in place of a lost voter that was already demoted", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     stop(4, 5)(model);
     for (const memberId of [6, 7]) add(model, memberId, { promotes: false, spare: true });
@@ -325,9 +325,9 @@ describe("automatic membership changes", () => {
   });
 
   it.each([
-    ["the data of one member", revivedDirectory],
+    ["one member's data", revivedDirectory],
     ["a backup", restoredDirectory],
-  ])("promote spares in place of lost voters after a recovery from %s", (_, restart) => {
+  ])("promote standby masters in place of lost voters after the cluster is restored from %s", (_, restart) => {
     const model = prepared([1, 2, 3], [4, 5]);
     const own = { formerId: 1, memberId: 6, nodeId: "m1", address: "h1:1" };
     model.directory = restart(model.directory, own);
@@ -346,17 +346,17 @@ describe("automatic membership changes", () => {
   });
 });
 
-describe("automatic replacement across availability zones", () => {
+describe("automatic replacement of lost voters", () => {
   const zones = { 1: "a", 2: "b", 3: "c", 4: "a", 5: "c" };
 
-  it("prefers a spare in the zone of the lost member", () => {
+  it("prefers a standby master in the lost voter's availability zone", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4, 5], zones });
     model.pass(settling);
     stop(3)(model);
     expect(model.text).toBe("125 | 3x 4");
   });
 
-  it("spreads the voters across the zones again after a lost zone returns", () => {
+  it("spreads the voters across all availability zones after a lost zone returns", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], zones });
     model.pass(settling);
     expectSteps(model, [

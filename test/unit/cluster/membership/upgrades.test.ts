@@ -67,8 +67,8 @@ function versions(members: SimCluster): number[] {
   return members.members.map((at) => members.plane(at).local().state.featureVersion);
 }
 
-describe("the feature version", () => {
-  it("is raised on all members by one command, even if it is sent to a follower", async () => {
+describe("the cluster's feature version", () => {
+  it("is raised on all members by one upgrade request to a follower", async () => {
     const members = await named();
     const follower = members.others(await members.leader())[0] ?? 0;
     await sees(members, follower, []);
@@ -82,7 +82,7 @@ describe("the feature version", () => {
     expect(members.plane(0).local().state.version).toBe(version);
   });
 
-  it("is not raised while members are down or too old, and the error names them", async () => {
+  it("is not raised while members are down or run too old a release", async () => {
     const members = await named([2]);
     await members.settle(
       members.plane(0).propose(indexCreate("logs"), { budgetMs: 8000, origin: "" }),
@@ -116,7 +116,7 @@ describe("the feature version", () => {
     expect(members.fatal).toEqual([]);
   });
 
-  it("must be supported by a joining master, or that master is refused", async () => {
+  it("keeps a master with too old a release from joining", async () => {
     const members = await named();
     await sees(members, 0, []);
     await finish(members, 0);
@@ -132,7 +132,7 @@ describe("the feature version", () => {
     );
   });
 
-  it("is not lowered for joining masters by a later request for a lower version", async () => {
+  it("stays required of joining masters after a later request for a lower version", async () => {
     const members = await named();
     const leader = await members.leader();
     await sees(members, leader, []);
@@ -149,7 +149,7 @@ describe("the feature version", () => {
     }
   });
 
-  it("enables no feature until the upgrade entry is applied", async () => {
+  it("enables no new feature until the log entry that raises it is applied", async () => {
     const members = await named();
     const leader = await members.leader();
     await members.startJoining(3);
@@ -190,7 +190,7 @@ describe("the feature version", () => {
 });
 
 describe("a new cluster", () => {
-  it("reports no pending upgrade before cluster.init is applied", async () => {
+  it("reports no pending upgrade before it is initialized", async () => {
     const members = await formed();
     await members.until("the others are known", () =>
       members.members.every((at) => members.member(at).foundingFeatureVersion > 1),
@@ -202,8 +202,8 @@ describe("a new cluster", () => {
   });
 
   it.each([
-    ["the newest feature version that all founders support", [], featureVersionMax],
-    ["feature version 1 if one founder supports only that version", [1], 1],
+    ["the newest feature version that all initial members support", [], featureVersionMax],
+    ["feature version 1 if one initial member supports only that version", [1], 1],
   ] as const)("starts with %s", async (_, older, expected) => {
     const members = await formed(older);
     for (const at of members.members) {
@@ -224,7 +224,7 @@ describe("a new cluster", () => {
     expect(versions(members)).toEqual([expected, expected, expected]);
   });
 
-  it("accepts commands that need its feature version if they race with cluster.init", async () => {
+  it("accepts commands that use new features even if they race with its initialization", async () => {
     const members = await formed();
     const leader = await members.leader();
     const changes = members.members.map((at) =>

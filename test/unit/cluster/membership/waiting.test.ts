@@ -33,7 +33,7 @@ async function refusalOf(members: SimCluster, at: number): Promise<string> {
 }
 
 describe("the error of a failed member list request", () => {
-  it("suggests `member add` if the member waits to be added", async () => {
+  it("suggests `member add` if the queried master waits to be added", async () => {
     cluster = await SimCluster.formed({ size: 3 });
     await cluster.startJoining(3);
     expect(await refusalOf(cluster, 3)).toContain(
@@ -41,7 +41,7 @@ describe("the error of a failed member list request", () => {
     );
   });
 
-  it("names the missing founders if the cluster has not formed", async () => {
+  it("names the unreachable peers if the cluster has not formed", async () => {
     cluster = SimCluster.create({ size: 3 });
     await cluster.restart(0);
     await cluster.restart(2);
@@ -50,7 +50,7 @@ describe("the error of a failed member list request", () => {
     expect(said).toBe("this member is in no cluster yet: no response from 10.0.0.2:9300");
   });
 
-  it("explains that the member's data is untrusted and that no peer responds", async () => {
+  it("gives the reason if the queried master has damaged data and no reachable peer", async () => {
     cluster = await SimCluster.formed({ size: 3 });
     for (const at of cluster.members) await cluster.stop(at);
     const suspicion = { reason: "state-diverged", detail: "for a test" } as const;
@@ -62,7 +62,7 @@ describe("the error of a failed member list request", () => {
     expect(said).toContain("no member of its cluster responds");
   });
 
-  it("reports that the member was removed", async () => {
+  it("says that the queried master was removed from its cluster", async () => {
     cluster = await SimCluster.formed({ size: 3 });
     const members = cluster;
     const leader = await members.leader();
@@ -85,7 +85,7 @@ it("reads and writes on a member without a cluster time out with an explanation"
   await expect(cluster.settle(write)).rejects.toThrow(`${reason}; nothing was proposed`);
 });
 
-it("a member with a full disk still lists the members", async () => {
+it("a member answers a member list request even if its disk is full", async () => {
   cluster = await SimCluster.formed({ size: 3 });
   const leader = await cluster.leader();
   const [full = 0] = cluster.others(leader);

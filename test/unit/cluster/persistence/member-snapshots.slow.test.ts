@@ -60,7 +60,7 @@ async function pickFollower(members: SimCluster): Promise<number> {
 }
 
 describe("a member that restarts frequently", () => {
-  it("takes a snapshot on time, because entries applied before a restart are counted", async () => {
+  it("counts the entries from before each restart toward its snapshot threshold", async () => {
     const members = await formed({ size: 1, snapshot: { ...often, entriesCount: 50 } });
     for (let start = 0; start < 4; start += 1) {
       await write(members, 0, names(`start-${String(start)}`, 15));
@@ -73,7 +73,7 @@ describe("a member that restarts frequently", () => {
 });
 
 describe("a member that is behind the leader's compacted log", () => {
-  it("installs the leader's snapshot, and watchers get one snapshot, then changes", async () => {
+  it("sends its watchers one snapshot, then changes, when it catches up", async () => {
     const members = await formed();
     const cut = await pickFollower(members);
     await write(members, cut, names("both", 3));
@@ -94,7 +94,7 @@ describe("a member that is behind the leader's compacted log", () => {
     expect(sink.versions).toEqual(Array.from({ length: last - first + 1 }, (_, n) => first + n));
   });
 
-  it("has the same state hash as its peers after a restart, and keeps working", async () => {
+  it("can restart from the snapshot that it received from the leader", async () => {
     const members = await formed();
     const cut = await pickFollower(members);
     const leader = await leaveBehind(members, cut);
@@ -168,7 +168,7 @@ describe("a member that is behind the leader's compacted log", () => {
     expect(members.network.snapshotFetchCount).toBe(1);
   });
 
-  it("ends each pending proposal with success or with the error leader_lost", async () => {
+  it("answers each pending write with success or a lost-leader error", async () => {
     const members = await formed();
     const leader = await members.leader();
     const cut = assertDefined(members.others(leader)[0], "there is a follower");
@@ -188,7 +188,7 @@ describe("a member that is behind the leader's compacted log", () => {
     }
   });
 
-  it("fails a proposal with leader_lost if its entry arrives inside the snapshot", async () => {
+  it("returns a lost-leader error for a pending write that the received snapshot contains", async () => {
     const members = await formed();
     const leader = await members.leader();
     const cut = assertDefined(members.others(leader)[0], "there is a follower");
@@ -222,14 +222,14 @@ describe("a restarted member", () => {
     return { members, at, leader };
   }
 
-  it("resumes from its store without rebuilding the state", async () => {
+  it("loads the cluster state from its state database without rebuilding it", async () => {
     const { members, at } = await stopped();
     await members.restart(at);
     await members.waitForAgreement();
     expect(members.events.some(({ event }) => event === "state-rebuild")).toBe(false);
   });
 
-  it("recovers from snapshot and log if its store was deleted", async () => {
+  it("recovers from snapshot and log if its state database was deleted", async () => {
     const { members, at } = await stopped();
     rmSync(members.paths(at).state, { recursive: true });
     await members.restart(at);
@@ -238,7 +238,7 @@ describe("a restarted member", () => {
     await members.waitForAgreement();
   });
 
-  it("rebuilds the state from snapshot and log if its store is damaged", async () => {
+  it("recovers from snapshot and log if its state database is damaged", async () => {
     const { members, at } = await stopped();
     rmSync(`${members.paths(at).state}/current`);
     await members.restart(at);

@@ -103,8 +103,8 @@ async function settled(): Promise<void> {
   }
 }
 
-describe("snapshots", () => {
-  it("compact the log as soon as they are durable, even if the state store hangs", async () => {
+describe("Raft snapshots", () => {
+  it("compact the log once they are durable, even if writes to the state database hang", async () => {
     const scene = new PersistingMember();
     await scene.applyTen();
     await scene.applyTen();
@@ -129,7 +129,7 @@ describe("snapshots", () => {
     expect(scene.compactedTo.at(-1)).toBe(compactedTo);
   });
 
-  it("are retried later if the disk is full, and the process keeps running", async () => {
+  it("are retried later, without a fatal error, if the disk is full", async () => {
     const scene = new PersistingMember();
     scene.disk.capacityBytes = 100;
     await scene.applyTen();
@@ -159,7 +159,7 @@ describe("snapshots", () => {
     expect(scene).toMatchObject({ compacted: [10, 20, 20], truncated: [10], errors: [] });
   });
 
-  it("are not started after closing, even if a peer reports damage", async () => {
+  it("are not rewritten during shutdown, even if they are found damaged", async () => {
     const scene = new PersistingMember();
     await scene.applyTen();
     scene.damageNewest();

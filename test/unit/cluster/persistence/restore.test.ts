@@ -70,31 +70,31 @@ describe("restoring a member's state at startup", () => {
       { applied: 0, base: 0, entries: 0, commit: 0 },
     ],
     [
-      "starts at position 0 if only the log exists",
+      "replays the log from its beginning if only the log exists",
       states(),
       logOf(0, 9),
       { applied: 0, base: 0, entries: 9, commit: 9 },
     ],
     [
-      "resumes from the state store if there is no snapshot",
+      "uses the state database if there is no snapshot",
       states(savedAt(7, 2)),
       logOf(0, 9),
       { applied: 7, base: 0, entries: 9, commit: 9 },
     ],
     [
-      "resumes from the snapshot if there is no state store",
+      "uses the snapshot if there is no state database",
       states(undefined, savedAt(5, 2)),
       logOf(3, 9),
       { applied: 5, base: 5, entries: 4, commit: 9 },
     ],
     [
-      "uses the state store if it is ahead of the snapshot",
+      "prefers the state database to an older snapshot",
       states(savedAt(7, 2), savedAt(5, 2)),
       logOf(3, 9),
       { applied: 7, base: 5, entries: 4, commit: 9 },
     ],
     [
-      "uses the snapshot if it is ahead of the state store",
+      "prefers the snapshot to an older state database",
       states(savedAt(4, 2), savedAt(5, 2)),
       logOf(3, 9),
       { applied: 5, base: 5, entries: 4, commit: 9 },
@@ -106,13 +106,13 @@ describe("restoring a member's state at startup", () => {
       { applied: 9, base: 9, entries: 0, commit: 9 },
     ],
     [
-      "raises a commit position that is below the applied position",
+      "raises a stored commit index that is below the applied index",
       states(savedAt(7, 2)),
       logOf(0, 9, { commit: 2 }),
       { applied: 7, base: 0, entries: 9, commit: 7 },
     ],
     [
-      "lowers a commit position that is beyond the end of the log",
+      "lowers a stored commit index that is beyond the end of the log",
       states(savedAt(7, 2)),
       logOf(0, 9, { commit: 50 }),
       { applied: 7, base: 0, entries: 9, commit: 9 },
@@ -131,7 +131,7 @@ describe("restoring a member's state at startup", () => {
     );
   });
 
-  it("takes the membership from the state store if it is newer than the snapshot", () => {
+  it("takes the membership from the state database, not from an older snapshot", () => {
     const { raft } = restore(
       states(savedAt(7, 2, [1, 2]), savedAt(5, 2, [1, 2, 3, 4])),
       logOf(3, 9),
@@ -141,7 +141,7 @@ describe("restoring a member's state at startup", () => {
     expect(restore(states(), logOf(0, 1)).raft.membership).toEqual(founding);
   });
 
-  it("adopts the snapshot's term, without a vote, if the log has a lower term", () => {
+  it("clears the stored vote if the snapshot has a higher term than the log", () => {
     const { raft } = restore(states(undefined, savedAt(9, 8)), logOf(9, 9));
     expect(raft.hardState).toEqual({ term: 8, vote: 0, commit: 9 });
     const known = restore(states(undefined, savedAt(9, 3)), logOf(9, 9)).raft;
@@ -151,8 +151,8 @@ describe("restoring a member's state at startup", () => {
   it.each([
     ["no snapshot", states()],
     ["only a snapshot that is too old", states(undefined, savedAt(4, 2))],
-    ["a state store but no snapshot", states(savedAt(7, 2))],
-  ])("exits with status 79 if the log is compacted and there is %s", (_, saved) => {
+    ["a state database but no snapshot", states(savedAt(7, 2))],
+  ])("fails if the log is compacted and there is %s", (_, saved) => {
     let thrown: unknown;
     try {
       restore(saved, logOf(5, 9));

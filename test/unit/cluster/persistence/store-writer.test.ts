@@ -79,8 +79,8 @@ function last(writes: readonly Write[]): Write {
   return assertDefined(writes.at(-1), "there is a write");
 }
 
-describe("the store writer", () => {
-  it("writes the newest value of each key and the newest position after a delay", async () => {
+describe("the writer of the state database", () => {
+  it("writes only the newest value of each key, after a batching delay", async () => {
     const { clock, writes, apply } = harness();
     apply({ a: "1", b: "1" });
     apply({ a: "2" }, ["b"]);
@@ -92,7 +92,7 @@ describe("the store writer", () => {
     expect(writes).toMatchObject([{ puts: { a: "2" }, deletes: ["b"], logIndex: 2, sync: false }]);
   });
 
-  it("runs one write at a time; the next one collects the changes in between", async () => {
+  it("writes only one batch at a time", async () => {
     const { clock, writes, apply } = harness();
     apply({ a: "1" });
     clock.advanceSync(storeFlushDelayMs);
@@ -112,7 +112,7 @@ describe("the store writer", () => {
     expect(writes).toHaveLength(3);
   });
 
-  it("writes a batch even for an entry that changed no items", async () => {
+  it("writes a batch even for a log entry that changed no keys", async () => {
     const { clock, writer, writes } = harness();
     writer.onApplied();
     clock.advanceSync(storeFlushDelayMs);
@@ -129,7 +129,7 @@ describe("the store writer", () => {
     await flushed;
   });
 
-  it("writes nothing from suspend() until replaceAll() has finished", async () => {
+  it("writes no batch while a snapshot replaces the database's content", async () => {
     const { clock, writer, writes, apply } = harness();
     apply({ old: "1" });
     writer.suspend();
@@ -156,7 +156,7 @@ describe("the store writer", () => {
     expect(writes).toMatchObject([{ puts: { young: "1" }, deletes: [] }]);
   });
 
-  it("stays suspended after replaceAll() if suspend() was called meanwhile", async () => {
+  it("stays paused after installing a snapshot if a second snapshot arrived meanwhile", async () => {
     const { clock, writer, writes, apply } = harness();
     const ends: (() => void)[] = [];
     const replace = (): Promise<void> =>
@@ -185,7 +185,7 @@ describe("the store writer", () => {
     expect(writes).toMatchObject([{ puts: { young: "1" }, deletes: [] }]);
   });
 
-  it("delays replaceAll() until the write in progress has finished", async () => {
+  it("finishes the batch in progress before a snapshot replaces the database's content", async () => {
     const { clock, writer, writes, apply } = harness();
     apply({ a: "1" });
     clock.advanceSync(storeFlushDelayMs);
@@ -202,7 +202,7 @@ describe("the store writer", () => {
     expect(replacing).toBe(true);
   });
 
-  it("when closed, writes the remaining changes and nothing afterwards", async () => {
+  it("writes its pending changes as a final batch when it is closed", async () => {
     const { clock, writer, writes, apply } = harness();
     let end: (() => void) | undefined;
     const replaced = writer.replaceAll(
@@ -227,7 +227,7 @@ describe("the store writer", () => {
     expect(writes).toHaveLength(1);
   });
 
-  it("writes nothing if it is closed between suspend() and replaceAll()", async () => {
+  it("writes nothing if it is closed while paused for a snapshot installation", async () => {
     const { writer, writes, apply } = harness();
     apply({ a: "1" });
     writer.suspend();
@@ -235,7 +235,7 @@ describe("the store writer", () => {
     expect(writes).toEqual([]);
   });
 
-  it("reports a failed write", async () => {
+  it("passes a failed disk write to its error handler", async () => {
     const { clock, writes, errors, apply } = harness();
     apply({ a: "1" });
     clock.advanceSync(storeFlushDelayMs);

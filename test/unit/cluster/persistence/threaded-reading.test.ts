@@ -33,7 +33,7 @@ function manyItems(): ReadonlyMap<string, string> {
   );
 }
 
-describe("a large state store", () => {
+describe("a large state database", () => {
   it("is read and hashed in a worker thread while the main thread has it open", async () => {
     const directory = join(scratchDirectory(), "state");
     const items = manyItems();
@@ -63,7 +63,7 @@ describe("a large state store", () => {
     await store.close();
   });
 
-  it("is marked suspect if the hash computed while reading does not match", async () => {
+  it("must be rebuilt if its content does not match its stored hash", async () => {
     const directory = join(scratchDirectory(), "state");
     const items = manyItems();
     const applied = { logIndex: 5, term: 2, hash: hashItems(items, hashText), meta: "" };
@@ -88,7 +88,7 @@ describe("a large state store", () => {
     await store.close();
   });
 
-  it("is marked suspect if it is missing or has no valid applied position", async () => {
+  it("fails to load in a worker thread if it is missing or its applied index is corrupt", async () => {
     const path = join(scratchDirectory(), "content");
     const missing = new ThreadedReading(path);
     await expect(missing.pages().next()).rejects.toThrow("does not exist");

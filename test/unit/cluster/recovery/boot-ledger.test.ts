@@ -29,7 +29,7 @@ function open(disk: MemoryDisk, nonce = 1): BootLedger {
 }
 
 describe("a member's counter of process starts", () => {
-  it("counts from one, is persisted before use, and lists the earlier starts", () => {
+  it("rises by one at each start, even after a power cut", () => {
     let disk = empty();
     const nonces: number[] = [];
     for (let count = 1; count <= bootNoncesMax + 3; count += 1) {
@@ -42,7 +42,7 @@ describe("a member's counter of process starts", () => {
     }
   });
 
-  it("never reuses a published number after a power cut at any disk call", () => {
+  it("never repeats the number of a completed start after a power cut at any disk call", () => {
     const whole = empty();
     open(whole);
     const before = whole.mutations;
@@ -76,22 +76,22 @@ describe("a member's counter of process starts", () => {
   });
 });
 
-describe("detecting a rolled-back disk from a peer's count of process starts", () => {
+describe("the check for a peer's rolled-back disk", () => {
   it.each([
     ["admits a peer that connects for the first time", [[5, 1]], true],
-    ["admits the same process when it reconnects", [[5, 1], [5, 1]], true], // prettier-ignore
-    ["admits a count that is one higher than the last seen count", [[5, 1], [6, 2, 1]], true], // prettier-ignore
-    ["admits a higher count after several unobserved restarts", [[5, 1], [8, 4, 3, 2, 1]], true], // prettier-ignore
-    ["admits a higher count if the peer's start history is too short to check", [[5, 1], [9, 4, 3]], true], // prettier-ignore
-    ["rejects a lower count", [[5, 1], [4, 2]], false], // prettier-ignore
-    ["rejects an earlier process after a later one has connected", [[5, 1], [6, 2, 1], [5, 1]], false], // prettier-ignore
-    ["rejects the same count from a different process", [[5, 1], [5, 2]], false], // prettier-ignore
-    ["rejects a higher count from an old disk copy that was rejected before", [[5, 1], [5, 2], [6, 3, 2]], false], // prettier-ignore
-    ["rejects a higher count if the peer's start history lacks the last seen start", [[5, 1], [8, 6, 5, 4, 3]], false], // prettier-ignore
-    ["admits the current process after a delayed handshake of the previous one", [[5, 1], [6, 2, 1], [5, 1], [6, 2, 1]], true], // prettier-ignore
-    ["admits the next count after a delayed handshake of an earlier process", [[5, 1], [6, 2, 1], [5, 1], [7, 3, 2, 1]], true], // prettier-ignore
-    ["admits a peer that sends no count (0)", [[5, 1], [0, 2]], true], // prettier-ignore
-    ["admits a first count from a peer that sent none before", [[0, 1], [1, 2]], true], // prettier-ignore
+    ["admits a peer process that reconnects without a restart", [[5, 1], [5, 1]], true], // prettier-ignore
+    ["admits a peer whose restart count has risen by one", [[5, 1], [6, 2, 1]], true], // prettier-ignore
+    ["admits a peer that has restarted several times since its last connection", [[5, 1], [8, 4, 3, 2, 1]], true], // prettier-ignore
+    ["admits a higher restart count if the peer's restart history is too short to verify", [[5, 1], [9, 4, 3]], true], // prettier-ignore
+    ["rejects a peer whose restart count has decreased", [[5, 1], [4, 2]], false], // prettier-ignore
+    ["rejects a peer's earlier process after its later process has connected", [[5, 1], [6, 2, 1], [5, 1]], false], // prettier-ignore
+    ["rejects a new peer process whose restart count has not risen", [[5, 1], [5, 2]], false], // prettier-ignore
+    ["keeps rejecting a rolled-back peer after another restart has raised its restart count", [[5, 1], [5, 2], [6, 3, 2]], false], // prettier-ignore
+    ["rejects a peer whose restart history lacks the process that connected last", [[5, 1], [8, 6, 5, 4, 3]], false], // prettier-ignore
+    ["admits a peer's current process after a delayed handshake from its previous process", [[5, 1], [6, 2, 1], [5, 1], [6, 2, 1]], true], // prettier-ignore
+    ["admits a restarted peer after a delayed handshake from one of its earlier processes", [[5, 1], [6, 2, 1], [5, 1], [7, 3, 2, 1]], true], // prettier-ignore
+    ["admits a peer that sends no restart count", [[5, 1], [0, 2]], true], // prettier-ignore
+    ["admits a peer that sends a restart count for the first time", [[0, 1], [1, 2]], true], // prettier-ignore
   ] as const)("%s", async (_, starts, admitted) => {
     const disk = empty();
     const ledger = open(disk);
@@ -112,14 +112,14 @@ describe("detecting a rolled-back disk from a peer's count of process starts", (
     expect(errors).toEqual([]);
   });
 
-  it("compares only with earlier starts of the same peer", () => {
+  it("tracks the restart count of each peer separately", () => {
     const ledger = open(empty());
     expect(ledger.admits(8, { count: 5, nonces: [1] })).toBe(true);
     expect(ledger.admits(9, { count: 1, nonces: [2] })).toBe(true);
     expect(ledger.admits(9, { count: 0, nonces: [2] })).toBe(true);
   });
 
-  it("remembers a limited number of peers, and keeps the most recent", async () => {
+  it("forgets the oldest peer's restart count if it tracks too many peers", async () => {
     const disk = empty();
     const ledger = open(disk);
     for (let member = 1; member <= bootPeersMax + 1; member += 1) {
@@ -131,7 +131,7 @@ describe("detecting a rolled-back disk from a peer's count of process starts", (
     expect(next.admits(bootPeersMax + 1, { count: 1, nonces: [2] })).toBe(false);
   });
 
-  it("exits with status 75 if the count cannot be recorded on disk", async () => {
+  it("exits with status 75 if the peer's restart count cannot be saved", async () => {
     const disk = empty();
     const ledger = open(disk);
     disk.failure = { mutation: disk.mutations + 2, code: "EIO" };

@@ -70,7 +70,7 @@ const otherServices: readonly ProbedAddress[] = [
   { address: "b:1", response: undefined },
 ];
 
-describe("bootstrap of a joining member", () => {
+describe("a master that starts in order to join a cluster", () => {
   const joiner = { ...self, joining: true };
   const bootstrapRecord = formationOf(7, 8, 9);
   const theirs = { bootstrapRecord, members: [current("voter", 7)] };
@@ -78,13 +78,13 @@ describe("bootstrap of a joining member", () => {
 
   it.each([
     [
-      "joins if it was added by a master outside `peers` that has a newer term",
+      "joins if added by an unconfigured peer with a newer term",
       "theirs",
       9,
       "adopt",
     ],
     [
-      "waits if it was added by a master outside `peers` that has an older term",
+      "waits if added by an unconfigured peer with an older term",
       "theirs",
       2,
       "wait",
@@ -120,7 +120,7 @@ describe("bootstrap of a joining member", () => {
       "no member of a cluster responds",
     ],
     [
-      "it was not added",
+      "no operator has added it",
       probes(answer(7, { bootstrapRecord, members: [other] }), undefined),
       "has not added this member; add it with `quidditch-admin member add a:1`",
     ],
@@ -139,7 +139,7 @@ describe("bootstrap of a joining member", () => {
     expect(step).toMatchObject({ kind: "wait", why: expect.stringContaining(why) as unknown });
   });
 
-  it("joins if one peer lists the member as a learner, even if other peers lag", () => {
+  it("joins as soon as one peer lists it as a learner", () => {
     const knows = answer(7, {
       bootstrapRecord,
       members: [current("voter", 7), current("learner")],
@@ -150,7 +150,7 @@ describe("bootstrap of a joining member", () => {
     }
   });
 
-  it("exits with status 79 if already listed as a voter, unless it is a founder", () => {
+  it("exits if already listed as a voter, unless it is an initial member", () => {
     const voter = answer(7, { bootstrapRecord, members: [current("voter")] });
     expect(decideBootstrap(probes(voter), joiner)).toMatchObject({ kind: "refuse", exit: 79 });
     const founders = formationOf(1, 7);
@@ -176,7 +176,7 @@ describe("bootstrap of a joining member", () => {
       79,
       "but this member belongs to ours",
     ],
-    ["--join is missing", theirs, self, 79, "start it with --join"],
+    ["the --join flag is missing", theirs, self, 79, "start it with --join"],
   ])("exits with status 79 if %s", (...row) => {
     const [, more, seeker, exit, text] = row;
     const step = decideBootstrap(probes(answer(7, more)), seeker);
@@ -191,10 +191,10 @@ describe("bootstrap of a joining member", () => {
   });
 });
 
-describe("bootstrap after probing the peers", () => {
+describe("a master that starts with an empty disk", () => {
   const former = { memberId: 9, reason: "revival" };
   const all = probes(answer(1), answer(2), answer(3));
-  it("creates the cluster if this member has the lowest ID and all peers agree", () => {
+  it("creates the cluster if it has the lowest ID of all peers", () => {
     const [newest, newer] = [answer(1, { featureVersion: 9 }), answer(3, { featureVersion: 8 })];
     const step = decideBootstrap(probes(newest, newer, answer(2, { featureVersion: 7 })), self);
     expect(step).toEqual({
@@ -208,7 +208,7 @@ describe("bootstrap after probing the peers", () => {
     });
   });
 
-  it("waits for the founder if this member does not have the lowest ID", () => {
+  it("waits for the peer with the lowest ID to create the cluster", () => {
     const step = decideBootstrap(all, { ...self, nonce: 102, memberId: 2 });
     expect(step).toEqual({ kind: "wait", why: "m1 will create the cluster" });
   });
@@ -236,7 +236,7 @@ describe("bootstrap after probing the peers", () => {
     expect(decideBootstrap(probed, self)).toEqual({ kind: "wait", why });
   });
 
-  it("creates no cluster if one exists, even if no configured peer belongs to it", () => {
+  it("creates no cluster if it knows of one outside its configured peers", () => {
     const bootstrapRecord = formationOf(7, 8, 9);
     const member = { ...current("voter", 7), nodeId: "m7", address: "d:1" };
     const theirs = {
@@ -259,12 +259,12 @@ describe("bootstrap after probing the peers", () => {
   it.each([
     ["in another order", ["c:1", "a:1", "b:1"]],
     ["in capitals, or with a final dot", ["A:1", "b.:1", "C.:1"]],
-  ])("accepts equal peer lists that are written %s", (_, theirs) => {
+  ])("accepts its own peer list written %s", (_, theirs) => {
     const different = answer(2, { peers: theirs });
     expect(decideBootstrap(probes(answer(1), different, answer(3)), self).kind).toBe("found");
   });
 
-  it("lists a joining member among the founders, but does not let it create the cluster", () => {
+  it("creates the cluster in place of a lower-ID peer that has --join", () => {
     const seeker = { ...self, nonce: 102, memberId: 2 };
     const step = decideBootstrap(
       probes(answer(1, { joining: true }), answer(2), answer(3)),
@@ -274,7 +274,7 @@ describe("bootstrap after probing the peers", () => {
     expect(step.kind === "found" && step.members.map((one) => one.memberId)).toEqual([1, 2, 3]);
   });
 
-  it("invites a peer to leave its empty single-member cluster once all other peers agree", () => {
+  it("invites a peer to leave an empty single-member cluster once all others agree", () => {
     const alone = answer(3, { bootstrapRecord: formationOf(3), peers: [], leavesIfInvited: true });
     expect(decideBootstrap(probes(answer(1), answer(2), alone), self)).toMatchObject({
       kind: "wait",
@@ -293,7 +293,7 @@ describe("bootstrap after probing the peers", () => {
     });
   });
 
-  it("waits to be added if a peer does not give up its single-member cluster", () => {
+  it("waits to be added if a peer keeps its own single-member cluster", () => {
     const bootstrapRecord = formationOf(3);
     const members = [{ ...current("voter", 3), nodeId: "m3", address: "c:1" }];
     const step = decideBootstrap(
@@ -323,7 +323,7 @@ describe("bootstrap after probing the peers", () => {
     });
   });
 
-  it("rejects a cluster other than the configured one, even if it lists this member", () => {
+  it("refuses to join a cluster whose UUID is not the configured one", () => {
     const bootstrapRecord = formationOf(1, 2, 3);
     const probed = probes(undefined, answer(2, { bootstrapRecord }), undefined);
     const step = decideBootstrap(probed, { ...self, clusterUuid: "ours" });
@@ -335,7 +335,7 @@ describe("bootstrap after probing the peers", () => {
     members: [current("voter", 2)],
   });
 
-  it("joins a cluster that lists this member, even if other peers do not respond", () => {
+  it("joins a cluster that lists it, even if only one peer responds", () => {
     const bootstrapRecord = formationOf(1, 2, 3);
     const probed = probes(undefined, answer(2, { bootstrapRecord }), undefined);
     expect(decideBootstrap(probed, self)).toEqual({ kind: "adopt", bootstrapRecord });
@@ -347,7 +347,7 @@ describe("bootstrap after probing the peers", () => {
       "only one peer responds",
       probes(undefined, undefined, { ...running, bootstrapRecord: formationOf(2), removed: [9] }),
     ],
-  ])("refuses a cluster that does not list this member, if %s", (_, probed) => {
+  ])("refuses a cluster that does not list it if %s", (_, probed) => {
     const step = decideBootstrap(probed, self);
     expect(step).toMatchObject({ kind: "refuse" });
     expect(step.kind === "refuse" && step.text).toContain("member replace");
@@ -355,9 +355,9 @@ describe("bootstrap after probing the peers", () => {
   });
 
   it.each([
-    ["lists only the founders", [current("voter", 7)]],
+    ["lists only the initial members", [current("voter", 7)]],
     ["lists no members yet", []],
-  ])("waits instead of failing if a peer has just joined and %s", (_, members) => {
+  ])("waits instead of failing if a lagging peer %s", (_, members) => {
     for (const bootstrapRecord of [formationOf(7), formationOf(7, 8, 9)]) {
       const probed = probes(undefined, answer(2, { bootstrapRecord, members }), undefined);
       expect(decideBootstrap(probed, self)).toEqual({
@@ -373,7 +373,7 @@ describe("bootstrap after probing the peers", () => {
     }
   });
 
-  it("waits while a peer is starting, even if another peer does not list this member", () => {
+  it("waits for a starting peer before concluding that it is not a member", () => {
     const starting = answer(3, { bootstrapRecord: formationOf(2, 3, 9) });
     for (const one of [undefined, answer(2), running]) {
       expect(decideBootstrap(probes(answer(1), one, starting), self)).toEqual({
@@ -383,7 +383,7 @@ describe("bootstrap after probing the peers", () => {
     }
   });
 
-  it("requests to replace its old identity as soon as one peer accepts empty disks", () => {
+  it("requests to replace its old member ID once one peer offers automatic replacement", () => {
     const others = [2, 3].map((id) => ({ ...current("voter", id), nodeId: `m${String(id)}` }));
     const members = [...others, current("voter", 9)];
     const bootstrapRecord = formationOf(2, 3, 9);
@@ -398,7 +398,7 @@ describe("bootstrap after probing the peers", () => {
     }
   });
 
-  it("lists the peers in the error if they belong to different clusters", () => {
+  it("names each peer's cluster in its error if the clusters differ", () => {
     const mine = answer(2, { bootstrapRecord: formationOf(1, 2, 3) });
     const other = answer(7, { bootstrapRecord: { ...formationOf(7), clusterUuid: "another" } });
     const step = decideBootstrap(probes(undefined, mine, other), self);
@@ -414,7 +414,7 @@ describe("bootstrap after probing the peers", () => {
     expect(step).toMatchObject({ kind: "refuse", text: expect.stringContaining(text) as string });
   });
 
-  it("fails if two peers belong to different clusters, in either order", () => {
+  it("fails if two peers belong to different clusters, whichever is listed first", () => {
     const mine = formationOf(1, 2, 3);
     const other = { ...formationOf(7), clusterUuid: "another" };
     for (const probed of [
@@ -445,7 +445,7 @@ describe("bootstrap after probing the peers", () => {
       "both have node id m3",
     ],
     [
-      "`peers` does not include this member",
+      "`peers` does not include its own address",
       probes(answer(4), answer(2), answer(3)),
       "add its own address",
     ],
@@ -470,7 +470,7 @@ describe("a configured cluster uuid", () => {
     expect(cluster.member(0).clusterUuid).toBe("ours");
   });
 
-  it("becomes the UUID of a new cluster only when all three founders agree on it", async () => {
+  it("becomes the UUID of a new cluster only when all three initial members agree on it", async () => {
     cluster = SimCluster.create({ size: 3 });
     for (const [at, clusterUuid] of ["ours", "ours", "theirs"].entries())
       await cluster.restart(at, { clusterUuid });
@@ -484,7 +484,7 @@ describe("a configured cluster uuid", () => {
   });
 });
 
-describe("forming a cluster", () => {
+describe("a new master that searches for its cluster", () => {
   function form(
     rounds: readonly (readonly ProbedAddress[])[],
     signal = new AbortController().signal,
@@ -519,7 +519,7 @@ describe("forming a cluster", () => {
     }
   }
 
-  it("probes until all peers answer, then creates the cluster", async () => {
+  it("creates the cluster only after all configured peers have responded", async () => {
     const { clock, outcome } = form([
       probes(answer(1), undefined, undefined),
       probes(answer(1), answer(2), undefined),
@@ -530,7 +530,7 @@ describe("forming a cluster", () => {
     expect((await outcome).members).toHaveLength(3);
   });
 
-  it("requests to join as a spare, even if the peer was still starting at first", async () => {
+  it("requests to join as a non-voting standby once its peer has finished starting", async () => {
     const clock = new VirtualClock();
     const stopper = new AbortController();
     const bootstrapRecord = formationOf(2);
@@ -574,7 +574,7 @@ describe("forming a cluster", () => {
     expect(await ended).toBe("stopping");
   });
 
-  it("is delayed so that an existing cluster has time to contact the founders", async () => {
+  it("delays creating one, so that an existing cluster can contact it first", async () => {
     const { clock, outcome } = form([probes(answer(1), answer(2), answer(3))]);
     const startedMs = clock.monotonicMs();
     const waiting = outcome.then(() => clock.monotonicMs() - startedMs);
@@ -589,14 +589,14 @@ describe("forming a cluster", () => {
     expect(waitedMs).toBeLessThan(foundingDelayMs + 2 * bootstrapProbeIntervalMs);
   });
 
-  it("exits with status 79 if the peers' cluster does not know this member", async () => {
+  it("exits with status 79 if its peers' cluster does not list it", async () => {
     const theirs = { bootstrapRecord: formationOf(2, 3, 9), members: [current("voter", 2)] };
     const { outcome } = form([probes(answer(1), answer(2, theirs), undefined)]);
     const thrown: unknown = await outcome.catch((error: unknown) => error);
     expect(thrown instanceof FatalError && thrown.exit).toBe(79);
   });
 
-  it("stops waiting for peers when the signal aborts", async () => {
+  it("stops waiting for its peers when it is shut down", async () => {
     const stopper = new AbortController();
     const { clock, outcome } = form([probes(answer(1), undefined, undefined)], stopper.signal);
     const ended = outcome.catch((error: unknown) => MasterError.from(error).code);

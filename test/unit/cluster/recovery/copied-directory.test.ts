@@ -60,7 +60,7 @@ it.each([
   expect(members.takeFatal()).toEqual([]);
 });
 
-it("a copied directory marked as outdated does not replace the running original", async () => {
+it("a master on a copied data directory that is marked as outdated does not replace the running original", async () => {
   cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
   await members.stop(1);
@@ -75,7 +75,7 @@ it("a copied directory marked as outdated does not replace the running original"
   );
 });
 
-it("a copied directory is accepted as a move if the original member is stopped", async () => {
+it("a master may start on a copy of a member's data directory if that member is stopped", async () => {
   cluster = await SimCluster.formed({ size: 3 });
   const members = cluster;
   await members.stop(1);

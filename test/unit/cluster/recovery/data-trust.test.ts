@@ -127,7 +127,7 @@ function thrownBy(work: () => unknown): unknown {
 const marked = { reason: "boot-regress", detail: "m2 says so" } as const;
 
 describe("opening a data directory", () => {
-  it("formats an empty directory and counts the starts", () => {
+  it("initializes an empty directory with a member ID and a restart counter", () => {
     const disk = new MemoryDisk();
     prepareDataDirectory(disk, dataDir);
     expect(take(disk)).toMatchObject({
@@ -137,7 +137,7 @@ describe("opening a data directory", () => {
     expect(take(disk.restart()).boot.count).toBe(2);
   });
 
-  it("returns the reason and writes nothing if the directory is marked suspect", () => {
+  it("writes nothing if the directory is marked as untrusted", () => {
     const disk = formed();
     writeSuspicion(disk, dataDir, marked);
     const before = disk.mutations;
@@ -145,7 +145,7 @@ describe("opening a data directory", () => {
     expect(disk.mutations).toBe(before);
   });
 
-  it("fails if the directory is marked suspect and there is no peer to recover from", () => {
+  it("fails if the directory is marked as untrusted and there is no peer to recover from", () => {
     const disk = formed(members.slice(0, 1));
     writeSuspicion(disk, dataDir, marked);
     const before = disk.mutations;
@@ -155,7 +155,7 @@ describe("opening a data directory", () => {
     expect(disk.mutations).toBe(before);
   });
 
-  it("resets a damaged start count if the member has no peers", () => {
+  it("resets a damaged restart counter if the member has no peers", () => {
     const disk = formed(members.slice(0, 1));
     const alone = { ...options, peers: [] };
     take(disk, alone);
@@ -165,7 +165,7 @@ describe("opening a data directory", () => {
     expect(take(disk, alone).boot.count).toBe(2);
   });
 
-  it("fails on a start count in a newer format, without marking the directory suspect", () => {
+  it("fails without marking it as untrusted if its restart counter has a newer format", () => {
     const disk = formed();
     take(disk);
     const boots = disk.bytesOf(paths.boots);
@@ -179,7 +179,7 @@ describe("opening a data directory", () => {
     expect(take(disk).boot.count).toBe(2);
   });
 
-  it("marks the directory suspect if the start count is damaged, even across a crash", () => {
+  it("marks it as untrusted if its restart counter is damaged, even if a crash interrupts this", () => {
     const harmed = (): MemoryDisk => {
       const disk = formed();
       take(disk);
@@ -202,7 +202,7 @@ describe("opening a data directory", () => {
     }
   });
 
-  it("resets a damaged start count if a revival or restore is pending", () => {
+  it("resets a damaged restart counter if disaster recovery of the cluster is pending", () => {
     const disk = new MemoryDisk();
     disk.makeDirectory(dataDir);
     writeIdentity(disk, dataDir, { memberId: 9, nodeId: "m1", createdMs: 0, revives: "old" });
@@ -211,7 +211,7 @@ describe("opening a data directory", () => {
     expect(take(disk)).toMatchObject({ suspicion: undefined, boot: { count: 1 } });
   });
 
-  it("does not mark the directory suspect for errors unrelated to the log's tail", () => {
+  it("does not mark it as untrusted for log errors other than a damaged tail", () => {
     const disk = formed();
     const taken = take(disk);
     const other = new FatalError(exitCode.dataRefused, "a flipped byte", { decision: "refuse" });
@@ -221,8 +221,8 @@ describe("opening a data directory", () => {
   });
 });
 
-describe("resetting a suspect data directory", () => {
-  it("leaves either the untrusted old identity or the new one after any crash", async () => {
+describe("resetting an untrusted data directory", () => {
+  it("switches to a new member ID atomically, wherever a crash occurs", async () => {
     const harmed = (): MemoryDisk => {
       const disk = formed();
       take(disk);

@@ -4,10 +4,10 @@ import { expect, it, onTestFinished } from "vitest";
 import { SimCluster } from "../../../support/cluster/sim-cluster.js";
 
 it.each([
-  ["accepts", 11, true],
-  ["rejects", 8, false],
+  ["lets", 11, true],
+  ["does not let", 8, false],
 ])(
-  "a new cluster %s masters with empty disks if its founders have feature version %i",
+  "a new cluster %s wiped masters rejoin automatically if its members support feature version %i",
   async (_, featureVersion, isOffered) => {
     const members = SimCluster.create({ size: 3 });
     onTestFinished(() => members.close());

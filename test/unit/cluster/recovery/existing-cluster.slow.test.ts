@@ -55,14 +55,14 @@ async function reinstallFounders(members: SimCluster): Promise<(number | undefin
   return exits;
 }
 
-describe("founders with empty disks", () => {
-  it("do not create a cluster while two other voters of the old cluster run", async () => {
+describe("a cluster's initial members that restart with empty disks", () => {
+  it("create no second cluster while two voters that joined later are running", async () => {
     const members = await fiveVoters();
     for (const at of members.members) await members.stop(at);
     expect(await reinstallFounders(members)).toEqual([79, 79, 79]);
   });
 
-  it("do not create a cluster after all of them were removed from the old cluster", async () => {
+  it("create no second cluster even if they were all removed from the first", async () => {
     const members = await fiveVoters();
     for (const at of members.members) {
       const memberId = members.idOf(at);
@@ -77,18 +77,18 @@ describe("founders with empty disks", () => {
 
 /** Starts the first member so that it does not take part for 20 s. */
 const slowStarts: Readonly<Record<string, (members: SimCluster) => Promise<void>>> = {
-  "is still loading its state": async (members) => {
+  "is loading its state": async (members) => {
     const openWal = async (): Promise<never> => {
       await passed(members, 20_000);
       throw new Error("the test has ended");
     };
     await members.restart(0, {}, { openWal });
   },
-  "has damaged data and waits for a leader": async (members) => {
+  "waits with damaged data": async (members) => {
     damageTail(members.paths(0));
     await members.restart(0);
   },
-  "recovers the old one": async (members) => {
+  "restores the original cluster": async (members) => {
     const disk = createDisk();
     const { directory } = members.paths(0);
     const remains = readOfflineMemberData(disk, directory);
@@ -107,9 +107,9 @@ function passed({ clock }: SimCluster, ms: number): Promise<void> {
   });
 }
 
-describe("two wiped masters that list only each other in `peers`", () => {
+describe("two wiped masters that list only each other as peers", () => {
   it.each(Object.entries(slowStarts))(
-    "do not form a cluster while the third master %s",
+    "form no cluster while the third master %s",
     async (_, start) => {
       cluster = await SimCluster.formed({ size: 3 });
       const members = cluster;

@@ -69,7 +69,7 @@ describe("an empty single-member cluster", () => {
     await areOne(members, [0]);
   });
 
-  it("merges with two others if one member restarts with all three in `peers`", async () => {
+  it("merges with two other such clusters if one master restarts with all three in `peers`", async () => {
     const members = prepared();
     for (const at of members.members) await foundsAlone(members, at);
     await members.stop(2);
@@ -77,7 +77,7 @@ describe("an empty single-member cluster", () => {
     await areOne(members, [0, 1, 2]);
   });
 
-  it("is kept while one of the new masters that list its member in `peers` is down", async () => {
+  it("is not merged into a new three-master cluster while one of those masters is down", async () => {
     const members = prepared();
     await foundsAlone(members, 0);
     await members.restart(1);
@@ -117,7 +117,7 @@ describe("an empty single-member cluster", () => {
 
 describe("a single-member cluster with data", () => {
   it.each(["is probed by founders", "is started with peers"])(
-    "is kept if its member %s",
+    "is not discarded for a new cluster if its member %s",
     async (how) => {
       const members = prepared();
       const id = await foundsAlone(members, 0);
@@ -145,7 +145,7 @@ describe("a single-member cluster with data", () => {
     },
   );
 
-  it("is kept even if all its content was deleted", async () => {
+  it("is not discarded for a new cluster even after its only index is deleted", async () => {
     const members = prepared();
     const id = await foundsAlone(members, 0);
     await write(members, "gone");

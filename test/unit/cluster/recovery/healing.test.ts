@@ -46,8 +46,8 @@ function silent(address: string): ProbedAddress {
   return { address, response: undefined };
 }
 
-describe("a member whose data may be damaged", () => {
-  it("recovers from a leader of its cluster that lists it and has a majority", () => {
+describe("a member with possibly damaged data", () => {
+  it("recovers from the leader if a majority of the voters is intact", () => {
     const probed = [at("m3:1"), at("m2:1", { leaderEpoch: 4 })];
     const addresses = ["m1:1", "m2:1", "m3:1"];
     const processes = [102, 103];
@@ -67,21 +67,21 @@ describe("a member whose data may be damaged", () => {
       "belongs to another cluster",
       [leader, at("m3:1", { bootstrapRecord: { clusterUuid: "d", members } })],
     ],
-    ["answers with an unknown member ID", [leader, at("m3:1", { memberId: 9 })]],
-    ["turns out to be this member itself", [leader, at("m1:1")]],
+    ["has an unknown member ID", [leader, at("m3:1", { memberId: 9 })]],
+    ["is really this member itself", [leader, at("m1:1")]],
     [
-      "turns out to be the leader at another address",
+      "is the leader's second address",
       [leader, { ...leader, address: "master-2:1" }],
     ],
     ["is a learner", [at("m2:1", { leaderEpoch: 4, members: withLearner }), at("m3:1")]],
-  ])("postpones its recovery if the leader responds but the third member %s", (_, probed) => {
+  ])("postpones recovering from the leader if the only other peer %s", (_, probed) => {
     const step = decideHealing(probed, old);
     expect(step.kind === "wait" && step.why).toMatch(
       /is the leader, but 1 more voter with intact data must respond/,
     );
   });
 
-  it("recovers only after two probe rounds have found the same majority", async () => {
+  it("recovers only after two consecutive checks find the same majority of intact peers", async () => {
     const clock = new VirtualClock();
     let roundsCount = 0;
     const probe = (address: string): Promise<PeerProbeResponse> => {
@@ -115,7 +115,7 @@ describe("a member whose data may be damaged", () => {
     await healing;
   });
 
-  it("chooses the leader with a majority if two members report being the leader", () => {
+  it("recovers from the leader with a majority if two peers claim leadership", () => {
     const five = [1, 2, 3, 4, 5].map((memberId) => ({
       memberId,
       nodeId: `m${String(memberId)}`,
@@ -144,16 +144,16 @@ describe("a member whose data may be damaged", () => {
       /no member of its cluster/,
     ],
     [
-      "only a member without a cluster responds",
+      "only a peer without a cluster responds",
       [at("m2:1", { leaderEpoch: 4, bootstrapRecord: undefined })],
       /no member of its cluster/,
     ],
     [
-      "the leader does not list this member yet",
+      "the leader does not list it as a member",
       [at("m2:1", { leaderEpoch: 4, members: [] })],
       /the leader at m2:1 does not list this member.*--join/,
     ],
-  ])("waits while %s", (_, probed, why) => {
+  ])("postpones its recovery while %s", (_, probed, why) => {
     const step = decideHealing(probed, old);
     expect(step.kind).toBe("wait");
     expect(step.kind === "wait" && step.why).toMatch(why);

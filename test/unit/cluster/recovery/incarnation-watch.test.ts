@@ -33,13 +33,13 @@ function watchOfFirst(): IncarnationWatch {
   });
 }
 
-it("a member never reports itself as a master from before `cluster revive`", () => {
+it("a member never reports itself as a master left over from before a disaster recovery", () => {
   const watch = watchOfFirst();
   expect(watch.meet(master(1, before))).toBeUndefined();
   expect(watch.oldMasters()).toEqual([]);
 });
 
-it("a master from before `cluster revive` is reported as old until it has the new log", () => {
+it("a master from before a disaster recovery is reported as outdated until it has the recovered cluster's log", () => {
   const watch = watchOfFirst();
   watch.meet(master(2, before));
   expect(watch.oldMasters()).toMatchObject([{ nodeId: "m2" }]);

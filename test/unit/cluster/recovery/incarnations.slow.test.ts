@@ -50,7 +50,7 @@ function acknowledges(at: number): Promise<boolean> {
   );
 }
 
-describe("running `cluster revive` on two different masters", { timeout: 60_000 }, () => {
+describe("two disaster recoveries from different masters", { timeout: 60_000 }, () => {
   async function reviveTwice(wallOffsetMs: number): Promise<void> {
     await formAndStop();
     await revive(0);
@@ -65,7 +65,7 @@ describe("running `cluster revive` on two different masters", { timeout: 60_000 
     for (const at of [0, 2]) await members.restart(at);
   }
 
-  it("ends with all members in the cluster that was revived later", async () => {
+  it("end with all masters in the cluster that was recovered later", async () => {
     await reviveTwice(0);
     await untilAllVote(members);
     for (const at of members.members) {
@@ -74,7 +74,7 @@ describe("running `cluster revive` on two different masters", { timeout: 60_000 
     expect(readdirSync(members.paths(2).setAside)).toHaveLength(2);
   });
 
-  it("ends in the first revived cluster if the second master's clock is behind", async () => {
+  it("end with all masters in the first cluster if the second recovery's clock is behind", async () => {
     await reviveTwice(-3_600_000);
     await untilAllVote(members);
     for (const at of members.members) {
@@ -84,7 +84,7 @@ describe("running `cluster revive` on two different masters", { timeout: 60_000 
   });
 });
 
-describe("an old majority that still runs during `cluster revive`", { timeout: 60_000 }, () => {
+describe("an old majority that runs on after a disaster recovery", { timeout: 60_000 }, () => {
   async function split(size: number): Promise<void> {
     await formAndStop(size);
     await revive(0);
@@ -93,7 +93,7 @@ describe("an old majority that still runs during `cluster revive`", { timeout: 6
     await createIndexAt(members, await members.leader(members.others(0)), "old-side");
   }
 
-  it("stops serving at the first contact with the new cluster, and then joins it", async () => {
+  it("joins the recovered cluster when the network partition heals", async () => {
     await split(3);
     members.network.heal();
     const oldMasters = (): readonly unknown[] => members.status(0).selfCheck.oldMasters ?? [];
@@ -109,7 +109,7 @@ describe("an old majority that still runs during `cluster revive`", { timeout: 6
     expect(oldMasters()).toEqual([]);
   });
 
-  it("stops serving permanently once any of its members contacts the new cluster", async () => {
+  it("stops serving permanently once the recovered cluster contacts any of its members", async () => {
     await split(5);
     const { lineage, memberId } = members.transport(0).handlers.describe();
     const { clusterUuid } = members.member(0);
@@ -132,7 +132,7 @@ describe("an old majority that still runs during `cluster revive`", { timeout: 6
     }
   });
 
-  it("can be revived in turn and then prevails, even if the clock was set back", async () => {
+  it("wins if it is recovered later, even with its clock set back", async () => {
     await split(3);
     members.network.heal();
     await members.until("m2 has stopped", () => members.member(1).isSuspect);
@@ -145,7 +145,7 @@ describe("an old majority that still runs during `cluster revive`", { timeout: 6
   });
 });
 
-describe("`cluster revive` on a member that is being replaced", { timeout: 60_000 }, () => {
+describe("disaster recovery from a member that is being replaced", { timeout: 60_000 }, () => {
   it("drops the learner that was to replace the member", async () => {
     members = await SimCluster.formed({ size: 1 });
     await createIndexAt(members, 0, "first");
@@ -160,7 +160,7 @@ describe("`cluster revive` on a member that is being replaced", { timeout: 60_00
   });
 });
 
-describe("a master from before `cluster revive`", { timeout: 60_000 }, () => {
+describe("a master from before a disaster recovery", { timeout: 60_000 }, () => {
   it("rejoins under a new ID even if it had never received a log entry", async () => {
     members = await SimCluster.formed({ size: 1 });
     await createIndexAt(members, 0, "first");
@@ -178,7 +178,7 @@ describe("a master from before `cluster revive`", { timeout: 60_000 }, () => {
     expect(members.idOf(1)).not.toBe(memberId);
   });
 
-  it("rejoins even if its address has changed", async () => {
+  it("rejoins the recovered cluster even if its address has changed", async () => {
     await formAndStop();
     await revive(0);
     const peerAddress = members.addressOf(7);
@@ -190,7 +190,7 @@ describe("a master from before `cluster revive`", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a removed master that runs release 0.5", { timeout: 60_000 }, () => {
+describe("a removed master on release 0.5", { timeout: 60_000 }, () => {
   async function remove({ memberId }: PeerAddress, at: number): Promise<void> {
     await members.settle(
       members.admin(at).administer({ kind: "remove", memberId }, { budgetMs: 8000 }),
@@ -204,7 +204,7 @@ describe("a removed master that runs release 0.5", { timeout: 60_000 }, () => {
     return assertDefined(learner, "a revival keeps the other masters as learners");
   }
 
-  it("is reported as an old master if it has not connected since `cluster revive`", async () => {
+  it("is reported as predating a disaster recovery if it has not connected since then", async () => {
     const old = await reviveWithLearner();
     await remove(old, 0);
     expect(greetAsOlderRelease(members, 0, old)).toBe("removed");
@@ -213,7 +213,7 @@ describe("a removed master that runs release 0.5", { timeout: 60_000 }, () => {
     ]);
   });
 
-  it("is not reported as an old master if it was a member of the revived cluster", async () => {
+  it("is not reported as predating a disaster recovery if it has connected since then", async () => {
     const old = await reviveWithLearner();
     expect(greetAsOlderRelease(members, 0, old)).toBeUndefined();
     await remove(old, 0);
@@ -221,7 +221,7 @@ describe("a removed master that runs release 0.5", { timeout: 60_000 }, () => {
     expect(members.status(0).selfCheck.oldMasters).toEqual([]);
   });
 
-  it("is not reported as an old master by a cluster that was never revived", async () => {
+  it("is not reported as predating a disaster recovery if there never was one", async () => {
     members = await SimCluster.formed({ size: 3 });
     const old = { memberId: members.idOf(2), nodeId: "m3", address: members.addressOf(2) };
     await members.stop(2);

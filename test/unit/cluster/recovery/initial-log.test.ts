@@ -7,7 +7,7 @@ import { dataPaths } from "../../../../src/storage/data-directory.js";
 import { openLog } from "../../../../src/storage/wal/recovery.js";
 import { MemoryDisk } from "../../../support/storage/memory-disk.js";
 
-describe("the initial log of a cluster that starts from an existing state", () => {
+describe("the log of a cluster that starts from a snapshot", () => {
   it("begins at the snapshot's position, so that a lost snapshot is noticed", async () => {
     const disk = new MemoryDisk();
     const paths = dataPaths("/data");

@@ -8,12 +8,12 @@ import {
 
 it.each([
   {
-    name: "the state hashes of old log positions are kept if the entries are small",
+    name: "a member keeps old state hashes for comparison with peers if its log entries are small",
     entryBytes: 500,
     reportedLogIndex: 1,
   },
   {
-    name: "the state hashes of old log positions are dropped if the entries are large",
+    name: "a member drops old state hashes to save memory if its log entries are large",
     entryBytes: 500_000,
     reportedLogIndex: 100,
   },

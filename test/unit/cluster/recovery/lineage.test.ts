@@ -16,14 +16,14 @@ function recorded(id: number, firstTerm: number, logTerm = firstTerm): Lineage {
   return lineageOf({ id, firstTerm, formerAddresses: [] }, logTerm);
 }
 
-describe("the first Raft term after `cluster revive`", () => {
+describe("the first Raft term after a disaster recovery", () => {
   it.each([
     ["at zero", 0],
     ["months behind", nowMs - 1e10],
     ["correct", nowMs],
     ["months ahead", nowMs + 1e10],
     ["millennia ahead", 9e15],
-  ])("exceeds all known terms if the clock is %s", (_, wallMs) => {
+  ])("exceeds all known terms if the wall clock is %s", (_, wallMs) => {
     for (const highestKnown of [0, 5, 1e9 + 7, nowMs * 1000]) {
       const first = firstNumberOf({ highestKnown, wallMs, random: draw() });
       expect(Number.isSafeInteger(first + 1e15)).toBe(true);
@@ -33,7 +33,7 @@ describe("the first Raft term after `cluster revive`", () => {
     }
   });
 
-  it("exceeds the terms of all earlier revivals, even if it starts from older data", () => {
+  it("exceeds the terms of all earlier recoveries, even if older data is recovered", () => {
     let highestKnown = 20;
     for (let n = 0; n < 5; n += 1) {
       highestKnown =
@@ -43,7 +43,7 @@ describe("the first Raft term after `cluster revive`", () => {
     expect(later).toBeGreaterThan(highestKnown);
   });
 
-  it("differs widely between revivals from the same data if the clock is not set", () => {
+  it("differs widely between recoveries from the same data if the clock is unset", () => {
     const firsts = Array.from({ length: 20 }, () =>
       firstNumberOf({ highestKnown: 20, wallMs: 60_000, random: draw() }),
     ).sort((a, b) => a - b);
@@ -52,41 +52,41 @@ describe("the first Raft term after `cluster revive`", () => {
   });
 });
 
-describe("isOlderLineage (which side of a `cluster revive` is older)", () => {
+describe("ordering masters by their last disaster recovery", () => {
   const first = nowMs * 1000;
 
   it.each([
-    ["the original cluster before a revived cluster", lineageOf(undefined, 7), recorded(5, first)],
-    ["two revivals by their first term", recorded(9, first, first + 50), recorded(5, first + 1)],
-    ["two revivals with the same term by their ID", recorded(5, first), recorded(9, first)],
+    ["the original cluster before a recovered cluster", lineageOf(undefined, 7), recorded(5, first)],
+    ["the recovery with the lower first Raft term first", recorded(9, first, first + 50), recorded(5, first + 1)],
+    ["the recovery with the lower ID first if the Raft terms are equal", recorded(5, first), recorded(9, first)],
     [
-      "the original cluster before a revival by an older release",
+      "the original cluster before one that an older release recovered",
       lineageOf(undefined, 7),
       lineageOf(undefined, 1e9 + 5),
     ],
     [
-      "a revival before a later one that is known only by its term",
+      "a recovery before a later one that is known only by its Raft term",
       recorded(5, first),
       lineageOf(undefined, first + 1e7),
     ],
-  ])("orders %s", (_, older, newer) => {
+  ])("puts %s", (_, older, newer) => {
     expect([isOlderLineage(older, newer), isOlderLineage(newer, older)]).toEqual([true, false]);
   });
 
   it.each([
-    ["members in different terms", lineageOf(undefined, 1), lineageOf(undefined, 5000)],
-    ["members of the same revived cluster", recorded(5, first, 0), recorded(5, first, first + 1e9)],
+    ["never-recovered members in different Raft terms", lineageOf(undefined, 1), lineageOf(undefined, 5000)],
+    ["members of the same recovered cluster", recorded(5, first, 0), recorded(5, first, first + 1e9)],
     [
-      "a revived cluster and a member that joined it with an older release",
+      "a recovered cluster and its member on an older release",
       recorded(5, first),
       lineageOf(undefined, first + 3),
     ],
     [
-      "a revived cluster and a new member with an empty log",
+      "a recovered cluster and a new member with an empty log",
       lineageOf(undefined, 0),
       recorded(5, first),
     ],
-  ])("finds neither older when comparing %s", (_, one, other) => {
+  ])("finds no difference between %s", (_, one, other) => {
     expect([isOlderLineage(one, other), isOlderLineage(other, one)]).toEqual([false, false]);
   });
 });

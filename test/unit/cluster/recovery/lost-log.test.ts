@@ -15,11 +15,11 @@ afterEach(async () => {
   await last?.close();
 });
 
-describe("a member without its log", () => {
+describe("a restarting member", () => {
   it.each([
-    ["the log, state store and snapshots are gone", ["wal", "state", "snapshots"] as const],
-    ["only the log is gone", ["wal"] as const],
-  ])("exits with status 79 and creates no new log if %s", async (_, parts) => {
+    ["its log, state database and snapshots are gone", ["wal", "state", "snapshots"] as const],
+    ["only its log is gone", ["wal"] as const],
+  ])("exits instead of creating a new Raft log if %s", async (_, parts) => {
     const members = await SimCluster.formed({ size: 3 });
     cluster = members;
     const leader = await members.leader();

@@ -87,8 +87,8 @@ function setAside(members: SimCluster, at: number): string[] {
   return existsSync(place) ? readdirSync(place) : [];
 }
 
-describe("a member whose log may have lost its last entries", () => {
-  it("recovers from the leader under a new ID, and votes again", async () => {
+describe("a member with a damaged log tail", () => {
+  it("rejoins as a voter under a new member ID", async () => {
     const members = await formed();
     const oldId = members.idOf(1);
     await members.stop(1);
@@ -115,7 +115,7 @@ describe("a member whose log may have lost its last entries", () => {
   });
 
   it.each([false, true])(
-    "recovers if its last acknowledged batch is damaged (after a reboot: %s)",
+    "recovers if the damage is in its last acknowledged write (hostRebooted=%s)",
     async (isRestarted) => {
       const members = await formed();
       await members.waitForAgreement();
@@ -139,7 +139,7 @@ describe("a member whose log may have lost its last entries", () => {
     await comesBack(members, 1, oldId);
   });
 
-  it("waits, logs why, and keeps its data while most members are suspect", async () => {
+  it("keeps its data while a majority of the members is damaged", async () => {
     const members = await formed();
     const ids = [members.idOf(1), members.idOf(2)];
     for (const at of [1, 2]) await members.stop(at);
@@ -166,9 +166,9 @@ describe("a member whose log may have lost its last entries", () => {
   it.each([
     { what: "tail", named: false, harm: damageTail },
     { what: "tail, with host names", named: true, harm: damageTail },
-    { what: "last batch", named: false, harm: damageLastBatch },
+    { what: "last write", named: false, harm: damageLastBatch },
   ])(
-    "exits with status 79 and keeps its files if it has no peers (damaged $what)",
+    "exits without discarding its files if it has no peers (damaged $what)",
     async ({ named, harm }) => {
       const members = await formed({ size: 1, named });
       await members.stop(0);
@@ -184,7 +184,7 @@ describe("a member whose log may have lost its last entries", () => {
     },
   );
 
-  it("recovers from members that were added later if it was the only founder", async () => {
+  it("recovers from members that joined later if it created the cluster alone", async () => {
     const members = await formed({ size: 1 });
     const oldId = members.idOf(0);
     for (const at of [1, 2]) {
@@ -226,7 +226,7 @@ describe("a member whose log may have lost its last entries", () => {
 });
 
 describe("members that are damaged one after another", () => {
-  it("all recover during writes, even the leader, and lose no acknowledged write", async () => {
+  it("all recover under write load without losing an acknowledged write", async () => {
     const members = await formed({ seed: 7 });
     const written = new Set<string>();
     const keepWriting = async (at: number, name: string): Promise<void> => {
@@ -260,8 +260,8 @@ describe("members that are damaged one after another", () => {
   });
 });
 
-describe("a member that starts on an old copy of its data directory", () => {
-  it("is detected by a peer, stops answering, and rejoins with a new identity", async () => {
+describe("a member whose data directory may be rolled back", () => {
+  it("rejoins under a new ID after a peer detects the rollback", async () => {
     const members = await formed();
     await members.stop(1);
     const putBack = copyDirectory(members.paths(1).directory);
@@ -289,7 +289,7 @@ describe("a member that starts on an old copy of its data directory", () => {
     await votesAgain(members, 1);
   });
 
-  it("is rejected at each start even if its suspect marker is missing", async () => {
+  it("is rejected at each start, even if its untrusted-data marker is deleted", async () => {
     const members = await formed();
     await members.stop(1);
     const putBack = copyDirectory(members.paths(1).directory);
@@ -313,7 +313,7 @@ describe("a member that starts on an old copy of its data directory", () => {
     await comesBack(members, 1, oldId);
   });
 
-  it("rejoins with a new identity if its start count is damaged", async () => {
+  it("rejoins under a new ID if its restart counter is damaged", async () => {
     const members = await formed();
     const oldId = members.idOf(1);
     await members.stop(1);
@@ -323,7 +323,7 @@ describe("a member that starts on an old copy of its data directory", () => {
     expect(setAside(members, 1)[0]).toMatch(/boots-damaged$/);
   });
 
-  it("exits with status 79 if the suspect marker cannot be written", async () => {
+  it("exits with status 79 if it cannot mark the directory as untrusted", async () => {
     const members = await formed();
     const { suspect } = members.paths(2);
     mkdirSync(`${suspect}.tmp`);
@@ -334,7 +334,7 @@ describe("a member that starts on an old copy of its data directory", () => {
   });
 });
 
-describe("a diverged state hash", () => {
+describe("a member's diverged cluster state", () => {
   async function alter(members: SimCluster, at: number): Promise<void> {
     await members.stop(at);
     await alterStoredState(members.paths(at), indexCreate("from-nowhere"));
@@ -342,7 +342,7 @@ describe("a diverged state hash", () => {
     await members.settle(members.joined(at));
   }
 
-  it("is detected on a follower, which stops serving at once and recovers", async () => {
+  it("makes a follower stop serving until it has recovered from its peers", async () => {
     const members = await formed();
     const leader = await members.leader();
     const at = members.others(leader)[0] ?? 0;
@@ -374,7 +374,7 @@ describe("a diverged state hash", () => {
     await votesAgain(members, at);
   });
 
-  it("is detected on the leader, which transfers leadership before it stops", async () => {
+  it("makes a leader transfer leadership before it stops", async () => {
     const members = await formed();
     const at = members.others(await members.leader())[0] ?? 0;
     const oldId = members.idOf(at);
@@ -402,7 +402,7 @@ describe("a diverged state hash", () => {
     await comesBack(members, at, oldId);
   });
 
-  it("is logged, but stops no member, if no hash has a majority", async () => {
+  it("is only logged if no majority agrees on a state hash", async () => {
     const members = await formed();
     const at = members.others(await members.leader())[0] ?? 0;
     const third = members.others(at).find((one) => !members.plane(one).leader().isSelf) ?? 0;
@@ -441,8 +441,8 @@ describe("a diverged state hash", () => {
   });
 });
 
-describe("a restart of the machine without a clean stop", () => {
-  it("makes the member rebuild its state from the log and ignore the state store", async () => {
+describe("a member whose host rebooted without a clean shutdown", () => {
+  it("rebuilds its state from the log instead of trusting its state database", async () => {
     const members = await formed();
     await members.stop(1);
     await alterStoredState(members.paths(1), indexCreate("lost-by-the-power-cut"));

@@ -21,7 +21,7 @@ function at(term: number, logIndex: number, more: Partial<DurablePosition> = {})
   return { term, vote: 0, logIndex, logTerm: term, commitLogIndex: 0, ...more };
 }
 
-describe("the check for peers that have lost durable data", () => {
+describe("the check for data loss on peers", () => {
   const route = { from: 2, to: 1, term: 4 };
   const hints = { hintLogIndex: 0, hintTerm: 0 };
   const acknowledged: Message = {
@@ -45,10 +45,10 @@ describe("the check for peers that have lost durable data", () => {
   }
 
   it.each<[string, Message | DurablePosition, DurablePosition | undefined, boolean]>([
-    ["admits a restarted peer that has all entries that it had reported", at(4, 9), at(4, 9), true],
-    ["rejects a restarted peer that lacks a reported entry", at(4, 9), at(4, 8), false],
+    ["admits a restarted peer that has all entries it had reported as durable", at(4, 9), at(4, 9), true],
+    ["rejects a restarted peer that lacks an entry it had reported as durable", at(4, 9), at(4, 8), false],
     ["rejects a restarted peer that lacks an acknowledged entry", acknowledged, at(4, 8), false],
-    ["rejects a restarted peer that is in an earlier term", acknowledged, at(3, 20), false],
+    ["rejects a restarted peer whose Raft term has decreased", acknowledged, at(3, 20), false],
     ["rejects a restarted peer that has forgotten its vote", voted, at(4, 9), false],
     ["admits a restarted peer that has kept its vote", voted, at(4, 0, { vote: 1 }), true],
     [
@@ -87,7 +87,7 @@ describe("the check for peers that have lost durable data", () => {
       at(3, 2),
       true,
     ],
-    ["admits a restarted peer that runs an older release", at(4, 9), undefined, true],
+    ["admits a restarted peer whose older release reports no log position", at(4, 9), undefined, true],
   ])("%s", async (_, proof, start, isAdmitted) => {
     const disk = new MemoryDisk();
     const clock = new VirtualClock();
@@ -101,7 +101,7 @@ describe("the check for peers that have lost durable data", () => {
   });
 
   it.each(["ENOSPC", "EMFILE"] as const)(
-    "does not crash the process if saving its records fails with %s",
+    "keeps running if saving the peers' log positions fails with %s",
     async (code) => {
       const disk = new MemoryDisk();
       const clock = new VirtualClock();

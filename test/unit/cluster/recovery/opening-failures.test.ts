@@ -108,8 +108,8 @@ function damage(disk: MemoryDisk, path: string): void {
   });
 }
 
-describe("a member that cannot be opened", () => {
-  it("releases the lock if its identity is damaged", async () => {
+describe("a member that fails to start", () => {
+  it("releases its data directory lock if its identity file is damaged", async () => {
     const disk = await formed();
     damage(disk, dataPaths(dataDir).identity);
     const deps = depsOn(disk);
@@ -119,7 +119,7 @@ describe("a member that cannot be opened", () => {
     }
   });
 
-  it("closes the state store when its log is refused", async () => {
+  it("closes its state database if its log is damaged", async () => {
     const disk = await formed();
     const segment = disk.paths.find((path) => path.endsWith(".wal")) ?? "";
     damage(disk, segment);
@@ -139,7 +139,7 @@ describe("a member whose disk fills up at any write", () => {
     ["first", (): MemoryDisk => new MemoryDisk()],
     ["second", formed],
   ] as const)(
-    "exits with status 75 and can be restarted (disk full during its %s run)",
+    "exits with a restartable error if this happens in its %s run",
     async (_, prepare) => {
       const before = await prepare();
       const whole = before.restart();
@@ -168,8 +168,8 @@ describe("a member whose disk fills up at any write", () => {
   );
 });
 
-describe("a disk that fails while a snapshot arrives", () => {
-  it("ends the process with status 75, and leaves no file open", async () => {
+describe("a disk error during a snapshot download", () => {
+  it("makes the member exit with status 75 without leaking a file handle", async () => {
     const disk = new MemoryDisk();
     const store = { disk, directory: "/data/snapshots", clusterUuid: "cluster-1" };
     const snapshots = new SnapshotStore(store);

@@ -71,8 +71,8 @@ function held(successor?: number): Held {
   return one;
 }
 
-describe("a member that finds its own data suspect", () => {
-  it("stops serving, marks its directory as suspect, and requests a restart", () => {
+describe("a member that finds its own data untrustworthy", () => {
+  it("marks its data directory as untrusted before it exits for a restart", () => {
     const one = held(3);
     one.begin(diverged);
     expect(one.done.map((step) => step.split(":")[0])).toEqual([...["begin", "stop", "fatal"]]);
@@ -82,7 +82,7 @@ describe("a member that finds its own data suspect", () => {
     expect(one.fatal[0]?.message).toMatch(/\/data .*state-diverged: at 5.*new identity/);
   });
 
-  it("transfers leadership first if it is the leader, then stops", () => {
+  it("transfers leadership before it stops if it is the leader", () => {
     const one = held(3);
     one.role = "leader";
     one.begin(diverged);
@@ -94,7 +94,7 @@ describe("a member that finds its own data suspect", () => {
     expect(one.done.slice(2)).toEqual(["stop", "fatal"]);
   });
 
-  it("stops at the timeout if its leadership transfer does not finish", () => {
+  it("stops after a timeout if its leadership transfer does not finish", () => {
     const one = held(3);
     one.role = "leader";
     one.begin(diverged);
@@ -109,14 +109,14 @@ describe("a member that finds its own data suspect", () => {
     expect(one.done.slice(1)).toEqual(["stop", "fatal"]);
   });
 
-  it("stops without a leadership transfer if its disk is an old copy", () => {
+  it("stops without a leadership transfer if its disk was rolled back", () => {
     const one = held(3);
     one.role = "leader";
     one.begin(regressed);
     expect(one.done.slice(1)).toEqual(["stop", "fatal"]);
   });
 
-  it("marks its directory and exits if it has not joined yet", () => {
+  it("marks its data directory as untrusted even before it has joined the cluster", () => {
     const one = held();
     one.begin(regressed, false);
     expect(one.done.slice(1)).toEqual(["fatal"]);
@@ -131,7 +131,7 @@ describe("a member that finds its own data suspect", () => {
     expect(readSuspicion(one.disk, dataDir)).toEqual(diverged);
   });
 
-  it("exits with status 79 if the suspect marker cannot be written", () => {
+  it("exits with status 79 if it cannot record that on disk", () => {
     const one = held();
     one.disk.failure = { mutation: one.disk.mutations + 2, code: "EIO" };
     one.begin(diverged);

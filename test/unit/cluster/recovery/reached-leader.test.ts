@@ -19,7 +19,7 @@ async function add(at: number): Promise<void> {
   await members.settle(members.joined(at));
 }
 
-it("a joining master clears its record of the contacted leader once it is added", async () => {
+it("a joining master's status names the leader that it waits for only until it is added", async () => {
   members = await SimCluster.formed({ size: 1 });
   await createIndexAt(members, 0, "first");
   members.network.drops = () => true;
@@ -27,7 +27,7 @@ it("a joining master clears its record of the contacted leader once it is added"
   expect(members.member(1).reachedLeaderId).toBeUndefined();
 });
 
-it("a master that rejoins after `cluster revive` does not report the old leader", async () => {
+it("a master that waits to rejoin after a disaster recovery does not name the former leader in its status", async () => {
   members = await SimCluster.formed({ size: 1 });
   await createIndexAt(members, 0, "first");
   await add(1);

@@ -125,8 +125,8 @@ async function allVoteAgain(members: SimCluster, those = members.members): Promi
 
 const timeout = 60_000;
 
-describe("`cluster revive` on a path without data", () => {
-  it("says that the directory does not exist, and does not create it", async () => {
+describe("the `cluster revive` command", () => {
+  it("reports a missing data directory instead of creating it", async () => {
     cluster = SimCluster.create({ size: 1 });
     const { directory } = cluster.paths(0);
     expect(await revive(cluster, 0)).toEqual({
@@ -136,7 +136,7 @@ describe("`cluster revive` on a path without data", () => {
     expect(existsSync(directory)).toBe(false);
   });
 
-  it("hints at Kubernetes mode if the directory exists but is empty", async () => {
+  it("hints that the state may be stored in Kubernetes if the data directory is empty", async () => {
     cluster = SimCluster.create({ size: 1 });
     mkdirSync(cluster.paths(0).directory);
     const { code, said } = await revive(cluster, 0);
@@ -145,8 +145,8 @@ describe("`cluster revive` on a path without data", () => {
   });
 });
 
-describe("a cluster in which most members have a damaged log tail", { timeout }, () => {
-  it("is revived from the intact member, and the others rejoin automatically", async () => {
+describe("disaster recovery after most members' logs are damaged", { timeout }, () => {
+  it("rebuilds the whole cluster from the one intact member", async () => {
     const members = await formed();
     await members.waitForAgreement();
     const { version } = members.plane(0).local().state;
@@ -198,7 +198,7 @@ describe("a cluster in which most members have a damaged log tail", { timeout },
     }
   });
 
-  it("can be revived from a damaged member that has more data than the intact one", async () => {
+  it("can use a damaged member that has more data than the intact one", async () => {
     const members = await formed({ snapshot: { entriesCount: 5, logBytes: 2 ** 30 } });
     const trusted = members.idOf(0);
     await members.stop(0);
@@ -214,7 +214,7 @@ describe("a cluster in which most members have a damaged log tail", { timeout },
     for (const at of members.members) expect(namesAt(members, at)).toHaveLength(13);
   });
 
-  it("sets aside a member's log if it is longer than that of the revived member", async () => {
+  it("archives a rejoining member's log that is longer than the recovered log", async () => {
     const members = await formed();
     await members.waitForAgreement();
     await members.stop(2);
@@ -239,8 +239,8 @@ describe("a cluster in which most members have a damaged log tail", { timeout },
   });
 });
 
-describe("a cluster that restarts after `cluster revive`", { timeout }, () => {
-  it("reconciles its state and leader epoch with the data nodes first", async () => {
+describe("a cluster that restarts from one master's data", { timeout }, () => {
+  it("reconciles its state with the data nodes before it elects a leader", async () => {
     const members = await formed();
     await members.waitForAgreement();
     for (const at of members.members) await members.stop(at);
@@ -263,8 +263,8 @@ describe("a cluster that restarts after `cluster revive`", { timeout }, () => {
   });
 });
 
-describe("a cluster whose members know each other by name", { timeout }, () => {
-  it("keeps the host names as member addresses after a revival", async () => {
+describe("a cluster whose member addresses are host names", { timeout }, () => {
+  it("keeps those names after a disaster recovery", async () => {
     const members = await formed({ named: true });
     for (const at of members.members) await members.stop(at);
     await revive(members, 0);
@@ -281,7 +281,7 @@ describe("a cluster whose members know each other by name", { timeout }, () => {
 });
 
 describe("`cluster revive` without --accept-data-loss", { timeout }, () => {
-  it.each(["sound", "damaged"])("changes no file of a %s state store", async (how) => {
+  it.each(["healthy", "damaged"])("changes no file in a data directory with a %s state database", async (how) => {
     const members = await formed();
     await members.waitForAgreement();
     for (const at of members.members) await members.stop(at);
@@ -295,8 +295,8 @@ describe("`cluster revive` without --accept-data-loss", { timeout }, () => {
   });
 });
 
-describe("a member that was removed", { timeout }, () => {
-  it("is reported as removed by the preview of cluster revive", async () => {
+describe("a dry run of the `cluster revive` command", { timeout }, () => {
+  it("warns if the data belongs to a member that was removed", async () => {
     const members = await formed();
     const remove = { kind: "remove", memberId: members.idOf(2) } as const;
     await members.settle(members.admin(0).administer(remove, { budgetMs: 20_000 }));
@@ -309,8 +309,8 @@ describe("a member that was removed", { timeout }, () => {
   });
 });
 
-describe("`cluster revive` on a single member with a damaged log tail", { timeout }, () => {
-  it("restarts from the readable data", async () => {
+describe("disaster recovery of a single member with a damaged log tail", { timeout }, () => {
+  it("restarts the cluster from the readable part of the log", async () => {
     const members = await formed({ size: 1 });
     await members.stop(0);
     damageTail(members.paths(0));
@@ -337,10 +337,10 @@ async function restartAsTold(members: SimCluster, said: string): Promise<void> {
   );
 }
 
-describe("reviving a single member whose log is damaged in the middle", { timeout }, () => {
+describe("disaster recovery of a single member with a damaged log", { timeout }, () => {
   it.each([
     ["a snapshot", 20],
-    ["the state store", 1000],
+    ["the state database", 1000],
   ])("loses nothing if %s has the damaged entries", async (holder, entriesCount) => {
     const members = await formed({ size: 1, snapshot: { entriesCount, logBytes: 2 ** 30 } });
     for (let n = 0; n < 50; n += 1) await createIndexAt(members, 0, `more-${String(n)}`);
@@ -354,7 +354,7 @@ describe("reviving a single member whose log is damaged in the middle", { timeou
     expect(namesAt(members, 0)).toHaveLength(51);
   });
 
-  it("restarts with the entries before a missing segment", async () => {
+  it("keeps the entries that precede a missing log segment", async () => {
     const members = await formed({ size: 1, walSegmentBytes: 32 * sectorBytes });
     for (let n = 0; n < 80; n += 1) await createIndexAt(members, 0, `more-${String(n)}`);
     await members.stop(0);
@@ -381,7 +381,7 @@ describe("reviving a single member whose log is damaged in the middle", { timeou
     expect(namesAt(members, 0).length).toBeGreaterThan(10);
   });
 
-  it("fails without a log, a snapshot or a trusted state store", async () => {
+  it("fails if no log, snapshot or trustworthy state database remains", async () => {
     const members = await formed({ size: 1 });
     await members.stop(0);
     simulateUncleanReboot(members.paths(0));
@@ -391,8 +391,8 @@ describe("reviving a single member whose log is damaged in the middle", { timeou
   });
 });
 
-describe("a member that starts after `cluster revive` was run on it", { timeout }, () => {
-  it("rejoins without data loss if the cluster still has a leader", async () => {
+describe("a member that starts a disaster recovery from its own data", { timeout }, () => {
+  it("simply rejoins if the cluster has a leader after all", async () => {
     const members = await formed();
     await members.stop(1);
     await revive(members, 1);
@@ -406,7 +406,7 @@ describe("a member that starts after `cluster revive` was run on it", { timeout 
   it.each([
     ["set", "that"],
     ["not set", "no"],
-  ])("keeps wiped peers from forming a cluster if cluster_uuid is %s", async (_, named) => {
+  ])("keeps wiped peers from forming another cluster (cluster_uuid %s)", async (_, named) => {
     const members = await formed();
     await initWithoutSpares(members);
     const clusterUuid = named === "that" ? members.member(0).clusterUuid : undefined;
@@ -421,7 +421,7 @@ describe("a member that starts after `cluster revive` was run on it", { timeout 
     expect(await members.settle(Promise.all(ends))).toEqual([refused, refused]);
   });
 
-  it("waits while a second member is also trying to revive the cluster", async () => {
+  it("waits while a second member attempts its own recovery", async () => {
     const members = await formed();
     for (const at of members.members) await members.stop(at);
     for (const at of [0, 1]) await revive(members, at);
@@ -440,7 +440,7 @@ describe("a member that starts after `cluster revive` was run on it", { timeout 
   });
 });
 
-describe("decideRevival (whether to restart the cluster from one member's data)", () => {
+describe("a member about to restart the cluster from its own data", () => {
   const founders = [1, 2, 3].map((memberId) => ({
     memberId,
     nodeId: `m${String(memberId)}`,
@@ -471,27 +471,27 @@ describe("decideRevival (whether to restart the cluster from one member's data)"
   const replaces = { memberId: 3, reason: "revival" };
 
   it.each([
-    ["revives if no peer responds", [silent], "begin"],
-    ["revives if less than a quorum responds", [at(2), silent], "begin"],
+    ["proceeds if no peer responds", [silent], "begin"],
+    ["proceeds if less than a quorum responds", [at(2), silent], "begin"],
     ["waits if the responding peers could elect a leader", [at(2), at(3)], "wait"],
     [
-      "rejoins if there is a leader with a majority",
+      "rejoins instead if there is a leader with a majority",
       [leader, at(3, { members: voters })],
       "rejoin",
     ],
     ["waits if a leader responds but its followers do not", [leader, silent], "wait"],
     [
-      "revives if only members of another cluster respond",
+      "proceeds if only members of another cluster respond",
       [2, 3].map((id) => at(id, { bootstrapRecord: { clusterUuid: "d", members: founders } })),
       "begin",
     ],
     [
-      "waits if another member is also trying to revive the cluster",
+      "waits if another member attempts the same",
       [at(3, { bootstrapRecord: undefined, joining: true, replaces })],
       "wait",
     ],
     [
-      "rejoins a leader with a majority even if another member tries to revive the cluster",
+      "rejoins a working cluster even if another member attempts a restart",
       [
         at(4, { bootstrapRecord: undefined, joining: true, replaces }),
         leader,
@@ -500,7 +500,7 @@ describe("decideRevival (whether to restart the cluster from one member's data)"
       "rejoin",
     ],
     [
-      "revives if the only response comes from this member itself",
+      "proceeds if only its own address responds to its probes",
       [at(9, { bootstrapRecord: undefined, joining: true, replaces }), silent],
       "begin",
     ],
@@ -509,7 +509,7 @@ describe("decideRevival (whether to restart the cluster from one member's data)"
   });
 });
 
-describe("an interrupted `cluster revive`", { timeout }, () => {
+describe("a disaster recovery that a crash interrupts at any point", { timeout }, () => {
   const dataDir = "/data";
   const paths = dataPaths(dataDir);
   const options = {
@@ -612,7 +612,7 @@ describe("an interrupted `cluster revive`", { timeout }, () => {
     expect(verifyWal(disk, `${paths.setAside}/${place}/wal`)?.lastLogIndex).toBe(lastLogIndex);
   }
 
-  it("resumes at the next start and keeps the old data, wherever the crash occurs", async () => {
+  it("resumes at the next start without losing the old data", async () => {
     const whole = stopped();
     const before = whole.mutations;
     const reasons = await beginAgain(whole);

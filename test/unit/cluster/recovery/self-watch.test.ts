@@ -132,7 +132,7 @@ function watched(): Watched {
 
 const wrong = stateAt(5, "wrong");
 
-describe("a member's state report", () => {
+describe("a member's status report to its peers", () => {
   it("is sent at startup, then every second until shutdown", () => {
     const one = watched();
     one.clock.advanceSync(3000);
@@ -142,7 +142,7 @@ describe("a member's state report", () => {
     expect(one.sent).toHaveLength(4);
   });
 
-  it("has the hash at the leader's last reported position if the member is a follower", () => {
+  it("has, on a follower, the state hash at the log index that the leader last reported", () => {
     const one = watched();
     one.apply(9);
     one.told(3, 4);
@@ -170,7 +170,7 @@ describe("a member's state report", () => {
     expect(one.sent.at(-1)).toMatchObject({ hashLogIndex: 12 });
   });
 
-  it("has the hash at the newest position if the member is the leader", () => {
+  it("has, on the leader, the state hash at the last applied log index", () => {
     const one = watched();
     one.apply(9);
     one.told(2, 7);
@@ -182,8 +182,8 @@ describe("a member's state report", () => {
   });
 });
 
-describe("the state hash check", () => {
-  it("marks the local state suspect, once, if two peers agree on a different hash", () => {
+describe("a member that compares state hashes with its peers", () => {
+  it("distrusts its own state if both peers agree on a different hash", () => {
     const one = watched();
     one.apply(5);
     one.told(2, 5, wrong);
@@ -207,7 +207,7 @@ describe("the state hash check", () => {
     expect(one.suspicions).toEqual([]);
   });
 
-  it("marks the state suspect even if only the member list differs", () => {
+  it("distrusts its own state even if only the member list differs", () => {
     const one = watched();
     one.apply(5);
     const other = { ...stateAt(5), directory: emptyMachineState(founders.slice(1)).directory };
@@ -216,7 +216,7 @@ describe("the state hash check", () => {
     expect(one.suspicions).toHaveLength(1);
   });
 
-  it("logs once, and does nothing else, if one peer differs from the majority", () => {
+  it("only logs one message if one peer differs from the majority", () => {
     const one = watched();
     one.apply(6);
     one.told(2, 5);
@@ -237,7 +237,7 @@ describe("the state hash check", () => {
     expect(one.eventsNamed("peer-state-differs")).toHaveLength(2);
   });
 
-  it("logs a mismatch without a majority once, and only if it persists", () => {
+  it("logs a mismatch that no majority resolves only if the mismatch persists", () => {
     const one = watched();
     one.apply(5);
     one.told(2, 5, wrong);
@@ -255,7 +255,7 @@ describe("the state hash check", () => {
     expect(stays.watch.stats().differingMembersCount).toBe(1);
   });
 
-  it("discards the hash of a former member", () => {
+  it("ignores the hash of a peer that is no longer a member", () => {
     const one = watched();
     one.apply(5);
     one.told(9, 5, wrong);
@@ -265,8 +265,8 @@ describe("the state hash check", () => {
   });
 });
 
-describe("the lag of members", () => {
-  it("is reported in entries and in seconds, and only by a leader", () => {
+describe("the replication lag of followers", () => {
+  it("is reported only by the leader, in entries and in seconds", () => {
     const one = watched();
     one.role = "leader";
     one.leader = 1;

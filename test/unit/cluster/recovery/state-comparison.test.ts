@@ -17,19 +17,19 @@ function hashes(text: string): ReadonlyMap<number, string> {
   return new Map(text.split(" ").map((one) => [Number(one.slice(0, -1)), one.slice(-1)]));
 }
 
-describe("comparing state hashes", () => {
+describe("a member's comparison of state hashes", () => {
   it.each([
     ["finds no mismatch if only the local hash is known", three, "1a", { kind: "equal" }],
     ["finds no mismatch if all hashes are equal", three, "1a 2a 3a", { kind: "equal" }],
     ["finds no mismatch if the only known peer hash is equal", three, "1a 2a", { kind: "equal" }],
     [
-      "blames this member if both peers agree on another hash",
+      "finds the local state wrong if both peers agree on another hash",
       three,
       "1a 2b 3b",
       { kind: "selfDiffers", majority: [2, 3] },
     ],
     [
-      "blames the peer if 1 of 2 peers differs",
+      "finds a peer's state wrong if the other two of three voters agree",
       three,
       "1a 2a 3b",
       { kind: "peersDiffer", members: [3] },
@@ -47,7 +47,7 @@ describe("comparing state hashes", () => {
       { kind: "undecided", members: [2, 3] },
     ],
     [
-      "is undecided if the two voters of a cluster differ",
+      "is undecided if the cluster's only two voters have different hashes",
       two,
       "1a 2b",
       { kind: "undecided", members: [2] },
@@ -59,19 +59,19 @@ describe("comparing state hashes", () => {
       { kind: "undecided", members: [2, 3] },
     ],
     [
-      "blames this member if 3 of 5 voters agree on another hash",
+      "finds the local state wrong if 3 of 5 voters agree on another hash",
       five,
       "1a 2b 3b 4b",
       { kind: "selfDiffers", majority: [2, 3, 4] },
     ],
     [
-      "blames the two differing peers if 3 of 5 voters have the local hash",
+      "finds two peers' states wrong if the other 3 of 5 voters agree",
       five,
       "1a 2a 3a 4b 5c",
       { kind: "peersDiffer", members: [4, 5] },
     ],
     [
-      "is undecided if five voters split 2:2:1",
+      "is undecided if five voters split 2:2:1 among three hashes",
       five,
       "1a 2a 3b 4b 5c",
       { kind: "undecided", members: [3, 4, 5] },
@@ -83,13 +83,13 @@ describe("comparing state hashes", () => {
       { kind: "undecided", members: [2, 3] },
     ],
     [
-      "blames this member if both halves of a joint configuration agree on another hash",
+      "finds the local state wrong if both halves of a joint configuration agree on another hash",
       joint,
       "1a 2b 3b 4b",
       { kind: "selfDiffers", majority: [2, 3, 4] },
     ],
     [
-      "blames this learner if all voters agree on another hash",
+      "finds a learner's own state wrong if all voters agree on another hash",
       { voters: [2, 3], votersOutgoing: [] },
       "1a 2b 3b",
       { kind: "selfDiffers", majority: [2, 3] },
@@ -110,7 +110,7 @@ describe("comparing state hashes", () => {
     expect(compareStates({ self: 1, membership, hashes: hashes(known) })).toEqual(verdict);
   });
 
-  it("never blames this member unless a majority agrees on another hash", () => {
+  it("never finds the local state wrong unless a majority agrees on another hash", () => {
     const letters = ["a", "b", "c", "-"];
     for (let picture = 0; picture < 4 ** 5; picture += 1) {
       const known = new Map<number, string>();
@@ -133,7 +133,7 @@ describe("comparing state hashes", () => {
   });
 });
 
-describe("the state hashes of recent log positions", () => {
+describe("a member's history of state hashes", () => {
   const at = (logIndex: number): { logIndex: number; hash: string } => ({
     logIndex,
     hash: `h${String(logIndex)}`,
@@ -142,7 +142,7 @@ describe("the state hashes of recent log positions", () => {
     known.onApplied(logIndex, { changesCount, read: () => at(logIndex).hash });
   };
 
-  it("cover a bounded number of recent positions, but not skipped positions", () => {
+  it("holds only recent log positions that the member applied itself", () => {
     const known = new StateHashes(1);
     for (let logIndex = 1; logIndex <= 10; logIndex += 1) applyTo(known, logIndex);
     applyTo(known, comparedPositionsCount + 5);
@@ -154,7 +154,7 @@ describe("the state hashes of recent log positions", () => {
     expect(known.compare(7, three)?.hashes).toEqual(new Map([[1, "h7"]]));
   });
 
-  it("are computed on demand and retain a bounded number of changes", () => {
+  it("computes each hash only on demand, from a bounded backlog of changes", () => {
     const known = new StateHashes(1);
     const read: number[] = [];
     for (let logIndex = 1; logIndex <= 4; logIndex += 1) {
@@ -170,7 +170,7 @@ describe("the state hashes of recent log positions", () => {
     expect(known.compare(2, three)).toBeUndefined();
   });
 
-  it("are dropped by forgetBefore(), except for the newest", () => {
+  it("always keeps its newest hash when it is pruned", () => {
     const known = new StateHashes(1);
     for (let logIndex = 1; logIndex <= 4; logIndex += 1) applyTo(known, logIndex);
     known.forgetBefore(3);
@@ -181,7 +181,7 @@ describe("the state hashes of recent log positions", () => {
     expect(known.compare(4, three)?.hashes).toEqual(new Map([[1, "h4"]]));
   });
 
-  it("are compared only with peer reports for the same position", () => {
+  it("compares each hash only with peers' hashes for the same log position", () => {
     const known = new StateHashes(1);
     applyTo(known, 1);
     applyTo(known, 2);
@@ -194,7 +194,7 @@ describe("the state hashes of recent log positions", () => {
     expect(known.compare(2, three)?.hashes).toEqual(new Map([[1, "h2"], [3, "z"]])); // prettier-ignore
   });
 
-  it("are not compared at log position 0", () => {
+  it("offers no hash to compare at log position 0", () => {
     const known = new StateHashes(1);
     applyTo(known, 0);
     expect(known.compare(0, three)).toBeUndefined();

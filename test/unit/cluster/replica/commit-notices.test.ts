@@ -18,7 +18,7 @@ function opened(): { notices: CommitNotices; clock: VirtualClock; late: Message[
   return { notices: new CommitNotices(clock, (news) => late.push(...news)), clock, late };
 }
 
-it("commit index updates are delayed, and each member receives only the newest", () => {
+it("the leader delays commit index updates so that each follower receives only the newest", () => {
   const { notices, clock, late } = opened();
   expect(notices.filter([append(2, 7), append(3, 7)])).toEqual([]);
   expect(notices.filter([append(2, 8)])).toEqual([]);
@@ -38,7 +38,7 @@ it("a delayed commit index update is sent with the next append or heartbeat", ()
   expect(late).toEqual([]);
 });
 
-it("a commit index update is sent at once if the member waits for that entry", () => {
+it("a commit index update is sent at once to a follower that waits for the committed entry", () => {
   const { notices } = opened();
   notices.noteAwaited(2, 5);
   notices.noteAwaited(2, 7);
@@ -48,7 +48,7 @@ it("a commit index update is sent at once if the member waits for that entry", (
   expect(notices.filter([append(2, 8)])).toEqual([]);
 });
 
-it("a commit index update is sent at once for each of several awaited entries", () => {
+it("a follower that waits for several entries gets an immediate commit index update for each", () => {
   const { notices } = opened();
   notices.noteAwaited(2, 7);
   notices.noteAwaited(2, 5);
@@ -57,7 +57,7 @@ it("a commit index update is sent at once for each of several awaited entries", 
   expect(notices.filter([append(2, 8)])).toEqual([]);
 });
 
-it("a delayed commit index update is not sent after close()", () => {
+it("a delayed commit index update is not sent after shutdown", () => {
   const { notices, clock, late } = opened();
   notices.filter([append(2, 7)]);
   notices.close();

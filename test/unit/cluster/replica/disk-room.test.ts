@@ -50,7 +50,7 @@ function peer(member: number, match: number, rest: Partial<ProgressView> = {}): 
   };
 }
 
-describe("the free-space level of a disk with a low watermark of 100 bytes", () => {
+describe("a disk's space level (critical below 50 bytes, low below 100, cleared at 150)", () => {
   it.each([
     ["stays normal at 1000 free bytes", "room", 1000, "room"],
     ["stays normal at 100 free bytes", "room", 100, "room"],
@@ -68,20 +68,20 @@ describe("the free-space level of a disk with a low watermark of 100 bytes", () 
   });
 });
 
-describe("a follower that checks free disk space", () => {
+describe("a follower in a three-voter cluster", () => {
   it.each([
-    ["accepts entries if its own disk has space", view("room", [2, 3]), false],
-    ["drops entries if only its own disk is low", view("low", []), true],
-    ["accepts entries if its own disk and one peer's disk are low", view("low", [2]), false],
-    ["accepts entries if all disks are low", view("low", [2, 3]), false],
-    ["drops entries if its own disk is critical and a peer's is low", view("critical", [2]), true],
+    ["accepts new log entries if its own disk has free space", view("room", [2, 3]), false],
+    ["discards new log entries if only its own disk is nearly full", view("low", []), true],
+    ["accepts new log entries if both its disk and one peer's are nearly full", view("low", [2]), false],
+    ["accepts new log entries if all members' disks are nearly full", view("low", [2, 3]), false],
+    ["discards new log entries on a critically full disk, even if a peer's is nearly full", view("critical", [2]), true],
     [
-      "accepts entries if its own disk is low and a peer is down",
+      "accepts new log entries on a nearly full disk if a peer is down",
       { ...view("low", []), peersWithSpace: new Set([2]) },
       false,
     ],
     [
-      "discards incoming entries if it has no vote and its disk is nearly full",
+      "discards new log entries if it is a non-voter with a nearly full disk",
       view("low", [], { voters: [2, 3, 4], votersOutgoing: [] }),
       true,
     ],
@@ -90,82 +90,82 @@ describe("a follower that checks free disk space", () => {
   });
 });
 
-describe("a leader that checks free disk space", () => {
+describe("a leader", () => {
   it.each([
     [
-      "accepts writes if all disks have space",
+      "accepts writes if all members have free disk space",
       view("room", []),
       [peer(2, 9), peer(3, 9)],
       { kind: "go" },
     ],
     [
-      "accepts writes if one follower's disk is low",
+      "accepts writes if only one of two followers has a nearly full disk",
       view("room", [3]),
       [peer(2, 9), peer(3, 1)],
       { kind: "go" },
     ],
     [
-      "rejects writes if both followers' disks are low",
+      "rejects writes if both followers' disks are nearly full",
       view("room", [2, 3]),
       [peer(2, 9), peer(3, 9)],
       { kind: "refuse" },
     ],
     [
-      "rejects writes if the quorum needs a follower with a critical disk",
+      "rejects writes if the quorum needs a follower whose disk is critically full",
       { ...view("room", [3]), criticalPeers: new Set([3]) },
       [peer(2, 9, { recentActive: false }), peer(3, 9)],
       { kind: "refuse" },
     ],
     [
-      "accepts writes if the quorum does not need the follower with a critical disk",
+      "accepts writes if it has a quorum without the follower whose disk is critically full",
       { ...view("room", [3]), criticalPeers: new Set([3]) },
       [peer(2, 9), peer(3, 9)],
       { kind: "go" },
     ],
     [
-      "transfers leadership if its own disk is low",
+      "transfers leadership if its own disk is nearly full",
       view("low", []),
       [peer(2, 8), peer(3, 9)],
       { kind: "handOver", to: 3 },
     ],
     [
-      "rejects writes if its own disk and that of the most up-to-date follower are low",
+      "rejects writes if its own disk and one of two followers' disks are nearly full",
       view("low", [3]),
       [peer(2, 8), peer(3, 9)],
       { kind: "refuse" },
     ],
     [
-      "transfers leadership to the second-best follower if the best does not respond",
+      "with a nearly full disk transfers leadership only to a follower that responds",
       view("low", []),
       [peer(2, 8), peer(3, 9, { recentActive: false })],
       { kind: "handOver", to: 2 },
     ],
     [
-      "rejects writes if its own disk is low and no follower responds",
+      "rejects writes if its own disk is nearly full and no follower responds",
       view("low", []),
       [peer(2, 9, { recentActive: false }), peer(3, 9, { recentActive: false })],
       { kind: "refuse" },
     ],
     [
-      "rejects writes if only a learner has space",
+      "rejects writes if its disk is nearly full and only a learner could take over",
       view("low", []),
       [peer(2, 9, { isLearner: true })],
       { kind: "refuse" },
     ],
     [
-      "rejects writes if it is the only member and its disk is low",
+      "rejects writes if it is the only member and its disk is nearly full",
       view("low", [], { voters: [1], votersOutgoing: [] }),
       [],
       { kind: "refuse" },
     ],
     [
-      "accepts writes if it is the only member and has space",
+      "accepts writes if it is the only member and has free disk space",
       view("room", [], { voters: [1], votersOutgoing: [] }),
       [],
       { kind: "go" },
     ],
     [
-      "transfers leadership if its own disk is critical and a follower has space",
+      "transfers leadership if its own disk is critically full and a follower has free space",
       view("critical", []),
       [peer(2, 9), peer(3, 9)],
       { kind: "handOver", to: 2 },
@@ -175,14 +175,14 @@ describe("a leader that checks free disk space", () => {
     expect(selectLeaderAction(disks, progress, 9)).toEqual(decided);
   });
 
-  it("rejects writes instead of transferring leadership to a follower that is far behind", () => {
+  it("with a nearly full disk does not transfer leadership to a follower that is far behind", () => {
     const last = successorLagEntriesMax + 10;
     const disks = view("low", []);
     expect(selectLeaderAction(disks, [peer(2, 9), peer(3, 3)], last).kind).toBe("refuse");
     expect(selectLeaderAction(disks, [peer(2, 10), peer(3, 3)], last).kind).toBe("handOver");
   });
 
-  it("needs a quorum with free space in both halves of a joint configuration", () => {
+  it("needs a quorum with free disk space in both halves of a joint configuration", () => {
     const joint = { voters: [1, 2, 4], votersOutgoing: [1, 2, 3] };
     expect(hasQuorumWithSpace(view("room", [4], joint))).toBe(true);
     expect(hasQuorumWithSpace(view("room", [2], joint))).toBe(true);
@@ -191,7 +191,7 @@ describe("a leader that checks free disk space", () => {
   });
 });
 
-describe("the disk space monitor", () => {
+describe("a member whose disk is nearly full", () => {
   const lines: LogFields[] = [];
   const note = (fields: LogFields): void => {
     lines.push(fields);
@@ -264,7 +264,7 @@ describe("the disk space monitor", () => {
     entries: [{ logIndex: 1, term: 1, kind: "normal", data: new Uint8Array() }],
   } as unknown as Message;
 
-  it("drops only entries and snapshots while a follower is low on space", () => {
+  it("discards incoming entries and snapshots, but not heartbeats or vote requests", () => {
     const one = watched();
     for (const peer of [2, 3]) one.watch.onReport(peer, roomy);
     one.watch.check();
@@ -291,7 +291,7 @@ describe("the disk space monitor", () => {
     ]);
   });
 
-  it("accepts entries on a low disk while another member is low on space or unresponsive", () => {
+  it("accepts log entries while a peer is unresponsive or also short of space", () => {
     const one = watched();
     one.freeBytes = 60;
     const dropsAfter = (...reports: readonly (readonly [number, typeof low])[]): boolean => {
@@ -306,7 +306,7 @@ describe("the disk space monitor", () => {
     expect(dropsAfter([3, roomy])).toBe(true);
   });
 
-  it("accepts entries on a low disk as soon as a peer with free space is lost", () => {
+  it("accepts log entries as soon as a peer with free space disconnects", () => {
     const one = watched();
     for (const peer of [2, 3]) one.watch.onReport(peer, roomy);
     one.freeBytes = 60;
@@ -316,7 +316,7 @@ describe("the disk space monitor", () => {
     expect(one.watch.drops(append)).toBe(false);
   });
 
-  it("transfers leadership, or rejects writes with details if no member has space", () => {
+  it("transfers leadership, or rejects writes if no quorum has free space", () => {
     const one = watched();
     one.role = "leader";
     one.watch.check();
@@ -346,7 +346,7 @@ describe("the disk space monitor", () => {
     ]);
   });
 
-  it("stops dropping entries as soon as the member becomes the leader", () => {
+  it("stops discarding log entries as soon as it becomes the leader", () => {
     const one = watched();
     for (const peer of [2, 3]) one.watch.onReport(peer, roomy);
     one.freeBytes = 60;
@@ -358,7 +358,7 @@ describe("the disk space monitor", () => {
     expect(one.handed).toEqual([]);
   });
 
-  it("stops rejecting writes at the first check after the member loses leadership", () => {
+  it("stops rejecting writes at its first disk check after losing leadership", () => {
     const one = watched();
     one.role = "leader";
     one.freeBytes = 10;
@@ -373,7 +373,7 @@ describe("the disk space monitor", () => {
     expect(one.watch.refusal).toBeUndefined();
   });
 
-  it("keeps its last result if the disk check fails, and logs that once", () => {
+  it("assumes that the disk stays nearly full while reading the free space fails", () => {
     const one = watched();
     one.freeBytes = 60;
     one.watch.check();

@@ -117,7 +117,7 @@ function loopOf(node: RaftNode): Loop {
 
 describe("many entries that are committed at once", () => {
   it.each([false, true])(
-    "are applied over several event loop iterations (with a membership change: %s)",
+    "are applied over several event loop iterations (includesMembershipChange=%s)",
     (changesMembers) => {
       const { membership } = foundingDirectory(founders);
       const entries = Array.from({ length: 450 }, (_, n) =>
@@ -265,9 +265,9 @@ describe("a member that was stopped", () => {
   const entry: Entry = { logIndex: 1, term: 2, kind: "normal", data: new Uint8Array(0) };
 
   it.each([
-    ["gives no vote", wanted],
-    ["acknowledges nothing", { ...offered, entries: [entry] }],
-  ])("%s, even if its log write completes after the stop", (_, message) => {
+    ["sends no vote", wanted],
+    ["acknowledges no entry", { ...offered, entries: [entry] }],
+  ])("%s, even if a pending write to its log completes afterwards", (_, message) => {
     const { driver, later, sent, fatal } = follower();
     driver.onMessages([message]);
     expect(later).toHaveLength(1);
@@ -278,7 +278,7 @@ describe("a member that was stopped", () => {
   });
 });
 
-describe("messages from a member", () => {
+describe("incoming Raft messages", () => {
   const heartbeat = {
     kind: "heartbeat",
     from: 2,
@@ -288,7 +288,7 @@ describe("messages from a member", () => {
     readRound: 0,
   } as const;
 
-  it("are answered at once, unless a Raft loop iteration is already scheduled", () => {
+  it("are answered synchronously, unless a run of the Raft loop is already scheduled", () => {
     const { driver, later, sent } = follower();
     driver.onMessages([heartbeat]);
     expect(sent).toMatchObject([{ kind: "heartbeatResponse" }]);
@@ -345,7 +345,7 @@ describe("proposals to a leader", () => {
 });
 
 describe("the commit of a membership change", () => {
-  it("is announced at once, even before the change is durable on the leader", () => {
+  it("is sent to the followers at once, even before the change is durable on the leader", () => {
     const { driver, hear, later, sent, fatal } = follower();
     hear({ kind: "timeoutNow" });
     hear({ kind: "voteResponse", term: 2, reject: false });
@@ -374,7 +374,7 @@ describe("the commit of a membership change", () => {
     expect(fatal).toEqual([]);
   });
 
-  it.each([0, 3])("is announced at once by a new leader (after %i large entries)", (count) => {
+  it.each([0, 3])("is sent to the followers at once by a new leader (%i large entries precede it)", (count) => {
     const { driver, hear, sent, fatal } = follower();
     const { committedBytesMax } = defaultRaftConfig(1, createRandom(1));
     const changes = { "cluster.large": "x".repeat(committedBytesMax) };
@@ -396,8 +396,8 @@ describe("the commit of a membership change", () => {
   });
 });
 
-describe("a Raft core that throws", () => {
-  it("ends the loop once with a fatal error, and does not throw to callers", () => {
+describe("an exception in the Raft algorithm", () => {
+  it("is reported once as a fatal error instead of being thrown to callers", () => {
     const { driver, fatal, later } = loopOf(failingNode());
     driver.start();
     for (const callback of later.splice(0)) callback();

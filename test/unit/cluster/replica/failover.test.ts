@@ -37,8 +37,8 @@ function harness(seed: number): {
 
 const longMs = 10_000;
 
-describe("fast failover", () => {
-  it("staggers campaigns, so that the second member campaigns later than the first", () => {
+describe("a follower that loses its connection to the leader", () => {
+  it("starts its election later if it is second in the succession order", () => {
     for (let seed = 1; seed <= 50; seed += 1) {
       const [first, second] = [harness(seed), harness(seed * 31)];
       first.failover.onLeaderLost(0);
@@ -52,7 +52,7 @@ describe("fast failover", () => {
     }
   });
 
-  it("campaigns a limited number of times, with short pauses in between", () => {
+  it("starts a limited number of elections, with short pauses between them", () => {
     const { clock, failover, campaigns } = harness(3);
     failover.onLeaderLost(0);
     clock.advanceSync(longMs);
@@ -64,7 +64,7 @@ describe("fast failover", () => {
     }
   });
 
-  it("delays the campaign of a member that has just granted a vote", () => {
+  it("delays its own election if it has just granted a vote", () => {
     const { clock, failover, campaigns, state } = harness(4);
     state.lastGrantMs = clock.monotonicMs();
     failover.onLeaderLost(1);
@@ -74,8 +74,8 @@ describe("fast failover", () => {
     expect(campaigns.length).toBeGreaterThan(0);
   });
 
-  it.each(["before the first campaign", "between two campaigns"])(
-    "stops once a leader is found %s",
+  it.each(["before its first campaign", "between two campaigns"])(
+    "stops campaigning if a new leader appears %s",
     (when) => {
       const { clock, failover, campaigns, state } = harness(5);
       failover.onLeaderLost(0);
@@ -87,7 +87,7 @@ describe("fast failover", () => {
     },
   );
 
-  it("campaigns only once if the leader's loss is reported twice, and stops when closed", () => {
+  it("starts only one election if the loss is reported twice", () => {
     const { clock, failover, campaigns } = harness(6);
     failover.onLeaderLost(0);
     failover.onLeaderLost(0);
