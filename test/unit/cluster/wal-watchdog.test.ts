@@ -81,7 +81,7 @@ async function pass(one: Watched, ms: number): Promise<void> {
 }
 
 describe("the WAL watchdog", () => {
-  it("neither warns nor transfers leadership while syncs are fast", async () => {
+  it("neither warns nor transfers leadership while fsync is fast", async () => {
     const one = watch();
     for (let round = 0; round < 50; round += 1) {
       one.queuedSinceMs = one.clock.monotonicMs();
@@ -91,7 +91,7 @@ describe("the WAL watchdog", () => {
     expect(one.handOvers).toBe(0);
   });
 
-  it("warns once for each slow sync", async () => {
+  it("warns once for each slow fsync", async () => {
     const one = watch(60_000);
     for (let time = 1; time <= 2; time += 1) {
       one.queuedSinceMs = one.clock.monotonicMs();
@@ -108,7 +108,7 @@ describe("the WAL watchdog", () => {
   });
 
   it.each([300, 1000, 3000])(
-    "transfers leadership if a sync exceeds the election timeout of %i ms",
+    "transfers leadership if an fsync exceeds the election timeout of %i ms",
     async (electionTimeoutMs) => {
       const one = watch(electionTimeoutMs);
       one.queuedSinceMs = 0;
@@ -119,7 +119,7 @@ describe("the WAL watchdog", () => {
     },
   );
 
-  it("takes no action on a follower while a slow sync is below the stall limit", async () => {
+  it("does not stop a follower whose fsync has been pending for less than 10 s", async () => {
     const one = watch();
     one.role = "follower";
     one.queuedSinceMs = 0;
@@ -128,7 +128,7 @@ describe("the WAL watchdog", () => {
     expect(one.fatal).toEqual([]);
   });
 
-  it("exits with the status that requests a restart if the disk stalls", async () => {
+  it("exits the process with a temporary-failure status if an fsync hangs for 10 s", async () => {
     const one = watch();
     one.queuedSinceMs = 0;
     await pass(one, syncStalledMs - 50);
@@ -138,7 +138,7 @@ describe("the WAL watchdog", () => {
     expect(one.fatal[0]?.message).toMatch(/the disk of \/data has not responded for \d+ ms: check/);
   });
 
-  it("does not count the time in which the process was paused", async () => {
+  it("does not count a pause of the process as time spent in fsync", async () => {
     const one = watch();
     await pass(one, 500);
     one.queuedSinceMs = one.clock.monotonicMs();

@@ -118,7 +118,7 @@ describe("a malformed configuration file", () => {
       /^m\.yml:1: node_id: "m\\u00a01" is not a name/,
     ],
     [
-      "a key repeated in another case",
+      "the same key twice in different letter case",
       "Raft_Port: 1\nraft_port: 2",
       /^m\.yml:2: raft_port is given twice, also at m\.yml:1/,
     ],
@@ -143,7 +143,7 @@ describe("YAML merge keys", () => {
     expect(warnings.map(({ text }) => text)).toEqual([expect.stringContaining("without TLS")]);
   });
 
-  it("<< with a list of maps prefers earlier maps, and does not merge nested maps", () => {
+  it("<< with a list of maps takes each key's whole value from the first map that has it", () => {
     const more = "x-more: &more\n  Peers: [d:4]\n  raft: {snapshot_size: 1GB}\n";
     expect(hosts(`${base}${more}<<: [*more, *base]`)).toEqual(["d"]);
     expect(hosts(`${base}${more}<<: [*base, *more]`)).toEqual(["a", "b", "c"]);
@@ -151,7 +151,7 @@ describe("YAML merge keys", () => {
     expect(raft).toMatchObject({ snapshotEntriesCount: 500, snapshotSizeBytes: 64 * 1024 ** 2 });
   });
 
-  it("<< follows a chain of merges, and does not loop on a map that merges itself", () => {
+  it("<< follows a chain of merges without looping on a map that merges itself", () => {
     expect(hosts(`${base}x-more: &more {<<: *base}\n<<: *more`)).toEqual(["a", "b", "c"]);
     expect(hosts("x-self: &self\n  peers: [a:1]\n  <<: *self\n<<: *self")).toEqual(["a"]);
   });
@@ -166,7 +166,7 @@ describe("YAML merge keys", () => {
   });
 });
 
-describe("data_dir", () => {
+describe("the setting data_dir", () => {
   const env = { HOME: "/home/q" };
   it.each([
     ["~/data", "/home/q/data"],
@@ -205,7 +205,7 @@ describe("data_dir", () => {
   });
 });
 
-describe("size and duration values", () => {
+describe("the parser of sizes and durations", () => {
   it.each([
     ["64MB", 64],
     ["64mb", 64],
@@ -234,11 +234,11 @@ describe("size and duration values", () => {
     expect(load(text).config.raft.heartbeatIntervalMs).toBe(ms);
   });
 
-  it.each(["64 MBit", "64,5MB", "MB", "1TB", "-1MB"])("rejects the size %s", (written) => {
+  it.each(["64 MBit", "64,5MB", "MB", "1TB", "-1MB"])("rejects '%s' as a size", (written) => {
     expect(refusal(`raft: {snapshot_size: "${written}"}`)).toContain("is not a size from");
   });
 
-  it.each(["100", "1 week", "ms", "1s later"])("rejects the duration %s", (written) => {
+  it.each(["100", "1 week", "ms", "1s later"])("rejects '%s' as a duration", (written) => {
     expect(refusal(`raft: {heartbeat_interval: "${written}"}`)).toContain("is not a duration from");
   });
 });

@@ -24,7 +24,7 @@ function check(yaml: string, env: Env = {}, flags: readonly string[] = []): Chec
   return invocation;
 }
 
-describe("config check", () => {
+describe("the command `config check`", () => {
   const yaml = "log_level: warn\nraft:\n  snapshot_size: 32MB\npeers: [a:1, b:2, c:3]";
 
   it("lists each value with its source: default, file, variable or flag", () => {
@@ -47,7 +47,7 @@ describe("config check", () => {
     ["this master's gRPC port", "[127.0.0.1:9301, b:9300, c:9300]", "127.0.0.1:9301 (grpc_port)"],
     ["only gRPC ports", "[a:9301, b:9301]", "a:9301 (grpc_port), b:9301 (grpc_port)"],
     ["an HTTP port", "[a:9300, b:9400]", "b:9400 (http_port)"],
-  ])("fails if `peers` lists %s, although startup only warns", (_name, peers, named) => {
+  ])("fails if `peers` lists %s instead of Raft ports", (_name, peers, named) => {
     const text = `peers: ${named} cannot be a peer; list the Raft port of each master, here 9300 (raft_port)`;
     const ports = "raft_port: 9300\ngrpc_port: 9301\nhttp_port: 9400\n";
     expect(check(`${ports}peers: ${peers}`).mistakes).toEqual([`m.yml:4: ${text}`]);
@@ -66,7 +66,7 @@ describe("config check", () => {
     expect(values).toEqual(settings.map(({ key, value }) => ({ key, value })));
   });
 
-  it("reports all errors at once, including those after a missing variable", () => {
+  it("reports all errors at once, even after an unset environment variable", () => {
     const wrong = "node_id: ${NONE}\nraft_port: x\nraft: {snapshot_size: 1}\ngrpc_port: 9400";
     const { mistakes, settings } = check(wrong, { LOG_LEVEL: "loud" });
     const places = mistakes.map((mistake) => mistake.split(": ").slice(0, 2).join(" "));
@@ -87,7 +87,7 @@ describe("config check", () => {
       ["config", "chek"],
       "the command after 'config' must be check",
     ],
-  ])("'config' %s is a usage error", (_label, argv, message) => {
+  ])("is named in the usage error for `config` %s", (_label, argv, message) => {
     const failed = (): unknown => load(argv, "");
     expect(failed).toThrow(message);
     expect(failed).toThrow(expect.objectContaining({ exit: exitCode.usage }));
@@ -105,10 +105,10 @@ describe("the audit log", () => {
   });
 });
 
-describe("TLS", () => {
+describe("the TLS configuration", () => {
   const files = "ca_file: a, cert_file: b, key_file: c";
 
-  it("is off unless a mode is set, and each listener can override the mode and files", () => {
+  it("lets each listener override the global TLS mode and certificate files", () => {
     const config = (yaml: string, env: Env = {}): unknown => {
       const loaded = load([], yaml, env);
       return loaded.kind === "serve" ? loaded.config.tls : loaded;
@@ -127,7 +127,7 @@ describe("TLS", () => {
     });
   });
 
-  it("reports a missing file or an invalid mode, and warns about unused certificates", () => {
+  it("is checked for a missing key_file, an invalid mode and unused certificates", () => {
     expect(check("tls:\n  mode: optional\n  ca_file: a\n  cert_file: b").mistakes).toEqual([
       'm.yml:2: tls.key_file is missing, but is needed because tls.raft.mode is "optional"',
     ]);
@@ -139,7 +139,7 @@ describe("TLS", () => {
     ]);
   });
 
-  it("needs a restart if a mode is changed or removed", () => {
+  it("needs a restart, not just a reload, if a TLS mode is changed or removed", () => {
     let yaml = `tls: {mode: required, ${files}, grpc: {mode: optional}}`;
     const started = load([], yaml);
     if (started.kind !== "serve") throw new Error(`got ${started.kind}`);
@@ -160,7 +160,7 @@ describe("an unknown configuration key", () => {
     ]);
   });
 
-  it("a misspelled environment variable or flag gets a 'did you mean' suggestion", () => {
+  it("in an environment variable or a flag gets a 'did you mean' suggestion", () => {
     const [warning] = check("", { QUIDDITCH_PEER: "a:1" }).warnings;
     expect(warning).toMatchObject({ origin: "QUIDDITCH_PEER" });
     expect(warning?.text).toContain("did you mean QUIDDITCH_PEERS?");
@@ -175,7 +175,7 @@ describe("an unknown configuration key", () => {
     ["raft.election_timeout", "raft.electon_timeout", "raft.election_timeout"],
     ["no key", "raft.speed", undefined],
     ["no key", "colour", undefined],
-  ])("nearestKey suggests %s for %j", (_label, written, meant) => {
+  ])("gets %s as a suggestion if it is spelled %j", (_label, written, meant) => {
     expect(nearestKey(written, known)).toBe(meant);
   });
 });
@@ -194,7 +194,7 @@ describe("configuration reload", () => {
     };
   }
 
-  it("applies reloadable settings, and lists the changed settings that need a restart", () => {
+  it("applies only the changed settings that need no restart", () => {
     const { config, save } = running("log_level: info\nnode_id: a");
     save("log_level: debug\nnode_id: b\ndisk_low_bytes: 1GB\nraft: {snapshot_threshold: 500}");
     expect(config.reload()).toEqual({
@@ -211,7 +211,7 @@ describe("configuration reload", () => {
     expect(config.config.diskLowBytes).toBe(256 * 1024 ** 2);
   });
 
-  it("reports only new warnings, and keeps the old configuration if the file is invalid", () => {
+  it("neither repeats earlier warnings nor applies an invalid file", () => {
     const { config, save } = running("log_level: info\nspeed: 1");
     save("log_level: info\nspeed: 1\npeer: a");
     expect(config.reload().warnings.map(({ origin }) => origin)).toEqual(["m.yml:3"]);

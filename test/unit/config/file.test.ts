@@ -115,11 +115,11 @@ describe("configuration file parser", () => {
     expect(refusal(() => yaml(text))[0]).toMatch(message);
   });
 
-  it.each(["", "# only a comment", "raft:", "---\n", "{}"])("treats %j as empty", (text) => {
+  it.each(["", "# only a comment", "raft:", "---\n", "{}"])("reads %j as no keys", (text) => {
     expect(yaml(text).config).toEqual(serve({}).config);
   });
 
-  it("keeps the text of a value that looks like a number", () => {
+  it("keeps a node ID such as 007 as text, not as a number", () => {
     expect(yaml("node_id: 007").config.nodeId).toBe("007");
     expect(yaml("node_id: true").config.nodeId).toBe("true");
   });
@@ -128,7 +128,7 @@ describe("configuration file parser", () => {
     expect(yaml("node_id: &n m1\ncluster_name: *n").config.clusterName).toBe("m1");
   });
 
-  it("accepts keys in any letter case, and nested cluster keys", () => {
+  it("accepts spelling variants of keys, such as Raft_Port or a nested cluster.name", () => {
     expect(yaml("Raft_Port: 5\nRAFT:\n  Snapshot_Threshold: 500").config).toMatchObject({
       raftPort: 5,
       raft: { snapshotEntriesCount: 500 },
@@ -139,7 +139,7 @@ describe("configuration file parser", () => {
     });
   });
 
-  it("treats an empty cluster UUID as unset, and rejects one that is too long", () => {
+  it("accepts an empty cluster UUID, but not one of more than 64 characters", () => {
     for (const uuid of ["${CLUSTER_UUID:-}", '""'])
       expect(yaml(`cluster:\n  uuid: ${uuid}`).config.clusterUuid).toBeUndefined();
     expect(refusal(() => yaml(`cluster_uuid: ${"u".repeat(65)}`))[0]).toContain("1 to 64 letters");
@@ -171,7 +171,7 @@ describe("configuration keys", () => {
     ]);
   });
 
-  it("a cluster setting in the file causes a warning that points to quidditch-admin", () => {
+  it("a dynamic cluster setting in the file causes a warning to use quidditch-admin", () => {
     const { warnings } = yaml("cluster:\n  routing:\n    allocation: {enable: none}");
     expect(warnings.map(({ text }) => text)).toEqual([
       "cluster.routing is not a known key and is ignored; " +
@@ -189,7 +189,7 @@ describe("configuration keys", () => {
     ]);
   });
 
-  it("the shipped master.yml causes no warning and changes no default", () => {
+  it("the shipped master.yml gives the default configuration without warnings", () => {
     const text = readFileSync(new URL("../../../config/master.yml", import.meta.url), "utf8");
     const { config, warnings } = yaml(text);
     expect(warnings).toEqual([]);
@@ -202,7 +202,7 @@ describe("configuration keys", () => {
     expect(warnings).toMatchObject([{ event: "config-key-without-effect", origin: "m.yml:2" }]);
   });
 
-  it("the keys and environment variables of existing deployments are accepted", () => {
+  it("legacy keys such as bootstrap and raft.commit_timeout are accepted", () => {
     const text = `
 node_id: "\${NODE_ID:-master-0}"
 bind_addr: 0.0.0.0
@@ -230,7 +230,7 @@ raft:
   });
 });
 
-describe("environment variables in the configuration file", () => {
+describe("environment variable expansion", () => {
   const env = { A: "m1", PORT: "77", EMPTY: "", LIST: "a:1, b:2" };
   it.each([
     ["expands a variable", "node_id: ${A}", { nodeId: "m1" }],
@@ -256,7 +256,7 @@ describe("environment variables in the configuration file", () => {
     ],
     ["reads an empty default as an empty list", "peers: ${NONE:-}", { peers: [] }],
     ["keeps a dollar sign without braces", "data_dir: /a$b", { dataDir: "/a$b" }],
-  ])("the parser %s: `%s`", (_label, text, loaded) => {
+  ])("%s: `%s`", (_label, text, loaded) => {
     expect(yaml(text, env).config).toMatchObject(loaded);
   });
 
@@ -268,18 +268,18 @@ describe("environment variables in the configuration file", () => {
       "node_id: ${1A}",
       /is not \$\{NAME\} or \$\{NAME:-default\}/,
     ],
-    ["the shell operator :?", "node_id: ${A:?gone}", /is not \$\{NAME\} or \$\{NAME:-default\}/],
+    ["the shell operator ':?'", "node_id: ${A:?gone}", /is not \$\{NAME\} or \$\{NAME:-default\}/],
     [
       "an empty variable as the node ID",
       "node_id: ${EMPTY}",
       /^m\.yml:1: node_id: "" is not a name/,
     ],
-  ])("the parser rejects %s: `%s`", (_label, text, message) => {
+  ])("rejects %s: `%s`", (_label, text, message) => {
     expect(refusal(() => yaml(text, env))[0]).toMatch(message);
   });
 });
 
-describe("the error report", () => {
+describe("the error report for an invalid configuration", () => {
   it("lists all errors at once, each with its file line, flag or variable", () => {
     const text = "node_id: '*'\nraft_port: x\nraft:\n  election_timeout: 5\npeers: [a:1, 'b:']";
     const lines = refusal(() =>
@@ -319,10 +319,10 @@ describe("// and /* */ comments", () => {
   });
 
   it.each([
-    ["// in flow style", '{\n  // the name\n  "node_id": "m1",\n}'],
-    ["/* */ in flow style", "{\n  /* the name */ node_id: m1 }"],
-    ["/* */ in block style", "data_dir: /a\n/* the name */ node_id: m1"],
-    ["// in block style", "data_dir: /a\n// the name\nnode_id: m1"],
+    ["// inside braces", '{\n  // the name\n  "node_id": "m1",\n}'],
+    ["/* */ inside braces", "{\n  /* the name */ node_id: m1 }"],
+    ["/* */ between top-level keys", "data_dir: /a\n/* the name */ node_id: m1"],
+    ["// between top-level keys", "data_dir: /a\n// the name\nnode_id: m1"],
   ])("are rejected in a YAML file (%s)", (_label, text) => {
     expect(refusal(() => yaml(text)).join("\n")).toMatch(/m\.yml:2.*start comments with `#`/);
   });

@@ -223,7 +223,7 @@ describe.each(raftTable)("the key raft.%s", (...row) => {
   });
 });
 
-describe("log_format", () => {
+describe("the setting log_format", () => {
   it.each([
     ["json in the file", { yaml: "log_format: json" }],
     ["an empty value", { yaml: "log_format:" }],
@@ -249,7 +249,7 @@ describe("log_format", () => {
   });
 });
 
-describe("http_writes", () => {
+describe("the setting http_writes", () => {
   it("is read as a boolean from the file, an environment variable or a flag", () => {
     expect(serve({ yaml: "http_writes: yes" }).httpWrites).toBe(true);
     expect(serve({ env: { QUIDDITCH_HTTP_WRITES: "true" } }).httpWrites).toBe(true);
@@ -259,8 +259,8 @@ describe("http_writes", () => {
   });
 });
 
-describe("http.coordination_url", () => {
-  it("is read from the file, a variable or a flag, and must be a full URL", () => {
+describe("the setting http.coordination_url", () => {
+  it("is read as a full URL from the file, an environment variable or a flag", () => {
     const url = "https://search.example.org:9200";
     expect(serve({ yaml: `http:\n  coordination_url: ${url}/` }).coordinationUrl).toBe(url);
     expect(serve({ env: { QUIDDITCH_HTTP_COORDINATION_URL: url } }).coordinationUrl).toBe(url);
@@ -271,9 +271,9 @@ describe("http.coordination_url", () => {
   });
 });
 
-describe("command-line flags", () => {
+describe("the command line", () => {
   it.each(table.filter(([key]) => !/_uuid|metrics|kubernetes|low_bytes/.test(key)))(
-    "the flag for %s sets the key, and rejects an invalid value",
+    "the flag for the key %s accepts only valid values",
     (...[key, read, written, loaded, wrong]) => {
       const flag = `--${key.replaceAll("_", "-")}`;
       expect(read(serve({ argv: [flag, written] }))).toEqual(loaded);
@@ -287,7 +287,7 @@ describe("command-line flags", () => {
     ["an unknown flag", ["--no-such"], "there is no flag --no-such"],
     ["an unknown short flag", ["-x"], '"-x" is neither a command nor a flag'],
     ["an unknown command", ["serve"], '"serve" is neither a command nor a flag'],
-    ["a last flag without its value", ["--node-id"], "--node-id needs a value"],
+    ["a missing value after the last flag", ["--node-id"], "--node-id needs a value"],
     ["a flag in place of a value", ["--node-id", "--raft-port", "1"], "--node-id needs a value"],
     ["a repeated flag", ["--node-id", "a", "--node-id", "b"], "--node-id is given twice"],
     ["--timeout without the health command", ["--timeout", "1s"], "there is no flag --timeout"],
@@ -303,7 +303,7 @@ describe("command-line flags", () => {
     expect(failed.message).toMatch(/^.*; see 'quidditch-master --help'$/);
   });
 
-  it("--join takes an optional value and needs peers, and --join=spare needs TLS", () => {
+  it("--join is rejected without peers, with an invalid value, or as 'spare' without TLS", () => {
     const peers = ["--peers", "10.0.0.1:1"];
     expect(serve({ argv: ["--join", ...peers] }).join).toBe(true);
     expect(serve({ argv: [...peers, "--join"] }).join).toBe(true);
@@ -329,7 +329,7 @@ describe("command-line flags", () => {
   });
 });
 
-describe("precedence of configuration sources", () => {
+describe("the configuration loader", () => {
   const yaml = "node_id: file\ngrpc_port: 1000";
   it("prefers a flag, then QUIDDITCH_NODE_ID, then NODE_ID, then the file", () => {
     const plain = { NODE_ID: "plain" };
@@ -339,7 +339,7 @@ describe("precedence of configuration sources", () => {
     expect(serve({ yaml, env: prefixed }).nodeId).toBe("prefixed");
     expect(serve({ yaml, env: prefixed, argv: ["--node-id", "flag"] }).nodeId).toBe("flag");
   });
-  it("ignores the Service variables that Kubernetes injects, but reads a numeric port", () => {
+  it("ignores Kubernetes Service variables such as QUIDDITCH_GRPC_PORT=tcp://host:port", () => {
     const links = {
       QUIDDITCH_GRPC_SERVICE_HOST: "10.0.0.1",
       QUIDDITCH_GRPC_SERVICE_PORT: "9301",
@@ -353,17 +353,17 @@ describe("precedence of configuration sources", () => {
     expect(serve({ env: { ...links, QUIDDITCH_GRPC_PORT: "5" } }).grpcPort).toBe(5);
     expect(refusal({ env: { QUIDDITCH_GRPC_PORT: "tcp://10.0.0.1:9301" } })).toHaveLength(1);
   });
-  it("treats an empty variable as unset", () => {
+  it("treats an empty environment variable as unset", () => {
     expect(serve({ yaml, env: { NODE_ID: "", QUIDDITCH_NODE_ID: "" } }).nodeId).toBe("file");
   });
-  it("a flag hides an invalid environment variable, but not an invalid value in the file", () => {
+  it("lets a flag override an invalid environment variable, but not an invalid file value", () => {
     expect(serve({ env: { LOG_LEVEL: "trace" }, argv: ["--log-level", "warn"] }).logLevel).toBe(
       "warn",
     );
     const overridden = { yaml: "log_level: trace", argv: ["--log-level", "warn"] };
     expect(refusal(overridden)[0]).toMatch(/^m\.yml:1: log_level/);
   });
-  it("accepts the unprefixed environment variables that Compose files use", () => {
+  it("accepts environment variables without the QUIDDITCH_ prefix, such as NODE_ID", () => {
     const config = serve({
       env: {
         NODE_ID: "m2",
@@ -385,8 +385,8 @@ describe("precedence of configuration sources", () => {
   });
 });
 
-describe("addresses", () => {
-  it("advertise_addr defaults to bind_addr, unless that is a wildcard", () => {
+describe("address validation", () => {
+  it("uses bind_addr as the default advertise_addr, unless it is a wildcard address", () => {
     expect(serve({ yaml: "bind_addr: 10.0.0.7" }).advertiseAddr).toBe("10.0.0.7");
     expect(serve({ yaml: "bind_addr: 0.0.0.0" }).advertiseAddr).toBeUndefined();
     expect(serve({ yaml: 'bind_addr: "[::]"' })).toMatchObject({
@@ -408,7 +408,7 @@ describe("addresses", () => {
     ["[::1]:1,[fe80::2]", ["::1:1", "fe80::2:9300"]],
     ["fe80::2", ["fe80::2:9300"]],
     ["", []],
-  ])("parses --peers=%j as %j", (text, shown) => {
+  ])("parses --peers=%j as the host:port list %j", (text, shown) => {
     const peers = serve({ argv: [`--peers=${text}`] }).peers;
     expect(peers.map(({ host, port }) => `${host}:${port}`)).toEqual(shown);
   });
@@ -443,7 +443,7 @@ describe("addresses", () => {
     expect(serve({ yaml: 'peers: [" a:1 ", "b:1"]' }).peers[0]?.host).toBe("a");
   });
 
-  it("rejects more than 9 peers, and warns about an even number of peers", () => {
+  it("expects an odd number of peers, at most 9", () => {
     const many = Array.from({ length: 10 }, (_, i) => `m${i}:1`).join(",");
     expect(refusal({ argv: ["--peers", many] })[0]).toContain(
       "10 peers are listed, but the maximum is 9",
@@ -486,8 +486,8 @@ function secured(mode: string): string {
 
 describe("security.plain_text_roles (the roles of callers without TLS)", () => {
   it.each([
-    ["defaults to coordination and node", "optional", "", ["coordination", "node"]],
-    ["defaults to reader", "required", "", ["reader"]],
+    ["defaults to 'coordination' and 'node'", "optional", "", ["coordination", "node"]],
+    ["defaults to 'reader'", "required", "", ["reader"]],
     ["accepts a list of roles", "optional", "security: {plain_text_roles: [reader]}", ["reader"]],
     ["accepts an empty list", "optional", "security: {plain_text_roles: []}", []],
     ["reads 'none' as no roles", "required", "security: {plain_text_roles: none}", []],
@@ -509,7 +509,7 @@ describe("security.plain_text_roles (the roles of callers without TLS)", () => {
     expect(serve({ yaml, env, argv }).plainTextRoles).toEqual(["metrics"]);
   });
 
-  it("is rejected if TLS is off, or if it includes admin", () => {
+  it("is rejected if TLS is off or one of the roles is 'admin'", () => {
     const text = "security: {plain_text_roles: [reader]}";
     expect(refusal({ yaml: text })).toEqual([
       expect.stringContaining("needs TLS, which masters use to authenticate each other"),
@@ -529,7 +529,7 @@ describe("validation across settings", () => {
     ]);
     expect(serve({ argv: ["--raft-port", "9301", "--grpc-port", "9302"] }).grpcPort).toBe(9302);
   });
-  it("refuses a disk_low_bytes that is less than two log segments", () => {
+  it("refuses a free-space threshold (disk_low_bytes) smaller than two WAL segments", () => {
     const yaml = "raft:\n  wal_segment_size: 256MiB\n";
     expect(serve({ yaml }).diskLowBytes).toBe(512 * 1024 ** 2);
     expect(refusal({ yaml: `${yaml}disk_low_bytes: 511MiB` })).toEqual([
@@ -557,7 +557,7 @@ describe("validation across settings", () => {
 });
 
 describe("the health subcommand", () => {
-  it("queries the configured ports of this host", () => {
+  it("queries the configured HTTP port on the local host by default", () => {
     expect(health({ argv: ["health"] })).toEqual({
       http: { host: "127.0.0.1", port: 9400 },
       timeoutMs: 3000,
@@ -589,6 +589,6 @@ it.each([
     { env: { QUIDDITCH_GRPC_SERVER: "grpc-js" } },
     "QUIDDITCH_GRPC_SERVER",
   ],
-])("accepts the obsolete %s, and warns that it has no effect", (_label, given, origin) => {
+])("the obsolete %s is ignored with a warning", (_label, given, origin) => {
   expect(warnings(given)).toMatchObject([{ event: "config-key-without-effect", origin }]);
 });

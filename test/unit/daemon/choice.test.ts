@@ -37,141 +37,141 @@ type Row = readonly [
 
 const rows: readonly Row[] = [
   // An explicit setting wins, unless it would abandon a Raft cluster.
-  ["chooses Raft by default", { asked: "raft", askedAt: "default" }, "raft", "it is the default"],
+  ["is Raft if no mode is set", { asked: "raft", askedAt: "default" }, "raft", "it is the default"],
   [
-    "mode raft: chooses Raft in a pod",
+    "in mode 'raft' is Raft, even in a pod",
     { asked: "raft", ...pod },
     "raft",
     "control_plane_mode is set (m.yml:1)",
   ],
   [
-    "mode raft: chooses Raft if Raft data exists",
+    "in mode 'raft' is Raft if Raft data exists on disk",
     { asked: "raft", holdsCluster: true },
     "raft",
     "control_plane_mode is set (m.yml:1)",
   ],
   [
-    "mode kubernetes: chooses Kubernetes in a pod",
+    "in mode 'kubernetes' is Kubernetes in a pod",
     { ...kubernetes, ...pod },
     "kubernetes",
     "control_plane_mode is set (m.yml:1)",
   ],
   [
-    "mode kubernetes: chooses Kubernetes if kubernetes_server is set",
+    "in mode 'kubernetes' is Kubernetes if kubernetes_server is set",
     { ...kubernetes, ...server },
     "kubernetes",
     "control_plane_mode is set (m.yml:1)",
   ],
   [
-    "mode kubernetes: chooses Kubernetes even if peers is set",
+    "in mode 'kubernetes' is Kubernetes, even if Raft peers are configured",
     { ...kubernetes, ...pod, peersCount: 3 },
     "kubernetes",
     "control_plane_mode is set (m.yml:1)",
   ],
   [
-    "mode kubernetes: fails if Raft data exists",
+    "in mode 'kubernetes' fails if Raft data exists on disk",
     { ...kubernetes, ...pod, holdsCluster: true },
     "refused",
     moveIt,
   ],
   [
-    "mode kubernetes: fails outside a pod if kubernetes_server is not set",
+    "in mode 'kubernetes' fails outside a pod if kubernetes_server is not set",
     kubernetes,
     "refused",
     `the mode is kubernetes, because control_plane_mode is set (m.yml:1), but ${nameServer}${elseRaft}`,
   ],
   [
-    "mode kubernetes: fails if the CRDs are not installed",
+    "in mode 'kubernetes' fails if the CRDs that store the log are not installed",
     { ...kubernetes, ...pod, logProblem: install },
     "refused",
     install + elseRaft,
   ],
   // The mode of a cluster never changes automatically.
   [
-    "mode auto: chooses Raft if Raft data exists",
+    "in mode 'auto' is Raft if Raft data exists on disk",
     { holdsCluster: true },
     "raft",
     "/d belongs to a Raft cluster",
   ],
   [
-    "mode auto: chooses Raft in a pod if Raft data exists",
+    "in mode 'auto' is Raft if Raft data exists on disk, even in a pod",
     { holdsCluster: true, ...pod },
     "raft",
     "/d belongs to a Raft cluster",
   ],
   [
-    "mode auto: chooses Raft if Raft data exists, even if kubernetes_server is set",
+    "in mode 'auto' is Raft if Raft data exists, even if kubernetes_server is set",
     { holdsCluster: true, ...server },
     "raft",
     "/d belongs to a Raft cluster",
   ],
   [
-    "mode auto: chooses Raft if peers is set",
+    "in mode 'auto' is Raft if Raft peers are configured",
     { peersCount: 3 },
     "raft",
     "peers contains members of a Raft cluster",
   ],
   [
-    "mode auto: chooses Raft in a pod if peers is set",
+    "in mode 'auto' is Raft if Raft peers are configured, even in a pod",
     { peersCount: 3, ...pod },
     "raft",
     "peers contains members of a Raft cluster",
   ],
   [
-    "mode auto: chooses Raft in a pod if join is set",
+    "in mode 'auto' is Raft if --join is given, even in a pod",
     { join: true, ...pod },
     "raft",
     "this member joins a Raft cluster",
   ],
   // A new member follows its surroundings.
   [
-    "mode auto: chooses Raft outside a pod",
+    "in mode 'auto' is Raft outside a pod",
     {},
     "raft",
     "this is not a pod, and no Kubernetes API is configured",
   ],
-  ["mode auto: chooses Kubernetes in a pod", pod, "kubernetes", "this is a pod"],
+  ["in mode 'auto' is Kubernetes in a pod", pod, "kubernetes", "this is a pod"],
   [
-    "mode auto: chooses Kubernetes if kubernetes_server is set",
+    "in mode 'auto' is Kubernetes if kubernetes_server is set",
     server,
     "kubernetes",
     "kubernetes_server is set",
   ],
   // Something missing in Kubernetes never causes a fallback to Raft.
   [
-    "mode auto: fails outside a pod if only kubernetes_namespace is set",
+    "in mode 'auto' fails outside a pod if kubernetes_namespace is set without a server",
     { kubernetesKeys: ["kubernetes_namespace"] },
     "refused",
     `the mode is kubernetes, because kubernetes_namespace is set, but ${nameServer}${elseRaft}`,
   ],
   [
-    "mode auto: fails in a pod without a service account token",
+    "in mode 'auto' fails in a pod without a service account token",
     { ...pod, missingFile: "/s/token" },
     "refused",
     `/s/token is missing, which is needed for the Kubernetes API: give the pod a serviceAccountName, and automountServiceAccountToken: true${elseRaft}`,
   ],
   [
-    "mode auto: fails if the Kubernetes CA file is missing",
+    "in mode 'auto' fails if the Kubernetes CA file is missing",
     { ...server, missingFile: "/ca" },
     "refused",
     `/ca is missing, which is needed for the Kubernetes API: correct kubernetes_ca_file or kubernetes_token_file${elseRaft}`,
   ],
   [
-    "mode auto: fails in a pod if the CRDs are not installed",
+    "in mode 'auto' fails in a pod if the CRDs that store the log are not installed",
     { ...pod, logProblem: install },
     "refused",
     install + elseRaft,
   ],
 ];
 
-describe("control plane mode selection", () => {
+describe("the choice of storage backend", () => {
   it.each(rows)("%s", (_name, facts, mode, why) => {
     const choice = chooseMode({ ...bare, ...facts });
     expect(choice).toEqual({ mode, why });
     expect(choice.why).not.toContain("\n");
   });
 
-  it("warns, but continues, if other users can read the Kubernetes token", () => {
+  it("succeeds with a warning if other users can read the Kubernetes token file", () => {
     const exposure = "other users can read this token";
     const choice = chooseMode({ ...bare, ...kubernetes, ...server, exposure });
     const warning = `kubernetes_token_file: ${exposure}`;

@@ -19,7 +19,7 @@ async function listening(answer: RequestListener): Promise<number> {
 const ask = (port: number, timeoutMs = 3000): Promise<string | undefined> =>
   probeHealth({ http: { host: "127.0.0.1", port }, timeoutMs });
 
-it("succeeds if /ready answers with status 200", async () => {
+it("the health command succeeds if /ready answers with status 200", async () => {
   const asked: (string | undefined)[] = [];
   const port = await listening((request, response) => {
     asked.push(request.url);
@@ -29,14 +29,14 @@ it("succeeds if /ready answers with status 200", async () => {
   expect(asked).toEqual(["/ready"]);
 });
 
-it("reports the reasons if /ready answers with status 503", async () => {
+it("the health command reports why a master is not ready if /ready returns 503", async () => {
   const port = await listening((_, response) => {
     response.writeHead(503).end('{"ready":false,"reasons":["no leader is known"]}');
   });
   expect(await ask(port)).toMatch(/^127\.0\.0\.1:\d+ is not ready: .*no leader is known/);
 });
 
-it("reports a timeout or a refused connection with the address", async () => {
+it("the health command names the address after a timeout or a refused connection", async () => {
   const silent = await listening(() => undefined);
   expect(await ask(silent, 20)).toBe(
     `no response from 127.0.0.1:${String(silent)}: timeout. To wait longer, use --timeout`,

@@ -44,7 +44,7 @@ async function answering(status: number, asked: string[] = []): Promise<string> 
   return `http://127.0.0.1:${String((server.address() as AddressInfo).port)}`;
 }
 
-describe("mode detection", () => {
+describe("storage backend detection", () => {
   it.each([
     "formation",
     "wal/0000000000000001-0000000000000001.wal",
@@ -52,7 +52,7 @@ describe("mode detection", () => {
     "set-aside",
     "suspect",
     "raft/raft-log.db",
-  ])("chooses Raft if the data directory contains the path '%s'", async (name) => {
+  ])("chooses Raft if the data directory has the Raft file or folder '%s'", async (name) => {
     const dataDir = scratchDirectory();
     const auto = configured(
       `control_plane_mode: auto\ndata_dir: ${dataDir}\nkubernetes_namespace: search`,
@@ -70,8 +70,8 @@ describe("mode detection", () => {
     ["fails", 404, "refused", "kubectl apply -f config/kubernetes/crds"],
     ["fails", 403, "refused", "kubectl apply -n search"],
     ["fails", 401, "refused", "kubectl create token -n search"],
-    ["chooses Kubernetes", 503, "kubernetes", "kubernetes_server is set"],
-  ])("%s if the Kubernetes API responds with HTTP %i", async (_, status, mode, why) => {
+    ["chooses Kubernetes even", 503, "kubernetes", "kubernetes_server is set"],
+  ])("%s if listing the custom resources returns HTTP %i", async (_, status, mode, why) => {
     const asked: string[] = [];
     const address = await answering(status, asked);
     const choice = await detectMode(
@@ -85,7 +85,7 @@ describe("mode detection", () => {
     expect(asked[0]).toBe("GET /apis/quidditch.io/v1/namespaces/search/quidditchlogs?limit=1");
   });
 
-  it("does not call the Kubernetes API if the mode is Raft", async () => {
+  it("does not call the Kubernetes API if the default backend, Raft, is used", async () => {
     const asked: string[] = [];
     const address = await answering(200, asked);
     const choice = await detectMode(configured(`kubernetes_server: ${address}`), noPod);
@@ -94,7 +94,7 @@ describe("mode detection", () => {
   });
 });
 
-describe("the location of the Kubernetes API", () => {
+describe("access to the Kubernetes API", () => {
   const unset = {
     server: undefined,
     caFile: undefined,
@@ -104,7 +104,7 @@ describe("the location of the Kubernetes API", () => {
   const place = (kubernetes: KubernetesSettings, pod: Pod): KubernetesLocation =>
     placeOf({ clusterName: "quidditch-cluster", kubernetes }, pod);
 
-  it("comes from the pod by default, and the pod's token is not sent to other servers", () => {
+  it("uses the pod's service account token only for the pod's own API server", () => {
     const folder = scratchDirectory();
     writeFileSync(join(folder, "namespace"), "search\n");
     const pod = { service: { host: "10.0.0.1", port: "6443" }, folder };
@@ -128,7 +128,7 @@ describe("the location of the Kubernetes API", () => {
     });
   });
 
-  it("is the configured address outside a pod", () => {
+  it("uses the configured server address outside a pod", () => {
     const named = { ...unset, server: "https://api:1", caFile: "/ca" };
     expect(place(named, noPod)).toEqual({
       access: { server: "https://api:1", caFile: "/ca", tokenFile: "" },
@@ -149,7 +149,7 @@ describe("the startup check of the peers setting", () => {
     }
   };
 
-  it("fails if peers is not set, and suggests a list of masters or an empty list", () => {
+  it("fails with example values if peers is not set", () => {
     const why = refusal(`data_dir: ${scratchDirectory()}`);
     expect(why).toContain("m.yml: peers is not set");
     expect(why).toContain("peers: [master-1:9300, ");

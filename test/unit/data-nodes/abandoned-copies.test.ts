@@ -53,24 +53,24 @@ async function isKept({ harness, node, order }: Scene): Promise<boolean> {
 }
 
 describe.each<[string, Command]>([
-  ["that was removed", replicas(0)],
-  ["of a purged index", { kind: "index.delete", name: "logs" }],
-])("a copy %s", (_, ending) => {
-  it("is deleted if a late create request creates it on its node", async () => {
+  ["of a removed replica", replicas(0)],
+  ["of a deleted index", { kind: "index.delete", name: "logs" }],
+])("the data %s", (_, ending) => {
+  it("is deleted if a delayed create request puts it on a node afterwards", async () => {
     expect(await isKept(await afterEnd(ending, { starts: false }))).toBe(false);
   });
 
-  it("is kept if it had been started before and its files reappear", async () => {
+  it("is kept as dangling if it reappears on a node where it was once started", async () => {
     expect(await isKept(await afterEnd(ending, { starts: true }))).toBe(true);
   });
 
-  it("does not cause a copy with a different allocation ID to be deleted", async () => {
+  it("is kept as dangling if it appears on a node under an unknown allocation ID", async () => {
     const scene = await afterEnd(ending, { starts: false });
     expect(await isKept({ ...scene, order: { ...scene.order, allocationId: "other" } })).toBe(true);
   });
 });
 
-it("removes a deleted index's copy that is created after its node re-registered", async () => {
+it("the leader deletes a late-created copy of a deleted index after its node rejoins", async () => {
   const harness = await LeaderFixture.start({ capable: 1 });
   const node = harness.node("n1");
   await harness.clock.advance(5_000);
@@ -85,7 +85,7 @@ it("removes a deleted index's copy that is created after its node re-registered"
   expect(node.shards).toEqual([]);
 });
 
-it("the leader remembers a limited number of copies that it requested and then abandoned", () => {
+it("the leader remembers only a limited number of cancelled shard creation requests", () => {
   const abandoned = new AbandonedCopies();
   const count = limits.abandonedCopiesCount;
   for (let n = 0; n <= 2 * count; n += 1) {

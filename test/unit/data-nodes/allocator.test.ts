@@ -78,8 +78,8 @@ const toThird: DesiredMove = {
   cause: "balance",
 };
 
-describe("the allocator", () => {
-  it("places primaries and replicas while the planner never answers", async () => {
+describe("the shard allocator", () => {
+  it("assigns new shards even if the rebalancing planner never answers", async () => {
     const { harness, planner } = await leading(4);
     await harness.createIndex("docs", { numberOfShards: 10, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
@@ -91,7 +91,7 @@ describe("the allocator", () => {
     );
   });
 
-  it("places a new index at once if idle, and batches new indices during recoveries", async () => {
+  it("assigns new indices in batches only while recoveries are running", async () => {
     const { harness } = await leading(2);
     await harness.clock.advance(1_000);
     const placed = (): string[] =>
@@ -107,7 +107,7 @@ describe("the allocator", () => {
     expect(placed()).toEqual(["a", "a", "b,c"]);
   });
 
-  it("requests no plan while no node accepts copies", async () => {
+  it("requests no rebalancing plan until a data node is available", async () => {
     const { harness, planner } = await leading(0);
     await harness.createIndex("docs", { numberOfShards: 3 });
     await harness.clock.advance(10_000);
@@ -136,7 +136,7 @@ describe("the allocator", () => {
     expect(said()).toEqual([3]);
   });
 
-  it("sends the planner the cluster state, its versions, and the readiness of nodes", async () => {
+  it("sends changes of the cluster state and of node readiness to the rebalancer", async () => {
     const { harness, planner } = await leading(2);
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(2_000);
@@ -152,7 +152,7 @@ describe("the allocator", () => {
     expect(ready).toMatchObject([{ isReady: true }, { isReady: false }]);
   });
 
-  it("executes a plan's moves, tagged with the plan ID, and then requests a new plan", async () => {
+  it("executes the moves of a rebalancing plan before it requests the next plan", async () => {
     const { harness, planner } = await leading(3);
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(10_000);
@@ -178,7 +178,7 @@ describe("the allocator", () => {
     expect(planner.asked.length).toBe(after);
   });
 
-  it("requests a plan at once for a drain, but rate-limits plans if changes repeat", async () => {
+  it("rate-limits rebalancing plans after the first of many node drain requests", async () => {
     const { harness, planner } = await leading(3);
     await harness.clock.advance(5_000);
     planner.answer([]);
@@ -197,7 +197,7 @@ describe("the allocator", () => {
     expect(planner.asked.length).toBeGreaterThan(before + 1);
   });
 
-  it("requests plans periodically even while recoveries keep running", async () => {
+  it("requests rebalancing plans periodically, even while recoveries keep running", async () => {
     const { harness, planner } = await leading(3);
     await harness.clock.advance(5_000);
     planner.answer([]);
@@ -214,7 +214,7 @@ describe("the allocator", () => {
     expect(planner.asked.length - before).toBeLessThanOrEqual(1 + 10_000 / limits.planGapMs);
   });
 
-  it("retries with growing delays while a step that a drain needs is rejected", async () => {
+  it("replans with growing delays while a move off a draining node is rejected", async () => {
     const { harness, planner } = await leading(3);
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
@@ -240,7 +240,7 @@ describe("the allocator", () => {
     expect(gapsMs.at(-1)).toBeGreaterThanOrEqual(limits.planStuckMaxMs);
   });
 
-  it("stops the planner when leadership ends, and gets no results afterwards", async () => {
+  it("stops the rebalancing planner when its master loses leadership", async () => {
     const { harness, planner } = await leading(2);
     await harness.createIndex("docs", { numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
@@ -253,8 +253,8 @@ describe("the allocator", () => {
   });
 });
 
-describe("the allocator with the real planner", () => {
-  it("relocates no copy if a node restarts within the delay, and rebalances primaries", async () => {
+describe("shard rebalancing", () => {
+  it("evens out primaries without relocating copies after a short node restart", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("docs", { numberOfShards: 8, numberOfReplicas: 1 });
     await harness.clock.advance(5_000);
@@ -282,7 +282,7 @@ describe("the allocator with the real planner", () => {
     expect(actions).not.toContain("relocate");
   });
 
-  it("chooses a drain target by the latest disk usage, even after a small change", async () => {
+  it("uses the latest disk usage to choose where a draining node's shard goes", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     await harness.createIndex("docs", {});
     await harness.clock.advance(1_000);
@@ -304,7 +304,7 @@ describe("the allocator with the real planner", () => {
     expect(harness.perNode("docs")).toEqual([0, 0, 1]);
   });
 
-  it("resumes a stuck drain when a small drop in disk usage lets the copy fit", async () => {
+  it("resumes a stuck node drain once the target node has just enough disk space", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     await harness.createIndex("docs", {});
     await harness.clock.advance(5_000);

@@ -14,7 +14,7 @@ function lastSeenMs(harness: LeaderFixture): number {
   return harness.controller.lastSeenMs("n1") ?? 0;
 }
 
-it("a busy leader postpones node probes, but only for a limited time", async () => {
+it("garbage collection on the leader delays data node probes only for a limited time", async () => {
   const harness = await leading();
   harness.isCollectingGarbage = true;
   let longestMs = 0;
@@ -31,7 +31,7 @@ it("a busy leader postpones node probes, but only for a limited time", async () 
   );
 });
 
-it("postponed probes still detect a lost node, and mark no healthy node as lost", async () => {
+it("a leader that delays probes for garbage collection marks only dead nodes offline", async () => {
   const harness = await leading();
   harness.isCollectingGarbage = true;
   harness.node("n2").condition = "dead";

@@ -66,7 +66,7 @@ describe("a jump of the wall clock", () => {
     expect(back?.map(inTens)).toEqual(steady?.map(inTens));
   });
 
-  it("does not expire a restart intent early, even across leader changes", async () => {
+  it("does not shorten a node's planned restart window, even across leader changes", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const { clock, plane } = harness;
     plane.useClock(clock);

@@ -45,8 +45,8 @@ function leaderOf({ controller }: LeaderFixture): LeaderContext {
   };
 }
 
-describe("the 35 s delay before a new data node gets primaries", () => {
-  it("a new node gets replicas at once, and primaries after 35 s", async () => {
+describe("a new data node's 35 s wait for primaries", () => {
+  it("does not apply to replicas", async () => {
     const harness = await withCoordinationNodes(2);
     await create(harness, 12, 1);
     await join(harness, "e3");
@@ -62,7 +62,7 @@ describe("the 35 s delay before a new data node gets primaries", () => {
     expect(calls).toHaveLength(1);
   });
 
-  it("a drain to a new node waits and says why, even after a leader change", async () => {
+  it("delays the drain of another node, even after a leader change", async () => {
     const harness = await withCoordinationNodes(1);
     await create(harness, 1, 0);
     await join(harness, "e2");
@@ -86,7 +86,7 @@ describe("the 35 s delay before a new data node gets primaries", () => {
     expect(harness.primariesPerNode("logs")).toEqual([0, 1]);
   });
 
-  it("coordination_delays=off lets primaries move to a new node at once", async () => {
+  it("ends at once if the setting coordination_delays is turned off", async () => {
     const harness = await withCoordinationNodes(1);
     await create(harness, 2, 0);
     await join(harness, "e2");
@@ -98,7 +98,7 @@ describe("the 35 s delay before a new data node gets primaries", () => {
     expect(harness.primariesPerNode("logs")).toEqual([1, 1]);
   });
 
-  it("new primaries go to a new node only if no other node is allowed", async () => {
+  it("is skipped for a new index only if no other node is allowed", async () => {
     const harness = await withCoordinationNodes(1);
     await join(harness, "e2");
     await harness.clock.advance(500);
@@ -110,7 +110,7 @@ describe("the 35 s delay before a new data node gets primaries", () => {
     expect(harness.primariesPerNode("books")).toEqual([0, 2]);
   });
 
-  it("postpones a planned restart of the primary's node, but not a failover", async () => {
+  it("delays another node's planned restart, but not a failover", async () => {
     const harness = await withCoordinationNodes(1);
     await create(harness, 1, 1);
     await join(harness, "e2");
@@ -125,7 +125,7 @@ describe("the 35 s delay before a new data node gets primaries", () => {
   });
 
   it.each([1, 2, 3, 4, 5, 6])(
-    "no new node gets a primary early under random joins and drains (seed %i)",
+    "is never cut short by random node joins and drains (seed %i)",
     async (seed) => {
       const random = createRandom(seed);
       const harness = await withCoordinationNodes(2);

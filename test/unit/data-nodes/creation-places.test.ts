@@ -16,7 +16,7 @@ function moves(harness: LeaderFixture): number {
 }
 
 describe("a new index", () => {
-  it("starts all copies with two log entries: index.create and shard.started", async () => {
+  it("needs only two Raft log entries to create and start all its shard copies", async () => {
     const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     await harness.createIndex("logs", tenByTwo);
     expect(harness.states("logs")).toBe("STARTED 20");
@@ -26,7 +26,7 @@ describe("a new index", () => {
     expect(creates).toHaveLength(20);
   });
 
-  it("has the same allocation history as an index placed by the allocation loop", async () => {
+  it("has the same allocation history whether it is assigned at creation or later", async () => {
     const reasons = async (isUpgraded: boolean): Promise<ReadonlySet<string>> => {
       const harness = await LeaderFixture.start({ capable: 3, isUpgraded });
       await harness.createIndex("logs", { numberOfShards: 2 });
@@ -40,7 +40,7 @@ describe("a new index", () => {
     expect(await reasons(true)).toEqual(await reasons(false));
   });
 
-  it("is placed later, by the allocation loop, if the feature version is old", async () => {
+  it("is assigned after creation, not with it, until a cluster upgrade is finalized", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     await harness.createIndex("logs", tenByTwo);
     await harness.clock.advance(2_000);
@@ -71,7 +71,7 @@ describe("replicas of a new index", () => {
     return new Set(assigned.map((one) => (one.action === "assign" ? one.source : one.action)));
   }
 
-  it("start empty with their primaries, even if initial recoveries are limited to 1", async () => {
+  it("need no peer recovery, even if node_initial_primaries_recoveries is 1", async () => {
     const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     const name = "cluster.routing.allocation.node_initial_primaries_recoveries";
     await harness.propose({ kind: "cluster.settings", changes: { [name]: "1" } });
@@ -81,7 +81,7 @@ describe("replicas of a new index", () => {
     expect(sources(harness)).toEqual(new Set(["empty"]));
   });
 
-  it("start empty with their primaries, even if placement needs several log entries", async () => {
+  it("need no peer recovery, even if their assignment takes several log entries", async () => {
     const harness = await LeaderFixture.start({ capable: 3, isUpgraded: true });
     await harness.createIndex("logs", { numberOfShards: 150, numberOfReplicas: 1 });
     await harness.clock.advance(1_000);
@@ -91,7 +91,7 @@ describe("replicas of a new index", () => {
 });
 
 describe("a new index's replica on a slow node", () => {
-  it("does not delay the start of its primary, and starts soon afterwards", async () => {
+  it("does not keep its primary from starting first", async () => {
     const harness = await LeaderFixture.start({ capable: 2, isUpgraded: true });
     harness.node("n2").responseDelayMs = 700;
     await harness.createIndex("logs", { numberOfReplicas: 1 });
@@ -107,7 +107,7 @@ describe("a new index's replica on a slow node", () => {
 });
 
 describe("many indices created at once", () => {
-  it("are placed in balance, so that nothing moves afterwards", async () => {
+  it("are spread evenly over the nodes, so that no rebalancing follows", async () => {
     for (const nodes of [3, 4, 5]) {
       const harness = await LeaderFixture.start({ capable: nodes, isUpgraded: true });
       const names = Array.from({ length: 40 }, (_, i) => `logs${String(i)}`);

@@ -77,63 +77,63 @@ const loaded = { phase: { ok: true, value: "started" } } as const;
 const exists = failure("failed to create shard: shard logs:0 already exists");
 const inTheWay = failure("failed to create Diagon shard: shard at path /d already exists");
 
-describe("executeShardRequest", () => {
+describe("a request to a data node", () => {
   it.each([
-    ["returns 'done' if a Go node created the copy", run(create, done), "done"],
-    ["returns 'done' for a new empty copy", run(create, done, { peerRecovery: true }), "done"],
-    ["reports a running peer recovery", run(fromPeer, done, { peerRecovery: true }), "recovering"],
-    ["returns 'done' if the copy exists and is started", run(create, exists, loaded), "done"],
-    ["returns 'refused' if leftover files block the creation", run(create, inTheWay), "refused"],
+    ["succeeds if a legacy Go node created the shard copy", run(create, done), "done"],
+    ["to create an empty copy finishes at once", run(create, done, { peerRecovery: true }), "done"],
+    ["to recover a copy stays pending", run(fromPeer, done, { peerRecovery: true }), "recovering"],
+    ["to create a copy succeeds if it is already started", run(create, exists, loaded), "done"],
+    ["to create a copy fails if old files are in the way", run(create, inTheWay), "refused"],
     [
-      "returns 'retry' if the copy already exists but its state cannot be read",
+      "to create a copy is retried if the copy exists but its state cannot be read",
       run(create, exists, { phase: failure("?") }),
       "retry",
     ],
     [
-      "returns 'refused' if the node is at its shard limit",
+      "to create a copy fails without a retry if the node is at its shard limit",
       run(create, failure("max shards limit reached")),
       "refused",
     ],
     [
-      "returns 'refused' on INVALID_ARGUMENT",
+      "fails without a retry on the gRPC status INVALID_ARGUMENT",
       run(create, failure("bad", grpcStatus.invalidArgument)),
       "refused",
     ],
-    ["returns 'retry' on an unknown create error", run(create, failure("disk is slow")), "retry"],
+    ["is retried after an unrecognized error", run(create, failure("disk is slow")), "retry"],
     [
-      "returns 'retry' on a timeout",
+      "is retried after a timeout",
       run(create, failure("", grpcStatus.deadlineExceeded, "timeout")),
       "retry",
     ],
     [
-      "returns 'retry' if the node is unreachable",
+      "is retried if the node is unreachable",
       run(create, failure("", grpcStatus.unavailable, "unreachable")),
       "retry",
     ],
     [
-      "returns 'dropped' if the call was cancelled",
+      "is dropped without a retry if the gRPC call was cancelled",
       run(create, failure("", grpcStatus.cancelled, "cancelled")),
       "dropped",
     ],
     [
-      "returns 'fenced' if the node knows a newer leader",
+      "counts as fenced off if the node knows a newer leader",
       run(create, failure("", grpcStatus.failedPrecondition)),
       "fenced",
     ],
-    ["returns 'done' if the node deleted the copy", run(remove, done), "done"],
+    ["to delete a shard copy succeeds if the node confirms it", run(remove, done), "done"],
     [
-      "returns 'done' if the copy to delete is not found",
+      "to delete a shard copy succeeds if the copy is not found",
       run(remove, failure("shard logs:0 not found")),
       "done",
     ],
-    ["returns 'retry' if a delete failed", run(remove, failure("busy")), "retry"],
+    ["to delete a shard copy is retried after an error", run(remove, failure("busy")), "retry"],
     ["ignores UNIMPLEMENTED for an update", run(update, failure("", 12, "unimplemented")), "done"],
-    ["retries an update on NOT_FOUND", run(update, failure("", grpcStatus.notFound)), "retry"],
+    ["to update a copy retries NOT_FOUND", run(update, failure("", grpcStatus.notFound)), "retry"],
   ] as const)("%s", async (_name, outcome, kind) => {
     expect((await outcome).kind).toBe(kind);
   });
 
-  it("treats leftover files as a permanent refusal, and the shard limit as temporary", async () => {
+  it("is refused permanently for leftover files, but temporarily for a shard limit", async () => {
     expect(await run(create, inTheWay)).toMatchObject({ lasting: true });
     expect(await run(create, failure("max shards limit reached"))).toMatchObject({
       lasting: false,

@@ -99,7 +99,7 @@ describe("the data-node client", () => {
     server.forceShutdown();
   });
 
-  it("sends the cluster UUID, epoch and recovery source with a create request", async () => {
+  it("sends the cluster UUID, leader epoch and recovery source to create a shard", async () => {
     const client = createDataNodeClient(address);
     expect(await client.send(order, authority, limits)).toEqual({ ok: true, value: undefined });
     expect(heard[0]).toMatchObject({
@@ -148,7 +148,7 @@ describe("the data-node client", () => {
   });
 
   it.each([
-    ["returns no disk or load statistics if a Go node sends none", {}, undefined, undefined],
+    ["returns no disk or load statistics if the node sends none", {}, undefined, undefined],
     [
       "reads complete disk and load statistics",
       {
@@ -162,7 +162,7 @@ describe("the data-node client", () => {
       { cpuPercent: 7, searchPerSec: 8, indexingPerSec: 9 },
     ],
     [
-      "discards impossible disk and load statistics",
+      "discards impossible statistics, such as more disk used than exists",
       {
         disk_total_bytes: 100,
         disk_used_bytes: 101,
@@ -203,7 +203,7 @@ describe("the data-node client", () => {
     client.close();
   });
 
-  it("classifies failures as answered, unimplemented, cancelled or unreachable", async () => {
+  it("distinguishes error replies, missing methods, cancellations and dead nodes", async () => {
     const client = createDataNodeClient(address);
     fail = { code: status.INTERNAL, details: "shard logs:3 already exists" };
     expect(await client.send(order, authority, limits)).toMatchObject({
@@ -226,7 +226,7 @@ describe("the data-node client", () => {
     late.close();
   });
 
-  it("handles reports and requests that exceed the HTTP/2 flow control window", async () => {
+  it("handles requests and responses larger than the HTTP/2 flow control window", async () => {
     const shardsCount = 30_000;
     const shards = Array.from({ length: shardsCount }, (_, shard) => ({
       index_name: "an-index-with-a-name-of-some-length",
@@ -243,7 +243,7 @@ describe("the data-node client", () => {
     client.close();
   });
 
-  it("reports when the node closes an idle connection, but not when the client does", async () => {
+  it("reports a disconnect only if the node, not the client, closed the connection", async () => {
     let disconnectsCount = 0;
     const connected = async (): Promise<DataNodeClient> => {
       const client = createDataNodeClient(address, undefined, () => {
@@ -282,7 +282,7 @@ describe("the data-node client", () => {
 });
 
 describe("a data node with TLS", () => {
-  it("is called only if its certificate has its node ID, even after a TLS reload", async () => {
+  it("is trusted only if its certificate names its node ID", async () => {
     const certificates = new Certificates();
     const { ca, key = "", cert = "" } = certificates.clientCredentials("node");
     const pair = { private_key: Buffer.from(key), cert_chain: Buffer.from(cert) };

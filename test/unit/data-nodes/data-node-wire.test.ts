@@ -86,8 +86,8 @@ function drawStats(random: Random, shards: ShardStats[]): DataNodeStats {
   return { ...some(random, fields), shards };
 }
 
-describe("an answer to GetNodeStats", () => {
-  it("decodes as with the generated protobuf decoder, whatever was decoded before", () => {
+describe("the custom decoder for GetNodeStats responses", () => {
+  it("matches the generated protobuf decoder on random sequences of responses", () => {
     const random = createRandom(1);
     for (let history = 0; history < 40; history += 1) {
       const reader = new NodeResponseReader();
@@ -103,7 +103,7 @@ describe("an answer to GetNodeStats", () => {
     }
   });
 
-  it("drops invalid load values, and keeps the load of at most 1000 copies", () => {
+  it("keeps only valid per-shard load values, and at most 1000 of them", () => {
     const read = (figures: readonly number[]): number[] | undefined => {
       const copies = figures.map((figure) => ({ write_ms_per_sec: figure }));
       const { workloads } = new NodeResponseReader().read(responseSerialize({ load: { copies } }));
@@ -115,7 +115,7 @@ describe("an answer to GetNodeStats", () => {
     expect(new NodeResponseReader().read(responseSerialize({})).workloads).toBeUndefined();
   });
 
-  it("reuses the objects of shards that are unchanged since the previous answer", () => {
+  it("reuses the objects of shards that are unchanged since the previous response", () => {
     const reader = new NodeResponseReader();
     const shards = Array.from({ length: 20 }, (_, at) => ({
       index_name: `logs-${String(at)}`,
@@ -132,7 +132,7 @@ describe("an answer to GetNodeStats", () => {
     expect(known).toHaveLength(18);
   });
 
-  it("throws a RangeError if it is truncated inside a field", () => {
+  it("throws a RangeError if a response is truncated inside a field", () => {
     const bytes = responseSerialize({
       node_id: "n1",
       shards: [{ index_name: "logs", shard_id: 3 }],

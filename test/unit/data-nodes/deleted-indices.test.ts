@@ -59,8 +59,8 @@ function namesOnNodes({ nodes }: DevNodeCluster): string[] {
   return [...new Set(held.map(({ indexName }) => indexName))].sort();
 }
 
-describe("a deleted index", () => {
-  it("rejects writes, is not dangling, and can be undeleted without a recovery", async () => {
+describe("a soft-deleted index", () => {
+  it("accepts writes again only after it is undeleted, with no shard recovery", async () => {
     const cluster = await clusterOf(2);
     const uuid = await createAndDelete(cluster, "logs");
     await cluster.clock.advance(10_000);
@@ -78,7 +78,7 @@ describe("a deleted index", () => {
     expect(cluster.controller.leader().leaderStats()?.shardBytes("logs/0")).toBeGreaterThan(0);
   });
 
-  it("is purged after keep_deleted_for, even if the leader changes", async () => {
+  it("is purged when its retention time ends, even if the leader changes", async () => {
     const cluster = await clusterOf(2);
     await propose(cluster, { kind: "cluster.settings", changes: { [keepFor]: "60s" } });
     await createAndDelete(cluster, "logs");
@@ -91,7 +91,7 @@ describe("a deleted index", () => {
     expect([namesOnNodes(cluster), cluster.plane.fixture.state.tombstones.size]).toEqual([[], 0]);
   });
 
-  it("is kept if a new index reuses its name, and is not in the new index's stats", async () => {
+  it("is kept separate from a new index that reuses its name", async () => {
     const cluster = await clusterOf(1);
     const uuid = await createAndDelete(cluster, "logs");
     await cluster.clock.advance(10_000);
@@ -108,7 +108,7 @@ describe("a deleted index", () => {
     expect(cluster.writesLostOnCopies("logs")).toEqual([]);
   });
 
-  it("is purged within seconds if a disk is nearly full, but only as much as needed", async () => {
+  it("is purged from a nearly full disk unless purging older ones frees enough", async () => {
     const equipment = { diskBytes: 1_000_000, copyBytes: 100_000 };
     const cluster = await clusterOf(1, { equipment });
     for (const name of ["a", "b", "c"]) await createAndDelete(cluster, name);
@@ -121,7 +121,7 @@ describe("a deleted index", () => {
     expect(namesOnNodes(cluster)).toEqual(["c"]);
   });
 
-  it.each(["a replica", "a move"])("is purged if %s needs its space", async (what) => {
+  it.each(["a replica", "a move"])("is purged if %s needs its disk space", async (what) => {
     const equipment = { diskBytes: 1_000_000, copyBytes: 440_000 };
     const cluster = await clusterOf(1, { equipment });
     await createAndDelete(cluster, "old");
@@ -137,7 +137,7 @@ describe("a deleted index", () => {
     expect(cluster.node("n1").heldShards()).toMatchObject([{ indexName: "new", state: "STARTED" }]);
   });
 
-  it("is not purged if the freed space would not help an unassigned copy", async () => {
+  it("is not purged for an unassigned replica that more disk space would not help", async () => {
     const cluster = await clusterOf(1, { equipment: { diskBytes: 1_000_000, copyBytes: 320_000 } });
     await cluster.createIndex("live", 1, 1);
     await createAndDelete(cluster, "old");
@@ -165,7 +165,7 @@ describe("a deleted index", () => {
     expect(namesOnNodes(cluster)).toEqual(["c"]);
   });
 
-  it("keeps its files if it is undeleted and an earlier backup is then restored", async () => {
+  it("that was undeleted keeps its files if an older master backup is restored", async () => {
     const cluster = await clusterOf(2);
     await propose(cluster, { kind: "cluster.settings", changes: { [keepFor]: "20s" } });
     const uuid = await createAndDelete(cluster, "logs");
@@ -180,7 +180,7 @@ describe("a deleted index", () => {
   });
 
   const seeds = Array.from({ length: casesCount({ all: 60, fast: 5 }) }, (_, at) => at + 1);
-  it.each(seeds)("is undeleted with all documents despite faults (seed %i)", async (seed) => {
+  it.each(seeds)("is undeleted with all documents despite crashes (seed %i)", async (seed) => {
     const cluster = await clusterOf(3, {}, seed);
     const { random, clock, plane } = cluster;
     await cluster.createIndex("logs", 1, 1);
@@ -216,8 +216,8 @@ describe("a deleted index", () => {
 
 const excluded = "cluster.routing.allocation.exclude._id";
 
-describe("deleted indices", () => {
-  it("can be undeleted on a Go data node, even after the node restarts", async () => {
+describe("soft-deleted indices", () => {
+  it("can be undeleted on a legacy Go data node, even after the node restarts", async () => {
     const harness = await LeaderFixture.start({ go: 1, isUpgraded: true });
     await harness.createIndex("logs", { numberOfShards: 2, numberOfReplicas: 0 });
     await harness.clock.advance(3_000);
@@ -232,7 +232,7 @@ describe("deleted indices", () => {
     expect(harness.shardRequests().sort()).toEqual(["g1 create logs/0", "g1 create logs/1"]);
   });
 
-  it("allow their name to be reused on a Go data node after its disk is wiped", async () => {
+  it("do not block reuse of their name on a legacy Go node whose disk was wiped", async () => {
     const harness = await LeaderFixture.start({ go: 1, isUpgraded: true });
     const node = harness.node("g1");
     for (let round = 0; round < 2; round += 1) {
@@ -258,7 +258,7 @@ describe("deleted indices", () => {
     }
   });
 
-  it("are purged, the oldest first, if there are too many", async () => {
+  it("are purged, oldest first, if the cluster retains more than 5000 of them", async () => {
     const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
     await harness.clock.advance(1_000);

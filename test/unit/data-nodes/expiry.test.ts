@@ -15,7 +15,7 @@ async function switchedOff(): Promise<LeaderFixture> {
   return harness;
 }
 
-describe("allocation.enable=none with a ten-minute expiry", () => {
+describe("a cluster setting with a ten-minute lifetime", () => {
   it("expires on time, even if the leader changes", async () => {
     const harness = await switchedOff();
     await harness.clock.advance(4 * minuteMs);
@@ -29,7 +29,7 @@ describe("allocation.enable=none with a ten-minute expiry", () => {
     expect(harness.states("logs")).toBe("STARTED 1");
   });
 
-  it("expires right after an election if the time ran out without a leader", async () => {
+  it("expires right after an election if its time ran out while there was no leader", async () => {
     const harness = await switchedOff();
     harness.plane.setLeading(false);
     await harness.clock.advance(11 * minuteMs);
@@ -40,7 +40,7 @@ describe("allocation.enable=none with a ten-minute expiry", () => {
 });
 
 describe("a wall clock that jumps ahead by days", () => {
-  it("does not delay an expiry under a later leader with the right time", async () => {
+  it("does not delay a setting's expiry if the next leader's clock is correct", async () => {
     const harness = await LeaderFixture.start({ isUpgraded: true });
     harness.plane.useClock(harness.clock);
     harness.clock.wallOffsetMs = 3 * 24 * 60 * minuteMs;

@@ -57,7 +57,7 @@ beforeEach(() => {
 });
 
 describe("the shard-started report of a new primary", () => {
-  it("is forwarded together with the reports of all replicas, primary first", () => {
+  it("is submitted in one batch with its replicas' reports, primary first", () => {
     for (const slot of [2, 0]) starts.started(key, item(slot));
     expect(ready).toEqual([]);
     starts.started(key, item(1));
@@ -65,7 +65,7 @@ describe("the shard-started report of a new primary", () => {
     expect(starts.size).toBe(0);
   });
 
-  it("is held back for at most emptyReplicaWaitMs if replica reports are missing", async () => {
+  it("waits at most 300 ms for the reports of its replicas", async () => {
     starts.started(key, item(1));
     await clock.advance(10 * limits.emptyReplicaWaitMs);
     starts.started(key, item(0));
@@ -77,7 +77,7 @@ describe("the shard-started report of a new primary", () => {
     expect(starts.size).toBe(0);
   });
 
-  it("does not wait for a replica that was lost", () => {
+  it("does not wait for the report of a failed replica", () => {
     for (const slot of [0, 1]) starts.started(key, item(slot));
     const lost = { ...cluster.ref("logs"), allocationId: "id2", detail: "" };
     apply({
@@ -95,8 +95,8 @@ describe("the shard-started report of a new primary", () => {
   });
 });
 
-describe("replicas that report after their primary has started", () => {
-  it("are counted as late, and their reports are forwarded at once", () => {
+describe("the shard-started report of a new replica", () => {
+  it("is submitted at once if the primary has already started", () => {
     starts.started(key, item(1));
     const late = item(2);
     apply({ kind: "shard.started", items: [item(0), item(1)] });

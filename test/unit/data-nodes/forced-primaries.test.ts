@@ -56,8 +56,8 @@ function look({ cluster }: Forced, nodeId: string, held: readonly ReportedShard[
   return reconcileShard(nodeContextOf(cluster, nodeId, [...held]), "logs/0");
 }
 
-describe("a forced primary", () => {
-  it("opens the stale copy on its node, and starts or fails as the node reports", () => {
+describe("a force-allocated primary", () => {
+  it("from a stale copy starts only if its node can open that copy", () => {
     const forced = force("stalePrimary", "n2");
     const { cluster, allocationId, old } = forced;
     expect(look(forced, "n2", [old]).shardRequest).toMatchObject({
@@ -77,7 +77,7 @@ describe("a forced primary", () => {
     });
   });
 
-  it("is requested with the flag acceptDataLoss, unlike the primary of a new index", () => {
+  it("that starts empty is requested with acceptDataLoss, unlike a new index's primary", () => {
     const forced = force("emptyPrimary", "n3");
     expect(look(forced, "n3", []).shardRequest).toMatchObject({
       source: "empty",
@@ -90,7 +90,7 @@ describe("a forced primary", () => {
     expect(shardRequest).toMatchObject({ source: "empty", acceptDataLoss: false });
   });
 
-  it("causes the old primary's files to be deleted, but only after it has started", () => {
+  it("must start before the old primary's files are deleted", () => {
     const forced = force("emptyPrimary", "n3");
     const { cluster, lost } = forced;
     cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
@@ -106,7 +106,7 @@ describe("a forced primary", () => {
     expect(look(forced, "n1", []).cleaned).toEqual([lost.allocationId]);
   });
 
-  it("can be cancelled, and then the old primary's copy is used again", () => {
+  it("can be cancelled in favor of the old primary's copy", () => {
     const forced = force("emptyPrimary", "n3");
     const { cluster, lost } = forced;
     cluster.ok(cluster.assignCommand("logs", { action: "cancel", slot: 0 }));
@@ -132,7 +132,7 @@ describe("a write block", () => {
     (one) => `index.blocks.${one}`,
   );
 
-  it.each(blocks)("%s is sent once, only to the primary, and can be lifted", (name) => {
+  it.each(blocks)("set by %s is sent only to the primary", (name) => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const primary = reportedCopy(cluster, "logs", 0, { writeBlocked: false });
@@ -169,7 +169,7 @@ describe("a write block", () => {
     },
   };
 
-  it.each(Object.entries(blockers))("is sent to a returning primary in %s", (_, blocker) => {
+  it.each(Object.entries(blockers))("of %s reaches a primary whose node returns", (_, blocker) => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const lost = reportedCopy(cluster, "logs", 0, { writeBlocked: false });
@@ -184,7 +184,7 @@ describe("a write block", () => {
     expect(orderFor({ ...lost, writeBlocked: true })).toBeUndefined();
   });
 
-  it.each(Object.entries(blockers))("is also sent to a former primary in %s", (_, blocker) => {
+  it.each(Object.entries(blockers))("of %s is sent to a former primary's node", (_, blocker) => {
     const forced = force("emptyPrimary", "n3");
     forced.cluster.ok(nodeOffline("n1", { status: "healthy", reason: "" }));
     forced.cluster.ok({ kind: "cluster.upgrade", featureVersion: featureVersionMax });

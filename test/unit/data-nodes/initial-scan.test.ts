@@ -29,12 +29,12 @@ function takeAll(taking: InitialScan): {
 }
 
 describe("a new leader's first scan of the cluster state", () => {
-  it("takes one step for a small cluster", () => {
+  it("finishes in one event loop iteration for a small cluster", () => {
     const { portionsCount } = takeAll(new InitialScan(clusterOf(300).state, 0));
     expect(portionsCount).toBe(1);
   });
 
-  it("takes several steps for a large cluster, with the same result as a single scan", () => {
+  it("gives the same result when a large cluster is scanned in batches", () => {
     const shardsCount = 4 * limits.scannedShardsPerIterationCountMax;
     const cluster = clusterOf(shardsCount);
     cluster.loseNode("n002");
@@ -50,7 +50,7 @@ describe("a new leader's first scan of the cluster state", () => {
     }
   });
 
-  it("assumes that an earlier leader may have requested each initializing copy", () => {
+  it("assumes that create requests may already be in flight for initializing shards", () => {
     const cluster = clusterOf(100);
     cluster.addIndex("new", 3);
     cluster.initializePrimaries();

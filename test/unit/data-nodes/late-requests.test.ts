@@ -32,26 +32,26 @@ function kindOn(cluster: StateFixture, nodeId: string, entry: ReportedShard): st
 }
 
 it.each(["initializing", "started"] as const)(
-  "deletes a cancelled copy that a node reports as %s",
+  "the leader deletes a shard copy that a node reports as %s after its allocation was cancelled",
   (phase) => {
     const { cluster, late } = afterCancellation();
     expect(kindOn(cluster, "n2", { ...late, phase })).toBe("delete");
   },
 );
 
-it("keeps a cancelled copy while no in-sync copy is active", () => {
+it("a copy whose allocation was cancelled is kept while no in-sync copy is active", () => {
   const { cluster, late } = afterCancellation();
   cluster.ok(nodeOffline("n1"));
   expect(kindOn(cluster, "n2", late)).toBe("keep");
 });
 
-it("treats an unknown copy as dangling unless it was cancelled on that node", () => {
+it("an unknown shard copy is dangling unless its allocation to that node was cancelled", () => {
   const { cluster, late } = afterCancellation();
   expect(kindOn(cluster, "n2", { ...late, allocationId: "unknown" })).toBe("dangling");
   expect(kindOn(cluster, "n1", late)).toBe("dangling");
 });
 
-describe("a node's files after allocate-stale-primary is cancelled", () => {
+describe("cancelling allocate-stale-primary", () => {
   function force(
     cluster: StateFixture,
     action: "stalePrimary" | "emptyPrimary",
@@ -79,7 +79,7 @@ describe("a node's files after allocate-stale-primary is cancelled", () => {
     return { cluster, cancelled: late, stale: { ...late, allocationId } };
   }
 
-  it.each(["cancelled", "stale"] as const)("are kept if reported under the %s copy's ID", (id) => {
+  it.each(["cancelled", "stale"] as const)("keeps files that have the %s copy's ID", (id) => {
     const after = afterSecondForce();
     expect(kindOn(after.cluster, "n2", after[id])).toBe("dangling");
   });

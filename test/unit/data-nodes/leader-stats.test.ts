@@ -25,32 +25,32 @@ const cpuLoad = (
   indexingPerSec = 0,
 ): Parameters<typeof isCpuLoadChanged>[0] => ({ cpuPercent, searchPerSec, indexingPerSec });
 
-describe("change detection for statistics", () => {
+describe("the rebalancing trigger", () => {
   it.each([
-    ["ignores disk usage that stays unknown", undefined, undefined, false],
-    ["reports disk usage when it first becomes known", undefined, disk(1), true],
-    ["ignores a usage rise of 5 percent of the disk", disk(100), disk(150), false],
-    ["reports a usage rise of over 5 percent of the disk", disk(100), disk(151), true],
-    ["reports a usage drop of over 5 percent of the disk", disk(151), disk(100), true],
-    ["reports a change of the disk size", disk(100), disk(100, 2_000), true],
+    ["ignores a node whose disk usage stays unknown", undefined, undefined, false],
+    ["fires when a node's disk usage first becomes known", undefined, disk(1), true],
+    ["ignores a disk usage rise of 5 percentage points", disk(100), disk(150), false],
+    ["fires if disk usage rises by over 5 percentage points", disk(100), disk(151), true],
+    ["fires if disk usage drops by over 5 percentage points", disk(151), disk(100), true],
+    ["fires if a node's disk size changes", disk(100), disk(100, 2_000), true],
   ])("%s", (_, told, now, isNews) => {
     expect(isDiskChanged(told, now)).toBe(isNews);
   });
 
   it.each([
-    ["ignores a load that stays unknown", undefined, undefined, false],
-    ["reports a load when it first becomes known", undefined, cpuLoad(1), true],
+    ["ignores a node whose CPU load stays unknown", undefined, undefined, false],
+    ["fires when a node's CPU load first becomes known", undefined, cpuLoad(1), true],
     ["ignores a CPU rise from 50 to 59 percent", cpuLoad(50), cpuLoad(59), false],
-    ["reports a CPU rise from 50 to 60 percent", cpuLoad(50), cpuLoad(60), true],
+    ["fires on a CPU rise from 50 to 60 percent", cpuLoad(50), cpuLoad(60), true],
     ["ignores a rise from 1 to 9 searches/s", cpuLoad(50, 1), cpuLoad(50, 9), false],
     ["ignores a rise from 100 to 180 searches/s", cpuLoad(50, 100), cpuLoad(50, 180), false],
-    ["reports a rise from 100 to 201 searches/s", cpuLoad(50, 100), cpuLoad(50, 201), true],
-    ["reports a drop from 100 to 10 writes/s", cpuLoad(50, 0, 100), cpuLoad(50, 0, 10), true],
+    ["fires on a rise from 100 to 201 searches/s", cpuLoad(50, 100), cpuLoad(50, 201), true],
+    ["fires on a drop from 100 to 10 writes/s", cpuLoad(50, 0, 100), cpuLoad(50, 0, 10), true],
   ])("%s", (_, told, now, isNews) => {
     expect(isCpuLoadChanged(told, now)).toBe(isNews);
   });
 
-  it("reports only 8 changes while a shard grows from 1000 to 2000 bytes", () => {
+  it("fires only 8 times while a shard grows from 1000 to 2000 bytes", () => {
     expect(isSizeChanged(0, 0)).toBe(false);
     expect(isSizeChanged(0, 1)).toBe(true);
     let news = 0;
@@ -59,7 +59,7 @@ describe("change detection for statistics", () => {
     expect(news).toBe(8);
   });
 
-  it("delivers changes in one batch, a fixed delay after the first change", () => {
+  it("batches all changes of node and shard statistics within 1 s of the first", () => {
     const news = new ChangedStats();
     expect(news.isDue(0)).toBe(false);
     news.noteNode("n1", 100);
@@ -75,7 +75,7 @@ describe("change detection for statistics", () => {
   });
 });
 
-describe("the disk watermark level", () => {
+describe("the highest watermark reached ('roomy' = none)", () => {
   const watermark = "cluster.routing.allocation.disk.watermark";
   const absolute = {
     [`${watermark}.low`]: "300b",
@@ -91,12 +91,12 @@ describe("the disk watermark level", () => {
     [949, "default", {}, "high"],
     [950, "default", {}, "flood"],
     [1_000, "default", {}, "flood"],
-    [699, "free-byte", absolute, "roomy"],
-    [700, "free-byte", absolute, "low"],
-    [800, "free-byte", absolute, "high"],
-    [900, "free-byte", absolute, "flood"],
+    [699, "300/200/100 bytes free", absolute, "roomy"],
+    [700, "300/200/100 bytes free", absolute, "low"],
+    [800, "300/200/100 bytes free", absolute, "high"],
+    [900, "300/200/100 bytes free", absolute, "flood"],
   ] as const)(
-    "is '$3' if %i of 1000 bytes are used (%s watermarks)",
+    "is '$3' if %i of 1000 disk bytes are used (watermarks: %s)",
     (usedBytes, _, settings, stage) => {
       expect(diskStage({ totalBytes: 1_000, usedBytes }, settings)).toBe(stage);
     },

@@ -55,7 +55,7 @@ describe("the health status of a data node", () => {
       2000,
       "healthy",
     ],
-    ["is healthy if silent under 5 s", after([0, "answered"], [2000, "silent"]), 4999, "healthy"],
+    ["is healthy at 4.9 s of silence", after([0, "answered"], [2000, "silent"]), 4999, "healthy"],
     ["is unhealthy at 5 s of silence", after([0, "answered"], [2000, "silent"]), 5000, "unhealthy"],
     [
       "is unhealthy, not offline, just before 6 s of silence",
@@ -77,7 +77,7 @@ describe("the health status of a data node", () => {
       "unhealthy",
     ],
     [
-      "is offline after 10 s without a response, even if a different node responds at its address",
+      "is offline after 10 s in which only another node answered at its address",
       after([0, "answered"], [9000, "stranger"]),
       10_000,
       "offline",
@@ -101,7 +101,7 @@ describe("the health status of a data node", () => {
     expect(verdictOf(silent, plain, limits.lostWithoutRecoveryAfterMs).status).toBe("offline");
   });
 
-  it("starts as healthy under a new leader, unless the node was offline", () => {
+  it("stays healthy or offline, as it was, when a new leader takes over", () => {
     expect(verdictOf(initialLiveness(7, "healthy"), capable, 7).status).toBe("healthy");
     expect(verdictOf(initialLiveness(7, "offline"), capable, 7).status).toBe("offline");
   });
@@ -115,7 +115,7 @@ describe("the health status of a data node", () => {
     expect(after([0, "answered"], [1, "heartbeat"]).reachable).toBe(true);
   });
 
-  it("is updated for a new reason, unless the node is already offline", () => {
+  it("is rewritten if only its reason text changes, unless the node is offline", () => {
     const healthy = { status: "healthy", statusReason: "" } as const;
     expect(isNewVerdict(healthy, { status: "healthy", reason: "" })).toBe(false);
     expect(isNewVerdict(healthy, { status: "offline", reason: "silent" })).toBe(true);

@@ -16,7 +16,7 @@ const blocks: Record<string, Command> = {
   },
 };
 
-it.each(Object.entries(blocks))("%s is resent within 13 s if it was lost", async (_, command) => {
+it.each(Object.entries(blocks))("%s lost in transit is resent within 13 s", async (_, command) => {
   const harness = await LeaderFixture.start({ capable: 1, isUpgraded: true });
   await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 0 });
   await harness.clock.advance(5_000);
@@ -29,7 +29,7 @@ it.each(Object.entries(blocks))("%s is resent within 13 s if it was lost", async
   expect(node.received.at(-1)).toMatchObject({ kind: "update", writeBlocked: true });
 });
 
-it("a lost request to create a copy is resent after 30 s", async () => {
+it("the leader resends a lost request to create a shard copy after 30 s", async () => {
   const harness = await LeaderFixture.start({ capable: 1 });
   await harness.clock.advance(5_000);
   harness.node("n1").requestsToLoseCount = 1;

@@ -17,16 +17,16 @@ function steady(cpuPercent: number, ms: number): number[] {
   return new Array<number>(ms / 1_000).fill(cpuPercent);
 }
 
-describe("the mean load of a node", () => {
+describe("the moving average of a node's CPU load", () => {
   const known = steady(40, limits.cpuLoadKnownAfterMs);
 
-  it("is unknown at first, then equals a constant load", () => {
+  it("is unknown until enough samples have arrived", () => {
     expect(after()).toBeUndefined();
     expect(after(...known)).toBeUndefined();
     expect(after(...known, 40)).toBeCloseTo(40);
   });
 
-  it("hardly reacts to a spike, and follows a lasting change", () => {
+  it("follows a lasting change, but not a short spike", () => {
     const long = steady(40, limits.cpuLoadSpanMs);
     expect(after(...long, 100)).toBeLessThan(41);
     expect(after(...long, ...steady(100, limits.cpuLoadSpanMs))).toBeGreaterThan(75);
@@ -40,7 +40,7 @@ describe("the mean load of a node", () => {
     expect(after(...figures)).toBeCloseTo(mean);
   });
 
-  it("discards samples from before a long gap", () => {
+  it("discards the older samples after a long time without samples", () => {
     const cpuLoad = new MeanNodeLoad();
     const idle = { searchPerSec: 0, indexingPerSec: 0 };
     cpuLoad.note({ cpuPercent: 90, ...idle }, 0);

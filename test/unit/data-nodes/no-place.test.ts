@@ -21,8 +21,8 @@ function health(harness: LeaderFixture): string {
   return `${status} ${String(redShards)}`;
 }
 
-describe("a new index", () => {
-  it("is red while allocation rules reject every node, and green once they do not", async () => {
+describe("the health of a new index", () => {
+  it("is red only as long as allocation rules reject every node", async () => {
     const harness = await upgraded(2);
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: "rack" } });
     await harness.createIndex("logs", { numberOfShards: 3 });
@@ -35,7 +35,7 @@ describe("a new index", () => {
     expect(health(harness)).toBe("GREEN 0");
   });
 
-  it("is red without a data node, and green when the first one has joined", async () => {
+  it("turns from red to green when the first data node joins", async () => {
     const harness = await upgraded(0);
     await harness.createIndex("a", { numberOfShards: 2 });
     await harness.createIndex("b", { numberOfShards: 1 });
@@ -46,7 +46,7 @@ describe("a new index", () => {
     expect(health(harness)).toBe("GREEN 0");
   });
 
-  it("is red at once, without a second log entry, if there is no data node", async () => {
+  it("is red from the moment of creation if there is no data node", async () => {
     const harness = await upgraded(0);
     await harness.createIndex("logs", { numberOfShards: 2 });
     expect(health(harness)).toBe("RED 2");
@@ -56,7 +56,7 @@ describe("a new index", () => {
     );
   });
 
-  it("turns from yellow to red after `upgrade finish` if there is no data node", async () => {
+  it("without data nodes turns from yellow to red once an upgrade is finalized", async () => {
     const harness = await LeaderFixture.start({ capable: 0 });
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(1_000);
@@ -66,7 +66,7 @@ describe("a new index", () => {
     expect(health(harness)).toBe("RED 2");
   });
 
-  it("turns red without a data node, even if the leader's first proposal fails", async () => {
+  it("without data nodes turns red, even if the first attempt to record that fails", async () => {
     const harness = await LeaderFixture.start({ capable: 0 });
     const { plane } = harness;
     const propose = plane.propose.bind(plane);
@@ -82,7 +82,7 @@ describe("a new index", () => {
     expect([failuresCount, health(harness)]).toEqual([1, "RED 1"]);
   });
 
-  it("is red while the only data node is away, and green after its return", async () => {
+  it("is red until the only data node comes back online", async () => {
     const harness = await upgraded(1);
     const node = harness.node("n1");
     node.condition = "dead";
@@ -112,7 +112,7 @@ describe("a new index", () => {
     );
   });
 
-  it("stays yellow while a data node has not yet reported its copies", async () => {
+  it("stays yellow while a data node has not yet sent its first shard report", async () => {
     const harness = await upgraded(0);
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: "rack" } });
     const silent = harness.addNode("n2", true);
@@ -127,7 +127,7 @@ describe("a new index", () => {
     expect(health(harness)).toBe("RED 1");
   });
 
-  it("stays yellow before `upgrade finish`, even if no node is allowed to hold it", async () => {
+  it("that no node may hold stays yellow until a cluster upgrade is finalized", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     await harness.propose({ kind: "cluster.settings", changes: { [attributes]: "rack" } });
     await harness.createIndex("logs", { numberOfShards: 1 });

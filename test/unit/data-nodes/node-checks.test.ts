@@ -55,7 +55,7 @@ describe("the leader's statistics", () => {
     });
   });
 
-  it("give a shard the size of its largest copy, even after its nodes are lost", async () => {
+  it("use the largest copy's size as the shard size, even after its nodes are lost", async () => {
     const harness = await withNodes(2);
     await harness.createIndex("logs", { numberOfShards: 1, numberOfReplicas: 1 });
     const leaderStats = harness.controller.leader().leaderStats();
@@ -76,7 +76,7 @@ describe("the leader's statistics", () => {
     expect(leaderStats?.shardBytes("logs/0")).toBe(0);
   });
 
-  it("count the nodes per version, and are empty after the leadership ends", async () => {
+  it("count the data nodes per software version until the leadership ends", async () => {
     const harness = await withNodes(2);
     expect([...harness.controller.leader().versionCounts()]).toEqual([["1.0.0", 2]]);
     harness.plane.setLeading(false);
@@ -85,7 +85,7 @@ describe("the leader's statistics", () => {
 });
 
 describe("the flood-stage disk watermark", () => {
-  it("makes indices on a full disk read-only, and writable again below the high mark", async () => {
+  it("keeps indices read-only until disk usage falls below the high watermark", async () => {
     const harness = await withNodes(2);
     await indexOn(harness, "here", "n1");
     await indexOn(harness, "there", "n2");
@@ -105,7 +105,7 @@ describe("the flood-stage disk watermark", () => {
     expect(settingsProposed(harness)).toBe(2);
   });
 
-  it("lifts the write block even if another node of the index reports no disk usage", async () => {
+  it("lifts its write block even if another node of the index omits its disk usage", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     fill(harness, "n1", 100);
     const custom = { "index.routing.allocation.total_shards_per_node": "1" };
@@ -119,7 +119,7 @@ describe("the flood-stage disk watermark", () => {
     expect(isBlocked(harness, "logs")).toBe(false);
   });
 
-  it("sets the block again at a limited rate if an operator keeps removing it", async () => {
+  it("restores its write block at a limited rate if an operator keeps removing it", async () => {
     const harness = await withNodes(1);
     await indexOn(harness, "logs", "n1");
     fill(harness, "n1", 990);
@@ -139,7 +139,7 @@ describe("the flood-stage disk watermark", () => {
     expect(isBlocked(harness, "logs")).toBe(true);
   });
 
-  it("lifts its blocks when watermarks are turned off", async () => {
+  it("lifts its write blocks when watermarks are turned off", async () => {
     const harness = await withNodes(1);
     await indexOn(harness, "logs", "n1");
     fill(harness, "n1", 990);
@@ -153,7 +153,7 @@ describe("the flood-stage disk watermark", () => {
     expect(isBlocked(harness, "logs")).toBe(false);
   });
 
-  it("blocks a limited number of indices per tick, until all are blocked", async () => {
+  it("sets its write blocks in batches of limited size if many indices are affected", async () => {
     const harness = await withNodes(1);
     const count = limits.floodProposalsCountMax * 2 + 1;
     for (let n = 0; n < count; n += 1) {
@@ -172,10 +172,10 @@ describe("the flood-stage disk watermark", () => {
   });
 });
 
-describe("node intents, such as a drain", () => {
+describe("a request to drain a node", () => {
   const drain = intentKey("drain", "n1");
 
-  it("record once how many copies and bytes the node held at the start", async () => {
+  it("records how many shard copies and bytes the node held at the start", async () => {
     const harness = await withNodes(2);
     harness.node("n1").bytesOf = () => 50;
     await indexOn(harness, "a", "n1");
@@ -190,7 +190,7 @@ describe("node intents, such as a drain", () => {
     expect(noted).toHaveLength(1);
   });
 
-  it("record zero copies and bytes for an unknown node", async () => {
+  it("records zero shard copies and bytes to move if the node is unknown", async () => {
     const harness = await withNodes(1);
     await harness.propose(intentSet("n7"));
     await harness.clock.advance(2_000);
@@ -201,7 +201,7 @@ describe("node intents, such as a drain", () => {
     });
   });
 
-  it("are removed when they expire, even if an earlier leader set them", async () => {
+  it("is removed when it expires, even if an earlier leader accepted it", async () => {
     const harness = await withNodes(1);
     const { fixture } = harness.plane;
     fixture.nowMs = harness.clock.wallMs();

@@ -12,7 +12,7 @@ function newTracker(): NodeTracker {
   return new NodeTracker(record, client, 0, new NodeAgenda());
 }
 
-it("keeps the disk usage and CPU load from a probe if a later heartbeat omits them", () => {
+it("the leader keeps a node's last disk usage and CPU load if a heartbeat omits them", () => {
   const tracker = newTracker();
   const cpuLoad = { cpuPercent: 7, searchPerSec: 1, indexingPerSec: 2 };
   const disk = { totalBytes: 100, usedBytes: 10 };
@@ -24,7 +24,7 @@ it("keeps the disk usage and CPU load from a probe if a later heartbeat omits th
 it.each([
   ["temporary", 60_000],
   ["permanent", Infinity],
-])("a later failure does not shorten a %s ban of a shard from a node", (_label, untilMs) => {
+])("a new failure does not shorten a node's %s ban on hosting a shard", (_label, untilMs) => {
   const tracker = newTracker();
   tracker.refuseUntil("logs/0", 10);
   tracker.refuseUntil("logs/0", untilMs);

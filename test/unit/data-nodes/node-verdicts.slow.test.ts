@@ -43,7 +43,7 @@ function verdicts(harness: LeaderFixture): string[] {
 
 describe("a failing data node", () => {
   it.each([0, 300, 700, 1_000])(
-    "is marked offline within 2 s if it is killed %i ms into a probe interval",
+    "is marked offline within 2 s of a crash (crash time shifted by %i ms)",
     async (ms) => {
       const harness = await LeaderFixture.start({ capable: 2 });
       await harness.clock.advance(5_000 + ms);
@@ -119,7 +119,7 @@ describe("a failing data node", () => {
     expect(await untilOffline(harness, "n1")).toBeGreaterThan(6_000);
   });
 
-  it("appears in the leader's statistics with its timeouts and time without response", async () => {
+  it("is shown in the leader's statistics with the time since its last response", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const leader = harness.controller.leader();
     expect(leader.nodeStats("n9")).toBeUndefined();
@@ -142,8 +142,8 @@ describe("a failing data node", () => {
   });
 });
 
-describe("a zone that stops responding", () => {
-  it("has all its 120 nodes marked offline, while the other 120 nodes stay healthy", async () => {
+describe("an outage of 120 out of 240 data nodes", () => {
+  it("makes the leader mark exactly the unresponsive nodes offline", async () => {
     const [count, hungCount] = [240, 120];
     const harness = await LeaderFixture.start({ capable: count });
     await harness.clock.advance(2_000);
@@ -181,7 +181,7 @@ describe("a leader that was paused", () => {
     expect(verdicts(harness)).toEqual([]);
   });
 
-  it("marks no node offline if repeated pauses delay all answers", async () => {
+  it("many times in a row marks no data node offline for late probe responses", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     await harness.clock.advance(90_000);
     for (const nodeId of ["n1", "n2", "n3"]) {
@@ -204,8 +204,8 @@ describe("a leader that was paused", () => {
   });
 });
 
-describe("data node processes", () => {
-  it("get no requests while an older process with their node ID holds the address", async () => {
+describe("a data node process", () => {
+  it("gets no requests while its predecessor still answers at the node's address", async () => {
     const harness = new LeaderFixture();
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     harness.plane.setLeading(true);
@@ -237,7 +237,7 @@ describe("data node processes", () => {
     expect(node.received.at(-1)?.processUuid).toBe("process-2");
   });
 
-  it("are identified by their process UUID in shard.started commands", async () => {
+  it("is identified by its UUID in the log entry that marks its shards as started", async () => {
     const harness = new LeaderFixture();
     await harness.propose({ kind: "cluster.init", clusterUuid: "c1", clusterName: "test" });
     harness.plane.setLeading(true);

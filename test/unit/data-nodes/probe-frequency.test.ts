@@ -81,10 +81,10 @@ describe("a data node that answers", () => {
   });
 });
 
-describe("failure detection", () => {
+describe("marking a data node offline", () => {
   const phases = Array.from({ length: 10 }, (_, phase) => 200 * phase);
 
-  it.each(phases)("takes at most 4 s if a node hangs %i ms into a heartbeat cycle", async (ms) => {
+  it.each(phases)("takes at most 4 s if it hangs %i ms after a heartbeat", async (ms) => {
     const harness = await started({ capable: 1 });
     await pass(harness, 90_000 + ms);
     harness.node("n1").condition = "hung";
@@ -93,7 +93,7 @@ describe("failure detection", () => {
     );
   });
 
-  it.each(phases)("takes at most 1.2 s for a crash %i ms into a heartbeat cycle", async (ms) => {
+  it.each(phases)("takes at most 1.2 s if it crashes %i ms after a heartbeat", async (ms) => {
     const harness = await started({ capable: 1, go: 1 });
     await pass(harness, 10_000 + ms);
     harness.node("n1").kill();

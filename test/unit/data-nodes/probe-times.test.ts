@@ -118,8 +118,8 @@ describe("the probe schedule", () => {
   });
 });
 
-describe("the tracking of nodes that are ready for copies", () => {
-  it("agrees with a full scan, and reports each node once when it becomes ready", () => {
+describe("the incremental tracking of nodes that can accept shards", () => {
+  it("agrees with a scan of all nodes after random events", () => {
     let toldCount = 0;
     for (let seed = 1; seed <= 25; seed += 1) {
       const random = createRandom(seed);

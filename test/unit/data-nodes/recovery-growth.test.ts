@@ -22,19 +22,19 @@ function idleAfter(...reports: readonly (Partial<ReportedShard> | undefined)[]):
   return growth.isIdle("a1", nowMs);
 }
 
-describe("a recovery", () => {
+describe("a shard recovery", () => {
   it.each([
     ["is not stalled if it has just begun", [{}], false],
-    ["is stalled if its size stays the same", [{ sizeBytes: 5 }, { sizeBytes: 5 }], true],
+    ["is stalled if no bytes arrive for 30 min", [{ sizeBytes: 5 }, { sizeBytes: 5 }], true],
     ["is not stalled if its size grows", [{ sizeBytes: 5 }, { sizeBytes: 6 }], false],
     ["is not stalled if its document count grows", [{ docsCount: 1 }, { docsCount: 2 }], false],
-    ["is not stalled if it has a new allocation ID", [{ allocationId: "a0" }, {}], false],
+    ["is not stalled if it has just restarted", [{ allocationId: "a0" }, {}], false],
     ["is not stalled after it has ended", [{}, undefined], false],
   ])("%s", (_, reports, expected) => {
     expect(idleAfter(...reports)).toBe(expected);
   });
 
-  it("is stalled once recoveryIdleMs pass without progress after its first report", () => {
+  it("is stalled after exactly 30 min without progress since the node first reported it", () => {
     const growth = new RecoveryGrowth();
     expect(growth.isIdle("a1", recoveryIdleMs)).toBe(false);
     growth.note([shardReport("logs", 0, copy)], 0);

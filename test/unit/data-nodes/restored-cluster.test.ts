@@ -28,20 +28,20 @@ function held(cluster: StateFixture, more: Partial<ReportedShard>): ReportedShar
   return { ...emptyReport, indexName, indexUuid, shard, phase: "started", ...more };
 }
 
-describe("restoring a shard that had not started at backup time", () => {
+describe("restoring a master backup with an unstarted shard", () => {
   const created = (): StateFixture => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs", { numberOfShards: 1, numberOfReplicas: 1 }));
     return cluster;
   };
 
-  it("treats the shard as never started if all nodes respond and none holds a copy", () => {
+  it("treats the shard as new if every node reports no copy of it", () => {
     const { cluster, changedCount } = settled(created(), new Map([["n1", []]]));
     expect(cluster.indices.get("logs")?.shards[0]?.everStarted).toBe(false);
     expect(changedCount).toBe(0);
   });
 
-  it("raises the primary term above any term that was used after the backup", () => {
+  it("raises the primary term above any term used since the backup", () => {
     const { cluster } = settled(created(), new Map());
     expect(cluster.indices.get("logs")?.shards[0]?.primaryTerm).toBe(limits.restoredTermGapCount);
   });
@@ -57,7 +57,7 @@ describe("restoring a shard that had not started at backup time", () => {
     expect(undecidedCount).toBe(1);
   });
 
-  it("takes the index's engine kind from the node that now holds the shard", () => {
+  it("takes the index's storage engine from the node that now holds the shard", () => {
     const before = created();
     before.upgrade();
     before.ok(nodeRegister("e1", { engineKind: "sqlite-1" }));
@@ -76,7 +76,7 @@ describe("restoring a shard that had not started at backup time", () => {
   });
 });
 
-it("a backup restore undoes a forced primary if no node holds that copy", () => {
+it("restoring a master backup reverts a force-allocated primary that no node holds", () => {
   const before = StateFixture.withNodes(2);
   before.startedIndex("logs", 0);
   const { allocationId } = before.copy("logs", 0);

@@ -8,8 +8,8 @@ import { LeaderFixture } from "../../support/data-nodes/leader-fixture.js";
 
 const tenByTwo = { numberOfShards: 10, numberOfReplicas: 1 };
 
-describe("the leader, with 4 nodes and an index of 10 shards and 1 replica", () => {
-  it("assigns all primaries in one log entry, and requests their creation at once", async () => {
+describe("the leader", () => {
+  it("assigns all 10 primaries of a new index in one log entry", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", tenByTwo);
     const assigned = harness.plane.appliedCommands.filter(
@@ -21,7 +21,7 @@ describe("the leader, with 4 nodes and an index of 10 shards and 1 replica", () 
     ).toBeGreaterThan(9);
   });
 
-  it("starts 20 copies, 5 per node, with 2 or 3 primaries on each node", async () => {
+  it("spreads 10 primaries and 10 replicas evenly over 4 nodes", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", tenByTwo);
     await harness.clock.advance(5_000);
@@ -33,7 +33,7 @@ describe("the leader, with 4 nodes and an index of 10 shards and 1 replica", () 
     }
   });
 
-  it("starts 100 shards even if the request queue holds only one request", async () => {
+  it("starts 100 shards even if its queue of requests to data nodes has size 1", async () => {
     const harness = await LeaderFixture.start({ capable: 1, requestsQueuedCountMax: 1 });
     await harness.createIndex("logs", { numberOfShards: 100 });
     await harness.clock.advance(1_000);
@@ -44,7 +44,7 @@ describe("the leader, with 4 nodes and an index of 10 shards and 1 replica", () 
     }
   });
 
-  it("promotes replicas at once if a node is lost, and rebuilds its copies later", async () => {
+  it("promotes replicas at once after a node loss, but delays rebuilding its copies", async () => {
     const harness = await LeaderFixture.start({ capable: 4 });
     await harness.createIndex("logs", { ...tenByTwo, delayedTimeoutMs: 20_000 });
     await harness.clock.advance(5_000);
@@ -92,7 +92,7 @@ describe("the leader, with 4 nodes and an index of 10 shards and 1 replica", () 
 });
 
 describe("a cluster of legacy Go data nodes", () => {
-  it("stays red and recreates no shard until a lost node returns", async () => {
+  it("stays red until a lost node returns, instead of recreating its shards", async () => {
     const harness = await LeaderFixture.start({ go: 4 });
     await harness.createIndex("logs", { numberOfShards: 8 });
     await harness.clock.advance(2_000);
@@ -111,7 +111,7 @@ describe("a cluster of legacy Go data nodes", () => {
     expect(harness.shardRequests()).toEqual(orders);
   });
 
-  it("reports copy_missing and creates nothing if a node returns with an empty disk", async () => {
+  it("does not recreate the shards of a node that returns with an empty disk", async () => {
     const harness = await LeaderFixture.start({ go: 4 });
     await harness.createIndex("logs", { numberOfShards: 8 });
     await harness.clock.advance(2_000);
@@ -129,7 +129,7 @@ describe("a cluster of legacy Go data nodes", () => {
     expect(harness.shardRequests()).toEqual(orders);
   });
 
-  it("reports copy_missing if a node restarts with an empty disk between two probes", async () => {
+  it("detects lost shards if a node restarts with an empty disk between two probes", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     await harness.createIndex("logs", { numberOfShards: 2 });
     await harness.clock.advance(2_000);
@@ -149,7 +149,7 @@ describe("a cluster of legacy Go data nodes", () => {
     expect(status(harness)).toBe("YELLOW");
   });
 
-  it("lists unknown shards as dangling, and sends no requests for them", async () => {
+  it("lists unknown shards as dangling instead of deleting them", async () => {
     const harness = await LeaderFixture.start({});
     const node = harness.addNode("g1", false);
     for (const shard of [0, 1, 2]) node.addUnrequestedShard("old", shard);
@@ -165,7 +165,7 @@ describe("a cluster of legacy Go data nodes", () => {
     ]);
   });
 
-  it("places no shard of a new index on a node that has old files with that name", async () => {
+  it("keeps a new index off a node that has leftover files of the same index name", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     harness.node("g1").addUnrequestedShard("logs", 0);
     await harness.clock.advance(20_000);
@@ -242,7 +242,7 @@ describe("a cluster of legacy Go data nodes", () => {
     expect(node.shards).toEqual(["logs/0"]);
   });
 
-  it("retries a failed create request, and uses another node if a node is full", async () => {
+  it("starts new shards despite a lost connection or a node at its shard limit", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     const [one, two] = [harness.node("g1"), harness.node("g2")];
     // The answer of the first try is lost, so the order is repeated and the shard is there.
@@ -259,8 +259,8 @@ describe("a cluster of legacy Go data nodes", () => {
   });
 });
 
-describe("leadership", () => {
-  it("a follower sends no shard requests, and starts pending shards once elected", async () => {
+describe("leader fencing", () => {
+  it("a master sends no requests to data nodes until it is elected leader", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     harness.plane.setLeading(false);
     await harness.createIndex("logs", { numberOfShards: 3, numberOfReplicas: 1 });
@@ -274,7 +274,7 @@ describe("leadership", () => {
     expect([...epochs]).toEqual([harness.plane.fixture.epoch]);
   });
 
-  it("a node that has reported to a new leader rejects the old leader's late request", async () => {
+  it("a data node that knows the new leader rejects the old leader's late request", async () => {
     const harness = await LeaderFixture.start({ capable: 1 });
     const node = harness.node("n1");
     await harness.createIndex("logs", { numberOfShards: 1 });
@@ -309,7 +309,7 @@ describe("leadership", () => {
     expect(harness.plane.fixture.state.tombstones.size).toBe(0);
   });
 
-  it("a paused leader sends no shard requests until a quorum confirms its leadership", async () => {
+  it("after a pause, a leader creates no shards until a quorum confirms it leads", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     harness.plane.confirmsLeadership = false;
     harness.clock.stall(5_000);
@@ -321,7 +321,7 @@ describe("leadership", () => {
     expect(harness.states("logs")).toBe("STARTED 2");
   });
 
-  it("a new leader waits before it reassigns a copy that a Go node may be creating", async () => {
+  it("a new leader delays reassigning a shard that a legacy node may be creating", async () => {
     const harness = await LeaderFixture.start({ go: 2 });
     for (const id of ["g1", "g2"]) harness.node(id).condition = "silent";
     await harness.createIndex("logs", { numberOfShards: 1 });
@@ -340,7 +340,7 @@ describe("leadership", () => {
   });
 });
 
-describe("the leader's handling of node changes", () => {
+describe("the leader's data node controller", () => {
   it("sends no requests to a node if another node answers at its address", async () => {
     const harness = await LeaderFixture.start({ capable: 2 });
     harness.node("n2").reportedNodeId = "n9";
@@ -380,7 +380,7 @@ describe("the leader's handling of node changes", () => {
     expect(harness.plane.fixture.state.version).toBe(version);
   });
 
-  it("deletes a surplus replica from its node", async () => {
+  it("deletes replicas from their nodes when number_of_replicas is lowered", async () => {
     const harness = await LeaderFixture.start({ capable: 3 });
     await harness.createIndex("logs", { numberOfShards: 3, numberOfReplicas: 2 });
     await harness.clock.advance(5_000);
@@ -414,7 +414,7 @@ describe("the leader's handling of node changes", () => {
     expect(await harness.controller.mayRegister("n1", moved)).toBe(true);
   });
 
-  it("accepts a new address if the same process answers at both addresses", async () => {
+  it("accepts a node's new address if the same process also answers at the old one", async () => {
     const harness = await LeaderFixture.start({ capable: 1, go: 1 });
     const mayMove = (id: string, from = id): Promise<boolean> =>
       harness.controller.mayRegister(id, { host: "10.9.9.9", port: harness.node(from).port });

@@ -17,8 +17,8 @@ import {
   createIndexOn,
 } from "../../support/data-nodes/report-builders.js";
 
-describe("reconciliation of missing copies", () => {
-  it("requests an empty copy for an initializing primary that the node does not hold", () => {
+describe("the shard reconciler, for a missing copy,", () => {
+  it("requests an empty copy if it is a new primary", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "n1");
@@ -31,7 +31,7 @@ describe("reconciliation of missing copies", () => {
     });
   });
 
-  it("requests a replica's recovery from the address of its primary", () => {
+  it("requests a recovery from the primary if it is a replica", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     cluster.assign("logs", 0, "n1");
@@ -45,7 +45,7 @@ describe("reconciliation of missing copies", () => {
     });
   });
 
-  it("fails a started copy with copy_missing if the node lacks it, and creates nothing", () => {
+  it("reports a failure instead of recreating it if it was already started", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const { shardRequest, failed } = reconcileShard(nodeContextOf(cluster, "n1", []), "logs/0");
@@ -53,14 +53,14 @@ describe("reconciliation of missing copies", () => {
     expect(failed).toMatchObject({ reason: "copy_missing" });
   });
 
-  it("ignores a report that is older than the shard's record in the state", () => {
+  it("does nothing if the node's report predates the shard's last change", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const found = reconcileShard(nodeContextOf(cluster, "n1", [], { versionsBehind: 1 }), "logs/0");
     expect(found).toEqual({ stale: true });
   });
 
-  it("reports copy_missing and creates nothing if a node returns without its in-sync copy", () => {
+  it("reports a failure if the copy was in sync before its node went offline", () => {
     const cluster = goCluster(1);
     createIndexOn(cluster, "logs", "g1");
     cluster.ok(nodeOffline("g1"));
@@ -75,8 +75,8 @@ describe("reconciliation of missing copies", () => {
   });
 });
 
-describe("reconciliation of initializing copies", () => {
-  it("starts a copy on a legacy Go node only after an acknowledged create request", () => {
+describe("the shard reconciler", () => {
+  it("marks a copy on a legacy Go node as started only after the node confirms creating it", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "g1");
@@ -90,7 +90,7 @@ describe("reconciliation of initializing copies", () => {
     expect(unknown.started).toBeUndefined();
   });
 
-  it("does not adopt a shard that existed before the copy was requested", () => {
+  it("does not mistake a node's leftover files for a newly assigned shard copy", () => {
     const cluster = goCluster(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "g1");
@@ -107,7 +107,7 @@ describe("reconciliation of initializing copies", () => {
     expect(danglingOf(listed, shards)).toHaveLength(1);
   });
 
-  it("starts a replica if its primary term is current, and otherwise repeats its recovery", () => {
+  it("repeats a replica's recovery if it finished under an outdated primary term", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     cluster.assign("logs", 0, "n1");
@@ -122,7 +122,7 @@ describe("reconciliation of initializing copies", () => {
     expect(again.shardRequest).toMatchObject({ kind: "create", source: "peer" });
   });
 
-  it("requests a recovery if the node holds the shard under another allocation ID", () => {
+  it("requests a recovery if a node holds its assigned shard under an old allocation ID", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 2);
     cluster.ok(nodeOffline("n1"));
@@ -141,7 +141,7 @@ describe("reconciliation of initializing copies", () => {
     expect(found.shardRequest).toMatchObject({ kind: "create", source: "peer", allocationId });
   });
 
-  it("waits for a recovering copy, and fails a copy whose node reports a failure", () => {
+  it("waits for a recovering copy unless its node reports a failure", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "n1");
@@ -152,7 +152,7 @@ describe("reconciliation of initializing copies", () => {
     expect(failed.failed).toMatchObject({ reason: "allocation_failed", detail: "disk full" });
   });
 
-  it("fails a peer recovery after 30 min without progress, but lets a new primary wait", () => {
+  it("fails a replica's recovery, but not a new primary, after 30 min without progress", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     const outcomes = ["n1", "n2"].map((nodeId, slot) => {
@@ -171,8 +171,8 @@ describe("reconciliation of initializing copies", () => {
   });
 });
 
-describe("updates of a copy's role, term and peers", () => {
-  it("updates a copy only if its node reports an older shard version", () => {
+describe("an update of a shard copy's role, term and peers", () => {
+  it("is sent only if the node reports an outdated shard version", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const current = reportedCopy(cluster, "logs", 0);
@@ -187,7 +187,7 @@ describe("updates of a copy's role, term and peers", () => {
     });
   });
 
-  it("sends no update to a primary that is still initializing", () => {
+  it("is not sent to a primary that is still initializing", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "n1");
@@ -200,7 +200,7 @@ describe("updates of a copy's role, term and peers", () => {
     expect(found).toEqual({ recovering: true });
   });
 
-  it("sends no update to a legacy Go node", () => {
+  it("is not sent to a legacy Go node", () => {
     const cluster = goCluster(1);
     createIndexOn(cluster, "logs", "g1");
     const picture = nodeContextOf(cluster, "g1", [shardReport("logs", 0)]);
@@ -208,8 +208,8 @@ describe("updates of a copy's role, term and peers", () => {
   });
 });
 
-describe("reconciliation of obsolete copies", () => {
-  it("matches a tombstone by index UUID, or by name and shard number on a Go node", () => {
+describe("the cleanup of shard copies", () => {
+  it("identifies a deleted index by its UUID, or by name on a legacy Go node", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const mine = reportedCopy(cluster, "logs", 0);
@@ -229,7 +229,7 @@ describe("reconciliation of obsolete copies", () => {
     expect(shardDispositionOf(goPicture, shardReport("other", 0))).toEqual({ kind: "dangling" });
   });
 
-  it("deletes a superseded copy only once an in-sync copy is started elsewhere", () => {
+  it("deletes a replaced copy only while an in-sync copy is started on another node", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const old = reportedCopy(cluster, "logs", 1);
@@ -276,7 +276,7 @@ describe("reconciliation of obsolete copies", () => {
     expect(reconcileShard(picture, "what/3")).toEqual({});
   });
 
-  it("does not mistake a dangling shard on a legacy Go node for a failed copy", () => {
+  it("keeps a dangling shard on a legacy Go node after an allocation there failed", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "g1");
@@ -294,8 +294,8 @@ describe("reconciliation of obsolete copies", () => {
   });
 });
 
-describe("removing tombstones and superseded copies", () => {
-  it("drops a tombstone once the node's report proves that the files are gone", () => {
+describe("the leader", () => {
+  it("drops a deleted index's tombstone once a node's report proves the files are gone", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const mine = reportedCopy(cluster, "logs", 0);
@@ -325,7 +325,7 @@ describe("removing tombstones and superseded copies", () => {
     }
   });
 
-  it("records a replaced copy as deleted only if the node's report is up to date", () => {
+  it("records a replaced shard copy as deleted only if its node's report is up to date", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const { allocationId } = cluster.copy("logs", 1);

@@ -24,7 +24,7 @@ function workshop(limits: { perNodeCountMax: number; countMax: number; queuedCou
 }
 
 describe("the shard request queue", () => {
-  it("limits the running requests per node, and starts the next when a request ends", async () => {
+  it("limits the number of concurrent requests per node", async () => {
     const { started, add, finish, queue } = workshop({ perNodeCountMax: 2, countMax: 10 });
     for (const name of ["a", "b", "c"]) add("n1", name);
     expect(started).toEqual(["a", "b"]);
@@ -33,7 +33,7 @@ describe("the shard request queue", () => {
     expect(started).toEqual(["a", "b", "c"]);
   });
 
-  it("serves the nodes in turn when the cluster-wide limit is reached", async () => {
+  it("serves the nodes in turn when the cluster-wide concurrency limit is reached", async () => {
     const { started, add, finish } = workshop({ perNodeCountMax: 2, countMax: 2 });
     for (const name of ["a", "b", "c"]) add("n1", name);
     add("n2", "x");
@@ -43,7 +43,7 @@ describe("the shard request queue", () => {
     expect(started.slice(2).sort()).toEqual(["c", "x"]);
   });
 
-  it("rejects requests when full, and drops queued requests when closed", async () => {
+  it("accepts no requests while it is full or after it is closed", async () => {
     const { started, add, finish, queue } = workshop({
       perNodeCountMax: 1,
       countMax: 1,

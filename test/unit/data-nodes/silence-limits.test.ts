@@ -29,22 +29,22 @@ function heard(gapMs: number, count: number, ...more: readonly number[]): [GapHi
   return [rhythm, nowMs];
 }
 
-describe("the adaptive failure timeouts of a node", () => {
+describe("a data node's adaptive failure timeouts", () => {
   it.each([
-    ["have their defaults before any response", heard(1000, 0), 5000, 6000],
+    ["have their defaults before its first response", heard(1000, 0), 5000, 6000],
     ["have their defaults with less than 60 s of history", heard(1000, 59), 5000, 6000],
-    ["are not lowered while there are too few responses (29)", heard(3000, 29), 5000, 9000],
+    ["are not lowered after only 29 probe responses", heard(3000, 29), 5000, 9000],
     [
       "are at their minimum after 60 s of regular responses",
       heard(1000, 60),
       limits.suspectFloorMs,
       limits.lostFloorMs,
     ],
-    ["are up to 3 times the response interval", heard(2000, 40), limits.suspectFloorMs, 6000],
-    ["grow after a single pause of 2.5 s", heard(1000, 60, 2500), 3750, 7500],
-    ["grow after a pause even with a short history", heard(1000, 5, 5000), 7500, 15_000],
-    ["are capped at 20 s after long pauses", heard(1000, 60, 3000, 8000), 10_000, 20_000],
-    ["are at most 6 s after a 60 s outage", heard(1000, 60, 60_000), 3300, 6000],
+    ["reach 6 s if it responds only every 2 s", heard(2000, 40), limits.suspectFloorMs, 6000],
+    ["grow after the node pauses once for 2.5 s", heard(1000, 60, 2500), 3750, 7500],
+    ["grow after a pause, even for a new node", heard(1000, 5, 5000), 7500, 15_000],
+    ["are capped at 20 s after long node pauses", heard(1000, 60, 3000, 8000), 10_000, 20_000],
+    ["stay within 6 s after a 60 s node outage", heard(1000, 60, 60_000), 3300, 6000],
     ["are at most 6 s after two 60 s outages", heard(1000, 60, 60_000, 60_000), 3300, 6000],
   ] as const)("%s", (_name, [rhythm, nowMs], suspectAfterMs, lostAfterMs) => {
     expect(usualLimits(rhythm, nowMs)).toEqual({ suspectAfterMs, lostAfterMs });
@@ -68,7 +68,7 @@ describe("the adaptive failure timeouts of a node", () => {
     }
   });
 
-  it("mark a node offline early only after two unanswered probes", () => {
+  it("take effect before the default timeout only after two unanswered probes", () => {
     let liveness = steady(120);
     const silentMs = limits.lostFloorMs + 100;
     const lastMs = liveness.heardAtMs;
@@ -81,7 +81,7 @@ describe("the adaptive failure timeouts of a node", () => {
     expect(verdictOf(steady(120), capable, lastMs + limits.lostAfterMs).status).toBe("offline");
   });
 
-  it.each([100, 1500, 30_000])("are not reset by a leader pause of %i ms", (ms) => {
+  it.each([100, 1500, 30_000])("do not treat a leader pause of %i ms as a response", (ms) => {
     const paused = discountPause(steady(120), ms, 120_100 + ms);
     expect(isSilentSince(paused, 120_000)).toBe(false);
     expect(isSilentSince(paused, 120_050)).toBe(true);
@@ -177,8 +177,8 @@ function lostAfter(watched: Watched): number {
   return Infinity;
 }
 
-describe("failure detection over many simulated probes", () => {
-  it("marks a fast node offline after 4 s of silence, and never while it answers", () => {
+describe("the failure detector", () => {
+  it("marks a node that usually responds fast offline only after 4 s of silence", () => {
     const watched = watch(1, 100_000, (random) => 1 + random.below(50));
     expect(watched).toMatchObject({ offlineCount: 0, suspectCount: 0 });
     const tookMs = lostAfter(watched);
@@ -186,7 +186,7 @@ describe("failure detection over many simulated probes", () => {
     expect(tookMs).toBeLessThanOrEqual(4300);
   });
 
-  it("marks a slow node offline only after 3 times its longest gap between responses", () => {
+  it("gives a slow node a timeout of up to 3 times its longest gap between responses", () => {
     const watched = watch(2, 100_000, (random) => heavyTail(random, 5, 1900, 1.1));
     expect(watched).toMatchObject({ offlineCount: 0, suspectCount: 0 });
     // Such a gap: the pause before the question, and the answer.
@@ -197,9 +197,9 @@ describe("failure detection over many simulated probes", () => {
 
   it.each([
     ["frequent", 3, 0.6, 10],
-    ["very frequent, mostly tiny", 4, 2.5, 2],
+    ["very frequent", 4, 2.5, 2],
     ["hourly", 9, 0.1, 3600],
-  ] as const)("keeps a node online despite short pauses (%s)", (_name, seed, shape, every) => {
+  ] as const)("keeps a node online if its short pauses are %s", (_name, seed, shape, every) => {
     // The interval before a pause and the pause itself stay below the floor, so no history matters.
     const mostMs = limits.lostFloorMs - 1.1 * limits.probeIntervalMs - 2 * limits.tickMs;
     let pausedAt = -1;

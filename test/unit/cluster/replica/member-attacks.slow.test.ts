@@ -31,8 +31,8 @@ async function pickFollower(members: SimCluster): Promise<number> {
   return assertDefined(members.others(await members.leader())[0], "there is a follower");
 }
 
-describe("forwarded proposals", () => {
-  it("are applied exactly once although messages are lost and repeated at random", async () => {
+describe("proposals that a follower forwards to the leader", () => {
+  it("are applied exactly once despite lost and repeated messages", async () => {
     for (let seed = 1; seed <= 5; seed += 1) {
       const members = await formed({ seed });
       const follower = await pickFollower(members);
@@ -55,7 +55,7 @@ describe("forwarded proposals", () => {
     }
   });
 
-  it("are refused before they reach the log if the leader does not know the command", async () => {
+  it("never reach the log if their command is unknown, malformed or too large", async () => {
     const members = await formed();
     const leader = await members.leader();
     const follower = await pickFollower(members);
@@ -111,7 +111,7 @@ describe("a leader that was paused", () => {
     }
   });
 
-  it("does not lose or repeat proposals received before it stalled", async () => {
+  it("does not lose or repeat proposals received before the pause", async () => {
     const members = await formed();
     const old = await members.leader();
     const calls = Array.from({ length: 10 }, (_, n) =>
@@ -129,7 +129,7 @@ describe("a leader that was paused", () => {
 });
 
 describe("an overloaded member", () => {
-  it("rejects proposals beyond the limit at once, and keeps the earlier proposals", async () => {
+  it("rejects a new proposal at once if too many proposals are pending", async () => {
     const members = await formed();
     const follower = await pickFollower(members);
     members.isolate(follower);
@@ -146,7 +146,7 @@ describe("an overloaded member", () => {
     await members.settle(plane.propose(indexCreate("after"), caller));
   });
 
-  it("does not count abandoned reads against the read limit", async () => {
+  it("does not count cancelled reads against its limit of pending reads", async () => {
     const members = await formed();
     const follower = await pickFollower(members);
     members.isolate(follower);
@@ -166,7 +166,7 @@ describe("an overloaded member", () => {
     await members.settle(plane.read("linearizable", caller));
   });
 
-  it("drops and counts a flood of messages, and keeps running", async () => {
+  it("drops most of a flood of 40,000 Raft messages without failing", async () => {
     const members = await formed();
     const leader = await members.leader();
     const to = members.status(leader).memberId;
@@ -225,8 +225,8 @@ function strangeMessage(random: Random, to: number): Message {
   return assertDefined(kinds[below(kinds.length)], "a message");
 }
 
-describe("stopping members", () => {
-  it("ends every pending call without unhandled errors, at any random moment", async () => {
+describe("the shutdown of a member", () => {
+  it("ends all pending reads and writes cleanly, whenever it happens", async () => {
     for (let seed = 1; seed <= 12; seed += 1) {
       const members = await SimCluster.start({ size: 3, seed, snapshot: often });
       cluster = members;
@@ -269,7 +269,7 @@ describe("stopping members", () => {
 });
 
 describe("random partitions, pauses and restarts during writes", () => {
-  it("lose no acknowledged write, and apply no write twice", async () => {
+  it("cause no acknowledged write to be lost or applied twice", async () => {
     for (let seed = 1; seed <= 8; seed += 1) {
       const members = await formed({ seed, snapshot: often });
       const random = createRandom(seed * 7919);

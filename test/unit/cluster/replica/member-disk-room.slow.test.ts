@@ -45,8 +45,8 @@ function followersOf(members: SimCluster, leader: number): [number, number] {
   return [assertDefined(a, "a follower"), assertDefined(b, "another follower")];
 }
 
-describe("a nearly full disk", () => {
-  it("makes a leader step down without failing any write", async () => {
+describe("low disk space", () => {
+  it("on the leader makes it step down without failing any write", async () => {
     const members = await formed();
     const leader = await members.leader();
     members.freeBytes.set(leader, lowBytes - 1);
@@ -63,7 +63,7 @@ describe("a nearly full disk", () => {
     }
   });
 
-  it("lets a follower fall behind and catch up automatically once space is free", async () => {
+  it("on a follower pauses replication to that follower until space is freed", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [full, other] = followersOf(members, leader);
@@ -106,7 +106,7 @@ describe("a nearly full disk", () => {
   });
 
   it.each(["the leader", "the other follower"])(
-    "does not block writes or reads if it affects one follower and %s dies",
+    "on one of two followers blocks neither writes nor reads, even if %s dies",
     async (who) => {
       const members = await formed();
       const leader = await members.leader();
@@ -125,7 +125,7 @@ describe("a nearly full disk", () => {
     },
   );
 
-  it("makes a follower fail its pending calls when it starts to fall behind", async () => {
+  it("on a follower fails the reads and writes that are pending on that follower", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [full] = followersOf(members, leader);
@@ -142,7 +142,7 @@ describe("a nearly full disk", () => {
     expect(members.plane(leader).local().state.indices.has("waits")).toBe(true);
   });
 
-  it("blocks writes, but not reads or elections, if it affects most members", async () => {
+  it("on a majority of members blocks writes, but not reads or elections", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [a, b] = followersOf(members, leader);
@@ -171,7 +171,7 @@ describe("a nearly full disk", () => {
     expect(members.plane(next).local().state.indices.size).toBe(3);
   });
 
-  it("blocks writes if it affects all members, until two of them have space again", async () => {
+  it("on all three members blocks writes until two of them have space again", async () => {
     const members = await formed();
     const leader = await members.leader();
     for (const at of members.members) members.freeBytes.set(at, lowBytes - 1);
@@ -201,7 +201,7 @@ describe("a nearly full disk", () => {
     expect((await write(members, 0, "after")).result.ok).toBe(true);
   });
 
-  it("blocks writes, but not reads, if both followers are at the critical level", async () => {
+  it("blocks writes, but not reads, if both followers have almost no space left", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [a, b] = followersOf(members, leader);
@@ -216,7 +216,7 @@ describe("a nearly full disk", () => {
 
 describe("a follower with a nearly full disk", () => {
   it.each(["leader", "other follower"])(
-    "accepts entries at once when the %s is gone",
+    "accepts log entries at once if the quorum needs it because the %s stopped",
     async (gone) => {
       const members = await formed();
       const leader = await members.leader();
@@ -231,7 +231,7 @@ describe("a follower with a nearly full disk", () => {
     },
   );
 
-  it("blocks writes if its disk is critical and the quorum needs this follower", async () => {
+  it("blocks writes if the quorum needs it and it has almost no space left", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [full, other] = followersOf(members, leader);
@@ -261,7 +261,7 @@ describe("a follower with a nearly full disk", () => {
     }
   });
 
-  it("does not reject writes after it is elected if other members have space", async () => {
+  it("does not make writes fail after the leader stops and a new one is elected", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [full, other] = followersOf(members, leader);
@@ -278,7 +278,7 @@ describe("a follower with a nearly full disk", () => {
   });
 });
 
-it("a leader that steps down for lack of disk space redirects its writers", async () => {
+it("a leader that steps down for low disk space rejects writes with falling_behind", async () => {
   const members = await formed();
   const leader = await members.leader();
   const codes = new Set<string>();

@@ -194,7 +194,7 @@ class Story {
 
 describe("random membership changes, crashes and partitions", () => {
   it.each([1, 2, 3, 4, 5, 6])(
-    "lose no acknowledged write, and leave all members with the same state (seed %d)",
+    "leave all members with the same state and every acknowledged write (seed %d)",
     async (seed) => {
       const members = await SimCluster.formed({ size: 3, seed, snapshot: often });
       cluster = members;

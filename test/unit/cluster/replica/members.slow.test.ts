@@ -74,7 +74,7 @@ function votersAt(members: SimCluster, at: number): readonly number[] {
 }
 
 describe("a member that joins", () => {
-  it("can be added through a follower, and votes only after keeping up for a while", async () => {
+  it("becomes a voter only after it has kept up with the log for 5 s", async () => {
     const members = await formed();
     const leader = await members.leader();
     await members.settle(members.plane(leader).propose(indexCreate("before"), caller));
@@ -102,7 +102,7 @@ describe("a member that joins", () => {
     await members.waitForAgreement([0, 1, 2, 3]);
   });
 
-  it("does not vote until an operator promotes it, if it was added as a learner", async () => {
+  it("as a learner does not vote until an operator promotes it", async () => {
     const members = await formed();
     await members.startJoining(3);
     const peerAddress = members.addressOf(3);
@@ -135,7 +135,7 @@ describe("a member that joins", () => {
     await becomesVoter(members, 3);
   });
 
-  it("is not promoted while it does not respond, and the reason is reported", async () => {
+  it("cannot be promoted to voter while it is unreachable", async () => {
     const members = await formed();
     await members.startJoining(3);
     const peerAddress = members.addressOf(3);
@@ -182,7 +182,7 @@ describe("a member that joins", () => {
     expect(shortly(await list(members, 4))).toEqual(["m1*", "m2*", "m3*", "m4*", "m5*"]);
   });
 
-  it("becomes a voter although it is restarted at every step", async () => {
+  it("becomes a voter even if it restarts after each step of joining", async () => {
     const members = await formed();
     const peerAddress = members.addressOf(3);
     const again = async (): Promise<void> => {
@@ -280,7 +280,7 @@ async function endsRemoved(members: SimCluster, at: number): Promise<void> {
 }
 
 describe("a cluster", () => {
-  it("grows from three to five and shrinks again, under writes", { timeout: 30_000 }, async () => {
+  it("grows from three members to five and shrinks to three", { timeout: 30_000 }, async () => {
     const members = await formed();
     const writers = new MemberWriters(members, [0, 1, 2]);
     await grow(members, 3, 1);
@@ -302,7 +302,7 @@ describe("a cluster", () => {
     await members.waitForAgreement(rest);
   });
 
-  it("grows from one member to three, and continues without its founder", async () => {
+  it("that grew from one member to three still works after the first is removed", async () => {
     const members = await formed({ size: 1 });
     await write(members, 5);
     await grow(members, 1);
@@ -384,7 +384,7 @@ describe("a cluster", () => {
     expect(view.members.map((one) => one.replaces)).toEqual([0, 0, 0]);
   });
 
-  it("replaces a dead member by a new one at the same address and of the same name", async () => {
+  it("replaces a dead member with a new one that has the same name and address", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [old = 0, other = 0] = members.others(leader);
@@ -421,7 +421,7 @@ describe("a cluster", () => {
     await members.waitForAgreement([...rest, 3]);
   });
 
-  it("removes its leader through any member", async () => {
+  it("removes its leader even if a follower receives the removal request", async () => {
     const members = await formed();
     const old = await members.leader();
     const [at = 0, third = 0] = members.others(old);
@@ -452,7 +452,7 @@ describe("a cluster", () => {
     expect(nobody).toEqual({ code: "node_not_found", message: "there is no member 4711" });
   });
 
-  it("reports when leadership went to a member other than the target", async () => {
+  it("fails a leadership transfer if a member other than the target becomes leader", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [to = 0, other = 0] = members.others(leader);
@@ -489,7 +489,7 @@ describe("a cluster", () => {
 });
 
 describe("a member that was removed", () => {
-  it("exits once a peer confirms the removal, and can rejoin under a new ID", async () => {
+  it("exits as soon as another member confirms the removal", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [gone = 0, other = 0] = members.others(leader);
@@ -516,7 +516,7 @@ describe("a member that was removed", () => {
     expect(again.message).toBe(`member ${String(memberId)} was already removed`);
   });
 
-  it("exits at its restart, without an election, if it was down at the removal", async () => {
+  it("while it was down exits after its restart without causing an election", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [gone = 0, other = 0] = members.others(leader);
@@ -531,7 +531,7 @@ describe("a member that was removed", () => {
     expect(members.status(leader)).toMatchObject({ role: "leader", term });
   });
 
-  it("is not added again under its id, even with --join", async () => {
+  it("cannot rejoin with its old member ID, even with --join", async () => {
     const members = await formed();
     await members.startJoining(3);
     const peerAddress = members.addressOf(3);
@@ -544,7 +544,7 @@ describe("a member that was removed", () => {
 });
 
 describe("a membership change", () => {
-  it("is not reported as failed if its outcome is unknown at the timeout", async () => {
+  it("that times out is reported as having an unknown result", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [gone = 0, asked = 0] = members.others(leader);
@@ -559,7 +559,7 @@ describe("a membership change", () => {
     await endsRemoved(members, gone);
   });
 
-  it("is refused, with the voter counts, if it would leave no reachable quorum", async () => {
+  it("is refused if the reachable voters would no longer form a quorum", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [dead = 0, other = 0] = members.others(leader);
@@ -578,7 +578,7 @@ describe("a membership change", () => {
     await write(members, 2, other);
   });
 
-  it("counts a member as unreachable as soon as its connection is lost", async () => {
+  it("is refused if the new quorum needs a member that has just disconnected", async () => {
     const members = await formed();
     const leader = await members.leader();
     const [dead = 0, other = 0] = members.others(leader);
@@ -663,8 +663,8 @@ describe("a membership change", () => {
   });
 });
 
-describe("a member that was away", () => {
-  it("is listed by a new leader with the lag that it last reported", async () => {
+describe("a member that was down", () => {
+  it("appears in a new leader's member list with its last known replication lag", async () => {
     const members = await formed();
     await write(members, 30, 0);
     await members.pass(2000);
@@ -677,7 +677,7 @@ describe("a member that was away", () => {
     expect(away?.lagEntriesCount).toBeLessThan(5);
   });
 
-  it("is found by the new leader if all other members were replaced meanwhile", async () => {
+  it("catches up after its restart, even if all other members were replaced", async () => {
     const members = await formed();
     const away = members.others(await members.leader())[0] ?? 0;
     const others = members.others(away);

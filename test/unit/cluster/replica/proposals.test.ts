@@ -117,7 +117,7 @@ const other = (epoch: number): KnownLeader => ({ epoch, isSelf: false });
 const self = (epoch: number): KnownLeader => ({ epoch, isSelf: true });
 
 describe("a proposal", () => {
-  it("waits for a leader, is sent once, and completes when it is applied", async () => {
+  it("that is made without a leader is sent exactly once when a leader is known", async () => {
     const { host, outcome } = await start(undefined);
     expect(host.forwards).toEqual([]);
     await host.lead(other(3));
@@ -159,8 +159,8 @@ describe("a proposal", () => {
   });
 });
 
-describe("a proposal whose leader is lost", () => {
-  it("is resent only after the new leader's first entry (old leader accepted it)", async () => {
+describe("a proposal that loses contact with the leader", () => {
+  it("is, if accepted, resent only after a new leader's first entry is applied", async () => {
     const { host, outcome } = await start(other(3));
     host.last.answer(taken);
     await host.lead(undefined);
@@ -187,7 +187,7 @@ describe("a proposal whose leader is lost", () => {
     expect(host.forwards).toHaveLength(1);
   });
 
-  it("is resent to the same leader with the same tag if the answer was lost", async () => {
+  it("is resent with the same deduplication tag if only the reply was lost", async () => {
     const { host, outcome } = await start(other(3));
     host.last.lose();
     await host.pass(proposalRetryMs + 5);
@@ -200,7 +200,7 @@ describe("a proposal whose leader is lost", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("is resent only after the new leader's first entry (old leader did not reply)", async () => {
+  it("is, if unanswered, resent only after a new leader's first entry is applied", async () => {
     const { host, outcome } = await start(other(3));
     host.last.lose();
     await host.lead(other(4));
@@ -216,7 +216,7 @@ describe("a proposal whose leader is lost", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("fails with leader_lost if an answer was lost and the retries are rejected", async () => {
+  it("fails with leader_lost if one reply is lost and all retries are rejected", async () => {
     const { host, outcome } = await start(other(3), { deadlineMs: 1000 });
     host.last.lose();
     await host.pass(proposalRetryMs + 5);
@@ -235,7 +235,7 @@ describe("a proposal whose leader is lost", () => {
     expect(await outcome).toBe("leader_lost");
   });
 
-  it("is not failed by an installed snapshot if it was never sent", async () => {
+  it("survives a snapshot installation if it has not been sent yet", async () => {
     const { host, outcome } = await start(undefined);
     host.proposals.onSnapshotInstalled();
     await host.lead(self(4));
@@ -276,7 +276,7 @@ describe("a proposal with a deadline", () => {
     expect(await outcome).toMatchObject({ version: 5 });
   });
 
-  it("fails with no_leader if the next leader's log shows that it was lost", async () => {
+  it("fails with no_leader if a later leader's log does not contain it", async () => {
     const { host, outcome } = await start(other(3), { deadlineMs: 100 });
     host.last.answer(taken);
     await host.lead(undefined);
@@ -292,18 +292,18 @@ describe("a proposal with a deadline", () => {
   });
 });
 
-describe("a proposal that is bound to one leader epoch", () => {
+describe("a proposal that is valid only for one leadership term of its member", () => {
   it.each<[string, KnownLeader | undefined]>([
     ["there is no leader", undefined],
     ["another member is the leader", other(3)],
-    ["this member is the leader in a later epoch", self(4)],
+    ["that member leads in a later term", self(4)],
   ])("is refused at once when %s", async (_, target) => {
     const { host, outcome } = await start(target, { epoch: 3 });
     expect(await outcome).toBe("not_leader");
     expect([...host.forwards, ...host.appends]).toEqual([]);
   });
 
-  it("is not forwarded to the next leader after this member loses leadership", async () => {
+  it("is not forwarded to the next leader", async () => {
     const { host, outcome } = await start(self(3), { epoch: 3 });
     expect(host.appends).toHaveLength(1);
     await host.lead(other(4));
@@ -314,7 +314,7 @@ describe("a proposal that is bound to one leader epoch", () => {
 });
 
 describe("pending proposals", () => {
-  it("are limited in number, and all of them end when the member stops", async () => {
+  it("all fail when their member stops, even if the proposal queue is full", async () => {
     const host = new Host();
     const ask = (): Promise<string> =>
       host.proposals.propose(new Uint8Array(), { deadlineMs: undefined, origin: "t" }).then(

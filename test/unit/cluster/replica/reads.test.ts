@@ -41,8 +41,8 @@ function harness(): {
   };
 }
 
-describe("ReadIndex rounds", () => {
-  it("reads that wait when a round starts share that round, but later reads do not", () => {
+describe("linearizable reads", () => {
+  it("share a ReadIndex request only if they arrived before it was sent", () => {
     const { reads, asked, done, ask } = harness();
     ask("a");
     ask("b");
@@ -57,7 +57,7 @@ describe("ReadIndex rounds", () => {
     expect(reads.waitingCount).toBe(0);
   });
 
-  it("a read completes only after this member has applied the confirmed position", () => {
+  it("complete only after the member has applied the log up to the read index", () => {
     const { reads, state, done, ask } = harness();
     ask("a");
     reads.startRound();
@@ -69,7 +69,7 @@ describe("ReadIndex rounds", () => {
     expect(done).toEqual(["a"]);
   });
 
-  it("a read waits while there is no leader, and is sent once there is one", () => {
+  it("send no ReadIndex request until there is a leader", () => {
     const { reads, asked, state, ask } = harness();
     state.hasLeader = false;
     ask("a");
@@ -80,7 +80,7 @@ describe("ReadIndex rounds", () => {
     expect(asked).toHaveLength(1);
   });
 
-  it("a duplicate or unknown response is ignored", () => {
+  it("ignore a duplicate or unknown ReadIndex response", () => {
     const { reads, done, ask } = harness();
     ask("a");
     reads.startRound();
@@ -91,7 +91,7 @@ describe("ReadIndex rounds", () => {
     expect(done).toEqual(["a"]);
   });
 
-  it("a lost answer is requested again, and the first answer to arrive counts", () => {
+  it("resend a ReadIndex request that gets no response in time", () => {
     const { reads, clock, asked, done, ask } = harness();
     ask("a");
     reads.startRound();
@@ -107,7 +107,7 @@ describe("ReadIndex rounds", () => {
     expect(done).toEqual(["a"]);
   });
 
-  it("a read completes over a link that is slower than the retry interval", () => {
+  it("complete even if the network round trip takes longer than the retry interval", () => {
     const { reads, clock, asked, done, ask } = harness();
     ask("a");
     reads.startRound();
@@ -127,7 +127,7 @@ describe("ReadIndex rounds", () => {
     expect(done).toEqual(["a"]);
   });
 
-  it("a leader change resends all open rounds at once", () => {
+  it("resend unanswered ReadIndex requests at once after a leader change", () => {
     const { reads, asked, ask } = harness();
     ask("a");
     reads.startRound();
@@ -135,7 +135,7 @@ describe("ReadIndex rounds", () => {
     expect(asked).toEqual([100, 100]);
   });
 
-  it("an overdue round is resent only when there is a leader again", () => {
+  it("do not resend a timed-out ReadIndex request while there is no leader", () => {
     const { reads, clock, asked, state, ask } = harness();
     ask("a");
     reads.startRound();
@@ -148,7 +148,7 @@ describe("ReadIndex rounds", () => {
     expect(asked).toEqual([100, 100]);
   });
 
-  it("reads that arrive during a round share the next one", () => {
+  it("that arrive while a ReadIndex request is in flight share the next request", () => {
     const { reads, clock, asked, done, ask } = harness();
     ask("first");
     reads.startRound();
@@ -169,7 +169,7 @@ describe("ReadIndex rounds", () => {
     expect(asked).toEqual([100, 101, 102, 103]);
   });
 
-  it("the number of open rounds is limited", () => {
+  it("keep only a limited number of ReadIndex requests in flight", () => {
     const { reads, clock, asked, ask } = harness();
     for (let n = 0; n < readRoundsMax + 3; n += 1) {
       ask(String(n));
@@ -181,10 +181,10 @@ describe("ReadIndex rounds", () => {
   });
 
   it.each([
-    ["the round to start", "queued"],
+    ["their ReadIndex request to be sent", "queued"],
     ["the leader's response", "asked"],
     ["entries to be applied", "applying"],
-  ])("a read is dropped if it is cancelled while it waits for %s", (_, at) => {
+  ])("are dropped if they are cancelled while they wait for %s", (_, at) => {
     const { reads, done, ask } = harness();
     const giveUp = ask("gone");
     ask("stays");
@@ -200,7 +200,7 @@ describe("ReadIndex rounds", () => {
     expect(reads.waitingCount).toBe(0);
   });
 
-  it("reads that are cancelled before this member catches up retain no memory", () => {
+  it("leak no memory if they are cancelled before the member reaches the read index", () => {
     const { reads, state, ask } = harness();
     for (let n = 0; n < 100; n += 1) {
       const giveUp = ask("gone");

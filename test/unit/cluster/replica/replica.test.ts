@@ -12,8 +12,8 @@ afterEach(async () => {
   cluster = undefined;
 });
 
-describe("the membership that is durable in the log", () => {
-  it("is held in memory without a reference to the full cluster state", async () => {
+describe("a member's in-memory record of the committed membership", () => {
+  it("holds no reference to the full cluster state", async () => {
     const members = await SimCluster.formed({ size: 1 });
     cluster = members;
     const call = { origin: "test", budgetMs: 8000 };

@@ -12,7 +12,7 @@ function timed(): { timer: WriteTimer; stages: string[]; wait: (ms: number) => v
   return { timer, stages, wait: (ms) => (nowMs += ms) };
 }
 
-it("the write timer measures log, commit and apply time of one write per interval", () => {
+it("write latency metrics sample the log, commit and apply time of one write per interval", () => {
   const { timer, stages, wait } = timed();
   timer.onLogged(7, 100);
   wait(4);
@@ -34,7 +34,7 @@ it("the write timer measures log, commit and apply time of one write per interva
   expect(stages).toHaveLength(4);
 });
 
-it("the write timer drops its sample if a snapshot covers the sampled write", () => {
+it("write latency metrics discard a sampled write that is applied as part of a snapshot", () => {
   const { timer, stages, wait } = timed();
   timer.onLogged(7, 100);
   timer.onApplied(500);
