@@ -40,11 +40,11 @@ function reportedSkips(part: string): string[] {
 
 const always = ["needs Helm: there is no helm", "is silent: no reason given"];
 
-it("lists skipped tests, except for optional ones and slow scenarios", () => {
+it("the CI report of skipped tests omits tests that are marked as optional or slow", () => {
   expect(reportedSkips("all")).toEqual(always);
 });
 
-it("also lists skipped slow scenarios if TEST_PART is 'long'", () => {
+it("the CI report of skipped tests includes slow tests in a long run (TEST_PART=long)", () => {
   const slow = ["is slow: no reason given", "a slow group > has a test: no reason given"];
   expect(reportedSkips("long")).toEqual([...always, ...slow]);
 });

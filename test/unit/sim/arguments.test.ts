@@ -21,7 +21,7 @@ describe("the simulator's command line", () => {
     });
   });
 
-  it("parses --seed, and the numbers and ranges of --drop", () => {
+  it("parses the options `--seed 7 --drop 3,7-9` into a seed and a set of numbers", () => {
     const parsed = parseArguments(["--seed", "7", "--drop", "3,7-9"]);
     expect(parsed).toMatchObject({ seed: 7, dropped: new Set([3, 7, 8, 9]) });
   });
@@ -92,7 +92,7 @@ describe("the simulator's option --from random", () => {
   });
 });
 
-describe("the simulator's option --drop", () => {
+describe("the simulator's option --drop (numbers of the faults and requests to omit)", () => {
   it.each([
     { label: "an empty list", numbers: [], text: "" },
     { label: "a single number", numbers: [4], text: "4" },

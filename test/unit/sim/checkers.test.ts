@@ -129,20 +129,20 @@ describe("the simulator's Raft checker", () => {
     expect(found()).toBeUndefined();
   });
 
-  it("detects two different entries with the same position and term", () => {
+  it("detects two different entries with the same log index and term", () => {
     append(0, 1, [create], true);
     append(1, 1, [entryOf(1, 1, indexCreate("books"), 2)], true);
     expect(found()).toBe("log matching");
   });
 
-  it("detects two members that commit different entries at the same position", () => {
+  it("detects two members that commit different entries at the same log index", () => {
     commitFirst();
     append(2, 1, [entryOf(1, 2, indexCreate("books"), 2)], true);
     raft.check(2, statusOf(2, { term: 2, commitLogIndex: 1 }));
     expect(found()).toBe("committed never changes");
   });
 
-  it("detects a member whose state hash differs from the reference", () => {
+  it("detects a member whose state hash differs from a replay of the committed log", () => {
     commitFirst();
     const stateHash = "0".repeat(32);
     raft.check(1, statusOf(1, { commitLogIndex: 1, appliedLogIndex: 1, stateHash }));
@@ -176,7 +176,7 @@ describe("the simulator's Raft checker", () => {
     expect(found()).toBe("promise before disk");
   });
 
-  it("detects a follower that acknowledges a replacement entry before it is on disk", () => {
+  it("detects a follower that acknowledges an overwritten entry before it is on disk", () => {
     const acknowledged: Message = {
       kind: "appendResponse",
       from: 12,
@@ -214,7 +214,7 @@ describe("the simulator's Raft checker", () => {
     expect(found()).toBe("promise before disk");
   });
 
-  it("detects a second vote in a term", () => {
+  it("detects a member that votes for two candidates in one term", () => {
     const vote: Message = { kind: "voteResponse", from: 12, to: 11, term: 1, reject: false };
     append(1, 1, [], true);
     raft.onSent(1, [vote]);
@@ -226,7 +226,7 @@ describe("the simulator's Raft checker", () => {
   });
 });
 
-describe("the simulator's index checker", () => {
+describe("the simulator's checker of index creations and deletions", () => {
   const logs = indexCreate("logs");
   const done: CommandResult = { ok: true, indexUuid: "u".repeat(22), items: [] };
   let catalogue: CatalogueChecker;
@@ -294,7 +294,7 @@ describe("the simulator's checker of client responses", () => {
     expect(found()).toBe("once only");
   });
 
-  it("detects a read that is older than an earlier response", () => {
+  it("detects a stale read that misses an already acknowledged write", () => {
     const before = reference.state;
     commitFirst();
     acknowledge(1);
@@ -304,14 +304,14 @@ describe("the simulator's checker of client responses", () => {
     expect(found()).toBe("linearizable");
   });
 
-  it("detects a rejected request that is committed", () => {
+  it("detects a request that is committed although the client received a rejection", () => {
     clients.failed(1, "no_leader");
     commitFirst();
     clients.finish();
     expect(found()).toBe("nothing was proposed");
   });
 
-  it("accepts a committed request whose outcome was unknown", () => {
+  it("accepts a committed request whose client received an unknown outcome", () => {
     clients.failed(1, "leader_lost");
     commitFirst();
     clients.finish();

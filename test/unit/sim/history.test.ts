@@ -61,7 +61,7 @@ describe("the simulator's linearizability checker", () => {
     expect(site.findings.first?.checker).toBe("nothing was proposed");
   });
 
-  it("accepts a lost write only after a call of allowLoss()", () => {
+  it("accepts a lost write only if the scenario has explicitly allowed that loss", () => {
     const { site, raft, a, b } = setUp();
     site.history.onAnswer(raft, site.history.begin(), stateWith(a, b), b);
     site.allowLoss("test", stateWith(a));
@@ -72,7 +72,7 @@ describe("the simulator's linearizability checker", () => {
   });
 });
 
-describe("the simulator's checker of moves from Raft to Kubernetes", () => {
+describe("the simulator's checker of migrations from Raft to Kubernetes storage", () => {
   type Sent = readonly [MoveCall["command"], MoveCall["outcome"]];
 
   /** Sends the commands to Raft masters, one after the other. */
@@ -92,29 +92,29 @@ describe("the simulator's checker of moves from Raft to Kubernetes", () => {
   const cancel: Sent = ["cancel", "confirmed"];
 
   it.each<[string, string, Sent[], string | undefined]>([
-    ["rejects", "a cancelled move", [move, cancel], "cancellation is final"],
+    ["rejects", "a cancelled migration", [move, cancel], "cancellation is final"],
     [
       "rejects",
-      "a cancellation and a rejected move",
+      "a cancellation and a rejected migration",
       [cancel, ["move", "rejected"]],
       "cancellation is final",
     ],
     [
       "rejects",
-      "a timed-out move and a cancellation",
+      "a timed-out migration is cancelled",
       [["move", "unknown"], cancel],
       "cancellation is final",
     ],
-    ["accepts", "a cancellation and a new move", [cancel, move], undefined],
-    ["accepts", "a cancellation with an unknown outcome", [move, ["cancel", "unknown"]], undefined],
-  ])("%s a write in Kubernetes mode after %s", async (_verb, _when, commands, checker) => {
+    ["accepts", "a cancelled migration is restarted", [cancel, move], undefined],
+    ["accepts", "a cancellation that may have failed", [move, ["cancel", "unknown"]], undefined],
+  ])("%s a write to Kubernetes after %s", async (_verb, _when, commands, checker) => {
     const { site } = await after(...commands);
     const write = { master: masterOn(site, "kubernetes"), sentMs: site.world.nowMs, version: 9 };
     for (const listener of site.clients.onAcknowledged) listener(write);
     expect(site.findings.first?.checker).toBe(checker);
   });
 
-  it("requires an accepted move to finish, unless it may have been cancelled", async () => {
+  it("requires a started migration to finish, unless it may have been cancelled", async () => {
     expect((await after(move)).checker.isMoveDue).toBe(true);
     expect((await after(move, ["cancel", "rejected"])).checker.isMoveDue).toBe(true);
     expect((await after(move, ["cancel", "unknown"])).checker.isMoveDue).toBe(false);

@@ -5,15 +5,15 @@ import { describe, expect, it } from "vitest";
 import { allMutants } from "../../sim/mutants/all-mutants.js";
 import { mutate, sourceOf } from "../../sim/mutants/mutant.js";
 
-describe("mutation testing", () => {
-  it("has a unique name for each mutant", () => {
+describe("mutation testing of the simulator", () => {
+  it("gives each deliberate bug a unique name", () => {
     const names = allMutants.map(({ name }) => name);
     expect(new Set(names).size).toBe(names.length);
     expect(names.length).toBeGreaterThanOrEqual(32);
   });
 
   it.each(allMutants.map((mutant) => [mutant.name, mutant] as const))(
-    "can inject a deliberate bug into the current source code (bug ID: %s)",
+    "the patch for a deliberate bug applies to the current source code (patch name: %s)",
     (_, mutant) => {
       const source = sourceOf(mutant);
       const mutated = mutate(mutant, source);
@@ -22,14 +22,14 @@ describe("mutation testing", () => {
     },
   );
 
-  it("reports a mutant whose pattern is not found in the source", () => {
+  it("reports an error if the code that a deliberate bug replaces does not exist", () => {
     const [mutant] = allMutants;
     if (mutant === undefined) throw new Error("there are mutants");
     const problem = `${mutant.name}: found 0 times in src/${mutant.file}`;
     expect(mutate(mutant, "")).toEqual({ problem });
   });
 
-  it("applies a mutant only if the simulator runs with --mutant", () => {
+  it("injects a deliberate bug only if the simulator runs with --mutant", () => {
     const runWith = (mutant: readonly string[]): string => {
       const args = ["--worker", "--from", "1", "--seeds", "1", ...mutant];
       const program = ["--import", "./test/support/ts-imports.mjs", "test/sim/main.ts", ...args];

@@ -26,7 +26,7 @@ describe("the simulator", () => {
   );
 
   it.each(["move", "disaster"] as const)(
-    "moves the cluster from Raft to Kubernetes and back in runs with --mode %s",
+    "covers migrations of the cluster state between Raft and Kubernetes storage (--mode %s)",
     async (name) => {
       const seen = new Set<string>();
       for (const seed of [1, 2, 3, 5, 6, 8]) {
@@ -40,7 +40,7 @@ describe("the simulator", () => {
     60_000,
   );
 
-  it("changes the masters' backend and count in runs with --mode chart", async () => {
+  it("covers Helm upgrades that change the masters' storage backend and count", async () => {
     const seen = new Set<string>();
     for (const seed of [1, 2, 3, 4]) {
       const { violation, counts } = await modes.chart.simulate(seed, new Set());
@@ -51,11 +51,11 @@ describe("the simulator", () => {
     for (const verb of ["adding", "removing"]) expect(seen).toContain(`Job: ${verb} the member`);
   }, 60_000);
 
-  it("finds no violation if a failed replica is created late (seed 410126569)", async () => {
+  it("finds no violation if a node creates a failed replica late (seed 410126569)", async () => {
     expect((await modes.raft.simulate(410126569, new Set())).violation).toBeUndefined();
   }, 60_000);
 
-  it("finds no violation if a cancelled replica is created late (seed 424)", async () => {
+  it("finds no violation if a node creates a cancelled replica late (seed 424)", async () => {
     expect((await modes.raft.simulate(424, new Set())).violation).toBeUndefined();
   });
 
@@ -63,9 +63,9 @@ describe("the simulator", () => {
     ["a node creates a shard copy after the index was deleted", "raft", 435269507],
     ["a re-registered node creates a shard copy that has already failed", "raft", 435269292],
     ["a leader is re-elected between two checks for lost masters", "lost-masters", 51180654],
-    ["a lagging master rewrites the log right after an etcd restore", "disaster", 142826166],
-    ["a lagging master rewrites the log right after its deletion", "disaster", 142826252],
-    ["a new log without a snapshot replaces a full Kubernetes log", "move", 471230514],
+    ["a lagging master rewrites the Kubernetes log after an etcd restore", "disaster", 142826166],
+    ["a lagging master recreates a log that was deleted from Kubernetes", "disaster", 142826252],
+    ["a migration to Kubernetes crashes after overwriting an old log there", "move", 471230514],
   ] as const)(
     "finds no violation if %s (--mode %s --seed %i)",
     async (_, name, seed) => {
@@ -80,7 +80,7 @@ describe("the simulator", () => {
     expect(violation).toBeUndefined();
   });
 
-  it("produces a different trace if the seed changes or some faults are omitted", async () => {
+  it("produces a different event trace if the seed changes or faults are omitted", async () => {
     const all = await runSeed(1, { dropped: new Set(), isTwice: false });
     const other = await runSeed(2, { dropped: new Set(), isTwice: false });
     const some = await runSeed(1, { dropped: new Set([1, 2, 3]), isTwice: false });

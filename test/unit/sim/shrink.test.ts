@@ -20,7 +20,7 @@ function failing(needed: readonly number[]): {
   return oracle;
 }
 
-describe("shrinking a failing simulation", () => {
+describe("minimizing the steps of a failing simulation", () => {
   it.each([
     { label: "no steps", needed: [] },
     { label: "one step", needed: [57] },
@@ -31,7 +31,7 @@ describe("shrinking a failing simulation", () => {
     expect(await reduce(hundred, 1000, fails)).toEqual(needed);
   });
 
-  it("returns a smaller plan that still fails if the attempts run out", async () => {
+  it("returns a shorter, still failing list of steps if it reaches its attempt limit", async () => {
     const needed = [2, 40, 77];
     const oracle = failing(needed);
     const kept = await reduce(hundred, 8, oracle.fails);

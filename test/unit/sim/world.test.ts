@@ -49,7 +49,7 @@ describe("the simulator's event loop", () => {
     expect(seen).toEqual(["settled", "next"]);
   });
 
-  it("runs nothing that was cancelled, and nothing after it was stopped", async () => {
+  it("skips cancelled events, and all events after the loop is stopped", async () => {
     const world = new World();
     const seen: number[] = [];
     const cancelled = world.after(1, () => seen.push(1));
@@ -63,7 +63,7 @@ describe("the simulator's event loop", () => {
     expect(world.nowMs).toBe(2);
   });
 
-  it("has the same trace for the same events, but not for different events", async () => {
+  it("computes the same trace hash for two runs only if their events are the same", async () => {
     const traceOf = async (delaysMs: readonly number[]): Promise<string> => {
       const world = new World();
       for (const delayMs of delaysMs) world.after(delayMs, () => undefined);
@@ -110,7 +110,7 @@ describe("a simulated process", () => {
     expect(seen).toEqual([]);
   });
 
-  it("has a clock that can run at another speed", async () => {
+  it("has a clock that can run faster than the simulation's global time", async () => {
     const world = new World();
     const loop = loopIn(world, 2);
     let firedMs = 0;
@@ -146,7 +146,7 @@ describe("the simulator's guard against nondeterminism", () => {
     expect(touch()).toBeDefined();
   });
 
-  it("includes the error from a blocked timer's callback in its report", async () => {
+  it("reports a forbidden real timer with the error that its callback throws", async () => {
     const touched: string[] = [];
     await isolated(
       async () => {

@@ -4,7 +4,7 @@ import { messages } from "../../../src/net/protocol/load.js";
 import { ClusterView } from "../../../src/node-library/routing/cluster-view.js";
 import { Mappings } from "../../../src/sqlite-node/cluster/mappings.js";
 
-it("refetches a cached mapping when it changes, and serves it while masters are down", async () => {
+it("a data node serves the latest cached index mapping while masters are down", async () => {
   const view = new ClusterView();
   const fetched: string[] = [];
   let version = 0;

@@ -7,7 +7,7 @@ import { readRoutes } from "../../../src/sqlite-node/http/read-routes.js";
 import type { RouteDeps, RouteRequest } from "../../../src/sqlite-node/http/route.js";
 import { multiGetPartCount } from "../../../src/sqlite-node/limits.js";
 
-it("_mget waits only once for an unavailable shard, and reads the other shards", async () => {
+it("_mget waits for an unavailable shard once per request, not once per batch of IDs", async () => {
   const index = { name: "books", uuid: "u", shardsCount: 3 };
   const isLost = (id: string): boolean => shardOf(id, index.shardsCount) === 1;
   let waitsCount = 0;

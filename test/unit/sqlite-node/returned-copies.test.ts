@@ -26,14 +26,14 @@ function copiesIn(scene: Scene): ReturnedCopies {
 
 it.each<[string, Scene]>([
   ["is already active", { activeIds: ["n1"] }],
-  ["was rebuilt elsewhere", { activeIds: ["n2", "n3"] }],
+  ["was rebuilt on another node", { activeIds: ["n2", "n3"] }],
   ["has no active copy to recover from", { activeIds: [] }],
   ["belongs to a deleted index of the same name", { activeIds: ["n2"], uuid: "later" }],
-])("a restarted node becomes ready without waiting for a copy that %s", async (_title, scene) => {
+])("a restarted node is ready at once if its local shard copy %s", async (_title, scene) => {
   expect(await copiesIn(scene).whyNotBack()).toBeUndefined();
 });
 
-it("a restarted node is ready once it is healthy with active copies, and stays ready", async () => {
+it("a restarted node is ready for good once it is healthy and its shards are active", async () => {
   const scene: Scene = { activeIds: ["n1", "n2"], isHealthy: false };
   const copies = copiesIn(scene);
   expect(await copies.whyNotBack()).toContain("healthy");

@@ -19,8 +19,8 @@ function begin(): StateFixture {
   return cluster;
 }
 
-describe("index.adopt (imports a dangling index)", () => {
-  it("keeps the index metadata, and reserves each primary for the node with its files", () => {
+describe("importing a dangling index", () => {
+  it("reserves each primary for the node that has the shard's files", () => {
     const cluster = begin();
     const { indexUuid } = cluster.ok(indexAdopt("logs", ["g2", "g1"], { state: "closed" }));
     expect(indexUuid).toBe("uuid-logs");
@@ -34,7 +34,7 @@ describe("index.adopt (imports a dangling index)", () => {
     expect(cluster.copies("logs", 1)).toEqual(["0 primary UNASSIGNED g1 index_adopted"]);
   });
 
-  it("lets a primary restart from its files in a higher term, but never as an empty copy", () => {
+  it("lets a primary start only from its existing files, never as an empty copy", () => {
     const cluster = begin();
     const shards = [{ nodeId: "n1", allocationId: "a", primaryTerm: 7 }];
     cluster.ok(indexAdopt("logs", ["n1"], { shards }));
@@ -49,7 +49,7 @@ describe("index.adopt (imports a dangling index)", () => {
     expect(cluster.shard("logs").primaryTerm).toBe(8);
   });
 
-  it("accepts a primary on an offline node, and creates the replicas unassigned", () => {
+  it("succeeds even if the node with the primary's files is offline", () => {
     const cluster = begin();
     cluster.ok(nodeOffline("g1"));
     const settings = indexSettings({ numberOfReplicas: 1 });
@@ -60,7 +60,7 @@ describe("index.adopt (imports a dangling index)", () => {
     ]);
   });
 
-  it("rejects a name or UUID in use, an unsuitable node, and a wrong number of locations", () => {
+  it("fails for a used name or UUID, an unknown or non-data node, or a wrong shard count", () => {
     const cluster = begin();
     cluster.ok(indexCreate("books"));
     const { uuid } = cluster.index("books");

@@ -15,8 +15,8 @@ function withIndices(...names: readonly string[]): StateFixture {
 
 const filter = '{"term":{"user":"ann"}}';
 
-describe("aliases", () => {
-  it("are stored with their filter and options, and can be removed", () => {
+describe("index aliases", () => {
+  it("keep their filter, routing and flags in the cluster state until they are removed", () => {
     const cluster = withIndices("a", "b");
     const options = {
       indexRouting: "1",
@@ -40,7 +40,7 @@ describe("aliases", () => {
     expect(cluster.index("a").aliasOptions).toBeUndefined();
   });
 
-  it("can be set with options at index creation, but not as a second write index", () => {
+  it("cannot get a second write index through the creation of an index", () => {
     const cluster = withIndices("a");
     cluster.ok(indexAliases(aliasAdd("a", "w", { isWriteIndex: true })));
     const create = (isWriteIndex: boolean): ReturnType<typeof indexCreate> =>
@@ -125,7 +125,7 @@ describe("aliases", () => {
       ...(["invalid_argument", "must be the same on all its indices"] as const),
     ],
     ["too many aliases", many, "limit_exceeded", "5001 aliases"],
-    ["filters that are too long in total", long, "limit_exceeded", "use shorter filters"],
+    ["filters above the total size limit", long, "limit_exceeded", "use shorter filters"],
     ["no actions", [], "invalid_argument", "name at least one"],
     ["an invalid alias name", [aliasAdd("a", "x,y")], "invalid_argument", "must not contain [,]"],
     [
@@ -133,7 +133,7 @@ describe("aliases", () => {
       [aliasAdd("a", "x", { indexRouting: "" })],
       ...(["invalid_argument", "index routing must not be empty"] as const),
     ],
-  ])("rejects the whole request if it contains %s", (_, actions, code, text) => {
+  ])("are all left unchanged if an update request contains %s", (_, actions, code, text) => {
     const cluster = withIndices("a", "b");
     const command = indexAliases(
       ...(actions.length === 0 ? [] : [aliasAdd("b", "fine")]),
@@ -145,7 +145,7 @@ describe("aliases", () => {
     expect(indexNamesOfAlias(state, "fine")).toEqual([]);
   });
 
-  it("a hidden alias cannot be added to another index as a visible alias", () => {
+  it("cannot be hidden on one index and visible on another", () => {
     const cluster = withIndices("a", "b");
     cluster.ok(indexAliases(aliasAdd("a", "x", { isHidden: true })));
     cluster.rejects(indexAliases(aliasAdd("b", "x")), "invalid_argument");

@@ -51,7 +51,7 @@ function randomState(random: Random): ClusterState {
   return { ...cluster.state, tombstones: PersistentMap.from(graves) };
 }
 
-it("the allocation checks for a new index match a brute-force check on random clusters", () => {
+it("the predicted eligible nodes for a new index match a full scan of random clusters", () => {
   const seen = { refused: 0, warned: 0, hopeless: 0 };
   for (let seed = 1; seed <= 400; seed += 1) {
     const random = createRandom(seed);
@@ -112,7 +112,7 @@ it.each([
       custom: { "index.routing.allocation.include._tier_preference": "warm,cold,hot" },
     },
   ],
-])("a new index uses the first tier in its %s that has a healthy node", (_label, tiers) => {
+])("a new index uses the first storage tier in %s with a healthy node", (_label, tiers) => {
   const cluster = new PlannedCluster();
   cluster.addNode("n1", { tier: "warm", status: "offline" });
   cluster.addNode("n2", { tier: "cold" });

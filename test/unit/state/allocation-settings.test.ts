@@ -186,7 +186,7 @@ const indexRows: readonly Row<IndexField>[] = [
   },
 ];
 
-describe("cluster allocation settings", () => {
+describe("the parser of cluster-level allocation settings", () => {
   const titled = clusterRows.map((row) => [row.key, row.field, row] as const);
   it.each(titled)("validates %s, and parses it into %s", (key, field, row) => {
     const { byDefault, good, bad, allowed } = row;
@@ -241,13 +241,13 @@ describe("cluster allocation settings", () => {
     expect(allocationSettings(settings)).toBe(allocationSettings(settings));
   });
 
-  it("reports no error for settings that it does not define", () => {
+  it("ignores settings that it does not know", () => {
     for (const key of ["cluster.max_shards_per_node", "a", "__proto__x", `${a}.balance.index`]) {
       expect(clusterSettingProblem(key, "anything")).toBeUndefined();
     }
   });
 
-  it("accepts null to remove a setting, even if the name is invalid", () => {
+  it("accepts null to remove a setting, even if the setting's name is invalid", () => {
     const changes = { [`${a}.enable`]: null, [`${a}.include._x`]: null };
     expect(validateCommand({ kind: "cluster.settings", changes })).toBeUndefined();
   });
@@ -274,7 +274,7 @@ describe("disk watermarks", () => {
     cluster.ok(set({ low: null, high: null, flood_stage: null }));
   });
 
-  it("cannot mix ratios and byte sizes, and byte sizes must satisfy low >= high >= flood", () => {
+  it("in bytes of free space must all be in bytes, with low >= high >= flood stage", () => {
     const cluster = StateFixture.withNodes(1);
     const { message } = cluster.rejects(set({ low: "10gb" }), "invalid_argument");
     expect(message).toContain("mix used and free space; use the same kind for all three");
@@ -323,7 +323,7 @@ describe("allocation filters", () => {
     }
   });
 
-  it("reject an unknown built-in attribute", () => {
+  it("reject an unknown node attribute that starts with an underscore, such as _zone", () => {
     const text =
       "names an unknown node attribute; use one of [_name, _id, _ip, _host, _tier, _host_ip, _publish_ip]";
     expect(clusterSettingProblem(`${a}.include._zone`, "x")).toContain(text);
@@ -339,7 +339,7 @@ describe("allocation filters", () => {
   });
 });
 
-describe("index allocation settings", () => {
+describe("the parser of index-level allocation settings", () => {
   const read = (custom: Record<string, string>): ReturnType<typeof indexAllocationSettings> =>
     indexAllocationSettings(indexSettings({ custom }));
 
@@ -363,7 +363,7 @@ describe("index allocation settings", () => {
     }
   });
 
-  it("reads the tiers from _tier_preference or tiering.default_tier, and names the source", () => {
+  it("takes the storage tiers from _tier_preference if set, else from tiering.default_tier", () => {
     expect(read({}).tiersSetting).toBe("tiering.default_tier");
     const key = `${i}.include._tier_preference`;
     expect(read({ [key]: "warm" }).tiersSetting).toBe(key);
@@ -378,7 +378,7 @@ describe("index allocation settings", () => {
     expect(indexAllocationSettings(settings)).toBe(indexAllocationSettings(settings));
   });
 
-  it("reports no error for settings that it does not define", () => {
+  it("ignores settings that it does not know", () => {
     for (const key of ["index.codec", "index.routing_path", "constructor", "toString"]) {
       expect(indexSettingProblem(key, "anything")).toBeUndefined();
     }
@@ -403,7 +403,7 @@ describe("index.unassigned.node_left.delayed_timeout", () => {
     expect(Object.keys(cluster.index("logs").settings.custom)).toEqual(["other"]);
   });
 
-  it("can be changed, and reset with null, through index.settings", () => {
+  it("can be changed on an existing index, and reset to its default with null", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     const patch = (value: string | null): Command => ({

@@ -24,15 +24,15 @@ function upgraded(): StateFixture {
   return cluster;
 }
 
-describe("cluster.backedUp", () => {
-  it("records a backup with its state version and the time of the report", () => {
+describe("the command that records a completed backup in the cluster state", () => {
+  it("stores the backed-up state version and the current time", () => {
     const cluster = upgraded();
     cluster.ok(backedUp(1));
     expect(cluster.state.backups).toEqual([{ version: 1, atMs: cluster.nowMs }]);
     expect(cluster.state.version).toBe(2);
   });
 
-  it("records a backup only once if the report is repeated", () => {
+  it("changes nothing if the same backup is recorded twice", () => {
     const cluster = upgraded();
     cluster.ok(backedUp(1));
     cluster.ok(backedUp(2));
@@ -40,7 +40,7 @@ describe("cluster.backedUp", () => {
     cluster.unchanged(backedUp(2));
   });
 
-  it("replaces the oldest backup when the list is full", () => {
+  it("drops the oldest record if the maximum number of backups is recorded", () => {
     const cluster = upgraded();
     const extraCount = 3;
     for (let n = 0; n < limits.backupsCountMax + extraCount; n += 1) {
@@ -60,8 +60,8 @@ describe("cluster.backedUp", () => {
   });
 });
 
-describe("the stored list of backups", () => {
-  it("is encoded as one key-value item, and decoded unchanged", () => {
+describe("the list of backups in the serialized cluster state", () => {
+  it("survives a round trip as a single key-value pair", () => {
     const cluster = upgraded();
     cluster.ok(backedUp(1));
     cluster.ok(backedUp(2));
@@ -86,7 +86,7 @@ describe("the stored list of backups", () => {
     }
   });
 
-  it("has no key-value item until the first backup is recorded", () => {
+  it("is omitted until the first backup is recorded", () => {
     const cluster = new StateFixture();
     cluster.ok({ ...founded, featureVersion: featureVersions.backups - 1 });
     const keys = [...itemsOf(cluster.state)].map(([key]) => key);

@@ -18,8 +18,8 @@ const init = {
   clusterName: "quidditch-cluster",
 } as const;
 
-describe("cluster.init", () => {
-  it("sets the name and UUID once, and rejects a different UUID later", () => {
+describe("the command that initializes a cluster", () => {
+  it("cannot change the cluster's name or UUID once they are set", () => {
     const cluster = new StateFixture();
     cluster.ok(init);
     expect(cluster.state).toMatchObject({
@@ -33,14 +33,14 @@ describe("cluster.init", () => {
   });
 });
 
-describe("cluster.move (between the Raft and Kubernetes backends)", () => {
+describe("migrating the cluster state between Raft and Kubernetes storage", () => {
   const founded = (): StateFixture => {
     const cluster = new StateFixture();
     cluster.ok({ ...init, featureVersion: featureVersionMax });
     return cluster;
   };
 
-  it("rejects writes on the old backend, and accepts them on the target backend", () => {
+  it("makes the target storage the only one that accepts writes", () => {
     const cluster = founded();
     cluster.ok({ kind: "cluster.move", to: "kubernetes" });
     expect(cluster.state).toMatchObject({ version: 2, home: "kubernetes" });
@@ -61,7 +61,7 @@ describe("cluster.move (between the Raft and Kubernetes backends)", () => {
     expect(cluster.state).toEqual({ ...founded().state, version: 5, settingsHistory });
   });
 
-  it("restores the previous state if the cluster moves back to the old backend", () => {
+  it("and back changes only the state version", () => {
     const cluster = founded();
     const before = cluster.state;
     cluster.ok({ kind: "cluster.move", to: "kubernetes" });
@@ -70,7 +70,7 @@ describe("cluster.move (between the Raft and Kubernetes backends)", () => {
     cluster.ok({ kind: "cluster.settings", changes: { a: "1" } });
   });
 
-  it("is rejected before the upgrade is finished, and before cluster.init", () => {
+  it("is rejected during a rolling upgrade, or before the cluster is initialized", () => {
     const old = new StateFixture();
     old.ok(init);
     const { message } = old.rejects({ kind: "cluster.move", to: "kubernetes" }, "wrong_state");
@@ -80,7 +80,7 @@ describe("cluster.move (between the Raft and Kubernetes backends)", () => {
     none.rejects({ kind: "cluster.move", to: "kubernetes" }, "wrong_state");
   });
 
-  it("is not needed if the cluster was created on the Kubernetes backend", () => {
+  it("is not needed if the cluster was created on Kubernetes storage", () => {
     const cluster = new StateFixture();
     cluster.backend = "kubernetes";
     cluster.ok({ ...init, featureVersion: featureVersionMax });
@@ -91,7 +91,7 @@ describe("cluster.move (between the Raft and Kubernetes backends)", () => {
   });
 });
 
-describe("cluster.settings", () => {
+describe("the command that updates cluster settings", () => {
   it("sets, changes and removes settings, with one new state version per command", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.settings", changes: { b: "2", a: "1" } });
@@ -108,7 +108,7 @@ describe("cluster.settings", () => {
     cluster.unchanged({ kind: "cluster.settings", changes: {} });
   });
 
-  it("rejects too many settings, even if they are added by separate commands", () => {
+  it("enforces the limit on the total number of cluster settings across commands", () => {
     const cluster = new StateFixture();
     const many = (prefix: string): Record<string, string> =>
       Object.fromEntries(Array.from({ length: 600 }, (_, n) => [`${prefix}${String(n)}`, "x"]));
@@ -117,9 +117,9 @@ describe("cluster.settings", () => {
   });
 });
 
-describe("feature versions", () => {
+describe("the cluster's feature version (enables new features after an upgrade)", () => {
   it.each([0, 2, 3, 4, 5, featureVersionMax + 1])(
-    "version %i is rejected as unsupported",
+    "cannot be set to the unsupported value %i",
     (featureVersion) => {
       const cluster = new StateFixture();
       const upgrade: Command = { kind: "cluster.upgrade", featureVersion };
@@ -133,12 +133,12 @@ describe("feature versions", () => {
     },
   );
 
-  it("the error for an unreleased feature version names the release to run first", () => {
+  it("is rejected with upgrade advice if it comes from an unreleased build", () => {
     expect(featureVersionProblem(4)).toContain("release 0.2 (5eabc74)");
     expect([1, 6, 7, 8].map(featureVersionProblem)).toEqual(Array(4).fill(undefined));
   });
 
-  it("the feature version starts at the value in cluster.init, and never decreases", () => {
+  it("never decreases", () => {
     const founded = new StateFixture();
     founded.ok({ ...init, featureVersion: featureVersionMax });
     expect(founded.state.featureVersion).toBe(featureVersionMax);
@@ -151,7 +151,7 @@ describe("feature versions", () => {
     expect(upgraded.state.featureVersion).toBe(featureVersionMax);
   });
 
-  it("a command with a feature version above the supported maximum cannot be decoded", () => {
+  it("fails to decode in a command if it is newer than this release supports", () => {
     const featureVersion = featureVersionMax + 1;
     const newer = [
       { kind: "cluster.upgrade", featureVersion },

@@ -97,8 +97,8 @@ const commands: readonly Command[] = [
 const variants: Readonly<Record<string, readonly string[]>> = {
   "node.unregister": ["without a process UUID", "with a process UUID"],
   "index.delete": ["without preconditions", "with preconditions"],
-  "index.settings": ["with an empty patch", "with a full patch"],
-  "index.state": ["to closed", "to open"],
+  "index.settings": ["changing no settings", "changing many settings"],
+  "index.state": ["closing an index", "opening an index"],
 };
 const rows = commands.map((command) => {
   const sameKind = commands.filter(({ kind }) => kind === command.kind);
@@ -106,8 +106,8 @@ const rows = commands.map((command) => {
   return [variant === undefined ? command.kind : `${command.kind} (${variant})`, command] as const;
 });
 
-describe("command codec", () => {
-  it.each(rows)("encodes %s canonically, and decodes it unchanged", (_, command) => {
+describe("the codec of cluster state commands", () => {
+  it.each(rows)("round-trips the command %s, in any key order", (_, command) => {
     const text = encodeCommand(command);
     expect(decodeCommand(text)).toEqual(command);
     const reversed = Object.fromEntries(Object.entries(command).reverse()) as unknown as Command;
@@ -136,7 +136,7 @@ describe("command codec", () => {
     expect(decodeCommand(JSON.stringify({ ...command, more: 1 }))).toBeUndefined();
   });
 
-  it("rejects invalid nested fields", () => {
+  it("rejects a shard assignment command with an invalid nested field", () => {
     const text = encodeCommand(commands[11] as Command);
     const changes: readonly (readonly [string, string])[] = [
       ['"source":"empty"', '"source":"magic"'],
@@ -170,10 +170,10 @@ describe("command codec", () => {
   });
 });
 
-describe("canonicalCommand", () => {
+describe("normalizing a command on the leader", () => {
   const kinds = Object.entries(commandArbitraries) as readonly [string, Arbitrary<Command>][];
 
-  it.each(kinds)("returns the same %s command that followers decode", (_, arbitrary) => {
+  it.each(kinds)("gives the same %s command that followers decode", (_, arbitrary) => {
     fc.assert(
       fc.property(arbitrary, (command) => {
         const { text, canonical } = canonicalCommand(command);

@@ -32,8 +32,8 @@ function waitMs({ state, nowMs }: StateFixture, nodeId = "e1"): number {
   return Math.max(0, primariesAllowedAtMs(state, nodeId) - nowMs);
 }
 
-describe("the delay before primaries may move to a node that has just joined", () => {
-  it("is 35 s after a node joins or restarts, and 0 if the same process registers again", () => {
+describe("the delay before primaries may move to a newly joined node", () => {
+  it("is 35 s, unless the node only registers again without a restart", () => {
     const cluster = called();
     cluster.ok(register());
     expect(waitMs(cluster)).toBe(0);
@@ -58,7 +58,7 @@ describe("the delay before primaries may move to a node that has just joined", (
     }
   });
 
-  it("applies only if a coordination node has called a data node within the last day", () => {
+  it("applies only if a coordinating node was active within the last day", () => {
     const cluster = called();
     call(cluster);
     const { version } = cluster.state;
@@ -71,7 +71,7 @@ describe("the delay before primaries may move to a node that has just joined", (
     expect(waitMs(cluster)).toBe(0);
   });
 
-  it("can be forced on and off with the setting coordination_delays", () => {
+  it("can be forced on or off with a cluster setting", () => {
     const cluster = new StateFixture();
     cluster.upgrade();
     cluster.ok(register());
@@ -83,7 +83,7 @@ describe("the delay before primaries may move to a node that has just joined", (
     expect(waitMs(cluster)).toBe(0);
   });
 
-  it("applies even before `upgrade finish`, but stores no new field", () => {
+  it("applies during a rolling upgrade without changing the format of the cluster state", () => {
     const cluster = new StateFixture();
     configure(cluster, { [setting]: "on" });
     cluster.ok(nodeRegister("n1"));
@@ -103,13 +103,13 @@ describe("the warning that a data node has changed its address", () => {
     return cluster;
   }
 
-  it("has the kind node_address_changed, and names the node", () => {
+  it("names the affected node", () => {
     expect(addressFindings(moved())).toMatchObject([
       { kind: "node_address_changed", subjects: ["e1"] },
     ]);
   });
 
-  it("survives node restarts, and clears once a coordination node calls the new address", () => {
+  it("stays until a coordinating node sends a request to the new address", () => {
     const cluster = moved();
     cluster.ok({ kind: "node.unregister", nodeId: "e1" });
     cluster.ok(register({ bindAddr: "10.0.0.2" }));
@@ -121,7 +121,7 @@ describe("the warning that a data node has changed its address", () => {
     expect(textsOf(cluster)).toEqual([]);
   });
 
-  it("is not cleared by a stale report from before the node re-registered", () => {
+  it("is not cleared by a request that the node received before its latest registration", () => {
     const cluster = moved();
     cluster.ok(register({ bindAddr: "10.0.0.3" }));
     const stale = { epoch: 1, nodeId: "e1", incarnation: 1, ageMs: 0 };
@@ -131,7 +131,7 @@ describe("the warning that a data node has changed its address", () => {
     ]);
   });
 
-  it("clears if a day passes, the old address returns, or coordination_delays is off", () => {
+  it("clears after a day, if the node has its old address again, or if it is disabled", () => {
     const [back, later, off] = [moved(), moved(), moved()];
     back.ok(register());
     configure(later, { [setting]: "on" });

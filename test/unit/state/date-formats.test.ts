@@ -10,7 +10,7 @@ function mappingsWith(format: string): readonly object[] {
   return [{ dynamic_date_formats: [format] }, ...fields.map((d) => ({ properties: { d } }))];
 }
 
-describe("date formats in mappings", () => {
+describe("the validation of date formats in index mappings", () => {
   const rows = recordedDates("date-formats").map(([text = "", result = ""]) => {
     return [JSON.parse(text) as string, result] as const;
   });
@@ -27,7 +27,7 @@ describe("date formats in mappings", () => {
     }
   });
 
-  it("keeps an invalid format that an earlier release stored in a template", () => {
+  it("tolerates an invalid format that an earlier release stored in an index template", () => {
     const mapping = { properties: { d: { type: "date", format: "yyyy-MM-ddd" } } };
     expect(runToEnd(mappingOfTemplate(mapping))).toEqual(mapping);
   });

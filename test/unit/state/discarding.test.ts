@@ -16,8 +16,8 @@ function stray(nodeId: string, shard = 0, allocationId = "stray"): StrayShard {
   return { nodeId, shard, allocationId };
 }
 
-describe("index.discard", () => {
-  it("creates a tombstone for dangling shards whose index is not in the cluster state", () => {
+describe("the command that deletes dangling shards", () => {
+  it("creates an index tombstone if their index is not in the cluster state", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.upgrade();
     cluster.ok(discard("old", "u", stray("n2", 1), stray("n1", 3), stray("n1", 0)));
@@ -33,7 +33,7 @@ describe("index.discard", () => {
     cluster.rejects(indexAdopt("old", ["n1"], { uuid: "u" }), "wrong_state");
   });
 
-  it("marks a dangling copy of an existing index for deletion, and keeps the other copies", () => {
+  it("marks only the dangling copy for deletion if its index still exists", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.upgrade();
     cluster.startedIndex("logs", 1);

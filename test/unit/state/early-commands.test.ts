@@ -93,8 +93,8 @@ function replacing(): Command {
   return { kind: "shard.assign", epoch: 0, ...why, assignments: [assignment] };
 }
 
-describe("feature gates before `upgrade finish`", () => {
-  it.each(early)("%s requires feature version %i", (_label, needed, what, command) => {
+describe("during a rolling upgrade", () => {
+  it.each(early)("%s is rejected below feature version %i", (_label, needed, what, command) => {
     const cluster = new StateFixture();
     const featureVersion = needed === 6 ? 1 : needed - 1;
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion });
@@ -108,7 +108,7 @@ describe("feature gates before `upgrade finish`", () => {
     expect(featureGateProblem({ featureVersion: needed }, command)).toBeUndefined();
   });
 
-  it("a new index is stored in the old format, and the upgrade does not rewrite it", () => {
+  it("a new index is stored in the previous release's format", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("a", {}, { aliases: { x: "f" } }));
     const textOf = (): string | undefined => new Map(itemsOf(cluster.state)).get("index/a");
@@ -120,7 +120,7 @@ describe("feature gates before `upgrade finish`", () => {
     expect(textOf()).toBe(text);
   });
 
-  it("a command that needs a newer feature version leaves the state unchanged", () => {
+  it("a command that only the new release supports leaves the cluster state unchanged", () => {
     const cluster = new StateFixture();
     const context = { nowMs: 1, uuid: "u".repeat(22), epoch: 1 };
     for (const [, , , command] of early) {

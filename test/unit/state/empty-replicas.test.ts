@@ -35,7 +35,7 @@ function started(cluster: StateFixture, ...slots: readonly number[]): Command {
   return { kind: "shard.started", items };
 }
 
-describe("index.create with a target node for each copy", () => {
+describe("creating an index with a target node for each shard copy", () => {
   it("assigns the primary and the replica at once", () => {
     const cluster = placed("n1", "n2");
     expect(cluster.copies("logs")).toEqual([
@@ -45,7 +45,7 @@ describe("index.create with a target node for each copy", () => {
     expect(cluster.shard("logs")).toMatchObject({ primaryTerm: 1, inSync: [], lastMoveSeq: 2 });
   });
 
-  it("leaves a copy unassigned if its node is unknown or already has a copy", () => {
+  it("leaves a copy unassigned if its node is unknown or already holds that shard", () => {
     const cluster = placed("n1", "n1", "n9");
     expect(cluster.copies("logs")).toEqual([
       "0 primary INITIALIZING n1",
@@ -54,7 +54,7 @@ describe("index.create with a target node for each copy", () => {
     ]);
   });
 
-  it("leaves a replica unassigned if its node lacks the capability empty_replicas", () => {
+  it("leaves a replica unassigned if its node cannot create replicas without peer recovery", () => {
     const cluster = clusterOf(1);
     cluster.ok(nodeRegister("old"));
     const places = placesOf("n1", "old");
@@ -62,7 +62,7 @@ describe("index.create with a target node for each copy", () => {
     expect(cluster.copy("logs", 1).state).toBe("UNASSIGNED");
   });
 
-  it("leaves a replica unassigned if the primary's node does not support empty_replicas", () => {
+  it("leaves a replica unassigned if the primary's node always requires peer recovery", () => {
     const cluster = clusterOf(1);
     cluster.ok(nodeRegister("old"));
     const places = placesOf("old", "n1");
@@ -79,7 +79,7 @@ describe("replicas that are created empty, without peer recovery", () => {
     expect(cluster.shard("logs").inSync).toEqual(["id0", "id1"]);
   });
 
-  it("are cancelled if their primary starts without them, and never become in-sync", () => {
+  it("are cancelled if their primary starts without them", () => {
     const cluster = placed("n1", "n2");
     const late = started(cluster, 1);
     cluster.ok(started(cluster, 0));

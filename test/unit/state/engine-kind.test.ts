@@ -33,8 +33,8 @@ function assignment(nodeId: string, slot = 0): PartialAssignment {
   return { action: "assign", slot, nodeId, allocationId: `on-${nodeId}`, source };
 }
 
-describe("node.register with a storage engine kind", () => {
-  it("is rejected until the upgrade is finished", () => {
+describe("registering a data node with a storage engine name", () => {
+  it("is rejected until the cluster's rolling upgrade is finished", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 17 });
     const { message } = cluster.rejects(nodeRegister("e1", sqlite), "wrong_state");
@@ -48,12 +48,12 @@ describe("node.register with a storage engine kind", () => {
     ["is empty", ""],
     ["is too long", "x".repeat(1_000)],
     ["contains a newline", "a\nb"],
-  ])("is rejected if the kind %s", (_, engineKind) => {
+  ])("is rejected if the name %s", (_, engineKind) => {
     const { message } = mixed().rejects(nodeRegister("e3", { engineKind }), "invalid_argument");
     expect(message).toContain("engine_kind");
   });
 
-  it("unassigns the node's copies if its engine kind has changed", () => {
+  it("unassigns the node's shard copies if its engine has changed", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 1);
     cluster.ok(nodeRegister("n1", sqlite));
@@ -63,7 +63,7 @@ describe("node.register with a storage engine kind", () => {
     ]);
   });
 
-  it("prevents a shard's last copy from restarting while its node has another engine kind", () => {
+  it("blocks the restart of a shard on that node if the node's engine has changed", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeRegister("n1", sqlite));
@@ -74,8 +74,8 @@ describe("node.register with a storage engine kind", () => {
   });
 });
 
-describe("the storage engine kind of an index", () => {
-  it("is stored when the first shard is assigned, without changing the index version", () => {
+describe("the storage engine of an index", () => {
+  it("is recorded when the first shard is assigned to a node", () => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs"));
     const { version } = cluster.state;
@@ -83,7 +83,7 @@ describe("the storage engine kind of an index", () => {
     expect(cluster.state.indices.get("logs")).toMatchObject({ ...sqlite, version });
   });
 
-  it("is not stored if no node reports an engine kind", () => {
+  it("is not recorded if no data node reports a storage engine", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.upgrade();
     cluster.startedIndex("logs", 1);
@@ -92,8 +92,8 @@ describe("the storage engine kind of an index", () => {
   });
 
   it.each([
-    ["is set if the first node of a batch has an engine", "e1", "n1", "sqlite-1"],
-    ["stays unset if the first node of a batch has no engine", "n1", "e1", undefined],
+    ["is set if its first assigned node has an engine", "e1", "n1", "sqlite-1"],
+    ["stays unset if its first assigned node has no engine", "n1", "e1", undefined],
   ])("%s", (_title, first, second, kind) => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs", { numberOfShards: 2 }));
@@ -107,7 +107,7 @@ describe("the storage engine kind of an index", () => {
     expect(cluster.index("logs").engineKind).toBe(kind);
   });
 
-  it("is taken from the first usable target node in index.create", () => {
+  it("is taken from the first usable node that the create-index command assigns a shard to", () => {
     const cluster = mixed();
     const places = ["gone", "e1", "n1", "e2"].map((nodeId, shard) => ({
       shard,
@@ -121,7 +121,7 @@ describe("the storage engine kind of an index", () => {
     expect(shards.map(({ copies }) => copies[0]?.nodeId)).toEqual(["", "e1", "", "e2"]);
   });
 
-  it("can change if no copy has ever started and none is assigned", () => {
+  it("can change if no shard copy has ever started and none is assigned", () => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "e1");
@@ -130,7 +130,7 @@ describe("the storage engine kind of an index", () => {
     expect(cluster.index("logs").engineKind).toBeUndefined();
   });
 
-  it("blocks replicas, relocations and forced primaries on nodes with another engine", () => {
+  it("prevents any allocation of its shards to nodes with another engine", () => {
     const cluster = mixed();
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     cluster.assign("logs", 0, "e1");
@@ -149,7 +149,7 @@ describe("the storage engine kind of an index", () => {
     expectRejected({ action: "stalePrimary", ...place, acceptDataLoss: true });
   });
 
-  it("is taken from the nodes of an adopted index, which must all have the same engine", () => {
+  it("must be the same on all nodes from which a dangling index is imported", () => {
     const cluster = mixed();
     expect(cluster.rejects(indexAdopt("logs", ["n1", "e1"]), "wrong_state").message).toContain(
       rule,
@@ -158,7 +158,7 @@ describe("the storage engine kind of an index", () => {
     expect(cluster.index("logs").engineKind).toBe("sqlite-1");
   });
 
-  it("makes index.undelete unassign the copies on nodes with another engine", () => {
+  it("unassigns copies on nodes with another engine when the deleted index is restored", () => {
     const cluster = mixed();
     cluster.startedIndex("logs", 1);
     const { uuid } = cluster.index("logs");
@@ -168,13 +168,13 @@ describe("the storage engine kind of an index", () => {
     expect(cluster.copies("logs")).toContain("0 replica UNASSIGNED n1 copy_missing");
   });
 
-  it("causes a warning if too few nodes of that kind exist for the replicas", () => {
+  it("causes a warning if too few nodes have that engine to hold all replicas", () => {
     const [warning] = newIndexWarnings(mixed().state, indexCreate("logs", { numberOfReplicas: 2 }));
     expect(warning).toMatch(/only 2 data nodes .*needs nodes with engine sqlite-1/);
   });
 
   // `StateFixture` checks after each command that no index has a copy on another kind of node.
-  it("equals the engine kind of every node with a copy, after random commands", () => {
+  it("matches the engine of every node that holds one of its shards, after random commands", () => {
     const kinds = new Set<string | undefined>();
     let rejectedCount = 0;
     for (let seed = 1; seed <= 60; seed += 1) {
@@ -194,8 +194,8 @@ describe("the storage engine kind of an index", () => {
   });
 });
 
-describe("checks of a new index in a cluster with mixed engine kinds", () => {
-  it("the index defaults to one replica if only its second tier has nodes with an engine", () => {
+describe("a new index in a cluster where only some nodes have a storage engine", () => {
+  it("defaults to one replica even if those nodes are in its second-choice tier", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 18 });
     cluster.ok(nodeRegister("go", { capabilities: [] }));
@@ -208,7 +208,7 @@ describe("checks of a new index in a cluster with mixed engine kinds", () => {
     expect(newIndexWarnings(cluster.state, index)).toEqual([]);
   });
 
-  it("only dangling shards on nodes of the index's engine kind can block its creation", () => {
+  it("is blocked by same-named dangling shards only on nodes with an engine", () => {
     const { state } = mixed();
     const withOldFiles = (...nodeIds: string[]): typeof state => {
       const dangling = [{ indexName: "logs", indexUuid: "old", shard: 0 }];

@@ -42,7 +42,7 @@ describe("numbers with more digits than JavaScript keeps", () => {
     }
   });
 
-  it("are accepted in alias filters even at an old feature version (6)", () => {
+  it("are accepted in alias filters even before a rolling upgrade is finished", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 6 });
     cluster.ok(indexCreate("a", {}, { aliases: { x: `{"id":${id}}` } }));
@@ -52,7 +52,7 @@ describe("numbers with more digits than JavaScript keeps", () => {
   });
 });
 
-it("numbers from older releases are parsed as plain numbers and written back unchanged", () => {
+it("JSON numbers that older releases stored are parsed and written back unchanged", () => {
   const text = JSON.stringify([0, -1.5, 1e21, 1e-7, 5e-324, 1.7976931348623157e308, 2 ** 53]);
   expect(parseJson(text)).toEqual(JSON.parse(text));
   expect(JSON.stringify(parseJson(text))).toBe(text);

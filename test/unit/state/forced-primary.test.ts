@@ -37,7 +37,7 @@ function refusal(cluster: StateFixture, decision: PartialAssignment): string {
 }
 
 describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with %s", (action) => {
-  it("keeps the lost copy in the in-sync set until the forced primary has started", () => {
+  it("keeps the lost primary in the in-sync set until the new primary has started", () => {
     const cluster = lost();
     const { allocationId } = cluster.copy("logs", 1);
     cluster.ok(cluster.assignCommand("logs", force(action)));
@@ -82,7 +82,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
     expect(cluster.shard("logs").primaryTerm).toBe(4);
   });
 
-  it("records the node of a failed attempt, and can be retried on another node", () => {
+  it("can be retried on another node after a failed attempt", () => {
     const cluster = lost();
     cluster.ok(cluster.assignCommand("logs", force(action)));
     cluster.ok(failure(cluster, "forced", { detail: "no space" }));
@@ -97,7 +97,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
     expect(cluster.shard("logs").primaryTerm).toBe(4);
   });
 
-  it("is rejected without acceptDataLoss, and the error says what would be lost", () => {
+  it("is rejected with a warning about lost documents unless acceptDataLoss is set", () => {
     const cluster = lost();
     const command = cluster.assignCommand("logs", force(action, { acceptDataLoss: false }));
     const { message } = cluster.rejects(command, "invalid_argument");
@@ -136,7 +136,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
     cluster.ok(cluster.assignCommand("logs", force(action, { allocationId: "again" })));
   });
 
-  it("is allowed while the in-sync copy's node is registered but unhealthy", () => {
+  it("is allowed while the node with the last in-sync copy is unhealthy", () => {
     const cluster = lost();
     cluster.ok(nodeRegister("n2"));
     const incarnation = 2;
@@ -172,7 +172,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
     expect(cluster.copy("logs", 1)).toMatchObject({ failedAttempts: 0 });
   });
 
-  it("lists the lost copy's node in the tombstone if the index is then deleted", () => {
+  it("tracks the lost primary's files, so that deleting the index also deletes them", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1"));
@@ -183,7 +183,7 @@ describe.each(["stalePrimary", "emptyPrimary"] as const)("forcing a primary with
   });
 });
 
-describe("a stale primary that replaces active copies", () => {
+describe("a stale primary that is force-allocated while the shard has active copies", () => {
   function replaced(): StateFixture {
     const cluster = StateFixture.withNodes(4);
     cluster.upgrade();
@@ -224,7 +224,7 @@ describe("a stale primary that replaces active copies", () => {
   });
 });
 
-describe("stalePrimary", () => {
+describe("force-allocating a stale primary", () => {
   it("is rejected if the shard never started, or the node cannot open existing files", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.ok(indexCreate("logs"));
@@ -235,7 +235,7 @@ describe("stalePrimary", () => {
     expect(refusal(other, force("stalePrimary", { nodeId: "go" }))).toContain("cannot open files");
   });
 
-  it("can reuse a copy that was marked for deletion, and removes that mark", () => {
+  it("cancels the pending deletion of the old shard copy on the target node", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 0);
     cluster.ok(
@@ -253,7 +253,7 @@ describe("stalePrimary", () => {
     expect(cluster.shard("logs").superseded).toEqual([]);
   });
 
-  it("does not mark the lost copy for deletion if the new primary is on the same node", () => {
+  it("on the lost primary's own node does not mark the shard's files for deletion", () => {
     const cluster = lost();
     cluster.ok(nodeRegister("n2"));
     const { allocationId } = cluster.copy("logs", 1);
@@ -263,7 +263,7 @@ describe("stalePrimary", () => {
     expect(cluster.shard("logs")).toMatchObject({ inSync: ["forced"], superseded: [] });
   });
 
-  it("rejects shard.started with an old primary term", () => {
+  it("makes the master reject shard-started messages with an older primary term", () => {
     const cluster = lost();
     cluster.ok(cluster.assignCommand("logs", force("stalePrimary")));
     for (const primaryTerm of [0, 2]) {
@@ -273,8 +273,8 @@ describe("stalePrimary", () => {
   });
 });
 
-describe("emptyPrimary", () => {
-  it("creates the primary of a shard that never started, even on a legacy data node", () => {
+describe("force-allocating an empty primary", () => {
+  it("works for a shard that never started, even on a legacy data node", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(nodeRegister("go", { capabilities: [] }));
     cluster.ok(indexCreate("logs"));
@@ -285,8 +285,8 @@ describe("emptyPrimary", () => {
   });
 });
 
-describe("shard.assign with the action assign", () => {
-  it("rejects the recovery source `stale` for primaries and replicas", () => {
+describe("a normal (not forced) shard allocation", () => {
+  it("cannot create a primary or a replica from stale shard files", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
     const stale = (slot: number): PartialAssignment => {
@@ -300,7 +300,7 @@ describe("shard.assign with the action assign", () => {
   });
 });
 
-describe("shard.assign with the action cancel", () => {
+describe("cancelling a shard allocation", () => {
   it("unassigns an initializing replica without counting a failed attempt", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.ok(indexCreate("logs", { numberOfReplicas: 1 }));
@@ -322,7 +322,7 @@ describe("shard.assign with the action cancel", () => {
   it.each([
     ["primary", 0],
     ["replica", 1],
-  ])("aborts the relocation of a %s, and marks the target for deletion", (_role, slot) => {
+  ])("discards the target copy of a relocating %s", (_role, slot) => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const started = cluster.copies("logs");
@@ -336,7 +336,7 @@ describe("shard.assign with the action cancel", () => {
     });
   });
 
-  it("is rejected for a started copy, and for the source of a move", () => {
+  it("is rejected for a started copy, and for the source of a relocation", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     expect(refusal(cluster, { action: "cancel", slot: 0 })).toContain("slot 0 is STARTED");
@@ -348,8 +348,8 @@ describe("shard.assign with the action cancel", () => {
   });
 });
 
-describe("shard.retry", () => {
-  it("clears failed attempts, so that a copy is retried at once", () => {
+describe("the command that retries failed shard allocations", () => {
+  it("resets a shard copy's count of failed attempts", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs"));
     const retry = { kind: "shard.retry", shards: [cluster.ref("logs")] } as const;

@@ -24,7 +24,7 @@ const count = "an integer of at least 0";
 const flag = "[true] or [false]";
 const watermark = "used space as [85%] or [0.85], or free space as [10gb]";
 
-it("the state machine validates the same settings as in released versions", () => {
+it("the Raft state machine validates settings exactly as earlier releases do", () => {
   const problems = [
     ...[...rows.cluster.keys()].map((key) => clusterSettingProblem(key, "?", featureVersion)),
     ...[...rows.index.keys()].map((key) => indexSettingProblem(key, "?", featureVersion)),
@@ -62,7 +62,7 @@ it("the state machine validates the same settings as in released versions", () =
   expect(Object.keys(validatedSettings), advice).toHaveLength(16);
 });
 
-it("the set of protective settings (blocks, shard limit) is unchanged since the release", () => {
+it("the list of settings for cluster blocks and the shard limit matches earlier releases", () => {
   expect([...rows.cluster.keys()].filter(isProtectiveKey), advice).toEqual([
     "cluster.blocks.read_only",
     "cluster.blocks.read_only_allow_delete",

@@ -125,7 +125,7 @@ describe("cluster health", () => {
     cluster.rejects(tell(false), "wrong_state");
   });
 
-  it("reports a lost copy as delayed until its timeout ends or its node returns", () => {
+  it("counts a lost replica as delayed until delayed_timeout ends or its node returns", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 2);
     cluster.ok(indexCreate("books", { numberOfReplicas: 1, delayedTimeoutMs: 0 }));
@@ -150,7 +150,7 @@ describe("cluster health", () => {
     expect(delayed("logs", lostMs)).toEqual([]);
   });
 
-  it("counts shard copies by state, and stays green during a relocation", () => {
+  it("counts active, relocating, initializing and unassigned shard copies", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1, 2);
     const move = { action: "relocate", slot: 1, nodeId: "n3", allocationId: "moved" } as const;
@@ -191,7 +191,7 @@ describe("cluster health", () => {
     expect(clusterHealth(cluster.state)).toMatchObject(expected);
   });
 
-  it("indexNamesOfAlias reflects the creation and deletion of indices", () => {
+  it("resolves an alias to its current indices after indices are created or deleted", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("b", {}, { aliases: { all: "" } }));
     cluster.ok(indexCreate("a", {}, { aliases: { all: "", constructor: "" } }));

@@ -6,8 +6,8 @@ import type { IndexSettingsPatch } from "../../../src/state/commands/indices.js"
 import { indexCreate, indexSettings, nodeOffline } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
-describe("index.create", () => {
-  it("creates all copies unassigned, and returns the UUID of the index", () => {
+describe("creating an index", () => {
+  it("adds all its shard copies as unassigned", () => {
     const cluster = new StateFixture();
     const result = cluster.ok(indexCreate("logs", { numberOfShards: 2, numberOfReplicas: 1 }));
     const index = cluster.index("logs");
@@ -26,7 +26,7 @@ describe("index.create", () => {
     ]);
   });
 
-  it("emits a single change event, which contains the index and its shards", () => {
+  it("emits a single cluster state change for the index and all its shards", () => {
     const cluster = new StateFixture();
     const { changes } = cluster.apply(indexCreate("logs", { numberOfShards: 3 }));
     expect(changes).toEqual([
@@ -34,7 +34,7 @@ describe("index.create", () => {
     ]);
   });
 
-  it("rejects an index name that is in use, and an alias with the name of an index", () => {
+  it("fails if its name is in use, or if one of its aliases is the name of another index", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("logs", {}, { aliases: { current: "" } }));
     cluster.rejects(indexCreate("logs"), "index_already_exists");
@@ -47,7 +47,7 @@ describe("index.create", () => {
     cluster.ok(indexCreate("current"));
   });
 
-  it("rejects an index that would exceed the cluster's limit on shard copies", () => {
+  it("fails if it would exceed the cluster's limit on shard copies", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("one", { numberOfShards: 100, numberOfReplicas: 32 }));
     const one = cluster.index("one");
@@ -67,8 +67,8 @@ describe("index.create", () => {
   });
 });
 
-describe("index.delete", () => {
-  it("leaves no tombstone if no copy was ever assigned", () => {
+describe("deleting an index", () => {
+  it("leaves no index tombstone if none of its shards was ever assigned to a node", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("logs"));
     cluster.ok({ kind: "index.delete", name: "logs" });
@@ -76,7 +76,7 @@ describe("index.delete", () => {
     expect(cluster.state.tombstones.size).toBe(0);
   });
 
-  it("lists every node with a current, lost or superseded copy in the tombstone", () => {
+  it("leaves a tombstone that lists every node that may still have files of the index", () => {
     const cluster = StateFixture.withNodes(4);
     cluster.startedIndex("logs", 1, 2);
     cluster.ok(nodeOffline("n2"));
@@ -91,13 +91,13 @@ describe("index.delete", () => {
     });
   });
 
-  it("rejects an unknown index, and names it in the error", () => {
+  it("fails with the index name in the error if the index does not exist", () => {
     const cluster = new StateFixture();
     const { message } = cluster.rejects({ kind: "index.delete", name: "logs" }, "index_not_found");
     expect(message).toBe("index not found: logs");
   });
 
-  it("rejects a wrong expected UUID or version", () => {
+  it("fails if the index's UUID or version differs from the one that the caller expects", () => {
     const cluster = new StateFixture();
     cluster.ok(indexCreate("logs"));
     const { uuid } = cluster.index("logs");
@@ -108,7 +108,7 @@ describe("index.delete", () => {
     cluster.ok({ ...command, expectedVersion: 1, expectedUuid: uuid });
   });
 
-  it("drops the oldest tombstone when the limit is reached", () => {
+  it("drops the oldest index tombstone if the maximum number of tombstones is stored", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("first", 0);
     cluster.startedIndex("second", 0);
@@ -134,11 +134,11 @@ describe("index.delete", () => {
   });
 });
 
-describe("index.settings", () => {
+describe("updating the settings of an index", () => {
   const change = (patch: IndexSettingsPatch) =>
     ({ kind: "index.settings", name: "logs", patch }) as const;
 
-  it("updates the index metadata and version, and leaves the shards unchanged", () => {
+  it("changes only the index metadata, not the shards", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     const shard = cluster.shard("logs");
@@ -163,7 +163,7 @@ describe("index.settings", () => {
     cluster.unchanged(change({ numberOfReplicas, refreshInterval, compression, tiering }));
   });
 
-  it("rejects an unknown index, a wrong expected version, and too many settings", () => {
+  it("fails for an unknown index, a version conflict, or too many settings", () => {
     const cluster = new StateFixture();
     cluster.rejects(change({ refreshInterval: "5s" }), "index_not_found");
     cluster.ok(indexCreate("logs"));
@@ -210,7 +210,7 @@ describe("index.settings", () => {
     expect(shard.inSync).toHaveLength(2);
   });
 
-  it("never removes the primary as a surplus copy, even if it is last in the list", () => {
+  it("keeps a promoted primary if the number of replicas drops to 0", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     cluster.ok(cluster.assignCommand("logs", { action: "swapPrimary", slot: 1 }));
@@ -218,7 +218,7 @@ describe("index.settings", () => {
     expect(cluster.copies("logs")).toEqual(["1 primary STARTED n2"]);
   });
 
-  it("cancels the relocation of a replica that it removes", () => {
+  it("cancels a replica's relocation if a lower replica count removes that replica", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const move = { action: "relocate", slot: 1, nodeId: "n3", allocationId: "moved" } as const;
@@ -228,7 +228,7 @@ describe("index.settings", () => {
     expect(cluster.shard("logs").superseded.map((copy) => copy.nodeId)).toEqual(["n3", "n2"]);
   });
 
-  it("does not count the target of a move as a replica", () => {
+  it("does not count a relocation target as a replica when it adds replicas", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     const move = { action: "relocate", slot: 0, nodeId: "n3", allocationId: "moved" } as const;
@@ -243,10 +243,10 @@ describe("index.settings", () => {
   });
 });
 
-describe("index.state", () => {
+describe("closing or opening an index", () => {
   const set = (state: "open" | "closed"): Command => ({ kind: "index.state", name: "logs", state });
 
-  it("closes and opens an index without changing its copies", () => {
+  it("leaves its shard copies unchanged", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const copies = cluster.copies("logs");
@@ -262,7 +262,7 @@ describe("index.state", () => {
     expect(cluster.index("logs")).toMatchObject({ state: "open", version: version + 2 });
   });
 
-  it("allows failover, recovery, setting changes and deletion of a closed index", () => {
+  it("does not block failover, recovery, setting changes or deletion while it is closed", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1);
     cluster.ok(set("closed"));
@@ -276,7 +276,7 @@ describe("index.state", () => {
     cluster.ok({ kind: "index.delete", name: "logs" });
   });
 
-  it("rejects an unknown index, and a wrong expected UUID or version", () => {
+  it("fails if the index is unknown, or its UUID or version is not the expected one", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.rejects(set("closed"), "index_not_found");
     cluster.ok(indexCreate("logs"));

@@ -17,8 +17,8 @@ function noted(nodeId: string, copies: number, bytes: number): Command {
   return { kind: "node.intentNoted", epoch: 1, nodeId, intent: "drain", copies, bytes };
 }
 
-describe("node.intent (drain, exclude, restart or replace a node)", () => {
-  it("stores one intent per kind and node, even for a node that is not registered", () => {
+describe("a node maintenance request (such as drain or replace)", () => {
+  it("is stored per node and type, even if the node is not registered", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     cluster.ok(intentSet("n1", { intent: "restart", expiresAtMs: 9_000 }));
@@ -37,7 +37,7 @@ describe("node.intent (drain, exclude, restart or replace a node)", () => {
     });
   });
 
-  it("emits one change event with the old and the new intent", () => {
+  it("emits one cluster state change when it is added or removed", () => {
     const cluster = StateFixture.withNodes(1);
     const first = cluster.apply(intentSet("n1")).changes;
     const before = cluster.state.intents.get("drain/n1");
@@ -46,7 +46,7 @@ describe("node.intent (drain, exclude, restart or replace a node)", () => {
     expect(changes).toEqual([{ kind: "intent", key: "drain/n1", before, after: undefined }]);
   });
 
-  it("keeps an intent's start time and initial copy count if only its details change", () => {
+  it("keeps its start time if only its owner, reason or expiry changes", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     cluster.ok(noted("n1", 12, 3_400));
@@ -63,7 +63,7 @@ describe("node.intent (drain, exclude, restart or replace a node)", () => {
     });
   });
 
-  it("resets the start time if the intent had expired or its replacement node changes", () => {
+  it("gets a new start time if renewed after expiry or given another replacement node", () => {
     const cluster = StateFixture.withNodes(1);
     const expiresAtMs = cluster.nowMs + 50;
     cluster.ok(intentSet("n1", { expiresAtMs }));
@@ -86,7 +86,7 @@ describe("node.intent (drain, exclude, restart or replace a node)", () => {
   });
 
   it.each(["drain", "replace"] as const)(
-    "rejects a replacement node that itself has a %s intent",
+    "cannot name a replacement node that has its own %s request",
     (intent) => {
       const cluster = StateFixture.withNodes(3);
       const expiresAtMs = cluster.nowMs + 100;
@@ -106,7 +106,7 @@ describe("node.intent (drain, exclude, restart or replace a node)", () => {
     cluster.rejects(intentSet("n2", { intent: "replace", replacementId: "n1" }), "wrong_state");
   });
 
-  it("is rejected at the limit of intents, unless it updates an existing intent", () => {
+  it("can be updated but not added if the maximum number of requests is stored", () => {
     const { state } = StateFixture.withNodes(1);
     const entries = Array.from({ length: limits.intentsCountMax }, (_, at) => {
       const nodeId = `n${String(at)}`;
@@ -130,7 +130,7 @@ describe("node.intent (drain, exclude, restart or replace a node)", () => {
     expect(apply(full, intentSet("n1", { owner: "bob" }), context).result.ok).toBe(true);
   });
 
-  it("keeps the intent after the node unregisters", () => {
+  it("is kept after its node leaves the cluster", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(intentSet("n1", { intent: "restart" }));
     cluster.ok({ kind: "node.unregister", nodeId: "n1" });
@@ -138,8 +138,8 @@ describe("node.intent (drain, exclude, restart or replace a node)", () => {
   });
 });
 
-describe("node.intentClear", () => {
-  it("removes only the given kind of intent, and changes nothing when repeated", () => {
+describe("clearing a node maintenance request (such as a drain)", () => {
+  it("keeps the node's requests of other types", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     cluster.ok(intentSet("n1", { intent: "exclude" }));
@@ -148,7 +148,7 @@ describe("node.intentClear", () => {
     expect(cluster.state.intents.sortedKeys()).toEqual(["exclude/n1"]);
   });
 
-  it("removes only an expired intent if onlyExpired is set, and rejects a wrong epoch", () => {
+  it("with the option onlyExpired has no effect until the request has expired", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(intentSet("n1"));
     const tidy = clear("n1", { onlyExpired: true, epoch: 1 });
@@ -163,8 +163,8 @@ describe("node.intentClear", () => {
   });
 });
 
-describe("node.intentNoted", () => {
-  it("records once how many copies and bytes a node held when its drain began", () => {
+describe("the progress baseline of a node drain", () => {
+  it("records the node's initial number of shard copies and bytes only once", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.unchanged(noted("n1", 1, 2));
     cluster.ok(intentSet("n1"));
@@ -176,20 +176,20 @@ describe("node.intentNoted", () => {
   });
 });
 
-describe("the validation of intents", () => {
+describe("the validation of node maintenance requests (such as drain or replace)", () => {
   const problem = (command: Command): string | undefined => validateCommand(command)?.message;
 
   it.each([
     ["an empty node ID", { nodeId: "" }, "node id must not be empty"],
     ["a slash in the node ID", { nodeId: "a/b" }, "must not contain"],
     [
-      "a replacement node for a drain",
+      "a drain request that names a replacement node",
       { replacementId: "n2" },
       "replacement is only for [replace]; leave it out of [drain]",
     ],
-    ["a replace intent without a replacement", { intent: "replace" }, "replacement has a bad id"],
+    ["a replace request without a new node", { intent: "replace" }, "replacement has a bad id"],
     [
-      "an invalid replacement ID",
+      "an invalid ID of the replacement node",
       { intent: "replace", replacementId: "a/b" },
       "replacement has a bad id",
     ],
@@ -199,12 +199,12 @@ describe("the validation of intents", () => {
       "replacement is node [n1] itself",
     ],
     [
-      "an owner that is too long",
+      "an owner name that is too long",
       { owner: "x".repeat(limits.ownerLengthMax + 1) },
       "owner has 129 characters",
     ],
     [
-      "a reason that is too long",
+      "a reason text that is too long",
       { reason: "x".repeat(limits.reasonLengthMax + 1) },
       "reason has 1025 characters",
     ],
@@ -213,13 +213,13 @@ describe("the validation of intents", () => {
       { reason: "\u0007" },
       "reason must not contain control characters",
     ],
-    ["a negative expiry", { expiresAtMs: -1 }, "expiry is -1"],
+    ["a negative expiry time", { expiresAtMs: -1 }, "expiry is -1"],
   ] as const)("rejects %s", (_, overrides, text) => {
     expect(problem(intentSet("n1"))).toBeUndefined();
     expect(problem(intentSet("n1", overrides))).toContain(text);
   });
 
-  it("refuses invalid fields in node.intentNoted and node.intentClear", () => {
+  it("rejects invalid fields in commands that clear a request or record a drain's size", () => {
     expect(problem(noted("n1", -1, 0))).toContain("copies");
     expect(problem(noted("n1", 0, 0.5))).toContain("bytes");
     expect(problem(noted("", 0, 0))).toContain("node id");

@@ -56,7 +56,7 @@ function withBackups(
   return { ...state, backups: backups.map(([version, atMs]) => ({ version, atMs })) };
 }
 
-describe("checkState", () => {
+describe("the invariant checker for cluster states", () => {
   it("finds no violation in a valid state", () => {
     expect(checkState(sound().state)).toEqual([]);
   });
@@ -72,7 +72,7 @@ describe("checkState", () => {
         ]),
     ],
     [
-      "two backups of the same version",
+      "two backup records for the same state version",
       "backups are repeated",
       (c) =>
         withBackups(c, [
@@ -81,7 +81,7 @@ describe("checkState", () => {
         ]),
     ],
     [
-      "a backup whose version is not below the current state version",
+      "a backup record that is not older than the current state version",
       "is not older than the state",
       (c) => withBackups(c, [[c.state.version, 1]]),
     ],
@@ -101,7 +101,7 @@ describe("checkState", () => {
       (c) => withSlot(c, 2, { role: "primary" }),
     ],
     [
-      "two copies with the same slot number",
+      "two copies of a shard with the same copy number",
       "has unsorted or equal slots",
       (c) => withSlot(c, 2, { slot: 1 }),
     ],
@@ -141,7 +141,7 @@ describe("checkState", () => {
       (c) => withShard(c, { inSync: [c.copy("logs", 0).allocationId] }),
     ],
     [
-      "an unknown ID in the in-sync set",
+      "an unknown allocation ID in a shard's in-sync set",
       "counts a copy as in-sync that it does not have",
       (c) => withShard(c, { inSync: [...c.shard("logs").inSync, "z"] }),
     ],
@@ -156,13 +156,13 @@ describe("checkState", () => {
       (c) => withShard(c, { primaryTerm: 0 }),
     ],
     [
-      "a shard version above the state version",
+      "a shard whose version is newer than the cluster state's version",
       "is newer than the state",
       (c) => withShard(c, { version: c.state.version + 1 }),
     ],
     ["a shard with a wrong shard number", "has another number", (c) => withShard(c, { number: 3 })],
     [
-      "a shard with too few copies",
+      "a shard with fewer copies than the index settings require",
       "has a wrong number of copies",
       (c) => withShard(c, { copies: c.shard("logs").copies.slice(0, 1) }),
     ],
@@ -178,16 +178,16 @@ describe("checkState", () => {
       (c) => withNode(c, { nodeId: "n7" }),
     ],
     [
-      "unsorted node capabilities",
+      "a node whose list of capabilities is not sorted",
       "has unsorted capabilities",
       (c) => withNode(c, { capabilities: ["peer_recovery", "fencing"] }),
     ],
     [
-      "unsorted dangling shards",
+      "a node whose list of dangling shards is not sorted",
       "has unsorted dangling shards",
       (c) => withNode(c, { dangling: [dangling("b"), dangling("a")] }),
     ],
-    ["a tombstone without nodes", "has no holder", (c) => withTombstone(c, {})],
+    ["an index tombstone with no node left to clean", "has no holder", (c) => withTombstone(c, {})],
     ["a tombstone with unsorted shards", "is not sorted", (c) => withTombstone(c, { n1: [2, 1] })],
     ["a tombstone for an existing index", "is deleted too", (c) => withTombstone(c, { n1: [0] })],
   ];
@@ -197,88 +197,88 @@ describe("checkState", () => {
 
   const brokenMoves: typeof broken = [
     [
-      "a missing move record",
+      "a missing record in the shard allocation history",
       "has a wrong size",
       (c) => ({ ...c.state, moves: c.state.moves.delete("1") }),
     ],
     [
-      "a lastMoveSeq above the number of move records",
+      "a shard allocation history whose counter exceeds its number of records",
       "has a wrong size",
       (c) => ({ ...c.state, lastMoveSeq: 9 }),
     ],
     [
-      "a move record stored under a wrong key",
+      "an allocation history record whose key differs from its sequence number",
       "is under another key",
       (c) => withMove(c, 2, { seq: 1 }),
     ],
     [
-      "a move record with a sequence number out of range",
+      "an allocation history record with a sequence number out of range",
       "is not among the newest",
       (c) => withMove(c, 2, { seq: 2 + limits.moveRecordsCountMax }),
     ],
     [
-      "a move record that is its own predecessor",
+      "an allocation history record that is its own predecessor",
       "follows a later one",
       (c) => withMove(c, 2, { previous: 2 }),
     ],
     [
-      "a move record with a version above the state version",
+      "an allocation history record that is newer than the cluster state",
       "is newer than the state",
       (c) => withMove(c, 2, { version: c.state.version + 1 }),
     ],
     [
-      "a move record whose reason is too long",
+      "an allocation history record whose reason text is too long",
       "says too much",
       (c) => withMove(c, 2, { reason: "x".repeat(257) }),
     ],
     [
-      "a shard that refers to a future move record",
+      "a shard that refers to an allocation history record that does not exist yet",
       "are none yet",
       (c) => withShard(c, { lastMoveSeq: 4 }),
     ],
     [
-      "a shard linked to another shard's move record",
+      "a shard whose allocation history contains a record of another shard",
       "have one of another shard",
       (c) => withMove(c, 2, { shard: 1 }),
     ],
     [
-      "a shard linked to another index's move record",
+      "a shard whose allocation history contains a record of another index",
       "have one of another shard",
       (c) => withMove(c, 1, { indexUuid: "x" }),
     ],
-    ["a gap in the move records of a shard", "have a gap", (c) => withoutMove(c, 2)],
+    ["a gap in the allocation history of a shard", "have a gap", (c) => withoutMove(c, 2)],
     [
-      "an intent stored under a wrong key",
+      "a node drain request that is stored under another node's ID",
       "is under another key",
       (c) => withIntent(c, { nodeId: "n2" }),
     ],
     [
-      "a drain intent with a replacement node",
+      "a node drain request that names a replacement node",
       "has a wrong replacement",
       (c) => withIntent(c, { replacementId: "n2" }),
     ],
     [
-      "a replace intent without a replacement node",
+      "a request to replace a node that names no replacement node",
       "has a wrong replacement",
       (c) => withIntent(c, { kind: "replace" }),
     ],
     [
-      "a node that replaces itself",
+      "a request to replace a node with itself",
       "is replaced by itself",
       (c) => withIntent(c, { replacementId: "n1" }),
     ],
     [
-      "an intent with a copy count but no byte count",
+      "a node drain that records its initial shard count but not its initial bytes",
       "is noted by half",
       (c) => withIntent(c, { copiesAtStart: 3 }),
     ],
     [
-      "a relocation target that is created empty",
+      "a relocation target that is created empty instead of by peer recovery",
       "has a replica that copies from no peer",
       (c) => withSlot(c, 2, { source: "empty" }),
     ],
     [
-      "a replica that is marked as a forced primary",
+      "a replica that is marked as a force-allocated primary",
       "has a replica that was forced",
       (c) => withSlot(c, 2, { former }),
     ],
@@ -294,7 +294,7 @@ describe("checkState", () => {
       (c) => withSlot(c, 1, { source: "peer" }),
     ],
     [
-      "has no record of the lost primary",
+      "has no record of the lost primary that it replaces",
       "has a primary that forgot another",
       (c) => withShard(c, { copies: unforced(c) }),
     ],
@@ -319,13 +319,13 @@ describe("checkState", () => {
       (c) => withSlot(c, 0, { state: "STARTED", nodeId: "n4" }),
     ],
   ];
-  it.each(brokenForced)("reports a forced primary that %s", (_, text, breakIt) => {
+  it.each(brokenForced)("reports a force-allocated primary that %s", (_, text, breakIt) => {
     const cluster = forced();
     expect(checkState(cluster.state)).toEqual([]);
     expect(checkState(breakIt(cluster)).join("; ")).toContain(text);
   });
 
-  it("reports a stale primary in a shard that has never started", () => {
+  it("reports a primary that recovers from stale files although its shard never started", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "n1");
@@ -349,7 +349,7 @@ describe("checkState", () => {
   });
 });
 
-describe("checkDelta (invariants between two states)", () => {
+describe("the invariant checker for cluster state transitions", () => {
   const step = (cluster: StateFixture, change: Partial<ShardRecord>): string => {
     const before = cluster.state;
     const lastMoveSeq = cluster.shard("logs").lastMoveSeq + 1;
@@ -367,7 +367,7 @@ describe("checkDelta (invariants between two states)", () => {
       return { ...copy, role };
     });
 
-  it("accepts a promotion only of an in-sync copy, and only in a new primary term", () => {
+  it("accepts the promotion of a replica only if it is in-sync and the primary term rises", () => {
     const cluster = sound();
     const copies = promoted(cluster, 1);
     expect(step(cluster, { copies, primaryTerm: 2 })).toBe("");
@@ -380,7 +380,7 @@ describe("checkDelta (invariants between two states)", () => {
     expect(step(cluster, { copies, primaryTerm: 2 })).toContain("not in-sync");
   });
 
-  it("reports copies that disappear or change their role without a move record", () => {
+  it("reports a removed or promoted shard copy that is missing from the allocation history", () => {
     const cluster = sound();
     const { lastMoveSeq } = cluster.shard("logs");
     const unseen = "moved without a record";
@@ -398,7 +398,7 @@ describe("checkDelta (invariants between two states)", () => {
     expect(checkDelta({ before: state, after: back, changes }).join()).toContain("went back");
   });
 
-  it("reports a forced primary without a new term, or with other in-sync copies", () => {
+  it("reports a force-allocated primary that keeps the old term or the old in-sync copies", () => {
     const cluster = forced();
     const started = cluster.shard("logs").copies.map((copy): ShardCopy => {
       const { slot, role, nodeId, allocationId } = copy;
