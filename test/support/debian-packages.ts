@@ -8,7 +8,7 @@ export interface DebianPackage {
   readonly section: string;
   readonly maintainer: string;
   readonly description: string;
-  readonly size: number;
+  readonly size: number; // Bytes of the .deb file.
 }
 
 /** Returns one entry for each package name. Empty if the machine has no apt, or no lists. */
@@ -21,8 +21,8 @@ export async function debianPackages(): Promise<readonly DebianPackage[]> {
   return [...byName.values()].filter(({ name }) => name !== "");
 }
 
-function packageOf(stanza: string): DebianPackage {
-  const field = (pattern: RegExp): string => pattern.exec(stanza)?.[1] ?? "";
+function packageOf(paragraph: string): DebianPackage {
+  const field = (pattern: RegExp): string => pattern.exec(paragraph)?.[1] ?? "";
   return {
     name: field(/^Package: (.*)/m),
     version: field(/^Version: (.*)/m),

@@ -1,4 +1,4 @@
-/** Writes and lists documents over gRPC on a quidditch-devnode, the reference data node. */
+/** Writes and lists documents over gRPC on quidditch-devnode, this project's data node. */
 import type { DocumentServiceClient } from "../../src/generated/quidditch/devnode/DocumentService.js";
 import type { ListDocumentsResponse__Output } from "../../src/generated/quidditch/devnode/ListDocumentsResponse.js";
 import type { PutDocumentResponse__Output } from "../../src/generated/quidditch/devnode/PutDocumentResponse.js";
@@ -9,7 +9,7 @@ import { channelOptions, unary } from "./master-client.js";
 export class DocumentClient {
   readonly #client: DocumentServiceClient;
 
-  /** `node` is `host:port`, or a port on loopback. Plain text if `security` is absent. */
+  /** `node` is `host:port`, or a port on 127.0.0.1. Without `security`, TLS is off. */
   constructor(node: number | string, security?: OutgoingSecurity) {
     const address = typeof node === "string" ? node : `127.0.0.1:${String(node)}`;
     this.#client = new wire.DocumentService(address, credentialsOf(security), channelOptions);

@@ -36,7 +36,7 @@ export class FakeControlPlane implements ControlPlane {
   hasLeader = true;
   /** If true, linearizable reads and proposals fail with `falling_behind`, as on a full disk. */
   fallsBehind = false;
-  /** If false, the quorum does not confirm the leadership. */
+  /** If false, `confirmLeadership` returns false, as if the leader had lost its quorum. */
   confirmsLeadership = true;
   /** Thrown by the next proposals, oldest first. */
   readonly failures: MasterError[] = [];
@@ -52,7 +52,7 @@ export class FakeControlPlane implements ControlPlane {
   readonly #watchers = new Set<WatchSink>();
   readonly #leaderListeners = new Set<(leader: LeaderView) => void>();
   readonly #waitingListeners: (() => void)[] = [];
-  /** Undefined if {@link withInvariantChecks} created this instance. */
+  /** Undefined selects the mode of {@link withInvariantChecks}: `fixture` applies commands. */
   readonly #clock: Clock | undefined;
   #clusterTime: ClusterTime | undefined;
   #completionHook: ((command: Command) => Command) | undefined;
@@ -60,8 +60,8 @@ export class FakeControlPlane implements ControlPlane {
   #commandsCount = 0;
 
   /**
-   * Creates the leader of an initialized cluster. It checks no invariants, so a test can set any
-   * state. For an undefined `clock`, see {@link withInvariantChecks}.
+   * With a clock, creates the leader of an initialized cluster. That mode checks no invariants, so
+   * a test can set any state. Only {@link withInvariantChecks} passes undefined.
    */
   constructor(clock: Clock | undefined) {
     this.#clock = clock;
@@ -72,7 +72,7 @@ export class FakeControlPlane implements ControlPlane {
   /** Creates a follower with an empty state, which checks the invariants after each command. */
   static withInvariantChecks(): FakeControlPlane {
     const plane = new FakeControlPlane(undefined);
-    plane.historyStartVersion = Infinity;
+    plane.historyStartVersion = Infinity; // Keeps no history of deltas.
     plane.setLeading(false);
     return plane;
   }
@@ -97,7 +97,7 @@ export class FakeControlPlane implements ControlPlane {
     this.#clusterTime = new ClusterTime(clock, { state });
   }
 
-  /** Commits a command, as another client would. */
+  /** Applies a command and notifies the watchers. Unlike `propose`, ignores injected failures. */
   commit(command: Command): CommandResult {
     const before = this.state;
     const { state, changes, result } = this.#apply(command);
@@ -110,7 +110,7 @@ export class FakeControlPlane implements ControlPlane {
     return result;
   }
 
-  /** Commits a command. @throws if the command or one of its items is rejected */
+  /** Calls {@link commit}. @throws if the command, or an item of a batch, is rejected */
   accept(command: Command): void {
     const result = this.commit(command);
     if (!result.ok) throw new Error(result.message);
@@ -173,7 +173,7 @@ export class FakeControlPlane implements ControlPlane {
     this.setLeader({ epoch, nodeId, grpcAddress: "127.0.0.1:9301", electedAtMs: 0, isSelf });
   }
 
-  /** Registers a hook that adds details to each proposal while this member is the leader. */
+  /** Registers a hook that can rewrite each proposal while this member is the leader. */
   completeCommands(complete: (command: Command) => Command): Subscription {
     this.#completionHook = complete;
     return {

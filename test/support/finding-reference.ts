@@ -1,10 +1,10 @@
-/** Generates docs/findings.md from the table of findings, the problems that `status` reports. */
+/** Generates docs/findings.md, which lists the problems that `quidditch-admin status` reports. */
 import { findingSections } from "../../src/base/finding-kinds.js";
 import type { KindFacts, Severity } from "../../src/base/finding-kinds/section.js";
 import { headingOf } from "../../src/base/finding.js";
 import { withGeneratedPart } from "./markdown.js";
 
-/** Keeps the introduction of the page, and replaces the rest. @throws if the heading is missing */
+/** Regenerates the Markdown `page` from its heading "Kinds" on. @throws if that is missing */
 export async function findingReference(page: string): Promise<string> {
   const sections = Object.entries(findingSections).map(([title, section]) => ({
     title,
@@ -30,7 +30,7 @@ function kindBlocks([kind, { severities, cause, remedy }]: [string, KindFacts]):
   return [`### \`${kind}\``, items.join("\n")];
 }
 
-/** Returns the label that `status` prints for a severity, such as `act now`. */
+/** Returns the label of a severity: `info`, `attention` (warning) or `act now` (critical). */
 function severityText(severity: Severity): string {
   return `\`${severity === "info" ? severity : headingOf([{ severity }])}\``;
 }

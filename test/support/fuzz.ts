@@ -10,7 +10,7 @@ import fc from "fast-check";
 import { expect } from "vitest";
 
 const { DECODER_RUNS: requestedRuns = "" } = globalThis.process.env;
-/** Input has at most this many bytes, so that one bound on time and memory fits all. */
+/** Size up to which "repeat" grows an input, so that the limits below suit every input. */
 const inputBytesMax: number = 64 * 1024;
 const cpuMsMax = 400;
 const memoryBytesMax: number = 96 * 1024 * 1024;
@@ -32,7 +32,7 @@ const edit: fc.Arbitrary<Edit> = fc.record({
   noise: fc.uint8Array({ maxLength: 12 }),
 });
 
-/** Corrupts the samples. One result in eight is intact, and one in eight is pure noise. */
+/** Of eight results, five are edited, one is intact, one joins two halves, and one is noise. */
 export function corrupted(samples: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Buffer> {
   const changed = fc
     .tuple(samples, fc.array(edit, { minLength: 1, maxLength: 5 }))
@@ -101,7 +101,6 @@ export function corruptedJson(samples: fc.Arbitrary<unknown>): fc.Arbitrary<unkn
   );
 }
 
-/** Returns the JSON text, or an empty text for an omitted value. */
 export function jsonText(value: unknown): string {
   return value === undefined ? "" : JSON.stringify(value);
 }
@@ -131,13 +130,13 @@ function replaced(value: unknown, [key, ...rest]: JsonPath, replacement: unknown
 export interface Decoder<T> {
   readonly inputs: fc.Arbitrary<T>;
   readonly read: (input: T) => unknown;
-  /** Returns true for the errors that callers expect. Any other error would end a process. */
+  /** Returns true for an error that rejects an input. Any other error fails the test. */
   readonly isExpectedError: (thrown: unknown) => boolean;
   /** Number of inputs in CI. Default: 300. */
   readonly runsCount?: number;
 }
 
-/** Fails with the seed and the smallest input that a decoder neither accepts nor rejects. */
+/** Fails if an input causes an unexpected error, or takes too much CPU time or memory. */
 export async function fuzzDecoder<T>(decoder: Decoder<T>): Promise<void> {
   const { inputs, read, isExpectedError, runsCount = 300 } = decoder;
   const counts = { accepted: 0, rejected: 0 };

@@ -4,8 +4,9 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
 export async function collectGarbage(): Promise<void> {
-  // The target of a weak reference stays alive until the task that read it ends.
+  // Waits for a new task, because a `WeakRef` keeps its target alive during the current one.
   await setImmediate();
+  // The flag defines the global `gc` only in contexts that are created afterwards.
   setFlagsFromString("--expose-gc");
   (runInNewContext("gc") as () => void)();
 }

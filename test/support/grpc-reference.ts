@@ -1,4 +1,4 @@
-/** Generates docs/grpc.md from the files in proto/ and the table of methods. */
+/** Generates docs/grpc.md from the files in proto/ and from src/net/protocol/methods.ts. */
 import { readFileSync } from "node:fs";
 
 import { accessRoles } from "../../src/base/access-role.js";
@@ -22,6 +22,7 @@ const types = declarations
   .sort((a, b) => a.name.localeCompare(b.name, "en"));
 const typeNames = new Set(types.map(({ name }) => name));
 
+/** Texts of the column "repeated by": the senders that retry a call with an unknown outcome. */
 const retryTexts: Readonly<Record<MethodFacts["retry"], string>> = {
   always: "client, master",
   "by-client": "client",
@@ -29,7 +30,7 @@ const retryTexts: Readonly<Record<MethodFacts["retry"], string>> = {
   never: "neither",
 };
 
-/** Keeps the introduction of the page, and replaces the rest. @throws if the heading is missing */
+/** Regenerates the Markdown `page` from its heading "Services" on. @throws if that is missing */
 export async function grpcReference(page: string): Promise<string> {
   return withGeneratedPart(page, [
     "## Services",
@@ -53,7 +54,7 @@ function serviceBlocks({ name, comment, methods }: ProtoDeclaration): string[] {
 }
 
 function methodRow({ name }: ProtoMethod): string[] {
-  if (!isMethodName(name)) throw new Error(`the table of methods has no entry for ${name}`);
+  if (!isMethodName(name)) throw new Error(`methodFacts has no entry for ${name}`);
   const { permission, runsOn, retry, audit } = methodFacts[name];
   const roles = accessRoles.filter((role) => isAllowed(plainCaller([role]), permission));
   return [linkTo(name), roles.join(", "), runsOn, retryTexts[retry], audit];
@@ -83,7 +84,7 @@ function typeBlocks({ kind, name, comment, fields }: ProtoDeclaration): string[]
   ];
 }
 
-/** Formats a field's type with links. Types nested in the message `messageName` take priority. */
+/** Links the type names in a field's type. Looks for each inside `messageName` first. */
 function typeText({ type, oneof }: ProtoField, messageName: string): string {
   const text = markdownOf(type).replace(/[\w.]+/g, (word) => {
     const name = [`${messageName}.${word}`, word].find((candidate) => typeNames.has(candidate));

@@ -1,4 +1,4 @@
-/** Builds states and node reports for tests of the controller's pure functions. */
+/** Builds cluster states and data node reports, for tests of the leader's shard allocation. */
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import { noLeaderStats, type LeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { nextDecisions, type Plan } from "../../../src/placement/assignment/plan.js";
@@ -9,7 +9,7 @@ import type { IndexSettings } from "../../../src/state/model/model.js";
 import { indexCreate, nodeRegister } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";
 
-/** Returns a cluster of the nodes g1, g2, … Like the Go data node, they have no capabilities. */
+/** Returns a cluster of older Go data nodes (g1, g2, …), which have no optional features. */
 export function goCluster(count: number): StateFixture {
   const cluster = new StateFixture();
   for (let n = 1; n <= count; n += 1) {
@@ -42,12 +42,12 @@ export function planOnce(cluster: StateFixture, leaderStats: Partial<LeaderStats
   });
 }
 
-/** Repeatedly plans, applies the plan and starts its copies, until a plan is empty. */
+/** Applies the allocator's decisions and starts the assigned copies, until it has no more. */
 export function runPlans(cluster: StateFixture, leaderStats: Partial<LeaderStats> = {}): void {
   for (let round = 1; ; round += 1) {
     const plan = planOnce(cluster, { nowMs: 1_000, ...leaderStats });
     if (plan.batches.length === 0) return;
-    if (round > 200) throw new Error("planning does not come to rest");
+    if (round > 200) throw new Error("the allocator has not finished after 200 rounds");
     for (const { reason, assignments } of plan.batches) {
       cluster.ok({
         kind: "shard.assign",
@@ -62,7 +62,6 @@ export function runPlans(cluster: StateFixture, leaderStats: Partial<LeaderStats
   }
 }
 
-/** Reports every initializing copy as started. */
 function startAll(cluster: StateFixture): void {
   for (const index of cluster.state.indices.sortedValues()) {
     for (const shard of index.shards) {
@@ -100,7 +99,7 @@ export function shardReport(
   return { ...emptyReport, indexName, shard, ...overrides };
 }
 
-/** Builds a report that matches the cluster state, for copy number `slot` of shard 0. */
+/** Builds a report that matches the cluster state. `slot` identifies a copy within shard 0. */
 export function reportedCopy(
   cluster: StateFixture,
   name: string,
@@ -128,11 +127,11 @@ export function nodeContextOf(
   options: {
     /** Age of the report, in state versions. */
     readonly versionsBehind?: number;
-    /** Allocation IDs that the leader may have requested from the node. Default: all. */
+    /** Allocation IDs of the copies that the leader may have requested. Default: all. */
     readonly requestedIds?: readonly string[];
     /** Allocation IDs whose recovery makes no progress. */
     readonly idleIds?: readonly string[];
-    /** True if the report would show remaining files of deleted indices. */
+    /** True if the report is certain to list any leftover files of deleted indices. */
     readonly showsFiles?: boolean;
   } = {},
 ): NodeContext {

@@ -16,7 +16,7 @@ interface CrashResult {
   readonly hasCrashed: boolean;
 }
 
-/** Runs `work` on the disk until the chosen call. After the crash, `work` does not continue. */
+/** Runs `work` until the chosen disk call. That call never returns, so `work` stops there. */
 export async function crashAtCall(
   disk: MemoryFiles,
   { at, kind, isAfter }: CrashPoint,
@@ -24,7 +24,7 @@ export async function crashAtCall(
 ): Promise<CrashResult> {
   const crashed = createDeferred<CrashResult>();
   let callsCount = 0;
-  const countOrCrash = async <T>(call: () => Promise<T>): Promise<T> => {
+  const callOrCrash = async <T>(call: () => Promise<T>): Promise<T> => {
     callsCount += 1;
     if (callsCount !== at) return call();
     if (isAfter) await call();
@@ -34,21 +34,21 @@ export async function crashAtCall(
   };
   const files = disk.mount();
   const wrapFile = (file: OpenFile): OpenFile => ({
-    write: (bytes, position) => countOrCrash(() => file.write(bytes, position)),
-    truncate: (sizeBytes) => countOrCrash(() => file.truncate(sizeBytes)),
-    sync: () => countOrCrash(() => file.sync()),
+    write: (bytes, position) => callOrCrash(() => file.write(bytes, position)),
+    truncate: (sizeBytes) => callOrCrash(() => file.truncate(sizeBytes)),
+    sync: () => callOrCrash(() => file.sync()),
     close: () => file.close(),
   });
   const run = work({
-    makeDirectory: (path) => countOrCrash(() => files.makeDirectory(path)),
-    makeFolder: (path) => countOrCrash(() => files.makeFolder(path)),
+    makeDirectory: (path) => callOrCrash(() => files.makeDirectory(path)),
+    makeFolder: (path) => callOrCrash(() => files.makeFolder(path)),
     list: (path) => files.list(path),
     read: (path) => files.read(path),
     sizeBytes: (path) => files.sizeBytes(path),
-    open: async (path) => wrapFile(await countOrCrash(() => files.open(path))),
-    rename: (from, to) => countOrCrash(() => files.rename(from, to)),
-    remove: (path) => countOrCrash(() => files.remove(path)),
-    syncDirectory: (path) => countOrCrash(() => files.syncDirectory(path)),
+    open: async (path) => wrapFile(await callOrCrash(() => files.open(path))),
+    rename: (from, to) => callOrCrash(() => files.rename(from, to)),
+    remove: (path) => callOrCrash(() => files.remove(path)),
+    syncDirectory: (path) => callOrCrash(() => files.syncDirectory(path)),
   });
   return Promise.race([run.then(() => ({ hasCrashed: false })), crashed.promise]);
 }

@@ -1,8 +1,7 @@
 /**
- * Data nodes and one master, the leader, in virtual time. The reference data nodes (src/devnode),
- * the leader's controller and its gRPC handlers are real code. A fake control plane replaces Raft.
- * A test controls leader changes, and the delays, losses and partitions of the network. `write`
- * acts as a client, and records which documents were acknowledged.
+ * Simulates data nodes and one master, the leader, in virtual time. The data nodes (src/devnode),
+ * the leader's shard controller and its gRPC handlers are real code. `FakeControlPlane` replaces
+ * Raft. A test controls leader changes and the network, and acts as a client through `write`.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -76,13 +75,13 @@ export class DevNodeCluster {
   readonly plane: FakeControlPlane = FakeControlPlane.withInvariantChecks();
   readonly controller: Controller;
   readonly nodes: Map<string, SimulatedNode> = new Map<string, SimulatedNode>();
-  /** Nodes of other kinds, such as `LibraryNode`, that are connected to the network. */
+  /** Other data node implementations on the same network, such as `LibraryNode`. */
   readonly otherNodes: ReachableNode[] = [];
   /** The disk of each node, by node ID. */
   readonly files: Map<string, MemoryFiles> = new Map<string, MemoryFiles>();
   /** Newest acknowledged write of each document, by `indexUuid/shard/id`. */
   readonly acknowledged: Map<string, AcknowledgedWrite> = new Map<string, AcknowledgedWrite>();
-  /** Bodies of the unacknowledged writes since then, with the same keys as `acknowledged`. */
+  /** Bodies of the later, unacknowledged writes, with the same keys as `acknowledged`. */
   readonly #uncertainBodies = new Map<string, Set<string>>();
   /** Blocked directions: "n1 n2" drops messages from n1 to n2. The leader is named "master". */
   readonly cuts: Set<string> = new Set<string>();
@@ -90,7 +89,7 @@ export class DevNodeCluster {
   readonly restoreWaits: string[] = [];
   networkConditions: NetworkConditions = healthyNetwork;
   pendingWritesCount = 0;
-  readonly #service: DirectCall;
+  readonly #masterApi: DirectCall;
   #idsCount = 0;
 
   private constructor(seed: number) {
@@ -119,7 +118,7 @@ export class DevNodeCluster {
         defer,
       },
     );
-    this.#service = createDirectService({
+    this.#masterApi = createDirectService({
       controlPlane: this.plane,
       nodeReports: this.controller,
       leaderQueries: this.controller.leader(),
@@ -206,13 +205,13 @@ export class DevNodeCluster {
   }
 
   /**
-   * Simulates the loss of all masters, and restores one from a backup. The epoch and the state
-   * version restart at `initial`, by default far above all earlier values.
+   * Simulates the loss of all masters, and restores one from a backup. Returns the epoch and
+   * state version at which it starts: `initial`, or by default values far above all earlier ones.
    */
   async restore(backup: ClusterState, initial?: RestoreCounters): Promise<RestoreCounters> {
     const { plane, clock } = this;
     plane.loseAllMembers();
-    // A restore requires that the old cluster has been silent for this long.
+    // A real master waits this long for the others, before it restarts the cluster alone.
     await pause(clock, revivalPatienceMs);
     const { epoch, state } = plane.fixture;
     const counters = initial ?? { epoch: epoch + 1_000, version: state.version + 1_000_000 };
@@ -315,7 +314,7 @@ export class DevNodeCluster {
     return true;
   }
 
-  /** Lists the acknowledged writes that are missing or wrong on a started copy. */
+  /** Lists the acknowledged writes that are missing or wrong on a started or relocating copy. */
   writesLostOnCopies(indexName: string): string[] {
     const index = this.plane.fixture.index(indexName);
     const lost: string[] = [];
@@ -357,6 +356,7 @@ export class DevNodeCluster {
     const violations: string[] = [];
     for (const node of this.nodes.values()) {
       for (const held of node.heldShards()) {
+        // `actingTerm` is the term in which the copy accepts writes as primary.
         if (held.actingTerm === undefined) continue;
         const key = `${held.indexUuid}/${String(held.shard)} in term ${String(held.actingTerm)}`;
         const other = primaryIds.get(key);
@@ -382,7 +382,7 @@ export class DevNodeCluster {
     return {
       callMaster: (call) =>
         this.#roundTrip({ from, to: "master" }, () =>
-          this.#service(call.method, call.request, {
+          this.#masterApi(call.method, call.request, {
             peerAddress: `${from}:1`,
             signal: call.signal,
             deadlineMs: call.deadlineMs,

@@ -1,16 +1,16 @@
 /** Writes and lists documents in an index with one shard, in a simulated cluster. */
 import type { DevNodeCluster } from "./dev-node-cluster.js";
 
-/** Advances the time until the write ends. Returns true if it was acknowledged. */
+/** Writes, and advances virtual time until no write is pending. True if acknowledged. */
 export async function writeDocument(
   cluster: DevNodeCluster,
   indexName: string,
   id: string,
   body = `body of ${id}`,
 ): Promise<boolean> {
-  const written = cluster.write(indexName, 0, { id, body });
+  const isAcknowledged = cluster.write(indexName, 0, { id, body });
   await cluster.clock.advanceUntil(() => cluster.pendingWritesCount === 0, 30_000);
-  return written;
+  return isAcknowledged;
 }
 
 /** Returns the sorted IDs of the documents on a node. */

@@ -1,7 +1,4 @@
-/**
- * A fake master that records the calls of data nodes and sends the responses that a test sets. It
- * has no cluster state.
- */
+/** A fake master's gRPC API. Records the calls of data nodes, and replies as a test specifies. */
 import { EventEmitter, once } from "node:events";
 
 import {
@@ -30,10 +27,10 @@ export class FakeMaster {
   /** Statistics of each heartbeat. */
   readonly heartbeatStats: (NodeStats__Output | null)[] = [];
   readonly unregistrations: UnregisterNodeRequest__Output[] = [];
-  /** Reports of nodes that a shard copy has started or failed. */
+  /** Requests of `ReportShardStarted` and, in `failed`, of `ReportShardFailed`. */
   readonly started: ReportShardStartedRequest__Output[] = [];
   readonly failed: ReportShardFailedRequest__Output[] = [];
-  /** The response of each gRPC method. Tests can change them. */
+  /** Tests can change these responses. `UnregisterNode` always succeeds. */
   responses = {
     register: "ok" as FakeResponse,
     heartbeat: "ok" as FakeResponse,
@@ -75,7 +72,7 @@ export class FakeMaster {
     return this.unregistrations.map((request) => request.node_id);
   }
 
-  /** Returns the UUID of the process that registered last as this node. */
+  /** Returns the process UUID in the node's latest registration. It changes with each restart. */
   processOf(nodeId: string): string | undefined {
     return this.registrations.findLast((request) => request.node_id === nodeId)?.process_uuid;
   }

@@ -1,6 +1,6 @@
 /**
- * Runs reference data nodes (src/devnode) in this process, with real sockets, real files and a fake
- * master. Tests use the clients and request builders here to act as the leader.
+ * Runs data nodes (src/devnode) in this process, with real sockets, real files and a fake master.
+ * A test sends them the shard requests of a leading master, with the clients and builders here.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -75,7 +75,7 @@ export class DevNodeClient {
     return call((options, reply) => this.#data.GetShardInfo(request, options, reply));
   }
 
-  /** Calls GetNodeStats. `overrides` can identify the caller as a leader, or request load data. */
+  /** With `cluster_uuid` and `epoch` (Raft term), the call appears to come from a leader. */
   stats(
     overrides: Pick<GetNodeStatsRequest, "cluster_uuid" | "epoch" | "include_load"> = {},
   ): Promise<DataNodeStats__Output> {
@@ -95,7 +95,6 @@ export class DevNodeClient {
     return call((options, reply) => this.#documents.PutDocument(request, options, reply));
   }
 
-  /** Returns the body of a document, or undefined if it does not exist. */
   async get(id: string): Promise<string | undefined> {
     const request = { ...testShard, document_id: id };
     const response = await call<GetDocumentResponse__Output>((options, reply) =>
@@ -154,7 +153,7 @@ export class LocalDevNodes {
     return join(this.directory, nodeId);
   }
 
-  /** Starts a node on a free port. Its data directory is {@link dataDir}. */
+  /** Starts a node on a free port, with short heartbeat and retry intervals. */
   async node(nodeId: string, options: NodeOverrides = {}): Promise<DevNodeHandle> {
     const handle = await startDevNode(
       {
@@ -176,6 +175,7 @@ export class LocalDevNodes {
         times: {
           heartbeatIntervalMs: 5,
           registerRetryMs: 5,
+          // These apply in the mode "go", which imitates the older Go data node.
           goDialDeadlineMs: 200,
           goDialPausesMs: [1, 1],
           goRegisterPauseMs: 1,
@@ -200,7 +200,7 @@ export class LocalDevNodes {
   }
 }
 
-/** Builds the field `order` of a shard request, which identifies the leader and the copy. */
+/** Builds the field `order` (as in "command") of a request. It identifies leader and copy. */
 export function shardOrder(allocationId: string, overrides: Partial<ShardOrder> = {}): ShardOrder {
   return {
     cluster_uuid: clusterUuid,

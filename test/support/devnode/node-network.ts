@@ -31,17 +31,17 @@ export interface NetworkCall {
 export interface NodeNetwork {
   /** Calls a method of MasterService. */
   callMaster(call: NetworkCall): Promise<object>;
-  /** Calls a method of a data node: see {@link SimulatedNode.handle}. */
+  /** Calls a gRPC method of a data node, or {@link nextPartMethod}. */
   callNode(call: NetworkCall): Promise<object>;
 }
 
-/** One part of a recovery stream. The simulated network carries each part as a separate call. */
+/** Part of the documents that a primary streams to a recovering copy. Each part is one call. */
 export interface StreamPart {
   /** ID of the stream at its sender. */
   readonly stream: number;
   /** Number of the part, from 0. The sender uses the number to detect a repeated request. */
   readonly part: number;
-  /** Undefined in the last part. */
+  /** The documents. Undefined marks the end of the stream. */
   readonly chunk: RecoverChunk__Output | undefined;
 }
 
@@ -72,7 +72,7 @@ export class NetworkMasterLink implements MasterLink {
     });
   }
 
-  /** Returns true even during a partition, which only makes the calls fail. */
+  /** Always true. A simulated partition shows only in calls that fail. */
   reachable(): Promise<boolean> {
     return Promise.resolve(true);
   }
@@ -110,8 +110,8 @@ export class NetworkPeerLinks implements PeerLinks {
     let part = (await this.#call(address, "Recover", request, limits)) as StreamPart;
     while (part.chunk !== undefined) {
       yield part.chunk;
-      const next = { stream: part.stream, part: part.part + 1 };
-      part = (await this.#call(address, nextPartMethod, next, limits)) as StreamPart;
+      const nextRequest = { stream: part.stream, part: part.part + 1 };
+      part = (await this.#call(address, nextPartMethod, nextRequest, limits)) as StreamPart;
     }
   }
 

@@ -1,15 +1,15 @@
 /**
- * Imitates a data node that is still opening its shard copies after a restart. The reference node
- * (src/devnode) never reports that phase, because it opens all copies before it registers.
+ * Imitates a data node that is still opening its shard copies after a restart. The data node in
+ * src/devnode never reports that phase, because it opens all copies before it registers.
  */
 import type { DataNodeStats__Output } from "../../../src/generated/quidditch/data/DataNodeStats.js";
 import type { SimulatedNode } from "./simulated-node.js";
 
 /** Makes the node report all its copies as initializing while `isOpening` returns true. */
 export function reportAsOpening(node: SimulatedNode, isOpening: () => boolean): void {
-  const handle = node.handle.bind(node);
+  const originalHandle = node.handle.bind(node);
   node.handle = async (method, request) => {
-    const response = await handle(method, request);
+    const response = await originalHandle(method, request);
     if (method !== "GetNodeStats" || !isOpening()) return response;
     const { shards } = response as DataNodeStats__Output;
     const state = "SHARD_STATE_INITIALIZING";

@@ -1,7 +1,4 @@
-/**
- * A {@link DevNodeCluster} with the actions of an operator. Most methods advance the virtual time
- * until the action has ended.
- */
+/** A simulated cluster with an operator's actions. Most advance virtual time until they end. */
 import type { FindingsReport } from "../../../src/api/findings-report.js";
 import type { Command } from "../../../src/state/commands.js";
 import type { ClusterState, NodeIntent } from "../../../src/state/model/model.js";
@@ -29,7 +26,7 @@ export class OperatedCluster {
     seed = 1,
     featureVersion: number = featureVersionMax,
   ): Promise<OperatedCluster> {
-    // The nodes are added below, after the upgrade.
+    // Starts without nodes, so that they register after the feature version is set.
     const cluster = await DevNodeCluster.withNodes(seed, 0);
     const operated = new OperatedCluster(cluster);
     // The state stores whole milliseconds, but network delays have fractions.
@@ -56,8 +53,8 @@ export class OperatedCluster {
   async startNode(nodeId: string, openingMs = 0): Promise<void> {
     const { clock } = this.cluster;
     const node = this.cluster.node(nodeId);
-    const openAtMs = clock.monotonicMs() + openingMs;
-    reportAsOpening(node, () => clock.monotonicMs() < openAtMs);
+    const openingEndsAtMs = clock.monotonicMs() + openingMs;
+    reportAsOpening(node, () => clock.monotonicMs() < openingEndsAtMs);
     inBackground(node.start());
     await clock.advance(5_000);
   }
@@ -78,7 +75,7 @@ export class OperatedCluster {
     await this.cluster.clock.advance(15_000);
   }
 
-  /** Runs quidditch-admin. `line` contains its arguments. */
+  /** Runs the command-line tool quidditch-admin with the arguments in `line`. */
   admin(line: string): ReturnType<typeof runSimulatedAdmin> {
     return this.finish(runSimulatedAdmin(this.cluster, line));
   }
@@ -114,7 +111,7 @@ export class OperatedCluster {
   /** Returns the problems that the master currently diagnoses in the cluster. */
   async findings(): Promise<FindingsReport> {
     const monitor = findingsMonitorOf(this.cluster);
-    const isForwarded = false;
+    const isForwarded = false; // The caller is a client, not another master.
     try {
       return await this.finish(monitor.report(isForwarded));
     } finally {

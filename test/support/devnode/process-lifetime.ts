@@ -11,6 +11,7 @@ export class ProcessLifetime {
   /** A clock whose timers are cancelled when the process ends. */
   readonly clock: Clock;
   readonly #timers = new Set<TimerHandle>();
+  /** The `reject` function of each unfinished incoming call. */
   readonly #rejectCallers = new Set<(error: Error) => void>();
   #hasEnded = false;
 
@@ -40,7 +41,7 @@ export class ProcessLifetime {
     });
   }
 
-  /** Wraps the work for an incoming call. Rejects with a connection reset if the process ends. */
+  /** Wraps an incoming call, so that its caller gets a connection reset if the process ends. */
   rejectOnEnd<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#rejectCallers.add(reject);
@@ -67,9 +68,9 @@ export class ProcessLifetime {
     this.#rejectCallers.clear();
   }
 
-  #after(clock: Clock, delayMs: number, callback: () => void): TimerHandle {
+  #after(baseClock: Clock, delayMs: number, callback: () => void): TimerHandle {
     if (this.#hasEnded) return { cancel: () => undefined };
-    const timer = clock.after(delayMs, () => {
+    const timer = baseClock.after(delayMs, () => {
       this.#timers.delete(handle);
       callback();
     });

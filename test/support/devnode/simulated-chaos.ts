@@ -30,14 +30,14 @@ export interface ChaosReport {
   readonly violations: readonly string[];
   /** One line for each shard copy, with its final state. */
   readonly copies: readonly string[];
-  /** Number of shards that have no primary until an operator chooses a copy. */
+  /** Number of shards whose primary is missing, so that an operator must choose another copy. */
   readonly undecidedCount: number;
 }
 
 const indexName = "books";
 const settleMsMax = 400_000;
 const documentsPerShardCount = 60;
-/** Steps of a data node at which it can be made to crash. */
+/** Crash points while a node creates, recovers or deletes a copy. See src/devnode/faults.ts. */
 const crashSteps = [
   "create-ordered",
   "create-done",
@@ -85,10 +85,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   };
 }
 
-/**
- * Returns true if all nodes are up, every shard accepts writes, and every copy is started, except
- * those that exceeded the retry limit.
- */
+/** True if all nodes are up, shards accept writes, and copies are started or out of retries. */
 function isSettled(
   cluster: DevNodeCluster,
   mayStayUnassigned: (shard: ShardRecord) => boolean,
@@ -97,10 +94,10 @@ function isSettled(
   if (![...cluster.nodes.values()].every((node) => node.isUp)) return false;
   const index = cluster.plane.fixture.index(indexName);
   const { maxRetries } = indexAllocationSettings(index.settings);
-  const isStartedOrAbandoned = (copy: ShardCopy): boolean =>
+  const isStartedOrGivenUp = (copy: ShardCopy): boolean =>
     copy.state === "STARTED" || (copy.state === "UNASSIGNED" && copy.failedAttempts >= maxRetries);
   const hasRecovered = (shard: ShardRecord): boolean =>
-    cluster.acceptsWrites(shard) && shard.copies.every(isStartedOrAbandoned);
+    cluster.acceptsWrites(shard) && shard.copies.every(isStartedOrGivenUp);
   return index.shards.every((shard) => mayStayUnassigned(shard) || hasRecovered(shard));
 }
 
@@ -166,7 +163,7 @@ class FaultInjector {
     });
   }
 
-  /** Writes a random document, unless it has a pending write: their order would be unknown. */
+  /** Writes a random document. Skips one with a pending write, as the order would be unknown. */
   #write(): void {
     const shard = this.#random.below(this.#options.shardsCount);
     const id = `d${String(this.#random.below(documentsPerShardCount))}`;
@@ -215,7 +212,7 @@ class FaultInjector {
     });
   }
 
-  /** Makes a random node crash when it reaches a random one of the `crashSteps`. */
+  /** Sets a random crash point on a random node, and later restarts the node if it is down. */
   #crashAtStep(): void {
     const node = this.#randomNode();
     const crashAt = crashSteps[this.#random.below(crashSteps.length)];
@@ -249,15 +246,14 @@ class FaultInjector {
         this.#start(node);
       });
     });
-    this.#recordFailure(stopped);
+    this.#reportIfRejected(stopped);
   }
 
   #start(node: SimulatedNode): void {
-    if (!node.isUp && !node.isStarting) this.#recordFailure(node.start());
+    if (!node.isUp && !node.isStarting) this.#reportIfRejected(node.start());
   }
 
-  /** Records a failure of `work` as a violation. */
-  #recordFailure(work: Promise<void>): void {
+  #reportIfRejected(work: Promise<void>): void {
     work.catch((error: unknown) => {
       this.violations.push(String(error));
     });
@@ -293,7 +289,7 @@ class FaultInjector {
 
   #changeReplicaCount(): void {
     const numberOfReplicas = 1 + this.#random.below(this.#options.nodesCount - 1);
-    this.#recordFailure(this.#cluster.setReplicas(indexName, numberOfReplicas));
+    this.#reportIfRejected(this.#cluster.setReplicas(indexName, numberOfReplicas));
   }
 }
 
@@ -302,9 +298,9 @@ function describeCopies(cluster: DevNodeCluster): string[] {
   return index.shards.flatMap((shard) =>
     shard.copies.map((copy) => {
       const reason = copy.state === "UNASSIGNED" ? ` ${copy.reason} ${copy.detail}` : "";
-      const sync = shard.inSync.includes(copy.allocationId) ? " in-sync" : "";
+      const inSyncLabel = shard.inSync.includes(copy.allocationId) ? " in-sync" : "";
       const summary = `${String(shard.number)} ${copy.role} ${copy.state}`;
-      return `${summary} ${copy.nodeId} ${copy.allocationId}${sync}${reason}`;
+      return `${summary} ${copy.nodeId} ${copy.allocationId}${inSyncLabel}${reason}`;
     }),
   );
 }

@@ -1,7 +1,6 @@
 /**
- * Runs the real reference data node (src/devnode) with a virtual clock, files in memory and a
- * simulated network. It registers and sends heartbeats like a process. Tests can crash it, cut its
- * power, restart it from its disk, and inspect its data.
+ * Runs the real code of a data node (src/devnode) with a virtual clock, files in memory and a
+ * simulated network. Tests can crash it, cut its power, restart it, and inspect its data.
  */
 import { status } from "@grpc/grpc-js";
 
@@ -49,7 +48,7 @@ import {
   type StreamPart,
 } from "./node-network.js";
 
-/** Limits of the recovery streams that a node sends. */
+/** Maximum number of recovery streams that a node keeps. A further one replaces the oldest. */
 const streamsCountMax = 64;
 const documentsPerPartMax = 8;
 /** Maximum time that a stopping node waits for its unregistration. */
@@ -73,7 +72,7 @@ export interface SimulatedMachine {
   readonly version?: string;
   /** Maximum number of shards on the node, or 0 for no limit. */
   readonly maxShards?: number;
-  /** Simulated disk and recovery time. The defaults are in `plainEquipment`. */
+  /** Simulated disk size, copy size and recovery speed. The defaults are in `plainEquipment`. */
   readonly equipment?: Partial<SimulatedHardware>;
 }
 
@@ -126,10 +125,7 @@ export interface SimulatedNode {
   restart(kind?: CrashKind): Promise<void>;
   /** Stops gracefully, and unregisters from a master. */
   stop(): Promise<void>;
-  /**
-   * Serves a call of DataService or DocumentService, or the next part of a recovery stream. Takes a
-   * request and returns the response. Throws an error with a gRPC status in `code`.
-   */
+  /** Serves a gRPC method or `nextPartMethod`. Throws an error with a gRPC status in `code`. */
   handle(method: string, request: object): Promise<object>;
   /** Returns the copies on the node, for a test's assertions. Empty while the node is down. */
   heldShards(): readonly HeldShard[];
@@ -186,7 +182,7 @@ class SimulatedDevNode implements SimulatedNode {
   }
 
   async start(): Promise<void> {
-    assert(this.#lifetime === undefined, "a node that starts is down");
+    assert(this.#lifetime === undefined, "the node must be down before it starts");
     const lifetime = new ProcessLifetime(this.#deps.clock);
     this.#lifetime = lifetime;
     const process = await this.#open(lifetime);
@@ -206,16 +202,17 @@ class SimulatedDevNode implements SimulatedNode {
   }
 
   async stop(): Promise<void> {
-    const process = assertDefined(this.#process, "a node that stops is up");
+    const process = assertDefined(this.#process, "the node must be up before it stops");
     process.stopping.abort();
     await process.membership;
     if (process.isRegistered) {
-      // Unregistering must not delay the stop if no master responds.
+      // The node stops even if unregistering fails or times out.
       const request = this.#registration(process.node);
       await unregister(process.masters, request, unregisterTimeoutMs).catch(() => undefined);
     }
     await process.node.prepareStop();
     await process.node.close();
+    // The process exits. Its files are closed, so that equals a crash.
     if (!process.lifetime.hasEnded) this.crash();
   }
 
@@ -329,7 +326,8 @@ class SimulatedDevNode implements SimulatedNode {
     const service = isDataService ? wire.DataService : wire.DocumentService;
     const handlers: unknown = isDataService ? process.node.data : process.node.documents;
     const calls = handlers as Readonly<Record<string, UnaryCall<object, object>>>;
-    const call = assertDefined(calls[method], `a node answers ${method}`);
+    const call = assertDefined(calls[method], `the node must implement ${method}`);
+    // Both messages are encoded and decoded, as on a real connection.
     const response = await call(receivedRequest(service.service, method, request));
     return receivedResponse(service.service, method, response);
   }

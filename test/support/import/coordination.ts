@@ -1,7 +1,7 @@
 /**
- * Starts a coordination node, the REST front end of the older Go implementation, and connects it to
- * this project's masters. The import test uses either the real program or a stub. Both count
- * documents in the same way: they read the routing table and search each shard.
+ * Starts a coordination node for the import test, and connects it to this project's masters. That
+ * node is the REST front end of the older Go implementation. The real program and the stub both
+ * count documents by reading the routing table and searching each shard.
  */
 import { createServer, type Server } from "node:http";
 
@@ -16,7 +16,7 @@ export interface Coordination {
   close(): Promise<void>;
 }
 
-/** Starts the real program from `goFolder`, or the stub if `goFolder` is undefined. */
+/** Runs the Go binary from `goFolder`, or else the stub. `folder` receives its files and logs. */
 export async function startCoordination(
   folder: string,
   goFolder: string | undefined,
@@ -40,11 +40,11 @@ export async function startCoordination(
   };
 }
 
-async function startStub(port: number, address: string): Promise<Coordination> {
-  const master = new MasterClient(address);
+async function startStub(port: number, masterAddress: string): Promise<Coordination> {
+  const master = new MasterClient(masterAddress);
   const server: Server = createServer((request, response) => {
-    const name = /^\/([^/]+)\/_search$/.exec(request.url ?? "")?.[1] ?? "";
-    countDocuments(master, name).then(
+    const indexName = /^\/([^/]+)\/_search$/.exec(request.url ?? "")?.[1] ?? "";
+    countDocuments(master, indexName).then(
       (value) => {
         response.end(JSON.stringify({ hits: { total: { value, relation: "eq" } } }));
       },

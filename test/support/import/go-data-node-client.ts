@@ -1,4 +1,4 @@
-/** Client of the older Go data node, or of its imitation in src/devnode, for the import test. */
+/** gRPC client of a data node of the older Go implementation, or of its fake in src/devnode. */
 import { credentials } from "@grpc/grpc-js";
 
 import type { CreateShardResponse__Output } from "../../../src/generated/quidditch/data/CreateShardResponse.js";
@@ -17,7 +17,7 @@ export class GoDataNodeClient {
     this.#documents = new DocumentClient(port);
   }
 
-  /** Creates a shard. Returns true, so that `eventually` can retry the call until it succeeds. */
+  /** Creates a shard. Returns true, because the test helper `eventually` polls for a value. */
   async create(indexName: string, shard: number): Promise<true> {
     const request = { index_name: indexName, shard_id: shard };
     await unary<CreateShardResponse__Output>((deadline, callback) => {

@@ -5,7 +5,7 @@
  *
  * - `books` and `films`, with documents;
  * - `again`, which was deleted and recreated, so old files may remain;
- * - `copies`, whose replicas the Go master mistakes for primaries;
+ * - `copies`, which has a replica that the Go master mistakes for a primary;
  * - `Old`, whose name this project's masters reject;
  * - `late`, after {@link OldCluster.createLateIndex}.
  */
@@ -40,7 +40,7 @@ export interface OldCluster {
   close(): Promise<void>;
 }
 
-/** Writes the configuration file of a Go program, and returns its process, not yet started. */
+/** Returns an unstarted process of a binary in `goFolder`. Its files go into `folder`. */
 export function goProgram(
   folder: string,
   goFolder: string,
@@ -86,7 +86,7 @@ async function killAll(processes: Iterable<ManagedProcess>): Promise<void> {
 }
 
 async function startReal(folder: string, goFolder: string): Promise<OldCluster> {
-  // Ports 0 and 1 are for the master, 2 to 7 for the data nodes, and 8 to 10 for the REST node.
+  // Ports 0 and 1 are for the master, 2 to 7 for the data nodes, and 8 to 10 for coordination.
   const ports = await freePorts(11);
   const portAt = (position: number): number => ports[position] ?? 0;
   const master = `127.0.0.1:${String(portAt(0))}`;
@@ -111,9 +111,10 @@ async function startReal(folder: string, goFolder: string): Promise<OldCluster> 
   }
   const hasAllNodes = async (): Promise<true | undefined> =>
     (await client.state()).nodes.length === nodeIds.length || undefined;
-  await eventually("the data nodes are there", hasAllNodes, timeoutMs);
+  await eventually("the data nodes have registered", hasAllNodes, timeoutMs);
   const [rest_port, grpc_port, metrics_port] = [portAt(8), portAt(9), portAt(10)];
   const rest = { rest_port, grpc_port, metrics_port, master_addr: master, python_enabled: false };
+  // The coordination node serves the REST API.
   const coordination = goProgram(folder, goFolder, {
     program: "go-coordination",
     name: "old-coordination",
@@ -213,11 +214,11 @@ async function startRecorded(folder: string): Promise<OldCluster> {
   const fillIndex = async (name: string): Promise<void> => {
     const table = state.routing_table?.indices[name]?.shards ?? {};
     const shards = Object.values(table);
-    for (const [at, { shard_id: shard, allocation }] of shards.entries()) {
+    for (const [offset, { shard_id: shard, allocation }] of shards.entries()) {
       const client = new GoDataNodeClient(portOf.get(allocation?.node_id ?? "") ?? 0);
       await eventually("a data node answers", () => client.create(name, shard), timeoutMs);
       const documentCount = documentCounts[name] ?? 1;
-      for (let id = at; id < documentCount; id += shards.length)
+      for (let id = offset; id < documentCount; id += shards.length)
         await client.put(name, shard, `d${String(id)}`);
       client.close();
     }
@@ -243,7 +244,7 @@ async function startRecorded(folder: string): Promise<OldCluster> {
   };
 }
 
-/** Creates the shard of the index `copies` on two nodes. The one in the routing table is empty. */
+/** Creates the shard of `copies` on two nodes. The routing table points to the empty one. */
 async function fillCopies(
   state: ClusterStateResponse__Output,
   portOf: ReadonlyMap<string, number>,

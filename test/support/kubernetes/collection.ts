@@ -1,4 +1,4 @@
-/** The objects of one kind and namespace in `ModelServer`, with their history and paged lists. */
+/** Objects of one kind and namespace in `ModelServer`, the fake Kubernetes API server. */
 import type { KubeBody, KubeMetadata } from "../../../src/kubernetes/client/types.js";
 
 export interface StoredObject extends KubeBody {
@@ -31,7 +31,7 @@ export interface ObjectEvent {
 /** The items of a paged list that the client has not read yet. */
 interface Remainder {
   readonly version: number;
-  readonly limit: number;
+  readonly limit: number; // Page size, or 0 for a single page.
   readonly items: readonly StoredObject[];
 }
 
@@ -40,8 +40,8 @@ export class Collection {
   readonly namespace: string;
   readonly objects: Map<string, StoredObject> = new Map<string, StoredObject>();
   readonly #previousVersions = new Map<string, StoredObject>();
-  /** Unfinished paged lists, by `continue` token. */
-  readonly #remainders = new Map<string, Remainder>();
+  /** The rest of each paged list, by `continue` token. */
+  readonly #unreadByToken = new Map<string, Remainder>();
   #events: ObjectEvent[] = [];
   #tokensCount = 0;
 
@@ -77,11 +77,11 @@ export class Collection {
     this.objects.clear();
     for (const [name, object] of objects) this.objects.set(name, object);
     this.#previousVersions.clear();
-    this.#remainders.clear();
+    this.#unreadByToken.clear();
     this.#events = [];
   }
 
-  /** Returns the first page of a list. All of its pages report `version` as their version. */
+  /** Returns the first page of a list. `version` is the resource version of all its pages. */
   list(query: URLSearchParams, version: number): KubeBody {
     const items = [...this.objects.values()]
       .filter((object) => isSelected(object, query))
@@ -91,12 +91,12 @@ export class Collection {
 
   /** Returns the page for a token. Throws status 410 if the list's version was compacted. */
   nextPage(token: string, compactedVersion: number): KubeBody {
-    const remainder = this.#remainders.get(token);
-    if (remainder === undefined) throw new StatusError(400, "invalid continue token");
-    if (remainder.version < compactedVersion) {
+    const unread = this.#unreadByToken.get(token);
+    if (unread === undefined) throw new StatusError(400, "invalid continue token");
+    if (unread.version < compactedVersion) {
       throw new StatusError(410, "The provided continue parameter is too old");
     }
-    return this.#page(remainder);
+    return this.#page(unread);
   }
 
   #page({ version, limit, items }: Remainder): KubeBody {
@@ -104,7 +104,7 @@ export class Collection {
     if (limit === 0 || items.length <= limit) return { items, metadata };
     this.#tokensCount += 1;
     const token = `page+${String(this.#tokensCount)}`;
-    this.#remainders.set(token, { version, limit, items: items.slice(limit) });
+    this.#unreadByToken.set(token, { version, limit, items: items.slice(limit) });
     return { items: items.slice(0, limit), metadata: { ...metadata, continue: token } };
   }
 }

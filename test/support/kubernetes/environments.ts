@@ -1,6 +1,6 @@
 /**
- * The API server and clock for masters that store their log in Kubernetes: `ModelServer` in virtual
- * time, or a real server in real time. In both, a test can cut a master's connection to the server.
+ * Provides an API server and a clock to masters that store their log in Kubernetes: the fake
+ * `ModelServer` in virtual time, or a real server in real time. Tests can cut each connection.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Clock } from "../../../src/base/clock.js";
@@ -26,10 +26,10 @@ export interface ApiConnection {
 
 export interface KubernetesEnvironment {
   readonly clock: Clock;
+  /** Connects a master. `loop` runs its callbacks, so that a test can pause or kill it. */
   connect(loop: ProcessLoop): Promise<ApiConnection>;
   /** Lets time pass until `condition` is true. */
   until(description: string, condition: () => boolean): Promise<void>;
-  /** Lets `ms` milliseconds pass. */
   pass(ms: number): Promise<void>;
 }
 

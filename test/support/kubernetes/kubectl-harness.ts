@@ -18,18 +18,17 @@ import { ModelServer } from "./model-server.js";
 const namespace = "search";
 const basePath = `/apis/quidditch.io/v1/namespaces/${namespace}`;
 
-/** Plural names of the custom resources that users work with. */
 export type Plural = "quidditchindices" | "quidditchnodes" | "quidditchclusters";
 
 export class KubectlHarness {
-  /** Memory that the master has for the cluster state. */
+  /** Memory that the master reports as available for the cluster state. Tests can lower it. */
   capacityBytes: number = Infinity;
   readonly leader: LeaderFixture;
   readonly server: ModelServer;
   readonly client: ModelClient;
   /** Writes of the master to the API, such as `PATCH quidditchindices/logs/status`. */
   readonly writes: { readonly what: string; readonly atMs: number }[] = [];
-  /** Can return a response for the master, which then replaces the request to the server. */
+  /** Intercepts the master's requests. If it returns a response, the server is not called. */
   responseFor: (method: KubeMethod, path: string) => KubeResponse | undefined = () => undefined;
   #reconciler: { readonly close: () => void };
 
@@ -44,9 +43,8 @@ export class KubectlHarness {
     this.#reconciler = this.#startReconciler();
   }
 
-  /** Starts a leader with this number of data nodes. */
-  static async start(nodes = 2): Promise<KubectlHarness> {
-    const kubectl = new KubectlHarness(await LeaderFixture.start({ capable: nodes }));
+  static async start(dataNodesCount = 2): Promise<KubectlHarness> {
+    const kubectl = new KubectlHarness(await LeaderFixture.start({ capable: dataNodesCount }));
     await kubectl.pass(2_000);
     return kubectl;
   }
@@ -118,7 +116,7 @@ export class KubectlHarness {
       .map(({ type, reason, message }) => `${type} ${reason}: ${message}`);
   }
 
-  /** Returns the status and reason of an index's condition, such as `True InForce`. */
+  /** Returns `<status> <reason>` of a condition in the status of a QuidditchIndex. */
   condition(name: string, type: string): string | undefined {
     const found = this.status(name).conditions?.find((condition) => condition.type === type);
     return found && `${found.status} ${found.reason}`;

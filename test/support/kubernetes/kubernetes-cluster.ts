@@ -1,7 +1,7 @@
 /**
  * Runs real masters that store their log in Kubernetes, in this process, and injects faults. A
- * `KubernetesEnvironment` provides the API server and the clock. Methods identify a master by its
- * zero-based index `at`.
+ * `KubernetesEnvironment` provides the API server and the clock. "Member" means master. The
+ * parameter `at` is the zero-based index of a master.
  */
 import { randomBytes } from "node:crypto";
 import { assertDefined } from "../../../src/base/assert.js";
@@ -22,7 +22,7 @@ import { settle, type KubernetesEnvironment, type ApiConnection } from "./enviro
 
 export interface KubernetesClusterOptions {
   readonly size: number;
-  /** Number of objects that store the log as a ring. A small ring causes frequent snapshots. */
+  /** Number of objects that store the log as a ring buffer. Fewer cause more snapshots. */
   readonly ringSize?: number;
 }
 
@@ -77,12 +77,13 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
     return this.#process(at).member;
   }
 
+  /** Returns the interface through which a master reads and changes the cluster state. */
   plane(at: number): PlaneWithTimeouts {
     return planeWithTimeouts(this.member(at).controlPlane, this.environment.clock);
   }
 
   status(at: number): KubernetesStatus {
-    return assertDefined(this.member(at).status(), "the member has joined");
+    return assertDefined(this.member(at).status(), "the master must have joined");
   }
 
   /** Waits until one of `candidates` is the leader, and returns its index. */
@@ -110,7 +111,6 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
     for (const running of this.#running) running?.connection.heal();
   }
 
-  /** Pauses the whole process. */
   pause(at: number): void {
     this.#process(at).loop.pause();
   }
@@ -149,7 +149,7 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
   }
 
   /**
-   * Proposes on a master. If that master reports a busy log (`falling_behind`), retries on the
+   * Proposes on a master. If that master rejects it with `falling_behind`, retries on the
    * leader, like the master's API. Returns undefined if the master is killed before it responds.
    */
   async propose(at: number, command: Command): Promise<Proposed | undefined> {
@@ -224,12 +224,12 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
     });
   }
 
-  /** Waits until the running masters have applied the same entries. Throws if hashes differ. */
+  /** Waits until the running masters have applied the same entries. Throws if states differ. */
   async untilAgreed(): Promise<void> {
     const running = this.indexes.filter((at) => this.isRunning(at));
     const statuses = (): (KubernetesStatus | undefined)[] =>
       running.map((at) => this.member(at).status());
-    await this.environment.until("all have applied the same", () => {
+    await this.environment.until("all masters have applied the same entries", () => {
       const positions = statuses().map((status) => status?.position);
       return !positions.includes(undefined) && new Set(positions).size === 1;
     });
@@ -250,7 +250,7 @@ export class KubernetesCluster<Env extends KubernetesEnvironment = KubernetesEnv
   }
 
   #process(at: number): MasterProcess {
-    return assertDefined(this.#running[at], "the member runs");
+    return assertDefined(this.#running[at], "the master must be running");
   }
 }
 

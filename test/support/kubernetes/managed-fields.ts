@@ -1,4 +1,4 @@
-/** Models `metadata.managedFields` for `ModelServer`: the clients that wrote an object's spec. */
+/** Imitates `metadata.managedFields` in the fake API server: the clients that wrote a spec. */
 
 export interface FieldManager {
   readonly manager: string;
@@ -6,10 +6,10 @@ export interface FieldManager {
   readonly fieldsV1: Readonly<Record<string, object>>;
 }
 
-/** Returns the managers `before`, with the query's `fieldManager` added or moved to the end. */
-export function withManager(before: unknown, query: URLSearchParams): readonly FieldManager[] {
+/** Returns the entries after a write. The query's `fieldManager` becomes the last entry. */
+export function withManager(existing: unknown, query: URLSearchParams): readonly FieldManager[] {
   const manager = query.get("fieldManager") ?? "somebody";
-  const entries = (before ?? []) as readonly FieldManager[];
+  const entries = (existing ?? []) as readonly FieldManager[];
   const others = entries.filter((entry) => entry.manager !== manager);
   return [...others, { manager, operation: "Update", fieldsV1: { "f:spec": {} } }];
 }

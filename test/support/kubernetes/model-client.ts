@@ -55,7 +55,7 @@ export interface ModelClientDeps {
   /** Clock of the client's process, which runs its callbacks. */
   readonly clock: Clock;
   readonly random: Random;
-  /** Delivers responses and events to the client's process, which may be paused or killed. */
+  /** Runs a callback in the client's process, which may be paused or killed. Default: at once. */
   readonly run?: (callback: () => void) => void;
   /** Clock of the network. It keeps running while the client's process is paused or killed. */
   readonly networkClock?: Pick<Clock, "after" | "monotonicMs">;
@@ -67,18 +67,19 @@ const watchIdleMs = 90_000;
 
 interface OpenWatch {
   readonly end: (why: number | string) => void;
+  /** True after `silenceWatches`: the watch stays open, but receives nothing. */
   isSilent: boolean;
 }
 
 export class ModelClient implements KubeApi {
-  /** The client itself. With `cut` and `heal`, this field makes it an `ApiConnection`. */
+  /** Refers to this client, so that it satisfies `ApiConnection` in environments.ts. */
   readonly api: KubeApi = this;
   readonly faults: ConnectionFaults = { ...noFaults };
   readonly #server: ModelServer;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #networkClock: Pick<Clock, "after" | "monotonicMs">;
-  readonly #run: (callback: () => void) => void;
+  readonly #runInProcess: (callback: () => void) => void;
   readonly #onFault: (faultName: string) => void;
   /** For each pending call, the function that fails it. */
   readonly #pendingCalls = new Set<(why: string) => void>();
@@ -94,7 +95,7 @@ export class ModelClient implements KubeApi {
     this.#clock = clock;
     this.#random = random;
     this.#networkClock = networkClock;
-    this.#run =
+    this.#runInProcess =
       run ??
       ((callback) => {
         callback();
@@ -125,7 +126,7 @@ export class ModelClient implements KubeApi {
       const sendResponse = (response: KubeResponse): void => {
         if (losesResponse || this.#drawFault("responseLossRate", "answer lost")) return;
         this.#transmit(() => {
-          this.#run(() => {
+          this.#runInProcess(() => {
             if (!this.#pendingCalls.delete(fail)) return;
             timer.cancel();
             resolve(options.metadataOf === undefined ? response : metadataOnly(response));
@@ -134,7 +135,7 @@ export class ModelClient implements KubeApi {
       };
       this.#send(lateMs, (sendsResponse) => {
         if (this.#server.isDown) {
-          this.#run(() => {
+          this.#runInProcess(() => {
             fail("connection refused");
           });
           return;
@@ -172,7 +173,7 @@ export class ModelClient implements KubeApi {
       this.#lastEventArrivalMs = Math.max(earliestArrivalMs, nowMs + this.#latencyMs());
       this.#networkClock.after(this.#lastEventArrivalMs - nowMs, () => {
         this.#deliverOrHold(() => {
-          this.#run(() => {
+          this.#runInProcess(() => {
             if (this.#watches.has(watch) && !watch.isSilent) callback();
           });
         });
@@ -205,7 +206,6 @@ export class ModelClient implements KubeApi {
     this.#unsubscribe();
   }
 
-  /** Applies the fault to the next call only. */
   injectIntoNextCall(fault: RequestFault): void {
     this.#nextFault = fault;
   }
@@ -227,12 +227,11 @@ export class ModelClient implements KubeApi {
     for (const { end } of [...this.#watches]) end(why);
   }
 
-  /** Silently stops the events of all open watches. */
   silenceWatches(): void {
     for (const watch of this.#watches) watch.isSilent = true;
   }
 
-  /** Calls `arrive` once, twice (repeated) or never (lost). Only one call sends a response. */
+  /** Sends a request. It arrives once, twice or never. Only one arrival sends a response. */
   #send(delayMs: number, arrive: (sendsResponse: boolean) => void): void {
     const { lateMaxMs } = this.faults;
     if (this.#drawFault("requestLossRate", "request lost")) return;

@@ -15,7 +15,7 @@ import { withManager } from "./managed-fields.js";
 import { resources, type Resource } from "./resources.js";
 import { validationError, prune } from "./schema.js";
 
-/** Larger requests are refused before they are read. */
+/** Size limits of a request and of a stored object, as in a real server. */
 const requestBytesMax = 3 * 1024 * 1024;
 const etcdBytesMax = 1.5 * 1024 * 1024;
 
@@ -73,13 +73,12 @@ export class ModelServer {
   #uidsCount = 0;
   /** Number of upcoming requests that get status 429. */
   throttledCount = 0;
-  /** Requests to create a QuidditchLog object are lost if they were sent by this time. */
+  /** `ModelClient` drops requests to create a QuidditchLog object if sent by this time. */
   losesCreatesBeforeMs: number = Number.NEGATIVE_INFINITY;
-  /** Retry delay in responses with status 429. */
   retryAfterMs = 1000;
   /** True while etcd has reached its quota and rejects writes. */
   isFull = false;
-  /** Time at which the current request was sent, by the network clock. `ModelClient` sets it. */
+  /** Virtual time at which the current request was sent. `ModelClient` sets it for tests. */
   sentMs: number = Number.POSITIVE_INFINITY;
   /** Called whenever an object is written or deleted. */
   onStored: (event: ObjectEvent) => void = () => undefined;
@@ -148,7 +147,7 @@ export class ModelServer {
     else this.#stalledRequests.push(request);
   }
 
-  /** Handles a request at once. `text` is its body as JSON. */
+  /** Handles a request at once, even while stopped or stalled. `text` is its body as JSON. */
   respond(method: KubeMethod, path: string, text?: string): KubeResponse {
     // The Date header has whole seconds.
     const dateMs = Math.floor(this.#wallMs() / 1000) * 1000;
@@ -225,7 +224,7 @@ export class ModelServer {
     return { version: this.#version, objects };
   }
 
-  /** Restores etcd from a backup. `bumpBy` acts like `etcdutl --bump-revision`. */
+  /** Restores etcd. `bumpBy` raises the resource version, like `etcdutl --bump-revision`. */
   restore({ version, objects }: Backup, bumpBy = 0): void {
     this.#version = version + bumpBy;
     for (const [key, collection] of this.#collections) {
@@ -368,6 +367,7 @@ export class ModelServer {
     const { resource, collection, isStatus, query } = target;
     checkVersion(resource, old, body);
     const { status } = body;
+    // With a status subresource, a write changes either the status or the rest, never both.
     const requested = isStatus
       ? { ...old, ...withoutUndefined({ status }) }
       : { ...body, ...(resource.hasStatus && { status: old.status }) };

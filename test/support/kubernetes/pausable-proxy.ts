@@ -1,6 +1,6 @@
 /**
- * A TCP proxy to a local port that can silently stop forwarding. Connections stay open, and the
- * delayed data arrives when the proxy is healed.
+ * A TCP proxy to a local port that simulates a network partition. After `cut`, connections stay
+ * open but carry no data. After `heal`, the delayed data arrives.
  */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
@@ -17,7 +17,6 @@ export class PausableProxy {
     });
   }
 
-  /** Listens on a free port, and forwards connections to `targetPort`. */
   static async open(targetPort: number): Promise<PausableProxy> {
     const proxy = new PausableProxy(targetPort);
     await new Promise<void>((resolve) => {
@@ -45,7 +44,6 @@ export class PausableProxy {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** Forwards the data and the end of one socket to the other. */
   #forward(from: Socket, to: Socket): void {
     this.#sockets.add(from);
     from.on("data", (bytes) => to.write(bytes));

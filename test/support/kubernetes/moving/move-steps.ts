@@ -1,4 +1,4 @@
-/** Steps and checks for tests that move a cluster between Raft and Kubernetes (`TwoBackends`). */
+/** Steps and checks for tests that move the cluster state between Raft and the Kubernetes API. */
 import { assertDefined } from "../../../../src/base/assert.js";
 import { MasterError } from "../../../../src/base/errors.js";
 import type { Backend } from "../../../../src/state/model/model.js";
@@ -20,7 +20,7 @@ export function isRaftClosed({ raft }: TwoBackends): boolean {
   return raft.members.every((at) => raft.plane(at).leader().movedTo !== undefined);
 }
 
-/** Closes Raft by a move, and disconnects the Kubernetes masters before one of them can lead. */
+/** Starts a move, and cuts off the Kubernetes masters once Raft closes, before one can lead. */
 export async function moveWithoutKubernetesLeader(backends: TwoBackends): Promise<void> {
   const { raft, kubernetes } = backends;
   const subscription = raft.plane(await raft.leader()).onLeaderChange(({ movedTo }) => {
@@ -42,7 +42,7 @@ export async function transferLeadership(backends: TwoBackends): Promise<void> {
   await backends.until("another master leads", () => backends.raftLeader() === to);
 }
 
-/** Tries to create the index `name` through `plane`. Returns true if that is acknowledged. */
+/** Tries to create the index `name` through one master. Returns true if it is acknowledged. */
 export async function acknowledges(
   backends: TwoBackends,
   plane: PlaneWithTimeouts,
@@ -74,6 +74,7 @@ export function outcomeOf(call: Promise<unknown>): Promise<string> {
   );
 }
 
+/** Deletes all objects of these custom resources, given by their plural names. */
 export function deleteObjects(server: ModelServer, ...plurals: readonly string[]): void {
   for (const plural of plurals) {
     const path = `/apis/quidditch.io/v1/namespaces/default/${plural}`;

@@ -1,6 +1,6 @@
 /**
- * A client that creates indices one by one while a cluster moves between Raft and Kubernetes. It
- * retries on the masters of both backends. Every acknowledged index must exist at the end.
+ * A client that creates indices one by one while the cluster state moves between Raft and the
+ * Kubernetes API. It tries the masters in turn. Tests check that every acknowledged index survives.
  */
 import type { Clock } from "../../../../src/base/clock.js";
 import { MasterError } from "../../../../src/base/errors.js";
@@ -14,6 +14,7 @@ const pauseMs = 20;
 export class RetryingWriter {
   readonly acknowledged: string[] = [];
   readonly #namePrefix: string;
+  /** Returns the control plane (state API) of each running master. */
   readonly #planes: () => readonly PlaneWithTimeouts[];
   readonly #clock: Clock;
   #isStopped = false;
@@ -47,7 +48,7 @@ export class RetryingWriter {
   }
 }
 
-/** Returns true if the master still serves the cluster of `TwoBackends` (UUID "moving"). */
+/** True if the master has the test cluster, whose UUID is "moving", and it has not moved away. */
 function servesCluster(plane: PlaneWithTimeouts): boolean {
   return plane.local().state.clusterUuid === "moving" && plane.leader().movedTo === undefined;
 }
@@ -59,7 +60,7 @@ async function tryCreate(plane: PlaneWithTimeouts, name: string): Promise<boolea
     const { result } = await plane.propose(indexCreate(name), options);
     return result.ok || result.code === "index_already_exists";
   } catch (thrown) {
-    if (thrown instanceof MasterError) return false;
+    if (thrown instanceof MasterError) return false; // The caller retries.
     throw thrown;
   }
 }

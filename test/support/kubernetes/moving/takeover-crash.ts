@@ -1,19 +1,19 @@
 /**
- * Crashes a Raft master at a chosen step while it takes a cluster over from Kubernetes. Copies the
- * master's disk at that moment, isolates the old process, and restarts the master from the copy.
+ * Crashes a Raft master at a chosen step while the cluster state moves to it from the Kubernetes
+ * API. Copies the master's disk at that moment, kills the master, and restarts it from the copy.
  */
 import { cpSync } from "node:fs";
 import type { KubeApi } from "../../../../src/kubernetes/client/types.js";
 import { createDisk, type Disk } from "../../../../src/storage/disk.js";
 import type { SimCluster } from "../../cluster/sim-cluster.js";
 
-/** Moments at which the master can crash, in chronological order. */
+/** Crash points, in order. The master stores a snapshot, claims the log, and then bootstraps. */
 export type TakeoverStep =
   | "the copy has no snapshot" // Before the snapshot file gets its final name.
-  | "the log is not taken over" // Before the first write to the API server.
+  | "the log is not taken over" // Before the claim, its first write to the API server.
   | "nobody told it that it has the log" // After that write, before its response arrives.
-  | "the cluster is not recorded" // Before the bootstrap record is stored.
-  | "it has not led"; // After the bootstrap record is stored.
+  | "the cluster is not recorded" // Before it stores the record that bootstraps Raft.
+  | "it has not led"; // After it stores that record.
 
 export class TakeoverCrash {
   readonly #step: TakeoverStep;
@@ -34,22 +34,22 @@ export class TakeoverCrash {
   prepare(masters: SimCluster, at: number, start: (dataDir: string) => Promise<void>): void {
     const { directory } = masters.paths(at);
     this.#crash = () => {
-      const copy = `${directory}-image`;
-      cpSync(directory, copy, { recursive: true });
+      const diskCopy = `${directory}-image`;
+      cpSync(directory, diskCopy, { recursive: true });
       masters.kill(at);
-      this.restarted = masters.pass(500).then(() => start(copy));
+      this.restarted = masters.pass(500).then(() => start(diskCopy));
     };
   }
 
   /** Adds crash points before and after each write to the API server. */
   readonly wrapApi = (api: KubeApi): KubeApi => ({
     call: async (method, path, options) => {
-      const never = new Promise<never>(() => undefined);
+      const noResponse = new Promise<never>(() => undefined);
       if (method !== "GET") this.#crashIfAt("the log is not taken over");
-      if (this.#hasCrashed) return never;
+      if (this.#hasCrashed) return noResponse;
       const response = await api.call(method, path, options);
       if (method !== "GET") this.#crashIfAt("nobody told it that it has the log");
-      return this.hasCrashed ? never : response;
+      return this.hasCrashed ? noResponse : response;
     },
     watch: (path, from, sink) => api.watch(path, from, sink),
     close: () => {

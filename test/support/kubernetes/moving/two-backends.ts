@@ -1,6 +1,6 @@
 /**
- * Runs Raft masters, masters in Kubernetes mode and a fake API server in one process with one
- * clock, for tests that move a cluster between its two backends: Raft and Kubernetes.
+ * For tests that move the cluster state between its two backends, Raft and the Kubernetes API. Runs
+ * the masters of both backends and a fake API server in one process, with one clock.
  */
 import { MasterError } from "../../../../src/base/errors.js";
 import { createRandom, type Random } from "../../../../src/base/random.js";
@@ -28,7 +28,7 @@ import { RetryingWriter } from "./retrying-writer.js";
 /** Number of Kubernetes objects that store the log as a ring buffer. */
 const ringSize = 512;
 
-/** Intercepts an API request. Returns "fail", a promise that delays it, or undefined (no fault). */
+/** Returns "fail" to fail an API request, a promise to delay it, or undefined to let it pass. */
 export type Interference = (
   method: KubeMethod,
   path: string,
@@ -96,7 +96,7 @@ export class TwoBackends implements KubernetesEnvironment {
     return Promise.resolve(new ModelClient(deps));
   }
 
-  /** Starts or restarts the `MoveToKubernetes` of a Raft master, and stores it in `moves`. */
+  /** Starts or restarts the component that runs a move on a Raft master, and updates `moves`. */
   openMove(at: number): void {
     this.moves[at]?.close();
     const move = new MoveToKubernetes({
@@ -117,7 +117,7 @@ export class TwoBackends implements KubernetesEnvironment {
     move.start();
   }
 
-  /** Opens a Raft master's access to the log in Kubernetes. `wrapApi` can add faults. */
+  /** Connects a Raft master to the log that is stored in Kubernetes. `wrapApi` can add faults. */
   openLog(at: number, wrapApi: (api: KubeApi) => KubeApi = (api) => api): ApiLog {
     const { server, clock } = this;
     const client = wrapApi(new ModelClient({ server, clock, random: this.#random }));
@@ -173,7 +173,7 @@ export class TwoBackends implements KubernetesEnvironment {
    */
   async startTakeover(
     at: number,
-    onWait: (why: string) => void = () => undefined,
+    onWait: (reason: string) => void = () => undefined,
     { crash, dataDir }: { readonly crash?: TakeoverCrash; readonly dataDir?: string } = {},
   ): Promise<void> {
     const log = this.openLog(at, crash?.wrapApi);
@@ -185,9 +185,9 @@ export class TwoBackends implements KubernetesEnvironment {
       { peers: [], ...(dataDir !== undefined && { dataDir }) },
       {
         ...(crash !== undefined && { disk: crash.disk }),
-        takeOver: (self, waiting) => {
+        takeOver: (self, waitDeps) => {
           const grpcAddress = `10.0.0.${String(at + 1)}:9301`;
-          return takeOver({ ...self, grpcAddress }, { ...waiting, ...deps, newUuid });
+          return takeOver({ ...self, grpcAddress }, { ...waitDeps, ...deps, newUuid });
         },
       },
     );
@@ -205,7 +205,6 @@ export class TwoBackends implements KubernetesEnvironment {
     return version;
   }
 
-  /** Starts clients that write to either backend. */
   startWriters(count: number): RetryingWriter[] {
     const planes = (): PlaneWithTimeouts[] => [
       ...this.raft.running().map((at) => this.raft.plane(at)),
@@ -221,7 +220,7 @@ export class TwoBackends implements KubernetesEnvironment {
     return writers;
   }
 
-  /** Stops the clients, and returns their acknowledged writes. */
+  /** Stops the writers, and returns the names of the indices whose creation was acknowledged. */
   async stopWriters(writers: readonly RetryingWriter[]): Promise<string[]> {
     await this.raft.settle(Promise.all(writers.map((writer) => writer.stop())));
     return writers.flatMap((writer) => writer.acknowledged).sort();
