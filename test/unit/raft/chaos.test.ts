@@ -57,7 +57,7 @@ describe("a cluster under random faults", () => {
     expect(electionsCount).toBeGreaterThan(0);
   });
 
-  it("reaches every expected kind of event across the seeds", () => {
+  it("goes through each expected event, such as elections and snapshots, in at least one run", () => {
     expect(expected.filter((event) => (total[event] ?? 0) === 0)).toEqual([]);
   });
 });

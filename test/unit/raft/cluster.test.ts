@@ -65,7 +65,7 @@ function tick(cluster: RaftCoreCluster, count: number): void {
 }
 
 describe.each(preVoting)(
-  "an election (pre-vote: $preVote; Raft paper 5.2, thesis 9.6)",
+  "an election with preVote=$preVote (Raft paper 5.2, thesis 9.6)",
   (config) => {
     const campaigner = config.preVote === true ? "preCandidate" : "candidate";
     it.each([
@@ -103,7 +103,7 @@ describe.each(preVoting)(
       }
     });
 
-    it("lets the winner overwrite uncommitted entries of a later term (Raft paper 5.4)", () => {
+    it("lets the winner overwrite uncommitted entries that are newer than its own", () => {
       // Members 1, 2 and 4 missed the election of 3 in term 2, which wrote to its own disk alone.
       const logs = {
         1: { terms: [1], term: 2 },
@@ -214,7 +214,7 @@ describe("replication in a cluster (Raft paper 5.3)", () => {
 });
 
 describe("competing candidates (Raft paper 5.2)", () => {
-  it("never elect the candidate with the outdated log", () => {
+  it("cannot win with an outdated log, even in a higher term", () => {
     const cluster = clusterOf(3, { preVote: false, checkQuorum: false });
     cut(cluster, 1, 3);
     campaign(cluster, 1);
@@ -231,7 +231,7 @@ describe("competing candidates (Raft paper 5.2)", () => {
     expect(termsOf(cluster, 3)).toEqual(termsOf(cluster, 1));
   });
 
-  it("do not disturb the leader if pre-vote is on (Raft thesis 9.6)", () => {
+  it("cannot make an elected leader step down if pre-vote is on (Raft thesis 9.6)", () => {
     const cluster = clusterOf(3, { preVote: true, checkQuorum: false });
     cut(cluster, 1, 3);
     campaign(cluster, 1);
@@ -242,7 +242,7 @@ describe("competing candidates (Raft paper 5.2)", () => {
     expect(viewOf(cluster, 3).term).toBeLessThanOrEqual(1);
   });
 
-  it("yield to a leader of their term", () => {
+  it("become followers once one of them has won the term", () => {
     const cluster = clusterOf(3, { preVote: false, checkQuorum: false });
     isolate(cluster, 1);
     campaign(cluster, 1);
@@ -256,7 +256,7 @@ describe("competing candidates (Raft paper 5.2)", () => {
     expect(textsOf(cluster, 1)).toEqual(["x"]);
   });
 
-  it.each([true, false])("resolve a split vote (pre-vote: %s)", (preVote) => {
+  it.each([true, false])("resolve a split vote with preVote=%s", (preVote) => {
     const cluster = clusterOf(3, { preVote });
     campaign(cluster, 1);
     cluster.member(1).crash(0);
@@ -299,7 +299,7 @@ describe("a partitioned member (Raft thesis 4.2.3, 6.2, 9.6)", () => {
     for (const id of [1, 2, 3]) expect(viewOf(cluster, id).leader).toBe(leader?.memberId);
   });
 
-  it("steps down if it was the leader, and follows the new leader when it returns", () => {
+  it("rejoins as a follower of the new leader if it was the old leader", () => {
     const cluster = clusterOf(3, safe);
     campaign(cluster, 1);
     isolate(cluster, 1);
@@ -337,7 +337,7 @@ describe("a partitioned member (Raft thesis 4.2.3, 6.2, 9.6)", () => {
     expect(viewOf(cluster, 3).leader).toBe(cluster.leader?.id);
   });
 
-  it("neither raises its term nor disturbs the leader if it can send but not receive", () => {
+  it("causes no new election if it can send but not receive", () => {
     const cluster = clusterOf(3, safe);
     campaign(cluster, 1);
     for (const id of [1, 2]) cluster.setLink(id, 3, "cut");
@@ -347,7 +347,7 @@ describe("a partitioned member (Raft thesis 4.2.3, 6.2, 9.6)", () => {
   });
 });
 
-describe("a partial partition", () => {
+describe("a cluster with a partial network partition", () => {
   it.each([
     { size: 3, cuts: [[1, 2]] },
     {
@@ -368,7 +368,7 @@ describe("a partial partition", () => {
       ],
     },
   ] as const)(
-    "ends with a stable leader ($size members, cut links: $cuts.length)",
+    "settles on a stable leader ($size members, broken links: $cuts.length)",
     ({ size, cuts }) => {
       const cluster = clusterOf(size, { preVote: true, checkQuorum: true });
       campaign(cluster, 1);
@@ -385,8 +385,8 @@ describe("a partial partition", () => {
   );
 });
 
-describe("a cluster of one", () => {
-  it.each([true, false])("elects itself and commits alone (pre-vote: %s)", (preVote) => {
+describe("a single-member cluster", () => {
+  it.each([true, false])("commits entries with preVote=%s", (preVote) => {
     const cluster = clusterOf(1, { preVote });
     tick(cluster, 25);
     expect(propose(cluster, 1, "x")).toBe(true);

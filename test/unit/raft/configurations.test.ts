@@ -99,9 +99,9 @@ describe("a membership change", () => {
     ["adding a learner", "l4", { voters: [1, 2, 3], learners: [4] }],
     ["removing a voter", "r3", { voters: [1, 2], learners: [] }],
     ["demoting a voter", "l3", { voters: [1, 2], learners: [3] }],
-    ["updating a voter", "u3", { voters: [1, 2, 3], learners: [] }],
-    ["removing an unknown ID", "r9", { voters: [1, 2, 3], learners: [] }],
-  ])("updates the leader's list of tracked members after %s", (_, words, expected) => {
+    ["updating a voter's metadata", "u3", { voters: [1, 2, 3], learners: [] }],
+    ["removing a non-member", "r9", { voters: [1, 2, 3], learners: [] }],
+  ])("leaves the leader replicating to exactly the configured members after %s", (_, words, expected) => {
     const solo = settledLeader();
     carryOut(solo, words);
     expect(solo.view.membership).toMatchObject(expected);
@@ -125,7 +125,7 @@ describe("a membership change", () => {
     }
   });
 
-  it("makes the leader probe added members at once, without waiting for a proposal", () => {
+  it("makes the leader send an append to added members at once, without waiting for a proposal", () => {
     const solo = settledLeader({ voters: [1] });
     solo.node.proposeMembership(parseChange("v2 v3"));
     const sent = solo.settle();
@@ -133,7 +133,7 @@ describe("a membership change", () => {
     expect([appendTexts(sent, 2), appendTexts(sent, 3)]).toEqual([["1/1 [1] 2"], ["1/1 [1] 2"]]);
   });
 
-  it("commits waiting entries if it shrinks the quorum", () => {
+  it("commits pending entries that the new, smaller quorum already has", () => {
     const solo = settledLeader({ voters: [1, 2] });
     solo.node.proposeMembership(parseChange("r2"));
     solo.settle();
@@ -173,7 +173,7 @@ describe("a leader", () => {
 });
 
 describe("a joint configuration", () => {
-  it("is left automatically, and exactly once, after it takes effect", () => {
+  it("is ended automatically by exactly one further log entry", () => {
     const solo = settledLeader();
     solo.node.proposeMembership(parseChange("v4 r3"));
     solo.propose(1, 1, 1);
@@ -194,7 +194,7 @@ describe("a joint configuration", () => {
   it.each([
     ["automatically", "jointImplicit", true],
     ["only on request", "jointExplicit", false],
-  ] as const)("is left %s if it was entered with %s", (_, transition, byItself) => {
+  ] as const)("ends %s in the transition mode '%s'", (_, transition, byItself) => {
     const solo = settledLeader();
     carryOut(solo, "v4", transition);
     solo.acknowledgeAll();
@@ -229,7 +229,7 @@ describe("a joint configuration", () => {
     expect(solo.view.commit).toBe(3);
   });
 
-  it("is left automatically by a new leader that inherits it", () => {
+  it("is ended automatically by a new leader that inherits it", () => {
     const membership = {
       voters: [1, 2, 4],
       votersOutgoing: [1, 2, 3],
@@ -246,7 +246,7 @@ describe("a joint configuration", () => {
     expect(changesOf(solo.applied)).toEqual([[3, 0]]);
   });
 
-  it("is left even if proposals have reached uncommittedBytesMax", () => {
+  it("ends even if the leader has reached its size limit for uncommitted entries", () => {
     const solo = settledLeader({ config: { uncommittedBytesMax: 50 } });
     solo.node.proposeMembership(parseChange("v4 v5"));
     expect(solo.propose(40)).toMatchObject({ ok: false });
@@ -260,7 +260,7 @@ describe("a joint configuration", () => {
 });
 
 describe("a learner", () => {
-  it("receives all entries, does not count for the quorum, and never campaigns", () => {
+  it("replicates the log without taking part in quorums or elections", () => {
     const made = new RaftCoreCluster({ voters: [1], learners: [2], seed: 3 });
     made.member(1).node.stepLocal({ kind: "hup" });
     made.settle();

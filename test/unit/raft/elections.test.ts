@@ -43,7 +43,7 @@ describe("a member (Raft paper 5.1, 5.2)", () => {
   });
 
   it.each(roles)(
-    "in the %s role, grants a vote for a higher term and becomes a follower",
+    "in the %s role, is a follower after it grants a vote for a higher term",
     (role) => {
       const solo = inRole(role);
       const sent = solo.receive(3, "vote", {
@@ -58,7 +58,7 @@ describe("a member (Raft paper 5.1, 5.2)", () => {
   );
 
   it.each(roles)(
-    "in the %s role, grants a pre-vote for a higher term, and keeps its role",
+    "in the %s role, grants a pre-vote for a higher term without changing its role",
     (role) => {
       const solo = inRole(role);
       const { term, vote, leader } = solo.view;
@@ -75,7 +75,7 @@ describe("a member (Raft paper 5.1, 5.2)", () => {
     ["candidate", "snapshot"],
     ["preCandidate", "heartbeat"],
   ] as const)(
-    "in the %s role, follows a leader of the same term after its %s message",
+    "in the %s role, becomes a follower when the leader of its term sends it one %s message",
     (role, kind) => {
       const solo = inRole(role, { term: 3 });
       if (kind === "append") solo.receiveAppend(2, {});
@@ -148,7 +148,7 @@ describe("an election timeout (Raft paper 5.2)", () => {
   it.each([
     ["a learner", { voters: [2, 3], learners: [1] }],
     ["a non-member", { voters: [2, 3] }],
-    ["a member without a configuration", { voters: [] }],
+    ["a member that has no member list yet", { voters: [] }],
   ])("does not start a campaign on %s", (_, options) => {
     const solo = new ScriptedMember(options);
     expect(solo.tick(60)).toEqual([]);
@@ -169,7 +169,7 @@ describe("an election timeout (Raft paper 5.2)", () => {
   });
 });
 
-describe("a campaign (Raft paper 5.2)", () => {
+describe("an election campaign (Raft paper 5.2)", () => {
   const rows: readonly (readonly [string, number, Readonly<Record<number, boolean>>, Role])[] = [
     ["is won with 1 of 1 votes", 1, {}, "leader"],
     ["stays undecided with 1 of 2 votes", 2, {}, "candidate"],
@@ -224,7 +224,7 @@ describe("a campaign (Raft paper 5.2)", () => {
     expect(solo.role).toBe("candidate");
   });
 
-  it("requests votes from both halves of a joint configuration and needs both", () => {
+  it("needs a majority of both the old and the new voters in a joint configuration", () => {
     const membership = {
       voters: [1, 2, 3],
       votersOutgoing: [1, 4, 5],
@@ -246,7 +246,7 @@ describe("a campaign (Raft paper 5.2)", () => {
     { terms: [1, 2], last: [2, 2] },
     { terms: [1, 1, 4], last: [3, 4] },
   ])(
-    "sends the last log index ($last.0) and term ($last.1) in its vote requests",
+    "sends the index ($last.0) and term ($last.1) of the last log entry in its vote requests",
     ({ terms, last }) => {
       const solo = new ScriptedMember({ terms });
       const named = ofKind(solo.campaign(), "vote").map((vote) => [
@@ -312,7 +312,7 @@ describe("a vote (Raft paper 5.2, 5.4.1)", () => {
     ]);
   });
 
-  describe.each(voting)("the up-to-date check of a %s request", (kind) => {
+  describe.each(voting)("the check of the candidate's log in a %s request", (kind) => {
     it.each([
       {
         terms: [],
@@ -396,7 +396,7 @@ describe("a vote (Raft paper 5.2, 5.4.1)", () => {
 
   it.each([
     ["a learner", { voters: [2, 3], learners: [1] }],
-    ["a member that does not know of its promotion", { voters: [2], learners: [1, 3] }],
+    ["a member that has not yet learned of its promotion to voter", { voters: [2], learners: [1, 3] }],
   ])("can be granted by %s", (_, options) => {
     const solo = new ScriptedMember(options);
     const request = { term: 2, lastLogIndex: 4, lastLogTerm: 1, transfer: false };
@@ -411,7 +411,7 @@ describe("a vote (Raft paper 5.2, 5.4.1)", () => {
     expect(ready).toMatchObject({ hardState: { term: 4, vote: 2 }, mustSync: true, sendNow: [] });
   });
 
-  it("resets the voter's election timeout, unlike a pre-vote", () => {
+  it("resets the election timer of the member that grants it, unlike a pre-vote", () => {
     const request = { lastLogIndex: 9, lastLogTerm: 9, transfer: false };
     const voter = new ScriptedMember();
     voter.tick(9);
@@ -426,8 +426,8 @@ describe("a vote (Raft paper 5.2, 5.4.1)", () => {
   });
 });
 
-describe("a member's own vote", () => {
-  it.each([false, true])("is ignored once the election is lost (pre-vote: %s)", (preVote) => {
+describe("a candidate's vote for itself", () => {
+  it.each([false, true])("is ignored once another member has won (preVote=%s)", (preVote) => {
     const solo = new ScriptedMember({ config: { preVote } });
     solo.node.stepLocal({ kind: "hup" });
     const { mark } = solo.takeReady();
@@ -453,7 +453,7 @@ describe("a member's own vote", () => {
     expect(solo.role).toBe("leader");
   });
 
-  it("elects a single member in one round, or in two rounds with pre-vote", () => {
+  it("wins the election in a single-member cluster, with or without pre-vote", () => {
     for (const preVote of [false, true]) {
       const solo = new ScriptedMember({ voters: [1], config: { preVote } });
       solo.node.stepLocal({ kind: "hup" });
@@ -471,14 +471,14 @@ describe("a pre-vote (Raft thesis 9.6)", () => {
     return solo;
   }
 
-  it("changes neither term nor vote, and asks for the next term", () => {
+  it("is requested for the next term without changing the requester's term or vote", () => {
     const solo = new ScriptedMember({ term: 4, vote: 2, config: { preVote: true } });
     const sent = solo.campaign();
     expect(solo.view).toMatchObject({ role: "preCandidate", term: 4, vote: 2, leader: 0 });
     expect(ofKind(sent, "preVote").map(({ term }) => term)).toEqual([5, 5]);
   });
 
-  it("starts the real campaign if it is won", () => {
+  it("starts the real election if a majority grants it", () => {
     const solo = preCandidate();
     const sent = solo.receive(2, "preVoteResponse", { term: 5, reject: false });
     expect(solo.view).toMatchObject({ role: "candidate", term: 5, vote: 1 });
@@ -488,20 +488,20 @@ describe("a pre-vote (Raft thesis 9.6)", () => {
     ]);
   });
 
-  it("makes the member a follower in its old term if it is lost", () => {
+  it("makes the requester a follower in its unchanged term if a majority rejects it", () => {
     const solo = preCandidate();
     solo.receive(2, "preVoteResponse", { term: 4, reject: true });
     solo.receive(3, "preVoteResponse", { term: 4, reject: true });
     expect(solo.view).toMatchObject({ role: "follower", term: 4 });
   });
 
-  it("makes the member a follower in the higher term that a rejection carries", () => {
+  it("makes the requester adopt a higher term that it receives in a rejection", () => {
     const solo = preCandidate();
     solo.receive(2, "preVoteResponse", { term: 8, reject: true });
     expect(solo.view).toMatchObject({ role: "follower", term: 8, vote: 0 });
   });
 
-  it("is answered with the current term if the request has an old term", () => {
+  it("is rejected with the voter's current term if it is requested for an old term", () => {
     const solo = new ScriptedMember({ term: 7 });
     const request = { term: 3, lastLogIndex: 9, lastLogTerm: 9, transfer: false };
     const sent = solo.receive(2, "preVote", request);
@@ -509,7 +509,7 @@ describe("a pre-vote (Raft thesis 9.6)", () => {
   });
 
   it.each(["follower", "candidate", "leader"] as const)(
-    "does not change the role, term or vote of a %s if it is granted late",
+    "is ignored if it reaches a requester that has become a %s in the meantime",
     (role) => {
       const solo = inRole(role);
       const before = solo.view;
@@ -528,7 +528,7 @@ describe("a pre-vote (Raft thesis 9.6)", () => {
     expect(solo.view).toMatchObject({ role: "candidate", term: 6 });
   });
 
-  it("does not count in a later term if it was granted in an earlier round", () => {
+  it("counts only for the term for which it was granted", () => {
     const solo = preCandidate([1, 2, 3, 4, 5]);
     solo.receive(2, "preVoteResponse", { term: 5, reject: false });
     solo.receiveAppend(3, { term: 6, prev: [1, 4] });
@@ -572,7 +572,7 @@ describe("a member in contact with a leader (Raft thesis 4.2.3)", () => {
     expect(ofKind(sent, "voteResponse")).toMatchObject([{ term: 6, reject: false }]);
   });
 
-  it("grants pre-votes again after forgetLeader", () => {
+  it("grants pre-votes as soon as it is ordered to forget that leader", () => {
     const solo = new ScriptedMember({ term: 3, config: { checkQuorum: true, preVote: true } });
     solo.heartbeat(2);
     solo.node.stepLocal({ kind: "forgetLeader" });
@@ -583,7 +583,7 @@ describe("a member in contact with a leader (Raft thesis 4.2.3)", () => {
     expect(solo.view.leader).toBe(2);
   });
 
-  it("keeps its election timeout when it forgets the leader", () => {
+  it("does not reset its election timer when it is ordered to forget that leader", () => {
     const solo = new ScriptedMember({ term: 3 });
     solo.heartbeat(2);
     solo.tick(9);
@@ -592,7 +592,7 @@ describe("a member in contact with a leader (Raft thesis 4.2.3)", () => {
     expect(solo.role).toBe("candidate");
   });
 
-  it.each(["leader", "candidate"] as const)("ignores forgetLeader if it is a %s", (role) => {
+  it.each(["leader", "candidate"] as const)("ignores an order to forget the leader if it is itself a %s", (role) => {
     const solo = inRole(role);
     const { leader, term } = solo.view;
     solo.node.stepLocal({ kind: "forgetLeader" });
@@ -618,7 +618,7 @@ describe("a message from the leader of an old term", () => {
     }
   });
 
-  it("gets a reply from a candidate, which makes the old leader step down", () => {
+  it("gets a reply from a newer candidate that makes the old leader step down", () => {
     const leader = inRole("leader", { config: { checkQuorum: true } });
     const stuck = new ScriptedMember({ id: 3, term: 6, config: { checkQuorum: true } });
     stuck.campaign();
@@ -630,8 +630,8 @@ describe("a message from the leader of an old term", () => {
   });
 });
 
-describe("a leader that does not check its quorum", () => {
-  it("stays leader without replies", () => {
+describe("a leader with checkQuorum off", () => {
+  it("stays leader even if no follower replies", () => {
     const three = ScriptedMember.leader();
     three.tick(50);
     expect(three.role).toBe("leader");
@@ -656,7 +656,7 @@ describe("a leader that checks its quorum (Raft thesis 6.2)", () => {
     expect(solo.view).toMatchObject({ role, term: 1, leader: role === "leader" ? 1 : 0 });
   });
 
-  it("steps down unless both halves of a joint configuration reply", () => {
+  it("steps down if only the new voters of a joint configuration reply", () => {
     const membership = {
       voters: [1, 2, 3],
       votersOutgoing: [1, 4, 5],

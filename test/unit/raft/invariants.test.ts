@@ -35,8 +35,8 @@ const view: RaftView = {
   logBytes: 9,
 };
 
-describe("checkState", () => {
-  it("accepts a consistent view of a member", () => {
+describe("the invariant check of a Raft member's state", () => {
+  it("accepts a consistent state", () => {
     expect(() => {
       checkState(view);
     }).not.toThrow();
@@ -45,12 +45,12 @@ describe("checkState", () => {
   const rows: readonly (readonly [string, Partial<RaftView>, string])[] = [
     ["an uncommitted entry is applied", { applied: 5 }, "only committed entries are applied"],
     [
-      "the commit position is beyond the log",
+      "the commit index is beyond the end of the log",
       { commit: 6 },
       "only entries in the log are committed",
     ],
     [
-      "the durable position is beyond the log",
+      "the last persisted index is beyond the end of the log",
       { stableLogIndex: 6 },
       "only entries in the log are durable",
     ],
@@ -58,29 +58,29 @@ describe("checkState", () => {
     ["a leader records another member as leader", { leader: 2 }, "records itself as the leader"],
     ["a follower records itself as leader", { role: "follower" }, "records itself as the leader"],
     ["a leader voted for another member", { vote: 2 }, "voted for itself"],
-    ["a leader does not track a member", { progress: [] }, "exactly the members"],
+    ["a leader has no replication progress for a member", { progress: [] }, "exactly the members"],
     [
-      "a match position is beyond the log",
+      "a member's match index is beyond the leader's log",
       { progress: [{ ...progress, match: 6, next: 7 }] },
       "the match position is in the log",
     ],
     [
-      "a next position is not above the match position",
+      "a member's next index is not above its match index",
       { progress: [{ ...progress, next: 4 }] },
       "below the next position",
     ],
     [
-      "a leader counts its own entry before it is durable",
+      "a leader's own match index includes an unpersisted entry",
       { progress: [{ ...progress, match: 5 }] },
       "only its durable entries",
     ],
     [
-      "a probed member has appends in flight",
+      "appends are pipelined to a member in the probe state",
       { progress: [{ ...progress, state: "probe", inflightCount: 1 }] },
       "in flight",
     ],
     [
-      "an empty in-flight window counts bytes",
+      "bytes are counted as in flight although no append is in flight",
       { progress: [{ ...progress, inflightBytes: 3 }] },
       "window has 0 bytes",
     ],
@@ -97,8 +97,8 @@ describe("checkState", () => {
   });
 });
 
-describe("checkStep", () => {
-  it("accepts a step in which the term or the log positions advance", () => {
+describe("the invariant check of a Raft member's state transition", () => {
+  it("accepts an increase of the term or of the log indexes", () => {
     expect(() => {
       checkStep(view, { ...view, commit: 5, applied: 4, lastLogIndex: 8 });
       checkStep(view, { ...view, term: 4, vote: 0, role: "follower", leader: 0, progress: [] });
@@ -107,13 +107,13 @@ describe("checkStep", () => {
 
   const rows: readonly (readonly [string, Partial<RaftView>, string])[] = [
     ["the term decreases", { term: 2 }, "term never decreases"],
-    ["the commit position decreases", { commit: 3 }, "commit position never decreases"],
-    ["the applied position decreases", { applied: 2 }, "applied position never decreases"],
+    ["the commit index decreases", { commit: 3 }, "commit position never decreases"],
+    ["the applied index decreases", { applied: 2 }, "applied position never decreases"],
     ["the vote changes within a term", { vote: 2 }, "one vote"],
     ["a leader becomes a candidate in the same term", { role: "candidate" }, "does not campaign"],
     ["a leader's log shrinks", { lastLogIndex: 4 }, "only appends"],
     [
-      "a match position decreases",
+      "a match index decreases",
       { progress: [{ ...progress, match: 3 }] },
       "match position never decreases",
     ],

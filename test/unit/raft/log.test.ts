@@ -58,7 +58,7 @@ describe("appending to a follower's log", () => {
       after: [1, 2, 2],
     },
     {
-      name: "rejects a wrong previous term",
+      name: "rejects entries if the term of the preceding entry does not match",
       prev: 3,
       prevTerm: 3,
       terms: [3],
@@ -90,7 +90,7 @@ describe("appending to a follower's log", () => {
       after: [1, 2, 2],
     },
     {
-      name: "keeps entries after a repeated prefix",
+      name: "keeps later entries if the append only repeats earlier ones",
       prev: 0,
       prevTerm: 0,
       terms: [1],
@@ -111,7 +111,7 @@ describe("appending to a follower's log", () => {
   });
 });
 
-describe("findConflictByTerm", () => {
+describe("the backward log search for an entry of at most a given term", () => {
   it.each([
     {
       name: "skips back over several higher terms",
@@ -135,7 +135,7 @@ describe("findConflictByTerm", () => {
       expected: 2,
     },
     {
-      name: "returns the start index if that entry has the given term",
+      name: "stops at its starting index if that entry has the given term",
       terms: [2, 2, 5],
       from: 3,
       term: 5,
@@ -149,7 +149,7 @@ describe("findConflictByTerm", () => {
       expected: 0,
     },
     {
-      name: "returns the start index if it is beyond the log",
+      name: "stops at its starting index if that is beyond the end of the log",
       terms: [2, 2, 5],
       from: 9,
       term: 1,
@@ -174,9 +174,9 @@ describe("findConflictByTerm", () => {
   });
 });
 
-describe("reading entries with slice()", () => {
+describe("reading a range of log entries", () => {
   it.each([
-    { name: "stops at the count limit", from: 1, count: 2, bytes: 100, expected: [1, 2] },
+    { name: "stops at the requested number of entries", from: 1, count: 2, bytes: 100, expected: [1, 2] },
     { name: "stops at the end of the log", from: 2, count: 9, bytes: 100, expected: [2, 3, 4] },
     { name: "stops at the byte limit", from: 1, count: 9, bytes: 25, expected: [1, 2] },
     {
@@ -201,8 +201,8 @@ describe("reading entries with slice()", () => {
   });
 });
 
-describe("compaction", () => {
-  it("drops entries up to the given index, and remembers the term at that index", () => {
+describe("log compaction", () => {
+  it("drops entries up to the given index, but remembers the term at that index", () => {
     const log = logOf([1, 1, 2, 2], { commit: 4, applied: 3 });
     log.compact(snapshotAt(3, 2), 2);
     expect([log.firstLogIndex, log.lastLogIndex, log.bytes]).toEqual([3, 4, 2]);
@@ -226,7 +226,7 @@ describe("compaction", () => {
       message: "in the snapshot",
     },
     {
-      name: "the snapshot's term does not match",
+      name: "the snapshot's term differs from the log's term at that index",
       snapshot: snapshotAt(2, 2),
       to: 2,
       message: "the snapshot matches the log",
@@ -258,7 +258,7 @@ describe("compaction", () => {
     expect([early.firstLogIndex, early.snapshot.logIndex]).toEqual([4, 3]);
   });
 
-  it("makes appends fail to match if they start before the compaction point", () => {
+  it("causes the rejection of appends that start in the compacted part", () => {
     const log = logOf([1, 1, 2], { commit: 3, applied: 3 });
     log.compact(snapshotAt(3, 2), 3);
     expect(log.maybeAppend(0, 0, [entry(1, 1)])).toBeUndefined();
@@ -266,8 +266,8 @@ describe("compaction", () => {
   });
 });
 
-describe("entries that are returned for applying", () => {
-  it("are committed, durable, in order, and returned only once", () => {
+describe("the entries that the log passes to the state machine", () => {
+  it("are only the committed and persisted ones, each once and in order", () => {
     const log = logOf([1]);
     log.append(entriesOf(2, [1, 1]));
     log.commitTo(3);
@@ -284,8 +284,8 @@ describe("entries that are returned for applying", () => {
   });
 });
 
-describe("the durable position", () => {
-  it("does not advance for a persisted batch whose entries were overwritten since", () => {
+describe("tracking of persisted log entries", () => {
+  it("ignores a completed disk write whose entries were overwritten in the meantime", () => {
     const log = logOf([1]);
     log.append([entry(2, 1), entry(3, 1)]);
     log.takeToPersist(1, []);
@@ -301,7 +301,7 @@ describe("the durable position", () => {
     expect(log.stable).toBe(3);
   });
 
-  it("requires overwritten entries to be persisted again", () => {
+  it("schedules a new disk write for an entry that replaces a conflicting one", () => {
     const log = logOf([1]);
     log.append([entry(2, 1), entry(3, 1)]);
     expect(log.takeToPersist(1, []).entries.map(({ logIndex }) => logIndex)).toEqual([2, 3]);
@@ -310,7 +310,7 @@ describe("the durable position", () => {
     expect(log.hasToPersist()).toBe(false);
   });
 
-  it("advances over all earlier batches when the last batch is completed", () => {
+  it("treats all earlier disk writes as complete when a later one completes", () => {
     const log = logOf([]);
     log.append([entry(1, 1)]);
     log.takeToPersist(1, []);
@@ -324,8 +324,8 @@ describe("the durable position", () => {
   });
 });
 
-describe("a snapshot", () => {
-  it("replaces the log, and must be durable before later entries are applied", () => {
+describe("a snapshot that replaces the log", () => {
+  it("must be durable before later entries are applied", () => {
     const log = logOf([1, 1, 1], { commit: 1 });
     log.install(snapshotAt(10, 4));
     expect([log.firstLogIndex, log.lastLogIndex, log.lastTerm, log.commit]).toEqual([
@@ -354,7 +354,7 @@ describe("a snapshot", () => {
     expect([log.applied, log.stable, log.installing]).toEqual([9, 9, false]);
   });
 
-  it("is refused if it is not beyond the commit position", () => {
+  it("is refused if it is not beyond the commit index", () => {
     const log = logOf([1, 1], { commit: 2 });
     expect(() => {
       log.install(snapshotAt(2, 5));
@@ -362,15 +362,15 @@ describe("a snapshot", () => {
   });
 });
 
-describe("a restored log", () => {
-  it("counts applied entries as committed, although the commit position may lag", () => {
+describe("a log that is restored at startup", () => {
+  it("counts applied entries as committed, even if the stored commit index is lower", () => {
     const log = logOf([1, 1, 1], { commit: 1, applied: 2 });
     expect([log.commit, log.applied, log.stable]).toEqual([2, 2, 3]);
   });
 
   it.each([
-    { name: "a commit position beyond its end", commit: 9, applied: 0 },
-    { name: "an applied position beyond its end", commit: 0, applied: 9 },
+    { name: "a commit index beyond its end", commit: 9, applied: 0 },
+    { name: "an applied index beyond its end", commit: 0, applied: 9 },
   ])("is refused if it has $name", ({ commit, applied }) => {
     expect(() => logOf([1, 1], { commit, applied })).toThrow("are in the log");
   });

@@ -44,7 +44,7 @@ describe("the membership change codec", () => {
     );
   });
 
-  it("is canonical: altered bytes are rejected or encode back to the same bytes", () => {
+  it("accepts only one encoding of each change", () => {
     fc.assert(
       fc.property(change, fc.nat(), fc.integer({ min: 1, max: 255 }), (value, at, flip) => {
         const bytes = encodeMembershipChange(value);
@@ -67,7 +67,7 @@ describe("the membership change codec", () => {
     );
   });
 
-  it("keeps its exact byte format", () => {
+  it("encodes sample changes to the expected bytes", () => {
     const bytes = encodeMembershipChange({
       transition: "jointExplicit",
       steps: [{ kind: "remove", member: 2 ** 32 + 5 }],
@@ -77,7 +77,7 @@ describe("the membership change codec", () => {
     expect([...encodeMembershipChange(leaveJointChange)]).toEqual([1, 0, 0, 0, 0, 0, 0, 0]);
   });
 
-  it("refuses to encode too many steps or member ID 0", () => {
+  it("refuses to encode a change that lists too many members, or member ID 0", () => {
     const step = { kind: "update", member: 1 } as const;
     const steps = Array.from({ length: membershipStepCountMax + 1 }, () => step);
     expect(isEncodable({ ...leaveJointChange, steps })).toBe(false);

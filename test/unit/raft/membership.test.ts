@@ -44,11 +44,11 @@ describe("a simple (non-joint) membership change", () => {
     ["removes a voter", three, "r2", "(1 3)"],
     ["demotes a voter", three, "l3", "(1 2) learners=(3)"],
     ["adds two learners", three, "l4 l5", "(1 2 3) learners=(4 5)"],
-    ["refuses to swap a voter", three, "r1 v4", "severalVotersChanged"],
+    ["refuses to replace one voter with another", three, "r1 v4", "severalVotersChanged"],
     ["refuses to add two voters", three, "v4 v5", "severalVotersChanged"],
     ["refuses to remove all voters", three, "r1 r2 r3", "allVotersRemoved"],
-    ["does not change the voters when a member is updated", three, "u1 u9", "(1 2 3)"],
-    ["ignores ID 0 and the removal of an unknown ID", three, "r9 v0 r0", "(1 2 3)"],
+    ["does not change the voters if it only updates members' metadata", three, "u1 u9", "(1 2 3)"],
+    ["ignores member ID 0 and the removal of a non-member", three, "r9 v0 r0", "(1 2 3)"],
     ["is refused in a joint configuration", joint, "v4", "simpleInJoint"],
   ])("%s", (_, from, steps, expected) => {
     expect(show(changer.simple(from, stepsOf(steps)))).toBe(expected);
@@ -59,8 +59,8 @@ describe("a joint membership change", () => {
   it.each([
     ["may be empty", three, "", "(1 2 3)&&(1 2 3)"],
     ["changes several voters at once", three, "r1 v4 v5", "(2 3 4 5)&&(1 2 3)"],
-    ["defers the demotion of a voter", three, "l1 v4", "(2 3 4)&&(1 2 3) next=(1)"],
-    ["adds a learner at once", three, "l4", "(1 2 3)&&(1 2 3) learners=(4)"],
+    ["demotes a voter to learner only when joint consensus ends", three, "l1 v4", "(2 3 4)&&(1 2 3) next=(1)"],
+    ["adds a learner without waiting for joint consensus to end", three, "l4", "(1 2 3)&&(1 2 3) learners=(4)"],
     ["refuses to remove all voters", three, "r1 r2 r3", "allVotersRemoved"],
     [
       "keeps a voter that is demoted and promoted in the same change",
@@ -69,28 +69,28 @@ describe("a joint membership change", () => {
       "(1 2 3)&&(1 2 3)",
     ],
     ["is refused if the current configuration has no voters", emptyMembership, "v1", "noVoters"],
-    ["is refused in a joint configuration", joint, "v4", "alreadyJoint"],
+    ["is refused if the configuration is already joint", joint, "v4", "alreadyJoint"],
   ])("%s", (_, from, steps, expected) => {
     expect(show(changer.enterJoint(from, "explicit", stepsOf(steps)))).toBe(expected);
   });
 
   it.each([
-    ["completes a deferred demotion when it ends", joint, "(2 3) learners=(1)"],
-    ["cannot end if the configuration is not joint", three, "notJoint"],
+    ["turns a demoted voter into a learner when joint consensus ends", joint, "(2 3) learners=(1)"],
+    ["cannot be finalized if the configuration is not joint", three, "notJoint"],
   ])("%s", (_, from, expected) => {
     expect(show(changer.leaveJoint(from))).toBe(expected);
   });
 });
 
-describe("changeMembership", () => {
+describe("applying a membership change", () => {
   const context = new Uint8Array(0);
   it.each([
-    ["adds one voter directly", "auto", "v4", "(1 2 3 4)"],
+    ["adds one voter without joint consensus", "auto", "v4", "(1 2 3 4)"],
     ["adds two voters through joint consensus", "auto", "v4 v5", "(1 2 3 4 5)&&(1 2 3) auto"],
-    ["enters joint consensus with autoLeave", "jointImplicit", "v4", "(1 2 3 4)&&(1 2 3) auto"],
-    ["enters joint consensus without autoLeave", "jointExplicit", "v4", "(1 2 3 4)&&(1 2 3)"],
+    ["enters a joint consensus that ends automatically", "jointImplicit", "v4", "(1 2 3 4)&&(1 2 3) auto"],
+    ["enters a joint consensus that ends only on request", "jointExplicit", "v4", "(1 2 3 4)&&(1 2 3)"],
     ["refuses an empty change outside joint consensus", "auto", "", "notJoint"],
-  ] as const)("%s if the transition mode is %s", (_, transition, steps, expected) => {
+  ] as const)("%s (transition mode '%s')", (_, transition, steps, expected) => {
     const change = { transition, steps: stepsOf(steps), context };
     expect(show(changeMembership(three, change))).toBe(expected);
   });
@@ -144,17 +144,17 @@ describe("changeMembership", () => {
   });
 });
 
-describe("assertMembership", () => {
+describe("the validation of a Raft configuration", () => {
   it.each([
-    ["unsorted voters", { ...three, voters: [2, 1] }, "are sorted"],
+    ["an unsorted list of voter IDs", { ...three, voters: [2, 1] }, "are sorted"],
     ["a voter that is also a learner", { ...three, learners: [3] }, "a learner is not a voter"],
     [
-      "a member in learnersNext that is not an outgoing voter",
+      "a pending demotion to learner of a member that is not an outgoing voter",
       { ...three, learnersNext: [3] },
       "outgoing voter",
     ],
     [
-      "autoLeave outside joint consensus",
+      "the flag to leave joint consensus automatically if the configuration is not joint",
       { ...three, autoLeave: true },
       "autoLeave needs a joint configuration",
     ],

@@ -79,7 +79,7 @@ function appendOf(
   return { kind: "append", from: 2, to: 1, term, prevLogIndex, prevLogTerm, entries, commit: 0 };
 }
 
-describe("a campaign", () => {
+describe("an election campaign", () => {
   it("sends vote requests only after the candidate's own vote is durable", () => {
     const node = nodeOf([1, 2, 3], { preVote: false });
     node.stepLocal({ kind: "hup" });
@@ -116,7 +116,7 @@ describe("a campaign", () => {
 });
 
 describe("a vote", () => {
-  it("is granted once per term, and the response is sent only after the vote is durable", () => {
+  it("is persisted for only one candidate per term before any response is sent", () => {
     const node = nodeOf([1, 2, 3]);
     const request = { to: 1, term: 5, lastLogIndex: 0, lastLogTerm: 0, transfer: false };
     node.step({ kind: "vote", from: 2, ...request });
@@ -130,7 +130,7 @@ describe("a vote", () => {
     ]);
   });
 
-  it("is refused while a leader is active, except for a transfer", () => {
+  it("is refused while a leader is active, except for a leadership transfer", () => {
     const node = nodeOf([1, 2, 3]);
     node.step({ kind: "heartbeat", from: 2, to: 1, term: 1, commit: 0, readRound: 0 });
     settle(node);
@@ -146,7 +146,7 @@ describe("a proposal", () => {
   it.each([
     { knows: "no leader", leader: 0, reason: "noLeader" },
     { knows: "the leader", leader: 2, reason: "notLeader" },
-  ])("is refused as $reason by a follower that knows $knows", ({ leader, reason }) => {
+  ])("is refused with the error '$reason' by a follower that knows $knows", ({ leader, reason }) => {
     const node = nodeOf([1, 2, 3]);
     if (leader > 0) {
       node.step({ kind: "heartbeat", from: leader, to: 1, term: 1, commit: 0, readRound: 0 });
@@ -154,13 +154,13 @@ describe("a proposal", () => {
     expect(node.propose([payload(1)])).toEqual({ ok: false, reason });
   });
 
-  it("gets consecutive log positions if it has several entries", () => {
+  it("gets consecutive log indexes if it has several entries", () => {
     const node = leaderOfThree();
     expect(node.propose([payload(1), payload(2)])).toEqual({ ok: true, firstLogIndex: 2, term: 1 });
     expect(node.inspect().lastLogIndex).toBe(3);
   });
 
-  it("is refused while uncommittedBytesMax is reached, and accepted after each commit", () => {
+  it("is refused only while it would exceed the leader's size limit for uncommitted entries", () => {
     const node = leaderOfThree({ uncommittedBytesMax: 100 });
     for (let round = 0; round < 20; round += 1) {
       expect(node.propose([payload(60)]).ok).toBe(true);
@@ -176,7 +176,7 @@ describe("a proposal", () => {
     expect(node.propose([payload(5000)]).ok).toBe(true);
   });
 
-  it("is sent in one append with the other proposals since the last Ready", () => {
+  it("is batched into one append with other proposals that are not yet sent", () => {
     const node = leaderOfThree();
     acknowledge(node, 2, 1);
     node.propose([payload(1)]);
@@ -190,7 +190,7 @@ describe("a membership change", () => {
   const steps = [{ kind: "addLearner", member: 4 }] as const;
   const change = { transition: "auto", steps, context: payload(0) } as const;
 
-  it("is refused until all entries from before the election are applied", () => {
+  it("is refused by a new leader until all entries from before its election are applied", () => {
     const node = nodeOf([1, 2, 3], { preVote: false });
     node.step(appendOf(0, 0, [1, 1]));
     settle(node);
@@ -220,7 +220,7 @@ describe("a membership change", () => {
 });
 
 describe("committed entries", () => {
-  it("are returned for applying only after they are durable locally", () => {
+  it("are passed to the state machine only after they are durable locally", () => {
     const node = leaderOfThree();
     acknowledge(node, 2, 1);
     node.propose([payload(1)]);
@@ -236,7 +236,7 @@ describe("committed entries", () => {
     expect(node.ready().committed.map(({ logIndex }) => logIndex)).toEqual([2]);
   });
 
-  it("need no sync if only the commit position changed", () => {
+  it("need no further fsync if only the commit index changed", () => {
     const node = nodeOf([1, 2, 3]);
     node.step(appendOf(0, 0, [1]));
     settle(node);
@@ -246,7 +246,7 @@ describe("committed entries", () => {
   });
 });
 
-describe("a follower's commit position", () => {
+describe("a follower's commit index", () => {
   it("never exceeds the last entry that is known to match the leader's log", () => {
     const node = nodeOf([1, 2, 3]);
     node.step(appendOf(0, 0, [1, 1, 1]));
@@ -258,7 +258,7 @@ describe("a follower's commit position", () => {
   });
 });
 
-describe("a read", () => {
+describe("a linearizable read", () => {
   it("is forwarded to the leader, or refused if there is no leader", () => {
     const node = nodeOf([1, 2, 3]);
     expect(node.readIndex(1)).toEqual({ ok: false, reason: "noLeader" });
@@ -268,7 +268,7 @@ describe("a read", () => {
     expect(sent).toMatchObject([{ to: 2, from: 1, requestId: 2 }]);
   });
 
-  it("waits for the first commit of the term, and one heartbeat round answers all reads", () => {
+  it("shares one heartbeat round with other reads that waited for the leader's first commit", () => {
     const node = leaderOfThree();
     node.readIndex(1);
     node.readIndex(2);
@@ -299,7 +299,7 @@ describe("a read", () => {
   });
 });
 
-describe("an invalid message", () => {
+describe("an invalid Raft message", () => {
   const append = appendOf(0, 0, [1]);
   const rows: readonly (readonly [string, Message])[] = [
     ["is addressed to another member", { ...append, to: 3 }],
@@ -308,7 +308,7 @@ describe("an invalid message", () => {
     ["has term 0", { ...append, term: 0 }],
     ["has the term NaN", { ...append, term: Number.NaN }],
     ["has a gap in its entries", { ...append, prevLogIndex: 1 }],
-    ["has entries of a later term than its own", appendOfTerm(1, 2)],
+    ["has entries of a later term than the sender's term", appendOfTerm(1, 2)],
     ["has entries with decreasing terms", { ...append, prevLogTerm: 4, term: 9 }],
   ];
   it.each(rows)("is ignored if it %s", (_, message) => {
@@ -321,21 +321,21 @@ describe("an invalid message", () => {
     expect(node.ready().events[0]?.event).toBe("message-ignored");
   });
 
-  it("gets no response if its commit position is beyond the log", () => {
+  it("gets no response if its commit index is beyond the receiver's log", () => {
     const node = nodeOf([1, 2, 3]);
     node.step({ kind: "heartbeat", from: 2, to: 1, term: 1, commit: 9, readRound: 0 });
     expect(node.inspect().commit).toBe(0);
     expect(node.ready().sendNow).toEqual([]);
   });
 
-  it("commits nothing if it acknowledges a position beyond the log", () => {
+  it("commits nothing if it acknowledges an index beyond the leader's log", () => {
     const node = leaderOfThree();
     acknowledge(node, 2, 9);
     expect(node.inspect().commit).toBe(0);
   });
 });
 
-describe("assertConfig", () => {
+describe("the validation of Raft settings", () => {
   const config = defaultRaftConfig(1, createRandom(1));
   it.each([
     ["member ID 0", { memberId: 0 }, "positive"],

@@ -22,7 +22,7 @@ function replicating(match: number, next: number): Progress {
 }
 
 describe("the window of in-flight appends", () => {
-  it("is full at the count limit, and frees appends up to the acknowledged position", () => {
+  it("stays full at its maximum number of appends until some are acknowledged", () => {
     const window = new Inflights(3, 100);
     window.add(5, 10);
     window.add(7, 10);
@@ -35,7 +35,7 @@ describe("the window of in-flight appends", () => {
     expect([window.full, window.count, window.bytes]).toEqual([false, 0, 0]);
   });
 
-  it("is full at the byte limit, but accepts a first append of any size", () => {
+  it("accepts a first append even if that exceeds the window's byte limit", () => {
     const window = new Inflights(10, 100);
     window.add(1, 5000);
     expect(window.full).toBe(true);
@@ -59,7 +59,7 @@ describe("the window of in-flight appends", () => {
   });
 });
 
-describe("a follower in the probe state", () => {
+describe("a follower whose log the leader probes for a match", () => {
   it("gets one append with entries, then nothing until it answers", () => {
     const progress = progressOf(0, 10);
     progress.sentEntries(0, 0);
@@ -72,7 +72,7 @@ describe("a follower in the probe state", () => {
 
   it.each([
     {
-      name: "is probed just after the index that its rejection hints at",
+      name: "is next sent the entries after the index that it suggests in a rejection",
       match: 0,
       next: 10,
       rejected: 9,
@@ -81,7 +81,7 @@ describe("a follower in the probe state", () => {
       changed: true,
     },
     {
-      name: "is probed one entry earlier if its rejection hints at too high an index",
+      name: "is probed one entry earlier if its rejection suggests too high an index",
       match: 0,
       next: 10,
       rejected: 9,
@@ -90,7 +90,7 @@ describe("a follower in the probe state", () => {
       changed: true,
     },
     {
-      name: "is never probed below its match index, even if its rejection hints lower",
+      name: "is never probed below its match index, even if its rejection suggests that",
       match: 7,
       next: 10,
       rejected: 9,
@@ -114,8 +114,8 @@ describe("a follower in the probe state", () => {
   });
 });
 
-describe("a follower in the replicate state", () => {
-  it("is sent appends without waiting for responses until the window is full", () => {
+describe("a follower that receives pipelined appends", () => {
+  it("is sent further appends only until the limit of unacknowledged appends is reached", () => {
     const progress = replicating(4, 5);
     progress.sentEntries(2, 10);
     progress.sentEntries(1, 10);
@@ -128,7 +128,7 @@ describe("a follower in the replicate state", () => {
   it.each([
     { name: "keeps its next index after a stale rejection", rejected: 4, changed: false, next: 9 },
     {
-      name: "falls back to its match index after a current rejection",
+      name: "is resent the entries after its match index if it rejects an in-flight append",
       rejected: 8,
       changed: true,
       next: 5,
@@ -139,7 +139,7 @@ describe("a follower in the replicate state", () => {
     expect(progress.next).toBe(row.next);
   });
 
-  it("ignores old acknowledgements, and no acknowledgement lowers its next position", () => {
+  it("never has its match index or next index lowered by an acknowledgement", () => {
     const progress = replicating(4, 9);
     expect(progress.maybeUpdate(4)).toBe(false);
     expect(progress.maybeUpdate(3)).toBe(false);
@@ -149,14 +149,14 @@ describe("a follower in the replicate state", () => {
     expect([progress.match, progress.next]).toEqual([12, 13]);
   });
 
-  it("falls back to probing after the matched position, with an empty window", () => {
+  it("restarts just after its match index when the leader stops pipelining", () => {
     const progress = replicating(4, 9);
     progress.becomeProbe();
     expect(progress.view()).toMatchObject({ state: "probe", next: 5, inflightCount: 0 });
     expect(progress.view().inflightBytes).toBe(0);
   });
 
-  it("receives each commit position once", () => {
+  it("is sent each new commit index only once", () => {
     const progress = replicating(4, 9);
     expect(progress.canBumpCommit(3)).toBe(true);
     progress.sentCommit(3);
@@ -168,7 +168,7 @@ describe("a follower in the replicate state", () => {
 });
 
 describe("a member that needs a snapshot", () => {
-  it("is sent no appends, and is then probed at the position after the snapshot", () => {
+  it("is sent no appends until the snapshot transfer has ended", () => {
     const progress = replicating(4, 9);
     progress.becomeSnapshot(20, 3);
     expect(progress.view()).toMatchObject({ state: "snapshot", next: 21, inflightCount: 0 });
@@ -177,7 +177,7 @@ describe("a member that needs a snapshot", () => {
     expect(progress.view()).toMatchObject({ state: "probe", match: 4, next: 21 });
   });
 
-  it("is probed after its matched position if the snapshot fails", () => {
+  it("has its next index reset to just after its match index if the snapshot transfer fails", () => {
     const progress = replicating(4, 9);
     progress.becomeSnapshot(20, 3);
     progress.snapshotFailed();

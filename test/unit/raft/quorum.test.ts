@@ -10,7 +10,7 @@ function ackedOf(acked: Readonly<Record<number, number>>): (member: number) => n
   return (member) => acked[member];
 }
 
-describe("committedIndex", () => {
+describe("the commit index of a set of voters", () => {
   const rows = [
     {
       name: "is infinite if there are no voters",
@@ -69,14 +69,14 @@ describe("committedIndex", () => {
       expected: 1,
     },
     {
-      name: "is the lower result of the two halves of a joint configuration",
+      name: "is the lower of the old and the new voters' commit indexes in a joint configuration",
       voters: [1, 2, 3],
       outgoing: [3, 4, 5],
       acked: { 1: 9, 2: 9, 3: 1, 4: 5 },
       expected: 1,
     },
     {
-      name: "depends only on the outgoing voters if there are no incoming voters",
+      name: "depends only on the old voters if a joint configuration has no new voters",
       voters: [],
       outgoing: [1],
       acked: { 1: 4 },
@@ -101,7 +101,7 @@ describe("committedIndex", () => {
   });
 });
 
-describe("voteResult", () => {
+describe("the result of an election", () => {
   const rows: readonly {
     when: string;
     voters: number[];
@@ -132,7 +132,7 @@ describe("voteResult", () => {
       expected: "pending",
     },
     {
-      when: "two voters split 1:1",
+      when: "one of two voters votes yes and the other votes no",
       voters: [1, 2],
       outgoing: [],
       votes: { 1: true, 2: false },
@@ -146,7 +146,7 @@ describe("voteResult", () => {
       expected: "won",
     },
     {
-      when: "the last of four voters can still complete a majority",
+      when: "2 of 4 voters vote yes, 1 votes no, and 1 has not voted",
       voters: [1, 2, 3, 4],
       outgoing: [],
       votes: { 1: true, 2: true, 3: false },
@@ -160,21 +160,21 @@ describe("voteResult", () => {
       expected: "lost",
     },
     {
-      when: "only one half of a joint configuration has voted",
+      when: "only the new voters of a joint configuration have voted",
       voters: [1, 2, 3],
       outgoing: [4],
       votes: { 1: true, 2: true },
       expected: "pending",
     },
     {
-      when: "one half of a joint configuration votes no",
+      when: "the old voters of a joint configuration vote no",
       voters: [1, 2, 3],
       outgoing: [4],
       votes: { 1: true, 2: true, 4: false },
       expected: "lost",
     },
     {
-      when: "both halves of a joint configuration vote yes",
+      when: "both the old and the new voters of a joint configuration vote yes",
       voters: [1, 2, 3],
       outgoing: [4],
       votes: { 1: true, 2: true, 4: true },
@@ -186,7 +186,7 @@ describe("voteResult", () => {
     expect(voteResult(row.voters, row.outgoing, voteOf)).toBe(row.expected);
   });
 
-  it("agrees with committedIndex for random voters and votes", () => {
+  it("follows the same majority rule as the commit index, for random voters and votes", () => {
     const members = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 7 });
     const cast = fc.dictionary(fc.integer({ min: 1, max: 9 }).map(String), fc.boolean());
     fc.assert(
@@ -204,18 +204,18 @@ describe("voteResult", () => {
   });
 });
 
-describe("majorityCount", () => {
+describe("the size of a majority", () => {
   it.each([
     [1, 1],
     [2, 2],
     [3, 2],
     [4, 3],
     [5, 3],
-  ])("for a cluster of %i, returns %i", (count, expected) => {
+  ])("in a cluster of %i is %i", (count, expected) => {
     expect(majorityCount(count)).toBe(expected);
   });
 
-  it("refuses an empty set", () => {
+  it("cannot be computed for zero voters", () => {
     expect(() => majorityCount(0)).toThrow("an empty set has no majority");
   });
 });

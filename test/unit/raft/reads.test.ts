@@ -14,8 +14,8 @@ function settledLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
   return solo;
 }
 
-describe("a read at a leader", () => {
-  it("returns the commit position at the time of the request, once a quorum confirms", () => {
+describe("a linearizable read at a leader", () => {
+  it("returns the commit index from the time of the request, once a quorum confirms the leader", () => {
     const solo = settledLeader();
     solo.node.readIndex(7);
     const beats = ofKind(solo.settle(), "heartbeat");
@@ -46,7 +46,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates.length).toBe(row.answered ? 1 : 0);
   });
 
-  it("is not confirmed by learners, nor twice by one member", () => {
+  it("does not count confirmations from learners, or repeated ones from one voter", () => {
     const solo = settledLeader({ voters: [1, 2, 3, 4, 5], learners: [6] });
     solo.node.readIndex(1);
     solo.settle();
@@ -56,7 +56,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates.length).toBe(1);
   });
 
-  it("needs confirmation from both halves of a joint configuration", () => {
+  it("needs a quorum of both the old and the new voters in a joint configuration", () => {
     const membership = {
       voters: [1, 2, 3],
       votersOutgoing: [1, 4, 5],
@@ -85,7 +85,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates).toEqual([{ requestId: 1, logIndex: 4 }]);
   });
 
-  it("needs no confirmation in a single-voter cluster, but waits for the first commit", () => {
+  it("waits only for the first commit of the term in a single-voter cluster", () => {
     const solo = new ScriptedMember({ voters: [1] });
     solo.node.stepLocal({ kind: "hup" });
     const campaign = solo.takeReady();
@@ -99,7 +99,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates).toEqual([{ requestId: 1, logIndex: 1 }]);
   });
 
-  it("needs two separate confirmations if it is requested twice with the same ID", () => {
+  it("needs its own heartbeat round even if it reuses the ID of a pending read", () => {
     const solo = settledLeader();
     solo.node.readIndex(5);
     solo.settle();
@@ -116,7 +116,7 @@ describe("a read at a leader", () => {
     expect(solo.readStates.at(-1)).toEqual({ requestId: 5, logIndex: 2 });
   });
 
-  it("is dropped when leadership is lost, and late confirmations are ignored", () => {
+  it("is dropped when leadership is lost, even if the leader is re-elected", () => {
     const solo = settledLeader();
     solo.node.readIndex(1);
     solo.settle();
@@ -154,8 +154,8 @@ describe("a read at a leader", () => {
   });
 });
 
-describe("a read at a non-leader", () => {
-  it("is forwarded to the leader and returns a position", () => {
+describe("a linearizable read at a non-leader", () => {
+  it("gets its read index from the leader", () => {
     const solo = new ScriptedMember({ term: 1 });
     solo.heartbeat(2);
     solo.node.readIndex(4);
@@ -165,7 +165,7 @@ describe("a read at a non-leader", () => {
     expect(solo.readStates).toEqual([{ requestId: 4, logIndex: 9 }]);
   });
 
-  it("is answered by the leader with a readIndexResponse to that member", () => {
+  it("is answered by the leader with a message to the requester, not completed on the leader", () => {
     const solo = settledLeader({ learners: [4] });
     solo.receive(4, "readIndex", { requestId: 11, term: 0 });
     const sent = solo.receive(2, "heartbeatResponse", { readRound: 1 });
@@ -218,7 +218,7 @@ describe("a read at a non-leader", () => {
     expect(ofKind(sent, "heartbeat")).toHaveLength(atOnce ? 0 : solo.view.progress.length - 1);
   });
 
-  it("waits for the first commit of the term, and does not confirm the leader's reads", () => {
+  it("is answered only after the leader's first commit, and independently of the leader's own reads", () => {
     const solo = ScriptedMember.leader({ terms: [1, 1, 2], commit: 3, term: 2 });
     expect(solo.receive(2, "readIndex", { requestId: 11, term: 0 })).toEqual([]);
     const settled = settledLeader();
@@ -228,7 +228,7 @@ describe("a read at a non-leader", () => {
     expect(settled.readStates).toEqual([]);
   });
 
-  it("is refused without a leader, and ignores a response from an old term", () => {
+  it("gets no result if there is no leader or the response has an old term", () => {
     const solo = new ScriptedMember({ term: 3 });
     expect(solo.node.readIndex(1)).toEqual({ ok: false, reason: "noLeader" });
     solo.heartbeat(2);

@@ -31,7 +31,7 @@ describe("a leader's heartbeat (Raft paper 5.2)", () => {
     expect(solo.tick(2)).toEqual([]);
   });
 
-  it("never names a commit position beyond what the member is known to hold", () => {
+  it("never carries a commit index above the receiver's match index", () => {
     const solo = settledLeader();
     solo.propose(1, 1, 1);
     solo.settle();
@@ -44,8 +44,8 @@ describe("a leader's heartbeat (Raft paper 5.2)", () => {
   });
 });
 
-describe("a leader's proposal (Raft paper 5.3)", () => {
-  it("is appended and sent to all members, but not yet committed", () => {
+describe("a proposed entry (Raft paper 5.3)", () => {
+  it("is sent to all followers before it is committed", () => {
     const solo = settledLeader();
     expect(solo.propose(1)).toEqual({ ok: true, firstLogIndex: 2, term: 1 });
     const sent = solo.settle();
@@ -83,7 +83,7 @@ describe("a leader's proposal (Raft paper 5.3)", () => {
     expect(solo.view.commit).toBe(1);
   });
 
-  it("is announced to all members as soon as it is committed", () => {
+  it("is reported as committed to all followers as soon as a quorum has it", () => {
     const solo = settledLeader();
     solo.propose(1);
     solo.settle();
@@ -114,10 +114,10 @@ describe("a new leader (Raft paper 5.4.2)", () => {
   it.each([
     { log: "is empty", terms: [] },
     { log: "has one entry of the previous term", terms: [2] },
-    { log: "has one entry from each of two terms", terms: [1, 2] },
+    { log: "has two entries of different terms", terms: [1, 2] },
     { log: "has one entry of an older term", terms: [1] },
-    { log: "has several entries from each of two terms", terms: [1, 1, 2, 2, 2] },
-  ])("commits its whole log along with its first entry if the inherited log $log", ({ terms }) => {
+    { log: "has five entries of two terms", terms: [1, 1, 2, 2, 2] },
+  ])("commits an inherited log that $log, along with its own first entry", ({ terms }) => {
     const solo = ScriptedMember.leader({ terms, term: 2 });
     expect(solo.terms).toEqual([...terms, 3]);
     expect(solo.view.commit).toBe(0);
@@ -136,8 +136,8 @@ describe("a new leader (Raft paper 5.4.2)", () => {
       logIndex: 2,
       commit: 0,
     },
-    { name: "commits up to its first entry once a quorum has that entry", logIndex: 3, commit: 3 },
-    { name: "commits up to its second entry once a quorum has that entry", logIndex: 4, commit: 4 },
+    { name: "commits up to the first entry of its term once a quorum has that entry", logIndex: 3, commit: 3 },
+    { name: "commits up to the second entry of its term once a quorum has that entry", logIndex: 4, commit: 4 },
   ])("$name", (row) => {
     const solo = ScriptedMember.leader({ terms: [1, 2], term: 2 });
     solo.propose(1);
@@ -156,7 +156,7 @@ describe("a new leader (Raft paper 5.4.2)", () => {
     expect(solo.view.commit).toBe(2);
   });
 
-  it("may commit entries that are not yet durable locally, but applies them only afterwards", () => {
+  it("applies an entry that is committed on its followers only once it is durable locally", () => {
     const solo = settledLeader();
     solo.propose(1);
     const ready = solo.takeReady();
@@ -174,7 +174,7 @@ describe("a new leader (Raft paper 5.4.2)", () => {
     expect(solo.takeReady().committed.map(({ logIndex }) => logIndex)).toEqual([2]);
   });
 
-  it("applies only locally durable entries when others are ahead of its disk", () => {
+  it("applies only the locally durable part of the committed entries", () => {
     const solo = settledLeader();
     solo.propose(1);
     const first = solo.takeReady();
@@ -191,7 +191,7 @@ describe("a new leader (Raft paper 5.4.2)", () => {
     expect(solo.takeReady().committed.map(({ logIndex }) => logIndex)).toEqual([3]);
   });
 
-  it("treats entries from its earlier term as durable when their sync completes late", () => {
+  it("treats entries from its earlier term as durable if their fsync completes in a later term", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
     solo.takeReady();
@@ -206,7 +206,7 @@ describe("a new leader (Raft paper 5.4.2)", () => {
     expect(solo.progressOf(1).match).toBe(3);
   });
 
-  it("does not treat a synced batch as durable if its entries were overwritten", () => {
+  it("does not count entries as durable if they were overwritten during their fsync", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
     const overwritten = solo.takeReady();
@@ -256,7 +256,7 @@ describe("a follower that receives an append (Raft paper 5.3)", () => {
       written: [3, 4],
     },
     {
-      name: "changes nothing if the append repeats its first entry",
+      name: "changes nothing if the append only repeats the first entry of the log",
       prev: [0, 0],
       terms: [1],
       after: [1, 2],
@@ -270,7 +270,7 @@ describe("a follower that receives an append (Raft paper 5.3)", () => {
       written: [3],
     },
     {
-      name: "changes nothing if the append repeats its last entry",
+      name: "changes nothing if the append only repeats the last entry of the log",
       prev: [1, 1],
       terms: [2],
       after: [1, 2],
@@ -341,7 +341,7 @@ describe("a follower that receives an append (Raft paper 5.3)", () => {
     expect(solo.view.commit).toBe(1);
   });
 
-  it("removes no entries if the append is a duplicate or follows a longer append", () => {
+  it("does not truncate its log if the append repeats only some of the entries", () => {
     const solo = new ScriptedMember({ term: 1 });
     solo.receiveAppend(2, { terms: [1, 1, 1], commit: 1 });
     const sent = solo.receiveAppend(2, { terms: [1] });
@@ -359,7 +359,7 @@ describe("a follower that receives an append (Raft paper 5.3)", () => {
     expect(ready.sendAfterPersist).toMatchObject([{ kind: "appendResponse", logIndex: 1 }]);
   });
 
-  it("rejects the append if its log is empty and it has no configuration", () => {
+  it("rejects the append if it has neither log entries nor a member list yet", () => {
     const solo = new ScriptedMember({ voters: [], term: 1 });
     const sent = solo.receiveAppend(2, { terms: [1, 1], commit: 2 });
     expect(ofKind(sent, "appendResponse")).toMatchObject([{ logIndex: 0, reject: true }]);
@@ -369,13 +369,13 @@ describe("a follower that receives an append (Raft paper 5.3)", () => {
 
 const normal = { kind: "normal", data: new Uint8Array(1) } as const;
 
-describe("a follower with commit position 2", () => {
+describe("a follower with commit index 2", () => {
   it.each([
     { commit: 3, expected: 3 },
     { commit: 1, expected: 2 },
     { commit: 0, expected: 2 },
   ])(
-    "has commit position $expected after a heartbeat with commit position $commit",
+    "has commit index $expected after a heartbeat with commit index $commit",
     ({ commit, expected }) => {
       const solo = new ScriptedMember({ terms: [1, 2, 3], term: 3, commit: 2 });
       const sent = solo.heartbeat(2, commit, 7);
@@ -426,7 +426,7 @@ describe("repairing a follower's log (Raft paper 5.3)", () => {
     { name: "is empty", terms: [] },
     { name: "has one extra entry", terms: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6] },
     { name: "has extra entries of a later term", terms: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7] },
-    { name: "has a conflicting end", terms: [1, 1, 1, 4, 4, 4, 4] },
+    { name: "ends in conflicting entries", terms: [1, 1, 1, 4, 4, 4, 4] },
     { name: "conflicts from the middle on", terms: [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3] },
     { name: "has no matching entry", terms: [2, 2, 2, 2] },
   ])("makes both logs equal if the follower's log $name (figure 7)", ({ terms }) => {
@@ -469,7 +469,7 @@ describe("repairing a follower's log (Raft paper 5.3)", () => {
       follower: [1, 2, 2, 3, 4, 4, 4, 4],
       max: 2,
     },
-  ])("repairs $fault with few rejected appends (at most $max)", (row) => {
+  ])("fixes $fault with few rejected appends (at most $max)", (row) => {
     const { leader, follower, refusals } = repair(row.leader, row.follower);
     expect(follower.terms).toEqual(leader.terms);
     expect(refusals).toBeGreaterThan(0);
@@ -504,7 +504,7 @@ describe("a response to an append", () => {
     expect(solo.view.progress).toEqual(before);
   });
 
-  it("does not change the probe position if it is a stale rejection", () => {
+  it("does not change the follower's next index if it is a stale rejection", () => {
     const solo = ScriptedMember.leader({ terms: [1, 1, 1, 1], term: 1 });
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", next: 5 });
     expect(solo.rejectAppend(2, 9, [1, 1])).toEqual([]);
@@ -536,7 +536,7 @@ describe("a response to an append", () => {
     expect(solo.view).toEqual(before);
   });
 
-  it("switches the member from probing to pipelining, until it becomes unreachable", () => {
+  it("makes the leader pipeline appends to that follower until the follower becomes unreachable", () => {
     const solo = ScriptedMember.leader();
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", paused: true });
     solo.acknowledge(2, 1);
@@ -552,7 +552,7 @@ describe("a response to an append", () => {
 });
 
 describe("flow control of appends", () => {
-  it("sends a probed member one append, then waits for the response", () => {
+  it("sends one append at a time to a follower whose match index is unknown", () => {
     const solo = ScriptedMember.leader();
     for (let round = 0; round < 3; round += 1) {
       solo.propose(1);
@@ -565,7 +565,7 @@ describe("flow control of appends", () => {
     expect(appendTexts(solo.settle(), 2)).toEqual([]);
   });
 
-  it("pauses at the limit of in-flight appends, and each response frees one slot", () => {
+  it("pauses at the maximum number of in-flight appends until one is acknowledged", () => {
     const solo = settledLeader({ config: { inflightCountMax: 3 } });
     for (let round = 0; round < 5; round += 1) {
       solo.propose(1);
@@ -582,7 +582,7 @@ describe("flow control of appends", () => {
     expect(solo.progressOf(2)).toMatchObject({ match: 6, inflightCount: 0, inflightBytes: 0 });
   });
 
-  it("frees all earlier window slots on an acknowledgement, and none on a stale one", () => {
+  it("stops counting an append as in flight only once it or a later one is acknowledged", () => {
     const solo = settledLeader({ config: { inflightCountMax: 4 } });
     for (let round = 0; round < 4; round += 1) {
       solo.propose(1);
@@ -596,7 +596,7 @@ describe("flow control of appends", () => {
     expect(solo.progressOf(2).inflightCount).toBe(2);
   });
 
-  it("stops at the window's byte limit, and acknowledgements free all bytes again", () => {
+  it("pauses at the limit of in-flight bytes until appends are acknowledged", () => {
     const config = { inflightBytesMax: 100, appendBytesMax: 60 };
     const solo = settledLeader({ config });
     for (let round = 0; round < 50; round += 1) {
@@ -615,7 +615,7 @@ describe("flow control of appends", () => {
     }
   });
 
-  it("resumes after a heartbeat if the window is full and all messages were lost", () => {
+  it("resumes after a heartbeat if it had paused and all in-flight appends were lost", () => {
     const solo = settledLeader({ config: { inflightCountMax: 2 } });
     for (let round = 0; round < 4; round += 1) {
       solo.propose(1);
@@ -630,7 +630,7 @@ describe("flow control of appends", () => {
     expect(appendTexts(sent, 2)).toEqual(["1/1 [1 1 1 1] 1"]);
   });
 
-  it("limits each append by count and by bytes, but always allows one entry", () => {
+  it("limits the entries and bytes per append, but always allows one entry", () => {
     const config = { appendEntriesCountMax: 2, appendBytesMax: 100, inflightBytesMax: 10_000 };
     const solo = settledLeader({ config });
     solo.propose(1, 1, 1);
@@ -656,7 +656,7 @@ describe("uncommitted entries", () => {
     }
   });
 
-  it("do not count toward the size limit if they are from an earlier term", () => {
+  it("do not count toward the leader's limit of uncommitted bytes if they are from an earlier term", () => {
     const solo = settledLeader({ config: { uncommittedBytesMax: 1000 } });
     expect(solo.propose(900).ok).toBe(true);
     solo.settle();

@@ -27,8 +27,8 @@ function offeringLeader(options: ScriptedMemberOptions = {}): ScriptedMember {
   return solo;
 }
 
-describe("a leader whose log is compacted", () => {
-  it("offers the snapshot to a member that lacks compacted entries, and pauses appends", () => {
+describe("a leader with a lagging member", () => {
+  it("sends a snapshot instead of appends to a member that lacks compacted entries", () => {
     const solo = offeringLeader();
     expect(solo.progressOf(2)).toMatchObject({
       state: "snapshot",
@@ -38,7 +38,7 @@ describe("a leader whose log is compacted", () => {
     });
   });
 
-  it("offers the snapshot only after the member responds to a heartbeat", () => {
+  it("sends a snapshot to an inactive member only after that member answers a heartbeat", () => {
     const solo = ScriptedMember.leader();
     solo.acknowledge(2, 1);
     solo.propose(1);
@@ -59,7 +59,7 @@ describe("a leader whose log is compacted", () => {
     expect(solo.rejectAppend(2, 11, [0, 0])).toEqual([]);
   });
 
-  it("reports snapshot-missing and stops sending appends if there is no snapshot", () => {
+  it("stops sending appends to a member that needs a snapshot if no snapshot exists", () => {
     const solo = ScriptedMember.leader({ voters: [1] });
     expect(solo.view.snapshotLogIndex).toBe(0);
     const joined = ScriptedMember.leader();
@@ -73,8 +73,8 @@ describe("a leader whose log is compacted", () => {
   });
 });
 
-describe("an offered snapshot", () => {
-  it("returns the follower to the paused probe state if the transfer fails", () => {
+describe("a snapshot that the leader sends to a follower", () => {
+  it("leaves replication to that follower paused if the transfer fails", () => {
     const solo = offeringLeader();
     solo.node.stepLocal({ kind: "snapshotStatus", member: 2, failed: true });
     expect(solo.progressOf(2)).toMatchObject({
@@ -85,7 +85,7 @@ describe("an offered snapshot", () => {
     });
   });
 
-  it("is followed by the next entries once it is delivered and the member responds", () => {
+  it("is followed by log entries once it is delivered and the follower answers a heartbeat", () => {
     const solo = offeringLeader();
     solo.node.stepLocal({ kind: "snapshotStatus", member: 2, failed: false });
     expect(solo.progressOf(2)).toMatchObject({ state: "probe", next: 12, paused: true });
@@ -120,7 +120,7 @@ describe("an offered snapshot", () => {
     expect(solo.progressOf(2)).toMatchObject({ state: "replicate", match: 14 });
   });
 
-  it("is offered again only after several election timeouts if it gets lost", () => {
+  it("is resent only after several election timeouts if it gets lost", () => {
     const solo = offeringLeader();
     solo.tick(29);
     expect(solo.receive(2, "heartbeatResponse", { readRound: 0 })).toEqual([]);
@@ -132,7 +132,7 @@ describe("an offered snapshot", () => {
   });
 
   it.each(["unreachable", "snapshotStatus"] as const)(
-    "is not affected by the event '%s' for another member",
+    "stays pending if the leader gets the report '%s' about a different follower",
     (kind) => {
       const solo = offeringLeader();
       const before = solo.progressOf(2);
@@ -144,7 +144,7 @@ describe("an offered snapshot", () => {
 });
 
 describe("a received snapshot", () => {
-  it("replaces the log, and counts as committed at once but as applied only when durable", () => {
+  it("counts as committed at once, but as applied only when it is durable", () => {
     const solo = new ScriptedMember({ term: 11, terms: [1, 1] });
     solo.deliver(2, "snapshot", { snapshot: snapshotAt(11, 11) });
     expect(solo.view).toMatchObject({
@@ -162,13 +162,13 @@ describe("a received snapshot", () => {
     expect(solo.node.termAt(11)).toBe(11);
   });
 
-  it("makes the member follow the sender if it has a higher term", () => {
+  it("makes the receiver a follower of the sender if the sender has a higher term", () => {
     const solo = new ScriptedMember({ term: 1 });
     solo.receive(2, "snapshot", { snapshot: snapshotAt(11, 11), term: 12 });
     expect(solo.view).toMatchObject({ leader: 2, term: 12, role: "follower" });
   });
 
-  it("is not installed if it is at or below the commit position", () => {
+  it("is not installed if it ends at or below the receiver's commit index", () => {
     const solo = new ScriptedMember({ term: 1, terms: [1, 1, 1], commit: 2 });
     solo.settle();
     for (const logIndex of [1, 2]) {
@@ -178,7 +178,7 @@ describe("a received snapshot", () => {
     expect(solo.terms).toEqual([1, 1, 1]);
   });
 
-  it("only advances the commit position if its last entry is already in the log", () => {
+  it("changes nothing but the commit index if its last entry is already in the log", () => {
     const solo = new ScriptedMember({ term: 2, terms: [1, 1, 2], commit: 1 });
     const sent = solo.receive(2, "snapshot", { snapshot: snapshotAt(2, 1) });
     expect(solo.view).toMatchObject({ commit: 2, lastLogIndex: 3, snapshotLogIndex: 0 });
@@ -199,7 +199,7 @@ describe("a received snapshot", () => {
     expect([solo.terms, solo.view.snapshotLogIndex]).toEqual([[1, 1, 1], 0]);
   });
 
-  it("is installed even if it does not list this member, which then does not campaign", () => {
+  it("is installed even if its member list omits the receiver", () => {
     const solo = new ScriptedMember({ term: 3 });
     const before = { ...emptyMembership, voters: [2, 3, 4] };
     const sent = solo.receive(2, "snapshot", { snapshot: snapshotAt(9, 3, before) });
@@ -214,8 +214,8 @@ describe("a received snapshot", () => {
     ["a voter", { ...emptyMembership, voters: [1, 2, 3, 4] }],
     ["a learner", { ...emptyMembership, voters: [2, 3], learners: [1] }],
     ["an outgoing voter", outgoing],
-    ["an outgoing voter that becomes a learner", { ...outgoing, learnersNext: [1] }],
-  ])("changes the membership only once it is durable (this member becomes %s)", (_, membership) => {
+    ["an outgoing voter and future learner", { ...outgoing, learnersNext: [1] }],
+  ])("must be durable before it makes the receiver %s", (_, membership) => {
     const solo = new ScriptedMember({ term: 3 });
     solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3, membership) });
     expect(solo.view.membership).toEqual(three);
@@ -230,7 +230,7 @@ describe("a received snapshot", () => {
     expect(solo.view).toMatchObject({ role: "candidate", term: 4 });
   });
 
-  it("sets the configuration of a member that has none", () => {
+  it("sets the member list of a receiver that has none yet", () => {
     const solo = new ScriptedMember({ voters: [] });
     solo.receive(2, "snapshot", { snapshot: snapshotAt(9, 3), term: 3 });
     expect(solo.view).toMatchObject({ membership: three, applied: 9 });
@@ -239,7 +239,7 @@ describe("a received snapshot", () => {
   it.each([
     ["separately", [1, 2]],
     ["together", [2]],
-  ])("is superseded by a second snapshot (the two are synced %s)", (_, marks) => {
+  ])("is superseded by a newer snapshot if the two are persisted %s", (_, marks) => {
     const solo = new ScriptedMember({ term: 4, terms: [1, 1] });
     const later = { ...emptyMembership, voters: [1, 2, 3, 4] };
     solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3) });
@@ -253,7 +253,7 @@ describe("a received snapshot", () => {
     expect(solo.applied.map(({ logIndex }) => logIndex)).toEqual([16]);
   });
 
-  it("is skipped if a later snapshot arrives in the same batch", () => {
+  it("is skipped if a newer snapshot arrives before the disk write starts", () => {
     const solo = new ScriptedMember({ term: 4 });
     solo.deliver(2, "snapshot", { snapshot: snapshotAt(9, 3) });
     solo.deliver(2, "snapshot", { snapshot: snapshotAt(15, 4) });
@@ -275,7 +275,7 @@ describe("a received snapshot", () => {
   });
 });
 
-describe("compaction", () => {
+describe("log compaction", () => {
   it("causes no snapshot for a member that has all compacted entries", () => {
     const solo = ScriptedMember.leader();
     solo.acknowledgeAll();
@@ -289,7 +289,7 @@ describe("compaction", () => {
     expect(solo.progressOf(3)).toMatchObject({ state: "replicate", match: 3 });
   });
 
-  it("still lets the leader send the entries directly after the snapshot", () => {
+  it("does not prevent the leader from sending the first entry after the snapshot", () => {
     const solo = compactedLeader();
     const sent = solo.receive(3, "heartbeatResponse", { readRound: 0 });
     expect(appendTexts(sent, 3)).toEqual(["11/11 [12] 11"]);

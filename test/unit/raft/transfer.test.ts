@@ -40,14 +40,14 @@ function isolate(of: RaftCoreCluster, id: MemberId): void {
 }
 
 describe("a leadership transfer", () => {
-  it("sends timeoutNow at once if the target is up to date", () => {
+  it("sends the TimeoutNow message at once if the target is up to date", () => {
     const solo = settledLeader();
     expect(solo.node.transferLeadership(2)).toEqual({ ok: true });
     expect(ofKind(solo.settle(), "timeoutNow")).toMatchObject([{ to: 2, term: 1 }]);
     expect(solo.view.transferTarget).toBe(2);
   });
 
-  it("sends missing entries to the target first, then timeoutNow", () => {
+  it("sends the target its missing entries before the TimeoutNow message", () => {
     const solo = settledLeader();
     solo.propose(1);
     solo.settle();
@@ -58,7 +58,7 @@ describe("a leadership transfer", () => {
     expect(ofKind(solo.acknowledge(2, 2), "timeoutNow")).toMatchObject([{ to: 2 }]);
   });
 
-  it("sends timeoutNow only after a target that needs a snapshot has caught up", () => {
+  it("sends the TimeoutNow message only after a target that needs a snapshot has caught up", () => {
     const solo = settledLeader();
     solo.propose(1, 1);
     solo.settle();
@@ -73,10 +73,10 @@ describe("a leadership transfer", () => {
   });
 
   it.each([
-    ["ID 0", 0, "unknownMember"],
+    ["member ID 0", 0, "unknownMember"],
     ["a non-member", 9, "unknownMember"],
     ["a learner", 4, "unknownMember"],
-  ])("is refused as unknownMember if the target is %s", (_, to, reason) => {
+  ])("is refused if the target is %s", (_, to, reason) => {
     const solo = settledLeader({ learners: [4] });
     expect(solo.node.transferLeadership(to)).toEqual({ ok: false, reason });
     expect(solo.propose(1).ok).toBe(true);
@@ -89,7 +89,7 @@ describe("a leadership transfer", () => {
     expect(solo.propose(1).ok).toBe(true);
   });
 
-  it("rejects proposals and changes until it ends, while reads continue", () => {
+  it("blocks proposals and membership changes, but not reads", () => {
     const solo = settledLeader();
     solo.node.transferLeadership(2);
     expect(solo.propose(1)).toEqual({ ok: false, reason: "transferring" });
@@ -124,7 +124,7 @@ describe("a leadership transfer", () => {
     expect(solo.view.transferTarget).toBe(0);
   });
 
-  it("replaces a pending transfer to another target, and restarts the timeout", () => {
+  it("gets a full timeout if it replaces a pending transfer to another target", () => {
     const solo = settledLeader();
     solo.node.transferLeadership(2);
     solo.tick(5);
@@ -178,8 +178,8 @@ describe("a leadership transfer", () => {
   });
 });
 
-describe("a member that receives timeoutNow", () => {
-  it("campaigns without a pre-vote despite an active leader, and sets the transfer flag", () => {
+describe("a member that receives a TimeoutNow message", () => {
+  it("skips the pre-vote and at once requests votes for a leadership transfer", () => {
     const solo = new ScriptedMember({ term: 3, config: { preVote: true, checkQuorum: true } });
     solo.heartbeat(2);
     const sent = solo.receive(2, "timeoutNow", {});
@@ -197,13 +197,13 @@ describe("a member that receives timeoutNow", () => {
     expect(solo.view).toMatchObject({ role: "follower", term: 3, leader: 2 });
   });
 
-  it("does not campaign if the timeoutNow has an old term", () => {
+  it("does not campaign if the message has an old term", () => {
     const solo = new ScriptedMember({ term: 3 });
     solo.receive(2, "timeoutNow", { term: 2 });
     expect(solo.role).toBe("follower");
   });
 
-  it("ignores timeoutNow before it has applied its promotion, and the transfer times out", () => {
+  it("does not campaign if it has not yet applied its promotion to voter", () => {
     const leader = settledLeader({ voters: [1, 3], learners: [2] });
     const target = new ScriptedMember({ id: 2, voters: [1, 3], learners: [2], term: 1 });
     leader.node.proposeMembership(parseChange("v2"));
@@ -230,7 +230,7 @@ describe("a leadership transfer in a simulated cluster", () => {
     }
   });
 
-  it("may be requested at a follower, by the target or another member", () => {
+  it("may be requested by any follower, including the target", () => {
     for (const at of [2, 3]) {
       const three = cluster();
       expect(three.member(at).node.transferLeadership(3)).toEqual({ ok: true });
@@ -239,7 +239,7 @@ describe("a leadership transfer in a simulated cluster", () => {
     }
   });
 
-  it("may be requested by a learner, but never makes it the leader", () => {
+  it("may be requested by a learner, but never makes the learner the leader", () => {
     const four = cluster([1, 2, 3], [4]);
     expect(four.member(4).node.transferLeadership(2)).toEqual({ ok: true });
     four.settle();

@@ -6,8 +6,8 @@ import { searchMutants } from "../../search/mutants.js";
 import { startOf } from "../../search/scenarios.js";
 import { mutate, sourceOf } from "../../sim/mutants/mutant.js";
 
-describe("the model checker for moves between Raft and Kubernetes", () => {
-  it("explores both a successful and a failed cancellation, and finds no violation", () => {
+describe("the model checker for migrating state between Raft and Kubernetes storage", () => {
+  it("finds no violation whether cancelling a migration succeeds or fails", () => {
     const budget = { writes: 1, requests: 1, cancels: 1, timeouts: 1 };
     const { violation, stepNames } = explore(
       startOf({ name: "", start: "raft", podsCount: 1, takersCount: 0, budget }),
@@ -34,7 +34,7 @@ describe("the model checker for moves between Raft and Kubernetes", () => {
   });
 
   it.each(searchMutants.map((mutant) => [mutant.name, mutant] as const))(
-    "can inject a deliberate bug into the current source code (bug ID: %s)",
+    "has a mutation-test patch that applies cleanly (patch name: %s)",
     (_, mutant) => {
       expect(mutate(mutant, sourceOf(mutant))).not.toHaveProperty("problem");
     },

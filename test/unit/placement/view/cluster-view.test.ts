@@ -132,7 +132,7 @@ function live(seed: number): { readonly view: ClusterView; readonly relocations:
   return { view, relocations };
 }
 
-describe("the cluster view", () => {
+describe("the allocator's cached view of the cluster", () => {
   it("equals a view built from scratch after random incremental updates", () => {
     let relocations = 0;
     for (const seed of [1, 2, 3, 4, 5, 6]) {
@@ -143,7 +143,7 @@ describe("the cluster view", () => {
     expect(relocations).toBeGreaterThan(5);
   });
 
-  it("forgets a departed node once nothing refers to it", () => {
+  it("drops its record of a removed node once no shard copy or deleted index refers to that node", () => {
     const cluster = StateFixture.withNodes(2);
     const view = new ClusterView(cluster.state, 0);
     const follow = (command: Command): void => {

@@ -42,8 +42,8 @@ class Counts {
   }
 }
 
-describe("LoadOrder", () => {
-  it("stays sorted by number of copies after every change, and holds every node once", () => {
+describe("the list of nodes sorted by number of shard copies", () => {
+  it("stays sorted while single copies are added and removed", () => {
     for (let seed = 1; seed <= 8; seed += 1) {
       const counts = new Counts(createRandom(seed));
       const order = LoadOrder.of(nodes, counts.on);
@@ -60,7 +60,7 @@ describe("LoadOrder", () => {
     }
   });
 
-  it("matches a full sort after every incremental update, with ties by node ID", () => {
+  it("equals a full sort after every incremental update, with ties broken by node ID", () => {
     for (let seed = 1; seed <= 8; seed += 1) {
       const counts = new Counts(createRandom(seed));
       const order = LoadOrder.of([...nodes].reverse(), counts.on);
@@ -76,8 +76,8 @@ describe("LoadOrder", () => {
   });
 });
 
-describe("the order of nodes at the start of a plan", () => {
-  it("matches the current loads after any random history", () => {
+describe("the node list from which shard placement starts", () => {
+  it("is sorted by current load after random node and index changes", () => {
     for (let seed = 1; seed <= 15; seed += 1) {
       const random = createRandom(seed);
       const cluster = new StateFixture();

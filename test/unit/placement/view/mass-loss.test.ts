@@ -69,16 +69,16 @@ function finish<T>(steps: Generator<undefined, T>): T {
   }
 }
 
-describe("the longer reallocation delay after many nodes are lost", () => {
+describe("the longer reallocation delay for mass node loss", () => {
   it.each([
     { effect: "applies", name: "3 of 15 nodes", nodes: 15, lost: [2, 3, 4], waiting: 3 },
     { effect: "does not apply", name: "3 of 16 nodes", nodes: 16, lost: [2, 3, 4], waiting: 0 },
     { effect: "does not apply", name: "1 of 5 nodes", nodes: 5, lost: [2], waiting: 0 },
     { effect: "applies", name: "2 of 5 nodes", nodes: 5, lost: [2, 3], waiting: 2 },
-    { effect: "applies", name: "a small zone", nodes: 16, zone: [2, 3], lost: [2, 3], waiting: 2 },
+    { effect: "applies", name: "a whole zone with 2 of 16 nodes", nodes: 16, zone: [2, 3], lost: [2, 3], waiting: 2 },
     {
       effect: "does not apply",
-      name: "most of a small zone",
+      name: "only part of a zone (2 of 16 nodes)",
       nodes: 16,
       zone: [2, 3, 4],
       lost: [2, 3],
@@ -93,8 +93,8 @@ describe("the longer reallocation delay after many nodes are lost", () => {
       waiting: 0,
     },
     {
-      effect: "applies only to the zone",
-      name: "a zone and another node",
+      effect: "applies only to the zone's nodes",
+      name: "a whole zone and one other node",
       nodes: 16,
       zone: [2, 3],
       lost: [2, 3, 4],
@@ -121,7 +121,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect(missingAfter(life, minuteMs)).toBe(waiting);
   });
 
-  it("does not apply to another node that is lost alone five minutes later", () => {
+  it("does not apply to a single node that is lost five minutes after the others", () => {
     const life = lifeOf({ nodes: 10 });
     lose(life, 2, 3);
     expect(missingAfter(life, 5 * minuteMs)).toBe(2);
@@ -129,7 +129,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect(missingAfter(life, minuteMs)).toBe(2);
   });
 
-  it("does not hold back a second copy if a shard has only one copy left", () => {
+  it("does not delay a new replica of a shard that has only one copy left", () => {
     const life = lifeOf({ nodes: 6, shards: [[0, 2, 3]] });
     lose(life, 2, 3);
     expect(missingAfter(life, minuteMs)).toBe(1);
@@ -146,7 +146,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect(missingAfter(life, 0)).toBe(0);
   });
 
-  it("follows the setting mass_loss_delay, and ends when that is set to 0", () => {
+  it("follows changes of the setting mass_loss_delay while it is running", () => {
     const life = lifeOf({ nodes: 6 });
     lose(life, 2, 3);
     life.apply({ kind: "cluster.settings", changes: { [key]: "10m" } });
@@ -160,7 +160,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect(missingAfter(life, 0)).toBe(0);
   });
 
-  it("does not count nodes with a restart intent, even after the intent is cleared", () => {
+  it("is not triggered by nodes that went down for an announced restart", () => {
     const life = lifeOf({ nodes: 10 });
     const restarting = ["n2", "n3", "n4"];
     for (const nodeId of restarting) life.apply(intentSet(nodeId, { intent: "restart" }));
@@ -171,7 +171,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect(missingAfter(life, 0)).toBe(0);
   });
 
-  it("also applies after clean shutdowns, and ends for a lost node that is removed", () => {
+  it("applies to nodes that shut down cleanly, but not to a lost node that is then unregistered", () => {
     const stopped = lifeOf({ nodes: 10 });
     for (const nodeId of ["n2", "n3"]) stopped.apply({ kind: "node.unregister", nodeId });
     expect(missingAfter(stopped, minuteMs)).toBe(2);
@@ -213,7 +213,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect(endOf(lostMs - 1_000)).toEqual({ atMs: 500 + delayMs, timeMs });
   });
 
-  it("scanMassLoss finds the waiting copies from the cluster state alone", () => {
+  it("can be computed for each shard copy from the cluster state alone", () => {
     const life = lifeOf({
       nodes: 6,
       shards: [
@@ -233,7 +233,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect([countAt(2 * minuteMs), countAt(delayMs)]).toEqual([2, 0]);
   });
 
-  it("rebalancing is paused while a node does not respond", () => {
+  it("is not needed to pause rebalancing: one unresponsive node is enough", () => {
     const life = lifeOf({ nodes: 6 });
     life.apply(nodeOffline("n2", { status: "unhealthy", reason: "silent" }));
     expect(life.view.awaitsNodes(life.nowMs)).toBe(true);
@@ -241,7 +241,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect(life.view.awaitsNodes(life.nowMs)).toBe(false);
   });
 
-  it("makes the planner place a replica only for a shard that has one copy left", () => {
+  it("makes the shard planner place a replica only for a shard that has one copy left", () => {
     const life = lifeOf({
       nodes: 6,
       shards: [
@@ -264,7 +264,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect(placedShards(["n2", "n3"])).toEqual([1]);
   });
 
-  it("the leader passes the IDs of the lost nodes to the planner", async () => {
+  it("makes the leader pass the IDs of the lost nodes to the shard planner", async () => {
     let named: readonly string[] | undefined;
     const planner = new InlinePlanner(() => undefined);
     planner.request = ({ massLossNodeIds }) => {
@@ -279,7 +279,7 @@ describe("the longer reallocation delay after many nodes are lost", () => {
     expect(named).toEqual(["n3", "n4"]);
   });
 
-  it("is ignored by a what-if plan, which places all copies", () => {
+  it("is ignored by a dry run of shard placement", () => {
     const life = lifeOf({ nodes: 6 });
     lose(life, 2, 3);
     const nothing = { drain: [], addNodes: [], settings: {}, indexSettings: {} };

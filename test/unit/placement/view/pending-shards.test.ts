@@ -15,8 +15,8 @@ function drain(pending: PendingShards): string[] {
   return keys;
 }
 
-describe("shards that are queued for allocation", () => {
-  it("are returned by urgency, and in order of arrival if equally urgent", () => {
+describe("the queue of shards to allocate", () => {
+  it("returns shards by urgency, and in order of arrival if equally urgent", () => {
     const pending = new PendingShards();
     pending.touch("safe/0", 3);
     pending.touch("b/0", 1);
@@ -27,7 +27,7 @@ describe("shards that are queued for allocation", () => {
     expect(pending.hasReady).toBe(false);
   });
 
-  it("are reordered when their urgency changes", () => {
+  it("reorders shards when their urgency changes", () => {
     const pending = new PendingShards();
     pending.touch("a/0", 2);
     pending.touch("b/0", 1);
@@ -35,7 +35,7 @@ describe("shards that are queued for allocation", () => {
     expect(drain(pending)).toEqual(["a/0", "b/0"]);
   });
 
-  it("are each returned once, the most urgent first, after touchAll() requeues them", () => {
+  it("returns each shard once, the most urgent first, after all shards are requeued", () => {
     const pending = new PendingShards();
     for (const key of ["a/0", "b/0", "c/0"]) pending.touch(key, 1);
     pending.touch("p/0", 0);
@@ -48,7 +48,7 @@ describe("shards that are queued for allocation", () => {
     expect(drain(pending).sort()).toEqual(["a/0", "c/0", "p/0"]);
   });
 
-  it("are released in bounded batches when a node that they wait for has capacity", () => {
+  it("retries a limited batch of shards when a node that they wait for has capacity", () => {
     const pending = new PendingShards();
     const keys = Array.from({ length: 20 }, (_, i) => `i/${String(i)}`);
     for (const key of keys) {
@@ -70,7 +70,7 @@ describe("shards that are queued for allocation", () => {
     expect(drain(pending)).toEqual(["x/0"]);
   });
 
-  it("become due at their retry time, unless they were checked earlier", () => {
+  it("returns a waiting shard at its retry time, unless that shard was retried earlier", () => {
     const pending = new PendingShards();
     for (const [key, atMs] of [
       ["a/0", 30],
@@ -89,7 +89,7 @@ describe("shards that are queued for allocation", () => {
     expect(pending.nextDueMs()).toBeUndefined();
   });
 
-  it("are each retried periodically, whatever they wait for", () => {
+  it("retries every waiting shard periodically, whatever the shard waits for", () => {
     const pending = new PendingShards();
     const keys = Array.from({ length: 30 }, (_, i) => `i/${String(i)}`);
     for (const key of keys) pending.touch(key, 1);
@@ -104,7 +104,7 @@ describe("shards that are queued for allocation", () => {
     expect(seen.size).toBe(30);
   });
 
-  it("report when the next waiting shard is due, after random changes", () => {
+  it("reports the earliest retry time of its shards after random changes", () => {
     for (let seed = 1; seed <= 20; seed += 1) {
       const random = createRandom(seed);
       const pending = new PendingShards();

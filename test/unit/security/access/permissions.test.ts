@@ -20,7 +20,7 @@ it("the gRPC permission table lists exactly the methods of the Quidditch service
   expect(known.toSorted()).toEqual(served.toSorted());
 });
 
-it("HTTP routes other than GET require more than read permission, with listed exceptions", () => {
+it("non-GET HTTP routes require more than read permission, except those that change nothing", () => {
   const others = [...httpPermissions].filter(
     ([route, permission]) => !route.startsWith("GET ") && !isChange(permission),
   );
@@ -65,7 +65,7 @@ const mayDo: Readonly<Record<string, string>> = {
   metrics: "open metrics",
 };
 
-it("each role has the documented permissions", () => {
+it("each access role has the permissions that the security documentation lists", () => {
   const permissions = (mayDo["admin"] ?? "").split(" ") as Permission[];
   const given = accessRoles.map((role) => {
     const caller = { name: "x", via: "token", roles: [role] } as const;
@@ -74,7 +74,7 @@ it("each role has the documented permissions", () => {
   expect(Object.fromEntries(given)).toEqual(mayDo);
 });
 
-it("leastRoleFor returns the least privileged role that has a permission", () => {
+it("each permission maps to the least privileged role that grants it", () => {
   const names = (["metrics", "read", "index", "node", "operate", "administer"] as const).map(
     (permission) => leastRoleFor(permission),
   );

@@ -27,7 +27,7 @@ it("a token's secret authenticates the caller until the token expires", () => {
   expect(tokenAt(state, secret, 10_000)).toEqual({ kind: "expired", name: "ci" });
 });
 
-it("a token with the role node is bound to the data node of the same name", () => {
+it("a token with the role 'node' identifies the data node whose ID is the token's name", () => {
   const secret = newSecret();
   const { state } = clusterWith("data-1", secret, "node");
   expect(tokenAt(state, secret, 1)).toMatchObject({
@@ -35,7 +35,7 @@ it("a token with the role node is bound to the data node of the same name", () =
   });
 });
 
-it("an empty, altered, hashed or unrelated secret identifies no caller", () => {
+it("an empty, altered, hashed or unrelated token secret authenticates no caller", () => {
   const secret = newSecret();
   const { state } = clusterWith("ci", secret);
   const others = ["", "qm_", secret.slice(0, -1), `${secret}a`, ` ${secret}`, newSecret()];
@@ -44,7 +44,7 @@ it("an empty, altered, hashed or unrelated secret identifies no caller", () => {
   }
 });
 
-it("after a rotation, the old and the new secret are both valid until the overlap ends", () => {
+it("a rotated token accepts both its old and its new secret during the grace period", () => {
   const [old, young] = [newSecret(), newSecret()];
   const cluster = clusterWith("ci", old);
   cluster.ok(tokenSet("ci", "", { hash: hashOfSecret(young), formerUntilMs: 5_000 }));
@@ -62,7 +62,7 @@ describe("a jump of the wall clock", () => {
   it.each([
     ["forward", hourMs],
     ["back", -hourMs],
-  ])("does not affect the lifetime of tokens (one hour %s)", (_, jumpMs) => {
+  ])("by one hour %s does not affect when tokens expire", (_, jumpMs) => {
     const [old, young, other] = [newSecret(), newSecret(), newSecret()];
     const clock = new VirtualClock();
     const cluster = new StateFixture();
@@ -91,7 +91,7 @@ describe("a jump of the wall clock", () => {
     expect(reader.tokenOf(cluster.state, other).kind).toBe("caller");
   });
 
-  it("expires tokens if it exceeds a day, because the process may have been suspended", () => {
+  it("by more than a day counts toward token expiry, because the process may have been suspended", () => {
     const secret = newSecret();
     const clock = new VirtualClock();
     const cluster = new StateFixture();

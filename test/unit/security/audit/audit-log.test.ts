@@ -73,7 +73,7 @@ function untilLines(path: string, count: number): Promise<Record<string, unknown
   });
 }
 
-it("records caller, origin, action, target and result of each request", async () => {
+it("the audit log records caller, origin, action, target and result of each request", async () => {
   const { audit, path } = opened();
   const request = { index_name: "logs", expected_version: 3, settings: { password: "canary" } };
   audit.write({ ...entry, request, version: 41 });
@@ -96,7 +96,7 @@ it("records caller, origin, action, target and result of each request", async ()
   expect(statSync(path).mode & 0o777).toBe(0o600);
 });
 
-it("records only the names in a request, and truncates long names and lists", () => {
+it("the audit log records a request's resource names, truncated if long, but not its values", () => {
   const changes = Array.from({ length: 12 }, () => ({ key: "k", value: "secret" }));
   const names = namesIn({ changes, token: "secret", reason: "secret", owner: "o".repeat(1000) });
   expect(JSON.stringify(names)).not.toContain("secret");
@@ -105,7 +105,7 @@ it("records only the names in a request, and truncates long names and lists", ()
   expect(namesIn({ reason: "secret" })).toBeUndefined();
 });
 
-it("starts a new file when one is full, and keeps a limited number", async () => {
+it("the audit log rotates full files, up to a maximum number of files", async () => {
   const { audit, path } = opened({ fileBytesMax: 400, filesCountMax: 3 });
   for (let version = 1; version <= 9; version += 1) {
     audit.write({ ...entry, version });
@@ -122,7 +122,7 @@ it("starts a new file when one is full, and keeps a limited number", async () =>
   expect(existsSync(`${path}.3`)).toBe(false);
 });
 
-it("continues in a new file after another program moved the old one", async () => {
+it("the audit log continues in a new file after another program moved the old one", async () => {
   const { audit, path } = opened();
   await untilLines(path, 1);
   renameSync(path, `${path}.moved`);
@@ -135,7 +135,7 @@ it("continues in a new file after another program moved the old one", async () =
   expect(linesIn(`${path}.moved`)).toHaveLength(1);
 });
 
-it("counts the size of a file from zero after another program has emptied it", async () => {
+it("the audit log does not rotate its file early after another program has emptied that file", async () => {
   const { audit, path } = opened({ fileBytesMax: 400 });
   await untilLines(path, 1);
   for (let version = 1; version <= 5; version += 1) {
@@ -146,7 +146,7 @@ it("counts the size of a file from zero after another program has emptied it", a
   expect(existsSync(`${path}.1`)).toBe(false);
 });
 
-it("writes nothing after it was closed, not even the lines that had failed", async () => {
+it("a closed audit log writes nothing, not even lines whose earlier write had failed", async () => {
   const path = join(scratchDirectory(), "audit.log");
   symlinkSync("/dev/full", path);
   const { audit, clock, log } = opened({ path });
@@ -162,7 +162,7 @@ it("writes nothing after it was closed, not even the lines that had failed", asy
   expect(existsSync(path)).toBe(false);
 });
 
-it("allows changes while the disk is full, buffers lines, and counts lost ones", async () => {
+it("on a full disk, the audit log by default buffers or drops lines instead of blocking cluster changes", async () => {
   const path = join(scratchDirectory(), "audit.log");
   symlinkSync("/dev/full", path);
   const { audit, log, clock } = opened({ path });
@@ -184,7 +184,7 @@ it("allows changes while the disk is full, buffers lines, and counts lost ones",
   expect(log.lines.at(-1)?.fields).toMatchObject({ event: "audit-written-again" });
 });
 
-it("limits the queue of unwritten lines by bytes, not by characters", async () => {
+it("the audit log limits its queue of unwritten lines by bytes, not by characters", async () => {
   const { audit } = opened({ path: join(scratchDirectory(), "missing", "audit.log") });
   await eventually("it is said", () => audit.trouble);
   const owner = "語".repeat(250);
@@ -193,7 +193,7 @@ it("limits the queue of unwritten lines by bytes, not by characters", async () =
   expect(audit.trouble).toMatch(/ [1-9]\d* lost/);
 });
 
-it("refuses changes while the audit log cannot be written, if audit.required is set", async () => {
+it("with audit.required set, cluster changes are refused while the audit log cannot be written", async () => {
   const path = join(scratchDirectory(), "audit.log");
   symlinkSync("/dev/full", path);
   const { audit, clock } = opened({ path, isRequired: true });
@@ -205,7 +205,7 @@ it("refuses changes while the audit log cannot be written, if audit.required is 
   expect(await refusalOf(audit)).toBeUndefined();
 });
 
-it("limits the rate of lines for denied requests, and counts the omitted lines", async () => {
+it("the audit log only counts, instead of recording, denied requests above a rate limit", async () => {
   const { audit, path, clock } = opened();
   const denied = { ...entry, outcome: "denied" } as const;
   for (let n = 0; n < deniedBurstCount + 5; n += 1) audit.write(denied);

@@ -12,7 +12,7 @@ afterAll(() => {
 });
 
 it.each(["prod:eu", "prod:1a", "a:b:1", "prod.", "prod..eu"])(
-  "rejects the cluster name %s, which is not valid as the host of a URI",
+  "no CA is created for the cluster name '%s', which is not a valid host in a certificate URI",
   (name) => {
     const directory = join(folder, name);
     expect(() => CertificateAuthority.create(directory, name, () => 0)).toThrow("Choose a name");
@@ -20,7 +20,7 @@ it.each(["prod:eu", "prod:1a", "a:b:1", "prod.", "prod..eu"])(
   },
 );
 
-it.each(["prod", "Prod_1.eu-west", "prod:1"])("accepts the cluster name %s", (name) => {
+it.each(["prod", "Prod_1.eu-west", "prod:1"])("a CA can be created for the cluster name '%s'", (name) => {
   CertificateAuthority.create(join(folder, name), name, () => 0);
   expect(existsSync(join(folder, name, "ca.crt"))).toBe(true);
 });

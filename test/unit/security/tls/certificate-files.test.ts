@@ -61,7 +61,7 @@ async function open(port: number): Promise<TLSSocket> {
   return socket;
 }
 
-it("uses a renewed certificate for new connections, and keeps open connections", async () => {
+it("a master switches to a renewed certificate without closing open connections", async () => {
   const tls = await opened();
   const harness = new GrpcHarness({ security: tls.of("grpc") });
   await harness.start();
@@ -76,7 +76,7 @@ it("uses a renewed certificate for new connections, and keeps open connections",
   expect(before.destroyed).toBe(false);
 });
 
-it("keeps the old files while key and certificate mismatch, and logs that once", async () => {
+it("a master keeps its loaded certificate while the key and certificate on disk do not match", async () => {
   const tls = await opened();
   copyFileSync(certificates.path("m2", "key"), certificates.path("m1", "key"));
   for (let n = 0; n < 2; n += 1) {
@@ -88,7 +88,7 @@ it("keeps the old files while key and certificate mismatch, and logs that once",
   expect(log.lines[0]?.fields["reason"]).toMatch(/m1\/tls\.crt: .* is not the key of this/);
 });
 
-it("closes the connections of a client whose certificate is revoked", async () => {
+it("a master closes the connections of a client whose certificate is revoked", async () => {
   const tls = await opened();
   const harness = new GrpcHarness({ security: tls.of("grpc") });
   await harness.start();
@@ -100,7 +100,7 @@ it("closes the connections of a client whose certificate is revoked", async () =
   await closed;
 });
 
-it("warns before a certificate expires, with the remaining time", async () => {
+it("a master logs repeated warnings as the expiry of its certificate approaches", async () => {
   const tls = await opened();
   const metrics = createMetrics();
   tls.expose(metrics.registry);
@@ -146,7 +146,7 @@ const mistakes: readonly (readonly [string, RegExp, () => void])[] = [
     },
   ],
   [
-    "a data node's certificate for a master",
+    "a data node's certificate",
     /m1\/tls\.crt: this is not the certificate of a master: it must contain the URI quidditch:\/\/c\/master/,
     () => {
       copyFileSync(
@@ -157,7 +157,7 @@ const mistakes: readonly (readonly [string, RegExp, () => void])[] = [
     },
   ],
   [
-    "a certificate from another CA with the same name",
+    "a certificate from an untrusted CA that has the trusted CA's name",
     /m1\/tls\.crt: a different CA with the same name, CN=c authority, has issued this certificate/,
     () => {
       const [from, to] = ["stranger", "m1"] as const;
@@ -181,7 +181,7 @@ const mistakes: readonly (readonly [string, RegExp, () => void])[] = [
   ],
 ];
 
-it.each(mistakes)("refuses %s", async (_, text, make) => {
+it.each(mistakes)("a master refuses to start with %s", async (_, text, make) => {
   make();
   await expect(opened()).rejects.toMatchObject({
     exit: exitCode.config,
@@ -189,7 +189,7 @@ it.each(mistakes)("refuses %s", async (_, text, make) => {
   });
 });
 
-it("checkTlsFiles reports a missing file only once, although three listeners use it", async () => {
+it("the configuration check reports a missing CA file only once, although three ports use it", async () => {
   const listener = {
     mode: "required",
     caFile: "/none/ca.crt",
@@ -202,7 +202,7 @@ it("checkTlsFiles reports a missing file only once, although three listeners use
   expect(mistakes).toEqual([expect.stringMatching(/^\/none\/ca\.crt: there is no such file/)]);
 });
 
-it("the CA can issue and revoke certificates after a certificate's folder was deleted", () => {
+it("the CA can issue and revoke certificates after the folder of an issued certificate was deleted", () => {
   const gone = dirname(certificates.path("m2", "key"));
   rmSync(gone, { recursive: true });
   certificates.issue("node");

@@ -5,7 +5,7 @@ import { certificateFindings } from "../../../../src/security/tls/certificate-fi
 it.each([
   ["certificate_expires_soon", "After that, other masters, data nodes and clients reject this"],
   ["certificate_expired", "Other masters, data nodes and clients reject this"],
-] as const)("the finding %s says that peers and clients reject the master", (kind, consequence) => {
+] as const)("the diagnostic '%s' explains that peers and clients reject an expired master certificate", (kind, consequence) => {
   const problem = {
     kind,
     reason: "the certificate ends",

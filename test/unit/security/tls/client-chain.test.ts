@@ -30,7 +30,7 @@ function callerOf(chain: readonly IssuedCertificate[]): unknown {
   return callerOfChain(texts.join(), { tlsFiles, cluster: "c" }, Date.now());
 }
 
-it("accepts a client of the CA or of an intermediate CA", () => {
+it("a master accepts a forwarded client certificate from the root CA or an intermediate CA", () => {
   const expected = { name: "ann", via: "certificate", roles: ["operator"] };
   expect(callerOf([client()])).toEqual(expected);
   expect(callerOf([client({ issuer: intermediateCa }), intermediateCa, rootCa])).toEqual(expected);
@@ -44,15 +44,15 @@ const invalid: Readonly<Record<string, readonly IssuedCertificate[]>> = {
   "a data node's certificate": [node],
   "a master's certificate": [client({ uri: "quidditch://c/master/m1" })],
   "a certificate for another cluster": [client({ uri: "quidditch://d/admin/ann" })],
-  "a certificate without a role": [client({ uri: undefined })],
+  "a certificate that names no access role": [client({ uri: undefined })],
   "an expired certificate": [client({ fromDays: -9, toDays: -1 })],
   "a certificate from an expired CA": [client({ issuer: oldCa }), oldCa],
-  "a certificate from another CA with the same name": [client({ issuer: otherCa }), otherCa],
+  "a certificate from an impostor of the trusted CA": [client({ issuer: otherCa }), otherCa],
   "a self-signed certificate": [client({ issuer: undefined })],
-  "a certificate that a node has signed": [client({ issuer: node }), node],
-  "a certificate that is only for serverAuth": [client({ extendedUsages: ["serverAuth"] })],
+  "a certificate signed by a data node": [client({ issuer: node }), node],
+  "a certificate for server authentication only": [client({ extendedUsages: ["serverAuth"] })],
 };
 
-it.each(Object.entries(invalid))("rejects %s", (_, chain) => {
+it.each(Object.entries(invalid))("when a data node forwards a client's credentials, the master rejects %s", (_, chain) => {
   expect(callerOf(chain)).toBeUndefined();
 });

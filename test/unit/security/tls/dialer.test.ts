@@ -13,9 +13,9 @@ import { makeTestCertificate } from "../../../support/test-certificate.js";
 const certificate = new X509Certificate(makeTestCertificate().cert);
 
 it.each([
-  ["accepted for its own address", "127.0.0.1", "2", undefined],
+  ["accepted for the address that it names", "127.0.0.1", "2", undefined],
   [
-    "rejected for another address",
+    "rejected for an address that it does not name",
     "127.0.0.2",
     "2",
     "127.0.0.2 is not trusted: its certificate names no role in a cluster",
@@ -26,7 +26,7 @@ it.each([
     "1",
     "127.0.0.1 is not trusted: its certificate was revoked",
   ],
-])("a master's certificate without a role is %s", (_, host, revoked, error) => {
+])("a master's generic server certificate (no role URI) is %s", (_, host, revoked, error) => {
   const tlsFiles = { revokedSerials: new Set([revoked]), context: createSecureContext() };
   const dialer = dialerOfClient(() => tlsFiles as unknown as TlsFiles, systemClock);
   const { checkServerIdentity } = dialer.handshakeOptions(host);

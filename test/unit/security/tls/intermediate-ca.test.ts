@@ -71,7 +71,7 @@ const placements: readonly (readonly [string, ca: string, chain: string])[] = [
   ["appended to each certificate", rootCa.cert, intermediateCa.cert],
 ];
 
-it.each(placements)("all clients connect if the intermediate CA is %s", async (_, ca, chain) => {
+it.each(placements)("masters, data nodes and clients connect over TLS if the intermediate CA is %s", async (_, ca, chain) => {
   const tls = await openMaster(filesWith(ca, master, chain));
   const ann = await openClient(filesWith(ca, person, chain));
   const paths = filesWith(ca, node, chain).paths();
@@ -101,7 +101,7 @@ const masters: readonly (readonly [string, IssuedCertificate, chain: string, rea
 ];
 
 it.each(masters)(
-  "a master logs that a client omitted its intermediate certificate (master's certificate %s)",
+  "a master with a certificate %s logs that a client omitted the intermediate certificate",
   async (_, own, chain, reason) => {
     const log = new FakeLog();
     const tls = await openMaster(filesWith(rootCa.cert, own, chain), log);

@@ -74,8 +74,8 @@ describe.each([
   });
 });
 
-describe("a secured listener", () => {
-  it("answers a health probe with TLS, but not one in plain text", async () => {
+describe("a port that requires TLS", () => {
+  it("answers a health probe over TLS, but not one in plain text", async () => {
     const { port } = await started("HTTP", await daemon("required"));
     const target = { http: { host: "127.0.0.1", port }, timeoutMs: 3_000 };
     const tls = {
@@ -89,7 +89,7 @@ describe("a secured listener", () => {
     expect(await probeHealth(target)).toContain("no response");
   });
 
-  it("answers the health command while its certificate is expired and its files are damaged", async () => {
+  it("answers a health probe even if its certificate has expired and the probe's TLS files are missing", async () => {
     const { port } = await started(
       "HTTP",
       await certificates.openDaemonTls(
@@ -106,7 +106,7 @@ describe("a secured listener", () => {
     );
   });
 
-  it("logs rejected clients and the reason, once per interval for each reason", async () => {
+  it("logs why it rejects clients, without repeating the same reason", async () => {
     const log = new FakeLog();
     const { port, protocol } = await started("members", await daemon("required", log));
     for (const caller of ["node", "node", "stranger", "revoked"] as const) {
@@ -126,7 +126,7 @@ describe("a secured listener", () => {
   });
 });
 
-describe("TLS between members", () => {
+describe("a connection between two Raft members", () => {
   const rows: readonly (readonly [TlsMode, TlsMode, "TLS" | "plain text" | "no connection"])[] = [
     ["off", "optional", "plain text"],
     ["optional", "optional", "TLS"],
@@ -134,7 +134,7 @@ describe("TLS between members", () => {
     ["required", "required", "TLS"],
     ["off", "required", "no connection"],
   ];
-  it.each(rows)("the TLS modes '%s' and '%s' together result in %s", async (mode, other, how) => {
+  it.each(rows)("with TLS modes '%s' and '%s' results in %s", async (mode, other, how) => {
     const logs = [new FakeLog(), new FakeLog()] as const;
     const one = await certificates.openDaemonTls(mode, { clock: systemClock, log: logs[0] });
     const two = await certificates.openDaemonTls(other, { clock: systemClock, log: logs[1] }, "m2");
@@ -162,7 +162,7 @@ describe("TLS between members", () => {
     expect(two.isUnsecuredMember("127.0.0.1")).toBe(how === "plain text");
   });
 
-  it("members log a CA mismatch once, and connect when they trust both CAs", async () => {
+  it("fails if their CAs differ, until each member trusts both CAs", async () => {
     const strangers = new Certificates();
     ends.push(() => {
       strangers.remove();
@@ -208,7 +208,7 @@ describe("TLS between members", () => {
     ["required", "another CA"],
     ["required", "no TLS"],
     ["optional", "no TLS"],
-  ] as const)("mode '%s' logs nothing if a peer's old address uses %s", async (mode, other) => {
+  ] as const)("in TLS mode '%s' logs nothing if it reaches a peer's former address that now uses %s", async (mode, other) => {
     const strangers = new Certificates();
     ends.push(() => {
       strangers.remove();
@@ -234,7 +234,7 @@ describe("TLS between members", () => {
     expect(tls.distrustedPeers).toEqual([]);
   });
 
-  it("a member does not fall back to plain text if the peer's certificate is revoked", async () => {
+  it("does not fall back to plain text if the peer's certificate is revoked", async () => {
     const log = new FakeLog();
     const one = await certificates.openDaemonTls("optional", { clock: systemClock, log });
     // Its certificate was revoked since, which this member knows and the other one does not.

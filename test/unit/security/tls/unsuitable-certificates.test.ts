@@ -90,7 +90,7 @@ const unusable: readonly (readonly [
     "if CN=stranger is an intermediate CA, append its certificate to this file",
   ],
   [
-    "a certificate from an earlier CA with the same name",
+    "a certificate from a CA that was replaced by one with the same name",
     { ca: newCa.cert },
     /a different CA with the same name, CN=root, has issued this certificate/,
     command,
@@ -150,7 +150,7 @@ const unusable: readonly (readonly [
     command,
   ],
   [
-    "a certificate without a role",
+    "a certificate that does not name the master role",
     filesOf(issued({ uri: undefined })),
     /this is not the certificate of a master/,
     command,
@@ -236,7 +236,7 @@ const unusable: readonly (readonly [
     "check the path",
   ],
   [
-    "a revoked_file that is a CRL",
+    "an X.509 CRL in place of a plain list of revoked serial numbers",
     { revoked: "-----BEGIN X509 CRL-----\nMA==\n-----END X509 CRL-----\n" },
     /revoked\.txt: this is a CRL, but the file must have a serial number in each line/,
     "openssl crl -in",
@@ -288,7 +288,7 @@ const suitable: readonly (readonly [string, FileContents])[] = [
   ],
   ["with a byte order mark", { cert: `\uFEFF${renewal.cert}`, key: renewal.key }],
   [
-    "with text around it",
+    "with extra text around the PEM block",
     {
       cert: `subject=m1\n${good.cert}end\n`,
       key: `Bag Attributes\n${good.key}`,
@@ -296,7 +296,7 @@ const suitable: readonly (readonly [string, FileContents])[] = [
     },
   ],
   [
-    "with indentation",
+    "with indented PEM lines",
     { cert: good.cert.replace(/^/gm, "  "), key: good.key.replace(/^/gm, "  ") },
   ],
   ["in UTF-16", { cert: Buffer.from(`\uFEFF${renewal.cert}`, "utf16le"), key: renewal.key }],
@@ -350,8 +350,8 @@ function usesGoodFiles(tls: DaemonTls): boolean {
   return Math.round(tls.leftMs / 86_400_000) === goodDays;
 }
 
-describe("unusable TLS files", () => {
-  it.each(unusable)("a master does not start with %s", async (_, changed, reason, help) => {
+describe("a master's TLS setup", () => {
+  it.each(unusable)("fails at startup on %s", async (_, changed, reason, help) => {
     write(changed);
     const message = expect.stringMatching(reason) as string;
     const thrown: unknown = await open().catch((error: unknown) => error);
@@ -362,7 +362,7 @@ describe("unusable TLS files", () => {
   });
 
   it.each(unusable)(
-    "a running master keeps its current TLS files instead of loading %s",
+    "stays unchanged if a reload finds %s",
     async (_, changed, reason, help) => {
       const tls = await renewed(changed);
       expect(usesGoodFiles(tls)).toBe(true);
@@ -381,8 +381,8 @@ describe("unusable TLS files", () => {
   );
 });
 
-describe("certificates outside their validity period", () => {
-  it.each(distrusted)("a master starts, but warns, with %s", async (_, changed, text, help) => {
+describe("a master that checks certificate validity periods", () => {
+  it.each(distrusted)("starts with a warning if it has %s", async (_, changed, text, help) => {
     write(changed);
     const [finding, ...others] = (await open()).findings();
     expect(others).toEqual([]);
@@ -392,15 +392,15 @@ describe("certificates outside their validity period", () => {
     expect([mistakes.length, warnings.length]).toEqual([0, 1]);
   });
 
-  it.each(distrusted)("a running master does not switch to %s", async (_, changed) => {
+  it.each(distrusted)("does not switch at run time to %s", async (_, changed) => {
     const tls = await renewed(changed);
     expect(usesGoodFiles(tls)).toBe(true);
     expect(tls.findings()).toMatchObject([{ kind: "certificate_rejected" }]);
   });
 });
 
-describe("valid TLS files", () => {
-  it.each(suitable)("a master accepts a certificate %s", async (_, changed) => {
+describe("a master that loads its TLS files", () => {
+  it.each(suitable)("accepts a certificate %s", async (_, changed) => {
     write(changed);
     expect((await open()).findings()).toEqual([]);
     expect(await checkTlsFiles(files.config(), Date.now())).toEqual({ mistakes: [], warnings: [] });
@@ -410,8 +410,8 @@ describe("valid TLS files", () => {
   });
 });
 
-describe("the certificate in use", () => {
-  it("causes a finding once it is revoked, also after a restart", async () => {
+describe("a master's current certificate", () => {
+  it("is reported as a problem once it is revoked, even after a restart", async () => {
     const serial = new X509Certificate(good.cert).serialNumber;
     const tls = await renewed({ revoked: `${serial}\n` });
     const text = expect.stringMatching(/^The certificate is revoked/) as string;
@@ -434,7 +434,7 @@ describe("the certificate in use", () => {
     [365, 30],
   ];
   it.each(lifetimes)(
-    "causes a warning before it expires (%d-day lifetime: %d days in advance)",
+    "with a %d-day lifetime causes a warning %d days before it expires",
     async (days, notice) => {
       write(filesOf(issued({ fromDays: 0, toDays: days })));
       const tls = await open();
@@ -449,13 +449,13 @@ describe("the certificate in use", () => {
   );
 });
 
-it("a reloaded revocation list takes effect even if the new cert_file is invalid", async () => {
+it("a reloaded revocation list takes effect even if the certificate file reloaded with it is invalid", async () => {
   const tls = await renewed({ cert: "", revoked: new X509Certificate(good.cert).serialNumber });
   const kinds = tls.findings().map(({ kind }) => kind);
   expect(kinds).toEqual(["certificate_rejected", "certificate_distrusted"]);
 });
 
-it("the HTTP certificate may be from any CA, and needs only the key usage serverAuth", async () => {
+it("the HTTP port accepts a certificate from any CA as its own if it has the key usage serverAuth", async () => {
   const http = new MasterFiles();
   onTestFinished(() => {
     http.remove();
