@@ -54,7 +54,7 @@ it("refuses a data directory that is in use, is damaged or belongs to another en
   await expect(start(path)).rejects.toThrow("data-node.json is damaged");
 });
 
-it("a read returns 'unavailable', not 'missing', before any master has responded", async () => {
+it("a document read returns 'unavailable', not 'missing', until a master has responded", async () => {
   const node = await start(newDirectory());
   onTestFinished(() => node.stop());
   expect(await node.documents.read("books", ["a"])).toMatchObject([{ result: "unavailable" }]);

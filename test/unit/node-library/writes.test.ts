@@ -16,7 +16,7 @@ it.each([
   expect(shardOf(id, 1021)).toBe(hash % 1021);
 });
 
-it("rejects invalid documents, and applies the others of the request", async () => {
+it("a write request applies its valid documents even if others are invalid", async () => {
   const shard = await ScriptedShard.open(1);
   const outcomes = await shard.write([
     { action: "index", id: "", source },
@@ -38,7 +38,7 @@ it("rejects invalid documents, and applies the others of the request", async () 
   ]);
 });
 
-it("continues a document's version after a deletion, and skips no sequence number", async () => {
+it("a document that is deleted and created again continues from its last version", async () => {
   const shard = await ScriptedShard.open(2);
   const actions = ["create", "create", "delete", "update", "upsert"] as const;
   expect(await shard.write(actions.map((action) => ({ action, id: "a", source })))).toMatchObject([

@@ -27,7 +27,7 @@ function setUp(): { master: FakeMaster; access: ClientAccess } {
   return { master, access };
 }
 
-it("a revoked token works for at most 10 s", async () => {
+it("a node accepts a client's revoked token for at most 10 s", async () => {
   const { master, access } = setUp();
   await access.require(token, "Search", "read_documents");
   Object.assign(master, { rejection: "it was revoked", nowMs: 9999 });
@@ -37,7 +37,7 @@ it("a revoked token works for at most 10 s", async () => {
   await expect(access.callerOf(token)).rejects.toMatchObject({ code: "unauthenticated" });
 });
 
-it("with all masters down, cached tokens last 10 min, and anonymous access continues", async () => {
+it("a node accepts a cached client token for 10 min while all masters are down", async () => {
   const { master, access } = setUp();
   await Promise.all([access.callerOf(token), access.callerOf(anonymous)]);
   master.isDown = true;

@@ -19,14 +19,14 @@ function bodyIn(prepared: Prepared): Uint8Array {
   return prepared.body;
 }
 
-describe("preparing a document", () => {
-  it("keeps the bytes of the source", () => {
+describe("preparing a document for storage", () => {
+  it("keeps its JSON source byte for byte", () => {
     const source = '\n{ "b\\n": 1.0,\r\n "1": "\\u00e9é", "__proto__": 12345678901234567890 }\n';
     const mapping = { properties: { "b\n": { type: "long" } } };
     expect(textOf(sourceOf(bodyIn(prepare(source, mapping))))).toBe(source);
   });
 
-  it("writes the stored format, which has only the mapped fields of the document", () => {
+  it("stores the mappings of only those fields that the document has", () => {
     const properties = {
       a: { type: "long" },
       b: { type: "text", fields: { raw: { type: "keyword", ignore_above: 5 } } },
@@ -46,7 +46,7 @@ describe("preparing a document", () => {
     ]);
   });
 
-  it("merges objects, replaces arrays, and keeps all digits", () => {
+  it("merges a partial update into the stored source without rounding large numbers", () => {
     const present = bodyIn(prepare('{"a":{"b":1,"c":[1,2]},"n":9007199254740993}'));
     const merged = bodyIn(prepare('{"a":{"c":[3]},"__proto__":{"x":null}}', {}, present));
     expect(textOf(sourceOf(merged))).toBe(
@@ -56,7 +56,7 @@ describe("preparing a document", () => {
     expect(prepare('{"n":9007199254740992}', {}, present).kind).toBe("body");
   });
 
-  it("applies the size limit to the result of a merge", () => {
+  it("rejects a partial update that would make the document too large", () => {
     const half = JSON.stringify("x".repeat(sourceBytesMax / 2));
     const present = bodyIn(prepare(`{"a":${half}}`));
     expect(prepare(`{"b":${half}}`, {}, present)).toMatchObject({
@@ -80,7 +80,7 @@ describe("preparing a document", () => {
     expect(JSON.stringify(prepare(source))).toContain(reason);
   });
 
-  it("obeys a strict mapping, also in the objects that inherit it", () => {
+  it("rejects an unmapped field in an inner object that inherits dynamic=strict", () => {
     const mapping = { dynamic: "strict", properties: { a: {}, b: { dynamic: true } } };
     expect(prepare('{"b":{"x":1}}', mapping).kind).toBe("body");
     expect(prepare('{"a":{"x":1}}', mapping)).toEqual({

@@ -4,7 +4,7 @@ import { mapping } from "../../opensearch/shard/cases.js";
 import { recordingUrl, transcriptOf } from "../../opensearch/shard/transcript.js";
 import { testEngine, TestShard } from "../../support/node/test-shard.js";
 
-it("answers random writes and searches like a recorded OpenSearch", async () => {
+it("the responses to random writes and searches match those recorded from OpenSearch", async () => {
   const engine = testEngine({ mappingOf: () => Promise.resolve(mapping) });
   onTestFinished(() => engine.stop());
   const shard = await TestShard.open(engine);

@@ -5,7 +5,7 @@ const engine = testEngine();
 afterAll(() => engine.stop());
 
 describe("a search", () => {
-  it("ranks by BM25 and boosts, and returns the sources", async () => {
+  it("ranks its hits by BM25 score and query boosts", async () => {
     const shard = await TestShard.open(engine);
     const others = Object.fromEntries(["x", "y", "z"].map((id) => [id, { text: "other" }]));
     await shard.put({ long: { text: "a fox in a long text" }, short: { text: "fox" }, ...others });
@@ -49,7 +49,7 @@ describe("a search", () => {
     expect(await shard.find({ term: { a: 5 } }, "_id")).toEqual(["later", "number"]);
   });
 
-  it("treats syntax of SQL and FTS5 in names and values as text", async () => {
+  it("treats SQL and SQLite full-text syntax in field names and values as plain text", async () => {
     const shard = await TestShard.open(engine);
     const texts = [
       ...[
@@ -84,7 +84,7 @@ describe("a search", () => {
     await shard.store.check();
   });
 
-  it("does not match text of another field, whatever characters that text contains", async () => {
+  it("never matches text outside the queried field, whatever characters that text has", async () => {
     const shard = await TestShard.open(engine);
     const points = Array.from({ length: 0x10000 }, (_, point) => point).concat(0x1f600, 0xe0001);
     await shard.put({ a: { first: "x" } });
@@ -105,7 +105,7 @@ describe("a search", () => {
     day: { type: "date" },
   };
 
-  it("runs the largest queries that the limits allow", async () => {
+  it("accepts queries with the maximum nesting depth or number of clauses", async () => {
     const shard = await TestShard.open(engine);
     shard.mapping = { properties };
     await shard.put({ a: { tag: "a" } });
@@ -120,7 +120,7 @@ describe("a search", () => {
     }
   });
 
-  it("names the reason for each request that it does not support", async () => {
+  it("rejects each unsupported query with a specific reason", async () => {
     const shard = await TestShard.open(engine);
     shard.mapping = { properties };
     const cases: [unknown, string][] = [
@@ -140,7 +140,7 @@ describe("a search", () => {
     expect(await shard.search({ size: 10_001 })).toMatchObject({ kind: "rejected" });
   });
 
-  it("fails at its time limit, and does not delay writes", async () => {
+  it("does not delay writes while it runs until its timeout", async () => {
     const limited = testEngine({ searchMsMax: 300, searchThreadsCount: 1 });
     onTestFinished(() => limited.stop());
     const shard = await TestShard.open(limited);

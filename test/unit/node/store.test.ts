@@ -44,7 +44,7 @@ async function filledStore(
   return { folder, path: join(folder, databaseName) };
 }
 
-describe("a damaged store", () => {
+describe("a damaged shard store", () => {
   const search = (store: ShardStore, query: unknown): Promise<unknown> =>
     store.search(encodeRequest({ query, sort: "size", size: 100, includesSources: true }), {
       name: "test",
@@ -56,8 +56,8 @@ describe("a damaged store", () => {
 
   // With long IDs, the b-trees have several pages. Many bits of a header have no effect on reads.
   it.each([
-    { place: "a used byte", moreIds: [], count: 150, reportedShare: 2 / 3 },
-    { place: "the header of a page", moreIds: longIds, count: 50, reportedShare: 1 / 3 },
+    { place: "a non-zero byte", moreIds: [], count: 150, reportedShare: 2 / 3 },
+    { place: "an SQLite page header", moreIds: longIds, count: 50, reportedShare: 1 / 3 },
   ])(
     "returns correct data or reports damage after a bit flip in $place",
     async (scenario) => {
@@ -129,7 +129,7 @@ describe("a damaged store", () => {
     await expect(engine.open(folder)).rejects.toThrow(/lacks a word.*remove damage.txt/);
   });
 
-  it("fails to open if its corrupt write-ahead log has lost batches", async () => {
+  it("fails to open if writes were lost from its corrupt write-ahead log", async () => {
     const [running, folder] = [testFolder(), testFolder()];
     const shard = await TestShard.open(engine, running);
     for (const id of ["first", "second", "third"]) await shard.put({ [id]: {} });
@@ -145,9 +145,9 @@ describe("a damaged store", () => {
 
   it.each([
     ["a read", (shard: TestShard) => shard.store.read(["id9"], Infinity)],
-    ["a snapshot", (shard: TestShard) => shard.store.scan("id7", 1e9)],
-    ["a deletion", (shard: TestShard) => shard.put({ id9: undefined })],
-    ["a repair", ({ store }: TestShard) => store.apply({ ...emptyBatch, removedIds: ["id9"] })],
+    ["a document scan", (shard: TestShard) => shard.store.scan("id7", 1e9)],
+    ["a document deletion", (shard: TestShard) => shard.put({ id9: undefined })],
+    ["an ID removal", ({ store }: TestShard) => store.apply({ ...emptyBatch, removedIds: ["id9"] })],
     ["the integrity check", (shard: TestShard) => shard.store.check()],
   ])("fails %s if a corrupt SQLite index has lost its last entry", async (_, call) => {
     const { folder, path } = await filledStore();
@@ -180,15 +180,15 @@ describe("a damaged store", () => {
     expect(stepsCounts.filter((count) => count > 1)).toEqual([3, 3, 3, 3, 3, 3, 3]);
   });
 
-  it("is not mistaken for a new store if its file is empty", async () => {
+  it("is not mistaken for a new store if its database file was truncated to 0 bytes", async () => {
     const { folder, path } = await filledStore();
     writeFileSync(path, "");
     await expect(engine.open(folder)).rejects.toThrow(DamagedStoreError);
   });
 });
 
-describe("the files of a store", () => {
-  it("keep each acknowledged batch completely after kill -9", async () => {
+describe("the files of a shard store", () => {
+  it("contain every acknowledged write after kill -9", async () => {
     const folder = testFolder();
     const support = (name: string): string =>
       fileURLToPath(new URL(`../../support/${name}`, import.meta.url));
@@ -222,7 +222,7 @@ describe("the files of a store", () => {
     }
   });
 
-  it("stay small if documents are rewritten with new words, and shrink on deletion", async () => {
+  it("do not keep the space of overwritten or deleted documents", async () => {
     const folder = testFolder();
     const sizeAfter = async (
       rounds: number,
@@ -257,7 +257,7 @@ describe("the files of a store", () => {
     }
   });
 
-  it("are unchanged by a batch that fails on a full disk, and the error says so", async () => {
+  it("are unchanged by a write that fails on a full disk", async () => {
     const { path } = await filledStore();
     const connection = new Connection(path);
     onTestFinished(() => {

@@ -24,7 +24,7 @@ async function shardWithReader(): Promise<{ shard: TestShard; reader: Connection
   return { shard, reader };
 }
 
-describe("documents whose indexing is deferred", () => {
+describe("documents that are stored but not yet indexed", () => {
   it("are found by the next search, also after a restart", async () => {
     const folder = testFolder();
     const first = await TestShard.open(engine, folder);
@@ -47,7 +47,7 @@ describe("documents whose indexing is deferred", () => {
     await shard.store.check();
   });
 
-  it("are limited in number and size", async () => {
+  it("are indexed at once if there are more than 64 or one is large", async () => {
     const { shard, reader } = await shardWithReader();
     for (let at = 0; at < 64; at += 1) await shard.put({ [at]: {} });
     expect(readState(reader).unindexedCount).toBe(64);

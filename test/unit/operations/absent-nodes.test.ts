@@ -86,8 +86,8 @@ describe("a replica that its primary reports as failed", () => {
   });
 });
 
-describe.each(["crash", "stop"])("data nodes that %s", (how) => {
-  it("two losses minutes apart do not delay the rebuild of an undeleted index", async () => {
+describe.each(["crash", "stop"])("when data nodes %s", (how) => {
+  it("losing two nodes minutes apart does not delay new replicas of a restored index", async () => {
     const operated = await OperatedCluster.start(5);
     await operated.createIndex("logs", 5, 2);
     await operated.propose({ kind: "index.delete", name: "logs" });
@@ -101,7 +101,7 @@ describe.each(["crash", "stop"])("data nodes that %s", (how) => {
     expect(clusterHealth(stateOf(operated)).status).toBe("GREEN");
   });
 
-  it("a new leader keeps delaying rebuilds after several nodes were lost at once", async () => {
+  it("the delay of replica rebuilds after losing several nodes survives a leader change", async () => {
     const operated = await OperatedCluster.start(5);
     const { cluster } = operated;
     await operated.createIndex("three", 1, 2);
@@ -122,7 +122,7 @@ describe.each(["crash", "stop"])("data nodes that %s", (how) => {
   });
 
   it.each(["before", "after"])(
-    "no tombstone or drain is left if the node is removed %s an index deletion",
+    "removing a draining node %s an index purge leaves no index tombstone or drain record",
     async (when) => {
       const operated = await OperatedCluster.start(3);
       await operated.createIndex("logs", 3, 1);
@@ -208,7 +208,7 @@ it("detects the loss of a zone although other nodes of that zone stopped days ag
   expect([...findMassLoss(cluster.state, new Map(losses))].sort()).toEqual(["a1", "a2"]);
 });
 
-it("a clean shutdown of a zone delays rebuilds until its nodes are removed", async () => {
+it("replicas of a cleanly shut down zone are not rebuilt until its nodes are removed", async () => {
   const operated = await OperatedCluster.start(0);
   const { cluster } = operated;
   const zoneIds = ["a1", "a2"];
@@ -226,8 +226,8 @@ it("a clean shutdown of a zone delays rebuilds until its nodes are removed", asy
   expect(await cluster.untilComplete("logs", 30_000)).toBe(true);
 });
 
-describe("a deleted index", () => {
-  it("is incomplete if the node of its last copy returns with an empty disk", async () => {
+describe("a soft-deleted index", () => {
+  it("lists a shard as lost if the node of its last copy returns with an empty disk", async () => {
     const operated = await OperatedCluster.start(2);
     const { cluster } = operated;
     await operated.createIndex("logs", 2, 0);
@@ -250,10 +250,10 @@ describe("a deleted index", () => {
 
   it.each([
     ["primary", "stops"],
-    ["primary", "starts once without its files"],
+    ["primary", "once started without its files"],
     ["replica", "stops"],
-    ["replica", "starts once without its files"],
-  ])("can be undeleted without its %s's node, even if the other node %s", async (role, how) => {
+    ["replica", "once started without its files"],
+  ])("is restorable if its %s's node is removed and its other node %s", async (role, how) => {
     const operated = await OperatedCluster.start(3);
     const { cluster } = operated;
     await operated.createIndex("logs", 1, 1);
@@ -299,7 +299,7 @@ describe("a deleted index", () => {
     expect(cluster.state.tombstones.size).toBe(0);
   });
 
-  it("cannot be undeleted after a purge, and the error gives the time and reason", async () => {
+  it("cannot be restored after a purge, and the error says when and why it was purged", async () => {
     const operated = await OperatedCluster.start(1, { equipment: { diskBytes: 100_000_000 } });
     await operated.createIndex("logs", 1, 0);
     await operated.propose({ kind: "index.delete", name: "logs" });

@@ -29,7 +29,7 @@ async function suggestedCommands(operated: OperatedCluster): Promise<readonly st
   return findings.find(({ kind }) => kind === "dangling_indices")?.commands ?? [];
 }
 
-it("rejects writes to a dangling index until it is adopted", async () => {
+it("rejects writes to a dangling index until 'index adopt' imports it", async () => {
   const operated = await OperatedCluster.start(1);
   await undo(operated, () => operated.createIndex("logs", 1, 0));
   expect(await isWrittenByName(operated)).toBe(false);
@@ -52,8 +52,8 @@ it("a write to a blocked index does not go to a dangling index of the same name"
 
 it.each([
   { name: "a live index has the same name", isInBackup: true, discardsCount: 1 },
-  { name: "two dangling indices have the same name", isInBackup: false, discardsCount: 2 },
-])("status does not suggest index adopt if $name", async ({ isInBackup, discardsCount }) => {
+  { name: "another dangling index has its name", isInBackup: false, discardsCount: 2 },
+])("a dangling index gets no import hint if $name", async ({ isInBackup, discardsCount }) => {
   const operated = await OperatedCluster.start(1);
   if (isInBackup) await operated.createIndex("logs", 1, 0);
   await undo(operated, async () => {
@@ -70,7 +70,7 @@ it.each([
   expect(await suggestedCommands(operated)).toEqual([]);
 });
 
-it("status suggests index adopt, not index discard, for a Go node's dangling index", async () => {
+it("'status' suggests importing, not discarding, a dangling index on a legacy Go node", async () => {
   const operated = await OperatedCluster.start(1, { isGo: true });
   await undo(operated, async () => {
     await operated.requestIndex("logs", 1, 0);
@@ -79,7 +79,7 @@ it("status suggests index adopt, not index discard, for a Go node's dangling ind
   expect(await suggestedCommands(operated)).toEqual(["index adopt logs --shards N"]);
 });
 
-it("status suggests 'index discard' if a removed node returns with a deleted index", async () => {
+it("'status' suggests 'index discard' if a removed node returns with a deleted index", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   await operated.stopNode("n2");
@@ -91,7 +91,7 @@ it("status suggests 'index discard' if a removed node returns with a deleted ind
   expect(await operated.admin(commands.join())).toMatchObject({ exit: 0 });
 });
 
-it("loses no writes if an old backup is restored, and then a newer backup", async () => {
+it("loses no writes if an old cluster state backup is restored, and then a newer one", async () => {
   const operated = await OperatedCluster.start(2);
   const older = operated.state;
   await operated.createIndex("logs", 1, 1);
@@ -106,7 +106,7 @@ it("loses no writes if an old backup is restored, and then a newer backup", asyn
   expect(operated.cluster.writesLostOnCopies("logs")).toEqual([]);
 });
 
-it.each(["stops", "crashes"])("index adopt fails if a node with a copy %s", async (how) => {
+it.each(["stops", "crashes"])("a dangling index import fails if a copy's node %s", async (how) => {
   const operated = await OperatedCluster.start(2);
   await undo(operated, () => operated.createIndex("logs", 1, 1));
   if (how === "stops") await operated.stopNode("n1");
@@ -118,9 +118,9 @@ it.each(["stops", "crashes"])("index adopt fails if a node with a copy %s", asyn
 });
 
 it.each([
-  { index: "its index is newer than the backup", isInBackup: false },
+  { index: "it has an index that the backup lacks", isInBackup: false },
   { index: "it received a copy after the backup", isInBackup: true },
-])("a drained node does not count as empty after a restore if $index", async ({ isInBackup }) => {
+])("after a state restore, a draining node is not empty if $index", async ({ isInBackup }) => {
   const operated = await OperatedCluster.start(isInBackup ? 1 : 0);
   if (isInBackup) await operated.createIndex("logs", 1, 0);
   await operated.addNode("late");
@@ -137,7 +137,7 @@ it.each([
   expect((await operated.admin("node remove late")).output).toContain("keep its disk");
 });
 
-it("'index adopt' says to start the node if the only node with the index is stopped", async () => {
+it("importing a dangling index whose only node is stopped advises starting that node", async () => {
   const operated = await OperatedCluster.start(1);
   await undo(operated, () => operated.createIndex("logs", 1, 0));
   await operated.stopNode("n1");
@@ -163,7 +163,7 @@ it.each([1, 2, 3])(
   },
 );
 
-it("a drained node does not count as empty while it has the last dangling copy", async () => {
+it("a draining node does not count as empty while it has a dangling index's last copy", async () => {
   const operated = await OperatedCluster.start(2);
   await undo(operated, () => operated.createIndex("logs", 1, 1));
   await operated.admin("node drain n1");
@@ -177,7 +177,7 @@ it("a drained node does not count as empty while it has the last dangling copy",
   expect((await operated.admin("node intents")).output).toContain("dangling shard of logs");
 });
 
-it("a drained node does not count as empty until it has reported its shards", async () => {
+it("a draining node does not count as empty until it has reported its shards", async () => {
   const operated = await OperatedCluster.start(1);
   const node = operated.cluster.addNode("n2");
   node.handle = () => new Promise(() => undefined);

@@ -6,7 +6,7 @@ import { OperatedCluster } from "../../support/devnode/operated-cluster.js";
 
 const deletion = { kind: "index.delete", name: "logs" } as const;
 
-it("lists a deleted index as incomplete after a Go data node has lost its files", async () => {
+it("lists a soft-deleted index as incomplete after a legacy Go node has lost its files", async () => {
   const operated = await OperatedCluster.start(2, { isGo: true });
   const { cluster } = operated;
   await operated.requestIndex("logs", 2, 0);
@@ -20,7 +20,7 @@ it("lists a deleted index as incomplete after a Go data node has lost its files"
   expect((await operated.admin("index deleted")).output).toContain("incomplete");
 });
 
-it("warns if a stopped, drained node has the last copy of a deleted index", async () => {
+it("warns if a stopped, draining node has the last copy of a soft-deleted index", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.createIndex("logs", 1, 0);
   await operated.addNode("n2");
@@ -41,7 +41,7 @@ const losses = ["n1", "n2"].flatMap((gone) =>
 );
 
 it.each(losses)(
-  "undelete uses the surviving copy if node $gone has crashed $how",
+  "restoring a soft-deleted index uses the surviving copy if node $gone has crashed $how",
   async ({ gone, isDrained }) => {
     const operated = await OperatedCluster.start(2);
     const { cluster } = operated;
@@ -60,7 +60,7 @@ it.each(losses)(
   },
 );
 
-it("safe-to-restart ignores the recovery of a deleted index whose name was reused", async () => {
+it("'node safe-to-restart' ignores a recovery of a deleted index whose name was reused", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 0);
@@ -75,7 +75,7 @@ it("safe-to-restart ignores the recovery of a deleted index whose name was reuse
 });
 
 it.each([0, 1])(
-  "a primary rejects writes if its index was deleted during a partition (replicas: %i)",
+  "a primary rejects writes if its index was deleted during a network partition (replicas: %i)",
   async (replicasCount) => {
     const operated = await OperatedCluster.start(2);
     const { cluster } = operated;
@@ -97,7 +97,7 @@ it.each([0, 1])(
   },
 );
 
-it("index adopt raises the primary term for a stale copy of a purged index", async () => {
+it("importing a stale dangling copy of a purged index raises the primary term", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 1);
@@ -115,7 +115,7 @@ it("index adopt raises the primary term for a stale copy of a purged index", asy
   expect(cluster.shard("logs").primaryTerm).toBeGreaterThan(usedTerm);
 });
 
-it("rejects the purge of a deleted index while the cluster is read-only", async () => {
+it("refuses to purge a soft-deleted index while the cluster is read-only", async () => {
   const operated = await OperatedCluster.start(2);
   const block = (value: string | null): Promise<unknown> =>
     operated.propose({ kind: "cluster.settings", changes: { "cluster.blocks.read_only": value } });

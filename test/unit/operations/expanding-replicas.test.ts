@@ -36,7 +36,7 @@ it.each([
   expect(seen).toEqual(counts);
 });
 
-it.each(["crash", "stop"])("a node %s lowers the replica count only after a delay", async (how) => {
+it.each(["crash", "stop"])("auto_expand_replicas reacts to a node %s with a delay", async (how) => {
   const operated = await withRange(3, "0-all");
   if (how === "crash") operated.cluster.node("n2").crash();
   else await operated.stopNode("n2");
@@ -45,13 +45,13 @@ it.each(["crash", "stop"])("a node %s lowers the replica count only after a dela
   expect(operated.cluster.isComplete("logs")).toBe(true);
 });
 
-it("keeps the replicas while all nodes are down", async () => {
+it("auto_expand_replicas keeps the replica count while all data nodes are down", async () => {
   const operated = await withRange(2, "0-1");
   for (const node of operated.cluster.nodes.values()) node.crash();
   expect(await replicasAfter(operated, 2_000_000)).toBe(1);
 });
 
-it("removes a replica so that a drain can finish, and loses no documents", async () => {
+it("auto_expand_replicas removes a replica so that a node drain can finish", async () => {
   const operated = await withRange(3, "0-all");
   await operated.write("logs", "a");
   await operated.admin("node drain n1");
@@ -94,7 +94,7 @@ it.each([
   expect(nodeIds()).toEqual(atEnd);
 });
 
-it("an auto_expand_replicas value from before the upgrade must be set again to apply", async () => {
+it("auto_expand_replicas set before the cluster supported it applies only if set again", async () => {
   const operated = await OperatedCluster.start(2, {}, 1, featureVersions.protections - 1);
   await operated.createIndex("logs", 1, 0);
   await operated.cluster.setCustomSettings("logs", { [key]: "0-1" });

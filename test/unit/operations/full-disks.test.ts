@@ -17,7 +17,7 @@ function write(operated: OperatedCluster): Promise<boolean> {
   return operated.finish(operated.cluster.write("logs", 0, { id: "d", body: "x" }));
 }
 
-it("status lists the indices that a full disk blocks, until they accept writes", async () => {
+it("'status' lists the indices that a full disk blocks, until they accept writes", async () => {
   const operated = await withFullDisk();
   const finding = async (): Promise<unknown> =>
     (await operated.findings()).findings.find(({ kind }) => kind === "indices_blocked");

@@ -26,7 +26,7 @@ async function withOneCopy(recoveryMs: number): Promise<OperatedCluster> {
 }
 
 describe("a node that is being drained", () => {
-  it.each(["stops", "crashes"])("is not empty if it %s while holding a last copy", async (how) => {
+  it.each(["stops", "crashes"])("is not empty if it %s with a shard's only copy", async (how) => {
     const operated = await withOneCopy(30_000);
     const { cluster } = operated;
     await operated.setIntent("drain", "n1");
@@ -54,7 +54,7 @@ describe("a node that is being drained", () => {
     expect((await operated.findings()).findings).toMatchObject([{ kind: "node_drained" }]);
   });
 
-  it("is not empty while it has the last copy of a deleted, unpurged index", async () => {
+  it("is not empty while it has the last copy of a soft-deleted index", async () => {
     const operated = await withOneCopy(0);
     const { uuid } = operated.cluster.plane.fixture.index("books");
     await operated.propose({ kind: "index.delete", name: "books" });
@@ -73,7 +73,7 @@ describe("a node that is being drained", () => {
     expect(await progressOf(operated)).toMatchObject({ is_empty: true });
   });
 
-  it("is empty if a running node has another copy of the deleted index", async () => {
+  it("counts as empty if it only has a soft-deleted index that another node also has", async () => {
     const operated = await OperatedCluster.start(2);
     await operated.createIndex("books", 1, 1);
     await operated.propose({ kind: "index.delete", name: "books" });
@@ -83,7 +83,7 @@ describe("a node that is being drained", () => {
     expect(await progressOf(operated)).toMatchObject({ is_empty: false });
   });
 
-  it("is not empty if a disk loss leaves it with the last copy of a deleted index", async () => {
+  it("is not empty if its copy of a soft-deleted index becomes the last one", async () => {
     const operated = await OperatedCluster.start(2);
     await operated.createIndex("books", 1, 1);
     await operated.propose({ kind: "index.delete", name: "books" });
@@ -115,7 +115,7 @@ describe("a node that is being drained", () => {
   });
 });
 
-it("commands warn if a lost node had the last copy of a deleted index", async () => {
+it("removing a lost node warns if it had the last copy of a soft-deleted index", async () => {
   const operated = await withOneCopy(0);
   const unavailableCounts = async (): Promise<(number | undefined)[]> => {
     const { indices } = await operated.call<Deleted>("ListDeletedIndices");
@@ -152,7 +152,7 @@ async function disturb(operated: OperatedCluster, action: number, nodeId: string
 
 const seeds = Array.from({ length: 12 }, (_, at) => at + 1);
 
-it.each(seeds)("destroying a node reported as empty loses no data (seed %i)", async (seed) => {
+it.each(seeds)("destroying a fully drained node loses no data (seed %i)", async (seed) => {
   const random = createRandom(seed);
   const operated = await OperatedCluster.start(3, { equipment: { recoveryMs: 5_000 } }, seed);
   const { cluster } = operated;

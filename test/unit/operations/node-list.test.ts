@@ -15,7 +15,7 @@ describe.each(["a drain", "a filter"])("a node emptied by %s", (cause) => {
     return cluster;
   }
 
-  it("does not count towards the mean load in node list", async () => {
+  it("does not count towards the mean CPU load that 'node list' uses", async () => {
     const cluster = await withEmptyNode();
     for (const key of await cluster.createIndex("logs", 12, 1)) cluster.workloads.set(key, 150);
     await cluster.advance(120_000);
@@ -28,7 +28,7 @@ describe.each(["a drain", "a filter"])("a node emptied by %s", (cause) => {
     expect(nodes.flatMap((node) => node.busy_shards)).toEqual([]);
   });
 
-  it("causes no moves between the other nodes if their loads are near their mean", async () => {
+  it("causes no rebalancing between the other nodes if their loads are similar", async () => {
     const cluster = await withEmptyNode();
     await cluster.createIndex("logs", 24, 0, false);
     await cluster.ageTwoHours();

@@ -33,7 +33,7 @@ async function findingsAfter(
   return (await operated.findings()).findings;
 }
 
-it("status warns while a restarted node takes over ten minutes to open its copies", async () => {
+it("'status' warns if a restarted node needs more than 10 min to open its shard copies", async () => {
   const operated = await OperatedCluster.start(2);
   for (const name of ["logs", "books", "fast"]) await operated.createIndex(name, 2, 1);
   const opening = new Set(["logs", "books"]);
@@ -55,7 +55,7 @@ it("status warns while a restarted node takes over ten minutes to open its copie
   expect(await findingsAfter(operated, minuteMs)).toEqual([]);
 });
 
-it("status does not report a long recovery as a copy that fails to open", async () => {
+it("'status' does not report a long peer recovery as a shard copy that fails to open", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.createIndex("logs", 1, 0);
   await operated.addNode("n2", { equipment: { recoveryMs: 15 * minuteMs } });

@@ -15,7 +15,7 @@ async function withExpiringSetting(): Promise<OperatedCluster> {
   return operated;
 }
 
-it("lists pending operations oldest first, with owner, end time and cancel command", async () => {
+it("lists ongoing drains, restarts and temporary settings, each with a cancel command", async () => {
   const operated = await withExpiringSetting();
   const { clock } = operated.cluster;
   const restartEndMs = clock.wallMs() + expiryMs / 2;
@@ -39,7 +39,7 @@ it("lists pending operations oldest first, with owner, end time and cancel comma
   expect((await operated.findings()).pending.map(({ kind }) => kind)).toEqual(["drain", "exclude"]);
 });
 
-it("the allocation_disabled finding says when the setting expires", async () => {
+it("the notice that allocation is temporarily disabled says when that setting expires", async () => {
   const { findings } = await (await withExpiringSetting()).findings();
   const finding = findings.find(({ kind }) => kind === "allocation_disabled");
   expect(finding?.advice).toMatch(/^It expires in .*, and is then all$/);

@@ -32,7 +32,7 @@ describe.each([
   ["has just started", 0],
   ["has run for two minutes", 120_000],
 ])("a data node that %s", (_label, ageMs) => {
-  it("loses its primary to a replica at the first refused connection", async () => {
+  it("has its primary failed over as soon as it refuses a connection from the leader", async () => {
     const cluster = await startWithIndex(3, ageMs);
     const node = cluster.node(primaryNode(cluster));
     const handle = node.handle.bind(node);
@@ -48,7 +48,7 @@ describe.each([
     );
   });
 
-  it("loses its primary to a replica within 6.2 s if it stops responding", async () => {
+  it("has its primary failed over within 6.2 s if it stops responding", async () => {
     const cluster = await startWithIndex(3, ageMs);
     const nodeId = primaryNode(cluster);
     cluster.cut(nodeId, "master");

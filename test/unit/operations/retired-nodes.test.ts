@@ -27,7 +27,7 @@ function shardsOn({ state }: OperatedCluster, nodeId: string): number[] {
     .map(({ number }) => number);
 }
 
-it("the loss of an empty node does not count towards a mass loss of nodes", async () => {
+it("a lost empty node does not count towards a mass outage that delays replica rebuilds", async () => {
   const operated = await OperatedCluster.start(6);
   const { cluster } = operated;
   await operated.admin("node drain n6");
@@ -39,7 +39,7 @@ it("the loss of an empty node does not count towards a mass loss of nodes", asyn
   expect(cluster.isComplete("logs")).toBe(true);
 });
 
-it("continues a rollout after a drained node was stopped and removed", async () => {
+it("a rolling restart continues after a drained node was stopped and removed", async () => {
   const operated = await OperatedCluster.start(4);
   const { cluster } = operated;
   await operated.admin("node drain n4");
@@ -56,7 +56,7 @@ it("continues a rollout after a drained node was stopped and removed", async () 
   expect(rollout.commands.toSorted()).toEqual(["n1", "n2", "n3"]);
 });
 
-it("a rollout waits while each restarted node opens the only copy of a shard", async () => {
+it("a rolling restart waits while each restarted node opens the only copy of a shard", async () => {
   const operated = await OperatedCluster.start(2);
   const { clock, nodes } = operated.cluster;
   await operated.createIndex("logs", 2, 0);
@@ -91,7 +91,7 @@ it("a replacement node gets its copies back after it restarts", async () => {
   expect(shardsOn(operated, "n3")).toEqual(expect.arrayContaining(before));
 });
 
-it("status warns if the target node of a node replace was removed", async () => {
+it("'status' warns if the node that is to replace another node was removed", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   await operated.addNode("n3");
@@ -103,7 +103,7 @@ it("status warns if the target node of a node replace was removed", async () => 
   expect(findings[0]?.consequences).toContain("Its replacement n3 was removed");
 });
 
-it("does not suggest removing a lost node that has the last copy", async () => {
+it("'status' does not suggest removing a lost node that has a shard's last copy", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 2, 0);
   operated.cluster.node("n1").crash();
@@ -113,7 +113,7 @@ it("does not suggest removing a lost node that has the last copy", async () => {
   expect(JSON.stringify(findings)).not.toContain("node remove");
 });
 
-it("a drained node does not count as empty while it is opening a shard's last copy", async () => {
+it("a draining node does not count as empty while it is opening a shard's last copy", async () => {
   const operated = await OperatedCluster.start(1);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 0);
@@ -129,7 +129,7 @@ it("a drained node does not count as empty while it is opening a shard's last co
 });
 
 it.each([10, featureVersionMax])(
-  "a replica waits for its restarting node even if it misses writes (feature version %i)",
+  "a replica that misses writes still waits for its restarting node (cluster feature version %i)",
   async (version) => {
     const operated = await OperatedCluster.start(3, {}, 1, version);
     const { cluster } = operated;
@@ -148,7 +148,7 @@ it.each([10, featureVersionMax])(
   },
 );
 
-it("shard explain suggests the placeholder NEW_NODE if no node can take the primary", async () => {
+it("'shard explain' suggests a command with NEW_NODE if no node can take a lost primary", async () => {
   const operated = await OperatedCluster.start(1);
   await operated.createIndex("logs", 1, 0);
   await operated.stopNode("n1");
@@ -159,7 +159,7 @@ it("shard explain suggests the placeholder NEW_NODE if no node can take the prim
   expect(output).toContain("shard allocate-empty-primary logs 0 NEW_NODE");
 });
 
-it("a drained node does not count as empty if it has a shard's last, outdated copy", async () => {
+it("a draining node does not count as empty if it has a shard's last, outdated copy", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 1);
@@ -175,7 +175,7 @@ it("a drained node does not count as empty if it has a shard's last, outdated co
   expect((await operated.admin("node intents")).output).toContain("an outdated copy");
 });
 
-it("'node replace' empties the old node even if the new node had the shard's replica", async () => {
+it("'node replace' moves a primary off the old node even if the new one had its replica", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   await operated.stopNode("n2");

@@ -14,7 +14,7 @@ const cases = [1, 2, 3].flatMap((nodesCount) =>
 );
 
 it.each(cases)(
-  "'rollout $flags' mentions no recovery when idle (nodes: $nodesCount, replicas: $replicasCount)",
+  "'rollout $flags' on idle nodes mentions no recovery (nodes: $nodesCount, replicas: $replicasCount)",
   async ({ nodesCount, replicasCount, flags }) => {
     const operated = await OperatedCluster.start(nodesCount);
     await operated.requestIndex("logs", 2, replicasCount);

@@ -56,7 +56,7 @@ it.each([
   [60_000, 2],
   [60_000, 60],
 ])(
-  "a rollout waits for a node that takes %i ms to open its copies (%i shards without replicas)",
+  "a rolling restart waits while a node opens its shards for %i ms (%i shards without replicas)",
   async (openMs, soloCount) => {
     const operated = await OperatedCluster.start(2);
     await operated.createIndex("logs", 1, 1);
@@ -68,7 +68,7 @@ it.each([
   },
 );
 
-it("a rollout stops at a node that never opens its copies, and names that node", async () => {
+it("a rolling restart fails at a node that never opens its shard copies", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   const { rollout } = await rollOutSlowNodes(operated, "--allow-downtime", 10 ** 9);
@@ -76,7 +76,7 @@ it("a rollout stops at a node that never opens its copies, and names that node",
   expect(rollout.error).toContain("n1 has not opened its copies");
 });
 
-it("a rollout skips a node that was already degraded, and restarts the others", async () => {
+it("a rolling restart skips a node that was already degraded", async () => {
   const operated = await OperatedCluster.start(3);
   await operated.createIndex("logs", 1, 1);
   await operated.addNode("n4");
@@ -87,7 +87,7 @@ it("a rollout skips a node that was already degraded, and restarts the others", 
   expect(rollout.commands.toSorted()).toEqual(["n1", "n2", "n3"]);
 });
 
-it("a rollout without a restart command waits for a node that was down when it began", async () => {
+it("a manual rolling restart waits for a node that was unreachable at the start", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   cluster.cut("n2", "master");
@@ -108,7 +108,7 @@ it("a rollout without a restart command waits for a node that was down when it b
   expect(cluster.plane.fixture.state.intents.size).toBe(0);
 });
 
-it("a shard stays writable if it is created just as a rollout begins", async () => {
+it("a shard stays writable if it is created just as a rolling restart begins", async () => {
   const operated = await OperatedCluster.start(2);
   const { cluster } = operated;
   for (const node of cluster.nodes.values()) {
@@ -137,7 +137,7 @@ it("a shard stays writable if it is created just as a rollout begins", async () 
   expect(writes).toEqual([true, true]);
 });
 
-it("a rollout restarts an excluded node, and the index gets all its copies back", async () => {
+it("a node excluded from allocation gets its shard copies back in a rolling restart", async () => {
   const operated = await OperatedCluster.start(3);
   const { cluster } = operated;
   await operated.createIndex("logs", 1, 2);
@@ -151,7 +151,7 @@ it("a rollout restarts an excluded node, and the index gets all its copies back"
   expect(cluster.isComplete("logs")).toBe(true);
 });
 
-it("a dry run fails for an index without replicas, unless --allow-downtime is set", async () => {
+it("'rollout --dry-run' fails for an index without replicas, unless downtime is allowed", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("solo", 2, 0);
   const refused = await rollOut(operated, "--dry-run");
@@ -160,7 +160,7 @@ it("a dry run fails for an index without replicas, unless --allow-downtime is se
   expect((await rollOut(operated, "--dry-run --allow-downtime")).exit).toBe(0);
 });
 
-it("shows an unfinished rollout as pending, and not as a change of settings", async () => {
+it("an unfinished rolling restart is listed as pending, not in the settings history", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   expect((await rollOut(operated, command)).exit).toBe(1);
@@ -182,7 +182,7 @@ it("shows an unfinished rollout as pending, and not as a change of settings", as
   }
 });
 
-it("node rollout --cancel names the nodes that still have a restart intent", async () => {
+it("cancelling a rolling restart names the nodes that are still marked as restarting", async () => {
   const operated = await OperatedCluster.start(2);
   await operated.createIndex("logs", 1, 1);
   const rollout = new SimulatedRollout(

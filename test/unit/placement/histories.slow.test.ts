@@ -162,7 +162,7 @@ function places(state: ClusterState): string[] {
 }
 
 describe("placement under random cluster events", { timeout: 120_000 }, () => {
-  it("obeys all rules, and rebalances no copy twice while the nodes stay the same", () => {
+  it("breaks no allocation rule and rebalances no copy twice between node changes", () => {
     let moves = 0;
     for (let seed = 1; seed <= 550; seed += 1) {
       const random = createRandom(seed);
@@ -186,7 +186,7 @@ describe("placement under random cluster events", { timeout: 120_000 }, () => {
     expect(moves).toBeGreaterThan(20);
   });
 
-  it("planning converges, and a settled cluster plans nothing", () => {
+  it("converges to a state in which no more moves are planned", () => {
     for (let seed = 1; seed <= casesCount({ all: 200, fast: 50 }); seed += 1) {
       const random = createRandom(10_000 + seed);
       const life = startLife(random);
@@ -202,7 +202,7 @@ describe("placement under random cluster events", { timeout: 120_000 }, () => {
     }
   });
 
-  it("a restart within the delay moves no copy, and ends with every copy where it was", () => {
+  it("moves no copy if a node restarts within delayed_timeout", () => {
     for (let seed = 1; seed <= casesCount({ all: 300, fast: 50 }); seed += 1) {
       const random = createRandom(20_000 + seed);
       const life = startLife(random);

@@ -66,7 +66,7 @@ function objections(question: NodeQuestion): Decision[] {
 }
 
 describe("the placement rules", () => {
-  it("are evaluated under their names, and each has a test file in rules/", () => {
+  it("each have a test file in rules/", () => {
     const cluster = started();
     const asked = new Set([
       ...names(copyAnswers(copyQuestion(cluster, { slot: 0 }))),
@@ -87,7 +87,7 @@ describe("the placement rules", () => {
     expect(unused, "add these to `settings` of their rule in rule-table.ts").toEqual([]);
   });
 
-  it("agree on the definition of a reason code that they share", () => {
+  it("define a rejection reason code identically if several of them use it", () => {
     for (const { reasons } of Object.values(rules)) {
       for (const [code, reason] of Object.entries(reasons)) {
         expect(reasonOf(code as DeciderCode), code).toEqual(reason);
@@ -154,8 +154,8 @@ const severities: readonly SeverityCase[] = [
   { kinds: ["throttle", "no"], verdict: "no", codes: ["node_drain", "throttled"] },
 ];
 
-describe("the combined verdict of the rules", () => {
-  it.each(severities)("is $verdict if the objections are $kinds", ({ kinds, verdict, codes }) => {
+describe("the combined verdict of the placement rules", () => {
+  it.each(severities)("is '$verdict' if rules object with $kinds", ({ kinds, verdict, codes }) => {
     const question = objectionable(kinds);
     const worst = codes.find((code) =>
       objections(question).some((made) => made.code === code && made.verdict === verdict),
@@ -214,7 +214,7 @@ describe("placement decisions", () => {
     expect(decideRemain(nodeQuestion(cluster, "n1")).verdict).toBe("yes");
   });
 
-  it("an uneven spread only makes a node less preferred, but max_shards rejects it", () => {
+  it("a node with much of an index is only avoided, but a node at max_shards is rejected", () => {
     const cluster = new StateFixture();
     cluster.ok(register("n1"));
     cluster.ok(register("n2", { maxShards: 1 }));

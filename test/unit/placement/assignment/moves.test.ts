@@ -60,8 +60,8 @@ beforeEach(() => {
   made = life();
 });
 
-describe("rebalancing moves", () => {
-  it("run in plan order, two at a time, and continue as recoveries end", () => {
+describe("planned rebalancing moves", () => {
+  it("run in the planned order, two at a time", () => {
     setting(made, "cluster.routing.allocation.node_concurrent_recoveries", "3");
     made.setDesiredMoves([move(0), move(1), move(2), move(3, { toNode: "n4" })]);
     const first = made.planAndApplyAll();
@@ -85,7 +85,7 @@ describe("rebalancing moves", () => {
     expect(made.moves.refusedCount).toBe(2);
   });
 
-  it("are dropped if the index, shard, copy, source or target does not match the state", () => {
+  it("are dropped if their shard copy or nodes do not match the cluster state", () => {
     made.setDesiredMoves([
       move(0, { fromNode: "n4" }),
       move(1, { indexName: "gone" }),
@@ -97,7 +97,7 @@ describe("rebalancing moves", () => {
     expect(made.moves.isDone).toBe(true);
   });
 
-  it("never target a node that the rules reject", () => {
+  it("never target a node that the allocation rules reject", () => {
     made.setDesiredMoves([move(0, { toNode: "n1" })]);
     expect(made.planAndApplyAll()).toEqual([]);
     expect(made.moves.refusedCount).toBe(1);
@@ -124,7 +124,7 @@ describe("rebalancing moves", () => {
     expect(made.planAndApplyAll()).toHaveLength(1);
   });
 
-  it("pause while the cluster waits for a lost node, which gets its copies back", () => {
+  it("pause while the cluster waits for a lost node to return", () => {
     made.apply(nodeOffline("n2"));
     const other = move(0, { slot: 0, fromNode: "n1", toNode: "n3" });
     made.setDesiredMoves([other]);
@@ -143,7 +143,7 @@ describe("rebalancing moves", () => {
     }
   });
 
-  it("stop waiting for a lost node after delayed_timeout, and then run", () => {
+  it("resume when the delayed_timeout for a lost node has passed", () => {
     // Only shards whose copies are all active are rebalanced, so `docs` cannot move.
     createIndexOn(made.cluster, "solo", "n1");
     made = new AllocationDriver(made.cluster);
@@ -159,7 +159,7 @@ describe("rebalancing moves", () => {
     ]);
   });
 
-  it("are checked again after a node joins or leaves, and dropped if they gain nothing", () => {
+  it("are dropped after a node joins or leaves only if they do not improve the balance", () => {
     made.setDesiredMoves([move(1)]);
     made.apply(nodeRegister("n5"));
     expect(shardsOf(made.planAndApplyAll())).toEqual([1]);
@@ -184,8 +184,8 @@ describe("rebalancing moves", () => {
   });
 });
 
-describe("copies that must leave their node", () => {
-  it("move even if rebalancing is off, with a reason that names the drained node", () => {
+describe("shard copies that are planned to move", () => {
+  it("leave a draining node even if rebalancing is disabled", () => {
     setting(made, "cluster.routing.rebalance.enable", "none");
     drain(made, "n2");
     const forced = [0, 1, 2].map((shard) => move(shard, { cause: "must_leave" }));
@@ -197,7 +197,7 @@ describe("copies that must leave their node", () => {
     expect(shardsOf(made.steps)).toEqual([0, 1, 2]);
   });
 
-  it("move before copies that only move for balance", () => {
+  it("leave a draining node before any copy moves for balance", () => {
     drain(made, "n1");
     const forced = { slot: 0, fromNode: "n1", cause: "must_leave", toNode: "n4" } as const;
     made.setDesiredMoves([move(0), move(1), move(2, forced), move(3, forced)]);
@@ -207,7 +207,7 @@ describe("copies that must leave their node", () => {
   it.each([
     ["for a drain", "must_leave"],
     ["for balance", "balance"],
-  ] as const)("a move %s is not blocked by thousands of unplaceable copies", (_label, cause) => {
+  ] as const)("do move %s even if thousands of other copies are unassigned", (_label, cause) => {
     if (cause === "must_leave") drain(made, "n2");
     const custom = { "index.routing.allocation.require.zone": "nowhere" };
     const tiering = { defaultTier: "", tierRules: {} };
@@ -222,7 +222,7 @@ describe("copies that must leave their node", () => {
     expect(shardsOf(made.steps)).toEqual([0]);
   });
 
-  it("stay if the drain is cancelled before they move", () => {
+  it("stay on their node if its drain is cancelled first", () => {
     drain(made, "n2");
     made.setDesiredMoves([move(0, { cause: "must_leave" })]);
     made.apply({
@@ -236,7 +236,7 @@ describe("copies that must leave their node", () => {
     expect(made.moves.isDone).toBe(true);
   });
 
-  it("may leave a node that they were just moved to", () => {
+  it("may leave a draining node even if they have only just arrived there", () => {
     made.setDesiredMoves([move(0)]);
     made.settle();
     drain(made, "n3");
@@ -246,8 +246,8 @@ describe("copies that must leave their node", () => {
   });
 });
 
-describe("primary roles", () => {
-  it("are all swapped at once, even while relocations are throttled", () => {
+describe("role swaps between a primary and its replica", () => {
+  it("all run at once, even while relocations are throttled", () => {
     setting(made, "cluster.routing.allocation.node_concurrent_recoveries", "3");
     made.setDesiredMoves([move(3), move(4), move(5), swap(0), swap(1), swap(2)]);
     const actions = made.planAndApply().map(({ assignment }) => assignment.action);
@@ -255,7 +255,7 @@ describe("primary roles", () => {
     expect(actions.filter((action) => action === "relocate")).toHaveLength(2);
   });
 
-  it("never go to a copy that is not in-sync or to a node that is being emptied", () => {
+  it("never promote a copy that is out of sync or on a draining node", () => {
     made.setDesiredMoves([
       swap(0, { toNode: "n3" }),
       swap(1, { slot: 0 }),
@@ -283,7 +283,7 @@ describe("the target nodes that the planner chose for unassigned copies", () => 
     expect(fresh.cluster.copy("docs", 1).nodeId).toBe("n3");
   });
 
-  it("are discarded if a node goes offline", () => {
+  it("are discarded if any node goes offline", () => {
     const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "docs");
     const fresh = new AllocationDriver(cluster);

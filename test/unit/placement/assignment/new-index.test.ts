@@ -89,8 +89,8 @@ function placesNow(world: PlacementCluster, command: IndexCreate): string[] {
     .sort();
 }
 
-describe("the nodes chosen when an index is created", () => {
-  it("equal those that the allocation loop would choose, under random settings", () => {
+describe("the placement of shards as part of index creation", () => {
+  it("chooses the same nodes as the background allocator, under random settings", () => {
     let placedCount = 0;
     let replicasCount = 0;
     for (let seed = 1; seed <= 400; seed += 1) {
@@ -119,7 +119,7 @@ describe("the nodes chosen when an index is created", () => {
     expect(replicasCount).toBeGreaterThan(100);
   });
 
-  it("count as load when the next index is placed", () => {
+  it("counts the copies of other indices that are being created at the same time", () => {
     const world = new PlacementCluster();
     for (const nodeId of ["n1", "n2", "n3"]) {
       world.ok(nodeRegister(nodeId, { bindAddr: nodeId, capabilities: all }));
@@ -137,7 +137,7 @@ describe("the nodes chosen when an index is created", () => {
     expect(perNode).toEqual([2, 2, 2]);
   });
 
-  it("are left to the allocation loop if the index is large", () => {
+  it("is left to the background allocator if the index has 201 shards", () => {
     const world = new PlacementCluster();
     world.ok(nodeRegister("n1", { capabilities: all }));
     expect(placesNow(world, indexCreate("new", { numberOfShards: 201 }))).toEqual([]);

@@ -18,7 +18,7 @@ import {
 } from "../../../support/data-nodes/report-builders.js";
 
 describe("placing a new index", () => {
-  it("gives each of 4 nodes 5 copies, including 2 or 3 primaries, without a move", () => {
+  it("spreads 10 primaries and 10 replicas evenly over 4 nodes", () => {
     const cluster = StateFixture.withNodes(4);
     createIndex(cluster, "logs", { numberOfShards: 10, numberOfReplicas: 1 });
     runPlans(cluster);
@@ -48,7 +48,7 @@ describe("placing a new index", () => {
     }
   });
 
-  it("assigns new primaries before replicas, and one copy per shard in a plan", () => {
+  it("assigns its primary before the missing replicas of an older index", () => {
     const cluster = StateFixture.withNodes(3);
     createIndexOn(cluster, "old", "n1");
     cluster.ok({
@@ -94,7 +94,7 @@ describe("allocation after a node has left", () => {
     return cluster;
   }
 
-  it("places the replica elsewhere once the delay has passed on the leader's clock", () => {
+  it("places that node's replica elsewhere once delayed_timeout has passed", () => {
     const cluster = withLostReplica(20_000);
     const early = planOnce(cluster, { nowMs: 19_999 });
     expect(early.batches).toEqual([]);
@@ -104,7 +104,7 @@ describe("allocation after a node has left", () => {
     expect(late.batches[0]?.reason).toBe("node n2 left");
   });
 
-  it("assigns the replica to its old node once that node returns and reports its copies", () => {
+  it("assigns a replica to its old node once that node returns and reports its copies", () => {
     const cluster = withLostReplica();
     cluster.ok(nodeRegister("n2"));
     const unreported = planOnce(cluster, { isReady: (id) => id !== "n2" });
@@ -136,7 +136,7 @@ describe("allocation of a copy that keeps failing", () => {
     cluster.ok({ kind: "shard.failed", epoch: 1, items: [{ ...item, allocationId }] });
   }
 
-  it("backs off, prefers another node, and stops after max_retries until a node joins", () => {
+  it("is retried with backoff up to max_retries times, and again after a node joins", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     cluster.assign("logs", 0, "n1");
@@ -212,7 +212,7 @@ describe("balancing", () => {
     expect(moves).toBeGreaterThanOrEqual(3);
   });
 
-  it("evens out primaries by swapping roles, without moving copies", () => {
+  it("evens out primaries by swapping primary and replica roles, without moving data", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfShards: 4, numberOfReplicas: 1 });
     for (let shard = 0; shard < 4; shard += 1) place(cluster, shard, ["n1", "n2"]);
@@ -226,7 +226,7 @@ describe("balancing", () => {
     expect(countsPerNode(cluster, "logs")).toEqual({ n1: [4, 2], n2: [4, 2] });
   });
 
-  it("evens out primaries through a chain of swaps if two nodes share no shard", () => {
+  it("evens out primaries between nodes with no common shard by role swaps via a third", () => {
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs", { numberOfShards: 3, numberOfReplicas: 1 });
     place(cluster, 0, ["n1", "n2"]);

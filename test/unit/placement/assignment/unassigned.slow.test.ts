@@ -77,7 +77,7 @@ describe("the initial placement of copies", () => {
     expect(life.steps).toHaveLength(3);
   });
 
-  it("chooses another node for a replica if its reserved node goes offline", () => {
+  it("chooses another node for a replica if the node reserved for it goes offline", () => {
     const life = new AllocationDriver(StateFixture.withNodes(3));
     life.apply(indexCreate("docs", { numberOfReplicas: 1, tiering: anyTier }));
     life.planAndApply();
@@ -93,7 +93,7 @@ describe("the initial placement of copies", () => {
     expect([primary, meant]).not.toContain(replica.nodeId);
   });
 
-  it("releases the reserved nodes of copies that are placed manually or deleted", () => {
+  it("drops the node reservation of a replica that is placed manually or deleted", () => {
     const life = new AllocationDriver(StateFixture.withNodes(3));
     for (const name of ["a", "b"]) {
       life.apply(indexCreate(name, { numberOfReplicas: 1, tiering: anyTier }));
@@ -216,17 +216,17 @@ function hundredThousandWaiting(): LargeLife {
   return life;
 }
 
-describe("planning with many unassigned replicas", () => {
+describe("the allocator, with many unassigned replicas", () => {
   const life = hundredThousandWaiting();
 
-  it("each planning pass stays within its work limit", () => {
+  it("evaluates a bounded number of placements in each pass", () => {
     const waiting = [...life.view.unassigned].length;
     expect(waiting).toBe(20_000);
     expect(life.exhaust()).toBeLessThanOrEqual(unitsMax(3, 6));
     expect(life.view.unassigned.size).toBe(20_000);
   });
 
-  it("rechecks all replicas in batches if a node joins, and places a new primary first", () => {
+  it("places a new primary first, even while it rechecks all replicas after a node joins", () => {
     life.apply(nodeRegister("n4"));
     expect(life.plan().more).toBe(true);
     life.apply(indexCreate("new", { tiering: anyTier }));
@@ -239,7 +239,7 @@ describe("planning with many unassigned replicas", () => {
     expect(life.exhaust()).toBeLessThanOrEqual(unitsMax(4, 6));
   });
 
-  it("rechecks only a few replicas when a recovery ends, and reuses its slot", () => {
+  it("rechecks only a few replicas to start the next recovery when one ends", () => {
     const under = [...life.view.load("n4").incoming][0] ?? "";
     const place = life.view.place(under);
     const copy = place?.shard.copies.find((one) => one.state === "INITIALIZING");

@@ -12,7 +12,7 @@ import { carryOut, planToEnd, settle } from "../../../support/placement/random-c
 const mebibyte = 1024 * 1024;
 
 describe("copies that must leave their node", () => {
-  it("are planned first: unreplicated copies before others, and larger before smaller", () => {
+  it("are ordered with unreplicated copies first, and then largest first", () => {
     const { cluster, planner } = settled(4, [
       ["alone", 3, 0],
       ["pair", 4, 1],
@@ -36,7 +36,7 @@ describe("copies that must leave their node", () => {
     }
   });
 
-  it("move only to the replacement node, which receives no other copies meanwhile", () => {
+  it("move only to the replacement node if their node is being replaced", () => {
     const { cluster, planner } = settled(3, [["a", 6, 1]]);
     planner.feed(cluster.addNode("spare"));
     planner.feed(cluster.setIntent("replace", "n001", "spare"));
@@ -66,8 +66,8 @@ describe("copies that must leave their node", () => {
   });
 
   it.each([
-    ["are not reported as stuck if moving smaller copies frees enough disk space", 40, 2, 0],
-    ["are reported as stuck if moving smaller copies frees too little disk space", 1, 3, 1],
+    ["are not reported as stuck if one fits nowhere but the others free enough disk", 40, 2, 0],
+    ["are reported as stuck if one fits nowhere and the others free too little disk", 1, 3, 1],
   ])("%s", (_title, bytes, moved, stranded) => {
     const cluster = new PlannedCluster();
     cluster.addNodes(2);
@@ -171,7 +171,7 @@ describe("an unassigned copy", () => {
     expect(primariesPerNode(cluster)).toEqual([2, 2, 3, 3]);
   });
 
-  it("is deferred to the next plan if the current plan has reached its size limit", () => {
+  it("is left for the next plan if the current one lists the maximum number of placements", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(20);
     for (let i = 0; i < 12; i += 1) cluster.addIndex(`i${String(i)}`, 1_000, { replicas: 0 });
@@ -185,7 +185,7 @@ describe("an unassigned copy", () => {
 });
 
 describe("primary roles", () => {
-  it("are evened out by swaps alone after a node returns, and no copy moves", () => {
+  it("are evened out by swaps with replicas, without moving data, after a node returns", () => {
     const { cluster, planner } = settled(4, [["a", 8, 1]]);
     planner.feed(cluster.loseNode("n001"));
     planner.feed(cluster.returnNode("n001"));
@@ -201,7 +201,7 @@ describe("primary roles", () => {
     expect(primariesPerNode(cluster)).toEqual([2, 2, 2, 2]);
   });
 
-  it("are evened out by a chain of swaps if two nodes share no shard", () => {
+  it("are evened out between nodes with no common shard by swaps via a third node", () => {
     const cluster = new PlannedCluster();
     cluster.addNodes(3);
     cluster.addIndex("a", 4);
@@ -236,7 +236,7 @@ describe("balancing", () => {
     }
   });
 
-  it("returns the first moves long before the search ends", () => {
+  it("returns its first moves long before the whole plan is computed", () => {
     const { cluster, planner } = settled(3, [["a", 900, 1]]);
     planner.feed(cluster.addNode("new"));
     planner.begin({ nowMs: 0 });

@@ -38,7 +38,7 @@ const seedsCount = casesCount({ all: allSeedsCount, fast: 40 });
 const patient = { timeout: 120_000 };
 const threeKinds = [undefined, "sqlite-1", "other-1"];
 
-it("the random clusters exercise every rule that the planner checks", patient, () => {
+it("the generated test clusters exercise every placement rule that the planner checks", patient, () => {
   const checked = Object.entries(rules).filter(([, { planner }]) => planner === "checks");
   const missing = new Set(checked.map(([name]) => name));
   // The comparison of plans and rules below uses the same clusters in CI.
@@ -54,7 +54,7 @@ describe.each([
   ["one kind of node", [undefined]],
   ["three kinds of nodes", threeKinds],
 ])("the planner, in random clusters with %s", patient, (_, engineKinds) => {
-  it("the placement rules allow every planned move", () => {
+  it("plans only moves that the placement rules allow", () => {
     const kinds = new Map<string, number>();
     each(
       (seed) => {
@@ -76,7 +76,7 @@ describe.each([
     ]);
   });
 
-  it("every unassigned or misplaced copy gets a target node if the rules allow one", () => {
+  it("finds a node for each unassigned or misplaced copy if one is allowed", () => {
     each((seed) => {
       const cluster = mixedCluster(createRandom(seed), engineKinds);
       const { moves } = planToEnd(plannerOf(cluster));
@@ -89,7 +89,7 @@ describe.each([
     });
   });
 
-  it("planning converges, and a new planner given the full state changes nothing", () => {
+  it("converges on a placement that a fresh planner does not change", () => {
     each((seed) => {
       const cluster = mixedCluster(createRandom(seed), engineKinds);
       const planner = plannerOf(cluster);
@@ -99,7 +99,7 @@ describe.each([
     });
   });
 
-  it("the plan is the same whether it is computed in one step or in many", () => {
+  it("computes the same plan in one step as in many", () => {
     each((seed) => {
       const cluster = mixedCluster(createRandom(seed), engineKinds);
       const [sliced, whole] = [plannerOf(cluster), plannerOf(cluster)];
@@ -111,7 +111,7 @@ describe.each([
     });
   });
 
-  it("a planner updated incrementally plans the same as one given the full state", () => {
+  it("plans the same from incremental updates as from the full state", () => {
     each((seed) => {
       const cluster = mixedCluster(createRandom(seed), engineKinds);
       const random = createRandom(seed + 1);
@@ -134,7 +134,7 @@ describe.each([
 });
 
 describe("the planner, in a cluster of identical nodes", patient, () => {
-  it("all copies are assigned, and the counts per node differ by at most one", () => {
+  it("assigns all copies so that the counts per node differ by at most one", () => {
     each((seed) => {
       const cluster = uniformCluster(createRandom(seed));
       settle(cluster, plannerOf(cluster));
@@ -144,14 +144,14 @@ describe("the planner, in a cluster of identical nodes", patient, () => {
     });
   });
 
-  it("the initial placement needs no later moves", () => {
+  it("places new copies so that they need no later moves", () => {
     each((seed) => {
       const cluster = uniformCluster(createRandom(seed));
       expect(settle(cluster, plannerOf(cluster)), `seed ${String(seed)}`).toEqual([]);
     });
   });
 
-  it("a node that joins gets its share, and nothing else moves", () => {
+  it("evens out the copies after a node joins, with no more moves than needed", () => {
     each((seed) => {
       const cluster = uniformCluster(createRandom(seed));
       const planner = plannerOf(cluster);
@@ -167,7 +167,7 @@ describe("the planner, in a cluster of identical nodes", patient, () => {
     });
   });
 
-  it("a plan carried out in steps, with replanning in between, moves no copy twice", () => {
+  it("moves no copy twice if it replans while a plan is carried out", () => {
     each((seed) => {
       const random = createRandom(seed);
       const cluster = uniformCluster(random);
@@ -192,7 +192,7 @@ describe("the planner, in a cluster of identical nodes", patient, () => {
     });
   });
 
-  it("a node that leaves and returns within the delay causes no relocation", () => {
+  it("relocates nothing if a lost node returns within delayed_timeout", () => {
     each((seed) => {
       const cluster = uniformCluster(createRandom(seed));
       const planner = plannerOf(cluster);
@@ -214,7 +214,7 @@ describe("the planner, in a cluster of identical nodes", patient, () => {
     });
   });
 
-  it("the copies of a lost node are placed elsewhere after the delay, and little else moves", () => {
+  it("reassigns a lost node's copies after delayed_timeout with few other moves", () => {
     let still = 0;
     each((seed) => {
       const cluster = uniformCluster(createRandom(seed));
@@ -233,7 +233,7 @@ describe("the planner, in a cluster of identical nodes", patient, () => {
     expect(still).toBeGreaterThan(0.85 * allSeedsCount);
   });
 
-  it("a drain empties the node by moving its copies once, and little else moves", () => {
+  it("empties a draining node with few moves between other nodes", () => {
     let still = 0;
     each((seed) => {
       const cluster = uniformCluster(createRandom(seed));

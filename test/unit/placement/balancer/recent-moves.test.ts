@@ -6,7 +6,7 @@ import { Model } from "../../../../src/placement/balancer/model.js";
 import { limits } from "../../../../src/placement/limits.js";
 import { PlannedCluster } from "../../../support/placement/planned-cluster.js";
 
-it("the planner forgets old moves, keeps recent ones, and ignores those of deleted indices", () => {
+it("the planner remembers a shard's move only if it is recent and the index still exists", () => {
   const model = new Model();
   const packer = new Packer();
   for (const item of new PlannedCluster().addIndex("logs", 3)) {

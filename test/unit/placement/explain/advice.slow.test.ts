@@ -84,7 +84,7 @@ function changesOf(advice: Advice): readonly Change[] {
   return advice.kind === "fix" ? advice.changes : [];
 }
 
-describe("allocation advice in random situations", () => {
+describe("the advice for an unassigned shard, in random clusters", () => {
   it("has the predicted effect when it is followed, for every kind of advice", () => {
     const kinds = new Map<string, number>();
     const count = (kind: string): void => {
@@ -116,7 +116,7 @@ describe("allocation advice in random situations", () => {
   }, 60_000);
 });
 
-describe("allocation advice", () => {
+describe("the advice on how to get a shard assigned", () => {
   function advise(world: PlacementCluster, slot?: number): Advice | undefined {
     const query = { indexName: stuckIndex, shard: 0, ...(slot === undefined ? {} : { slot }) };
     return adviseShard(world.view, world.leaderStats, query);
@@ -130,7 +130,7 @@ describe("allocation advice", () => {
     return world;
   }
 
-  it("is not given for missing or healthy shards", () => {
+  it("is not given for nonexistent or healthy shards", () => {
     const world = worldOf(2, 1);
     expect(advise(world)).toMatchObject({ kind: "nothing_to_do" });
     expect(advise(world, 7)).toBeUndefined();
@@ -147,7 +147,7 @@ describe("allocation advice", () => {
     expect(advice?.kind === "will_be_assigned" && advice.atMs).toBeGreaterThan(world.nowMs);
   });
 
-  it("suggests resetting the blocking setting, or adding a node if no setting blocks", () => {
+  it("suggests resetting a setting that blocks allocation, or else adding a node", () => {
     const world = worldOf(2, 0);
     const key = "cluster.routing.allocation.enable";
     world.ok({ kind: "cluster.settings", changes: { [key]: "primaries" } });
@@ -179,7 +179,7 @@ describe("allocation advice", () => {
   });
 });
 
-describe("advice that is computed in steps", () => {
+describe("the stepwise computation of allocation advice", () => {
   it("terminates although the cluster changes between steps, in 60 random situations", () => {
     let changedCount = 0;
     for (let seed = 1; seed <= 60; seed += 1) {

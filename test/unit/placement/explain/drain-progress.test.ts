@@ -49,7 +49,7 @@ function relocate(world: PlacementCluster, shard: number, nodeId: string): void 
   world.ok(world.fixture.assignCommand("logs", move, shard));
 }
 
-describe("the progress of a drain", () => {
+describe("the progress report of a node drain", () => {
   it("counts remaining, moving and queued copies until none is left", () => {
     const world = drainedWorld(4, 2);
     expect(progress(world)).toMatchObject({
@@ -114,13 +114,13 @@ describe("the progress of a drain", () => {
     });
   });
 
-  it("counts a copy as waiting, not stuck, if the target node has not reported yet", () => {
+  it("counts a copy as waiting, not stuck, if its target has not reported its shards", () => {
     const world = drainedWorld(1, 2);
     world.unreportedNodes.add("n2");
     expect(progress(world)).toMatchObject({ stuckCount: 0, waiting: { node_not_reported: 1 } });
   });
 
-  it("lists copies of equal risk largest first, and estimates the remaining time", () => {
+  it("estimates the remaining time from the bytes or copies that are left to move", () => {
     const world = drainedWorld(3, 2);
     world.ok({ kind: "index.settings", name: "logs", patch: { numberOfReplicas: 0 } });
     world.sizes.set("logs/2", 500);

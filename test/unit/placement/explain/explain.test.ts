@@ -23,13 +23,13 @@ import {
 
 const newId = (): string => "fresh";
 
-describe("explaining a shard", () => {
+describe("the allocation explanation of a shard", () => {
   function explain(cluster: StateFixture, slot?: number): ShardExplanation | undefined {
     const query = { indexName: "logs", shard: 0, ...(slot === undefined ? {} : { slot }) };
     return explainShard(new ClusterView(cluster.state, 0), noLeaderStats, query);
   }
 
-  it("lists each rule's verdict per node, and names the rule that blocks a replica", () => {
+  it("names the rules that block an unassigned replica on each node", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     cluster.assign("logs", 0, "g1");
@@ -52,7 +52,7 @@ describe("explaining a shard", () => {
     expect(explain(goCluster(1))).toBeUndefined();
   });
 
-  it("ranks the nodes, the emptiest first", () => {
+  it("ranks the candidate nodes, the emptiest first", () => {
     const cluster = StateFixture.withNodes(3);
     createIndexOn(cluster, "other", "n1");
     createIndex(cluster, "logs");
@@ -149,7 +149,7 @@ describe("a manual allocation command", () => {
     expect(nowhere.kind).toBe("not_found");
   });
 
-  it("moves a started copy only to allowed nodes, and never recreates a lost primary", () => {
+  it("refuses to move a copy to a forbidden node or to recreate a lost primary", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(nodeRegister("g1", { capabilities: [] }));
     createIndexOn(cluster, "logs", "n1");
@@ -226,7 +226,7 @@ describe("the explanation of rebalancing moves", () => {
 });
 
 describe("a dry run of rebalancing", () => {
-  it("lists the moves of the given indices, and no moves if the cluster is balanced", () => {
+  it("lists moves for the requested indices only if the cluster is unbalanced", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfShards: 4, numberOfReplicas: 1 });
     runPlans(cluster);

@@ -45,8 +45,8 @@ function afterSteps(count: number): ClusterState {
   return { ...initialState(), moves: PersistentMap.from(moves), lastMoveSeq: count };
 }
 
-describe("the allocation records of one shard", () => {
-  it("are listed newest first up to the limit, and undefined for an unknown shard", () => {
+describe("the allocation history entries of one shard", () => {
+  it("are listed newest first, up to the requested number", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     createIndex(cluster, "other");
@@ -86,7 +86,7 @@ describe("the allocation records of one shard", () => {
   });
 });
 
-describe("the allocation records since a version", () => {
+describe("the allocation history entries since a cluster state version", () => {
   it("are paged in order, without duplicates or gaps", () => {
     const state = afterSteps(25);
     const seqs: number[] = [];
@@ -101,14 +101,14 @@ describe("the allocation records since a version", () => {
     expect(seqs).toEqual(Array.from({ length: 21 }, (_, at) => at + 5));
   });
 
-  it("are empty if there is no newer record", () => {
+  it("are an empty list if no allocation has changed since then", () => {
     const none = { moves: [], truncated: false, nextCursor: 0 };
     expect(movesSince(afterSteps(25), 50, 7)).toEqual(none);
     expect(movesSince(initialState(), 0, 7)).toEqual(none);
     expect(movesSince(afterSteps(25), 49, 7).moves.map((one) => one.seq)).toEqual([25]);
   });
 
-  it("are marked as truncated if some were overwritten before or between pages", () => {
+  it("are marked as truncated if the ring buffer has overwritten some of them", () => {
     const state = afterSteps(ringSize + 10);
     const oldest = 11;
     const cut = movesSince(state, 0, 5);

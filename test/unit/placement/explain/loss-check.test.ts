@@ -62,7 +62,7 @@ function watchOf({ allocator }: FillingCluster): LossCheckFixture {
   });
 }
 
-describe("the simulation of node and zone losses", () => {
+describe("the simulation of node and zone outages", () => {
   it("predicts as many unassigned shards as the real loss of a zone causes", () => {
     const cluster = clusterOf({ percent: 65 });
     expect(cluster.unassignedAfterLoss(["a0", "a1"])).toBe(12);
@@ -90,7 +90,7 @@ describe("the simulation of node and zone losses", () => {
     ["one copy in each single-node zone", { perZone: 1, replicas: 2, percent: 84 }],
     ["one zone", { zones: "a", perZone: 4, percent: 50 }],
     [
-      "forced zones",
+      "forced zone awareness",
       {
         ...{ zones: "ab", perZone: 4, percent: 55 },
         settings: { ...awareness, [`${allocation}.awareness.force.zone.values`]: "a,b" },
@@ -100,7 +100,7 @@ describe("the simulation of node and zone losses", () => {
     expect(linesOf(clusterOf(layout))).toEqual([]);
   });
 
-  it("reports at info level, not as a warning, if each remaining zone keeps a copy", () => {
+  it("reports unplaceable replicas only at info level if each remaining zone keeps a copy", () => {
     expect(linesOf(clusterOf({ zones: "ab", perZone: 4, percent: 55 }))).toEqual([
       "info: If zone a is lost, 24 shards cannot be placed",
     ]);
@@ -115,7 +115,7 @@ describe("the simulation of node and zone losses", () => {
     );
   });
 
-  it("warns about the loss of a node if disks or total_shards_per_node leave no capacity", () => {
+  it("warns if the other nodes lack the capacity for a failed node's shards", () => {
     const layout = { zones: "a", perZone: 4, settings: {} };
     const full = clusterOf({ ...layout, percent: 70 });
     const limited = clusterOf({ ...layout, percent: 1 });
@@ -135,7 +135,7 @@ describe("the simulation of node and zone losses", () => {
     expect(linesOf(cluster)).toEqual(["warning: If zone a is lost, 12 shards have no copy left"]);
   });
 
-  it("names the deleted indices that the loss would leave incomplete", () => {
+  it("names the soft-deleted indices that an outage would leave incomplete", () => {
     const cluster = clusterOf({ percent: 65 });
     cluster.allocator.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     cluster.addIndex("single", 6, 0);
@@ -154,7 +154,7 @@ describe("the simulation of node and zone losses", () => {
     expect(reportOf(cluster).zone?.deletedIndexNames).toEqual([]);
   });
 
-  it.each([0, 1])("ignores the risk to a deleted index (replicas: %i)", (replicas) => {
+  it.each([0, 1])("does not warn if only a deleted index is at risk (replicas: %i)", (replicas) => {
     const cluster = clusterOf({ zones: "a", settings: {}, replicas, percent: 1 });
     cluster.addZones("b", 2);
     cluster.allocator.apply({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
@@ -162,7 +162,7 @@ describe("the simulation of node and zone losses", () => {
     expect(linesOf(cluster)).toEqual([]);
   });
 
-  it("counts the free space of a restarting node, but not of an excluded node", () => {
+  it("counts the free space of a restarting node, but not of one excluded from allocation", () => {
     const cluster = clusterOf({ percent: 50 });
     cluster.allocator.apply(intentSet("b0", { intent: "restart" }));
     expect(linesOf(cluster)).toEqual([]);
@@ -179,7 +179,7 @@ describe("the simulation of node and zone losses", () => {
     expect(linesOf(cluster)).toEqual([]);
   });
 
-  it("reports an info finding if it reaches its limit of checks", () => {
+  it("reports that it is incomplete if it reaches its work limit", () => {
     expect(kindsOf(clusterOf({ percent: 50 }), 30)).toEqual(["loss_check_incomplete"]);
     expect(linesOf(clusterOf({ percent: 50 }), 30)).toEqual([
       "info: The hourly simulation of losses reached its limit, so it skipped some nodes or zones",
@@ -200,14 +200,14 @@ describe("the trend of disk usage", () => {
     expect(trendOf(days, peaks[0] ?? 0)).toEqual({ riseBytes: 0, perDayBytes });
   });
 
-  it("expects the daily peak to recur, but not a peak from before a large deletion", () => {
+  it("includes the daily peak, unless a large deletion followed that peak", () => {
     const day = [90, 100];
     expect(trendOf([day, day, day, day], 93).riseBytes).toBe(7);
     expect(trendOf([[40, 100], day, day, day], 40).riseBytes).toBe(10);
   });
 });
 
-describe("the leader's periodic loss checks", () => {
+describe("the leader's periodic simulations of node and zone outages", () => {
   it("start after five minutes, and repeat each hour", async () => {
     const watch = watchOf(clusterOf({ percent: 50 }));
     await watch.findingsAfter(4 * minuteMs);
@@ -224,7 +224,7 @@ describe("the leader's periodic loss checks", () => {
     expect(await watch.findingsAfter(5 * minuteMs)).toEqual([]);
   });
 
-  it("use four days of growth to forecast when a zone loss becomes a risk", async () => {
+  it("forecast from four days of disk growth when an outage becomes a risk", async () => {
     const cluster = clusterOf({ percent: 0 });
     const watch = watchOf(cluster);
     const textAt = async (hour: number): Promise<string | undefined> => {
@@ -249,7 +249,7 @@ describe("the leader's periodic loss checks", () => {
     expect(watch.checksCount).toBe(1);
   });
 
-  it("keep the last result while a what-if plan runs, and drop it after an error", async () => {
+  it("keep their last result if a run is refused as overloaded, but not if it fails", async () => {
     const watch = watchOf(clusterOf({ percent: 65 }));
     await watch.findingsAfter(5 * minuteMs);
     watch.run = () => Promise.reject(new MasterError("overloaded", "a plan is running"));
@@ -259,7 +259,7 @@ describe("the leader's periodic loss checks", () => {
     expect(watch.errors).toMatchObject([{ event: "loss-check-failed" }]);
   });
 
-  it("are cancelled, and their findings cleared, when the master loses leadership", async () => {
+  it("are cancelled, with their warnings cleared, when leadership is lost", async () => {
     const watch = watchOf(clusterOf({ percent: 65 }));
     await watch.findingsAfter(5 * minuteMs);
     const signals: { readonly aborted: boolean }[] = [];
@@ -272,7 +272,7 @@ describe("the leader's periodic loss checks", () => {
   });
 });
 
-describe("the metrics of the loss simulation", () => {
+describe("the metrics of simulated node and zone outages", () => {
   async function samplesOf(report: LossReport | undefined): Promise<string[]> {
     const clock = new VirtualClock();
     const metrics = createMetrics();
@@ -282,7 +282,7 @@ describe("the metrics of the loss simulation", () => {
     return lines.flatMap((line) => /^quidditch_master_loss_harm_(.*)/.exec(line)?.[1] ?? []);
   }
 
-  it("report how many shards are at risk and in how many days, once a check has run", async () => {
+  it("give the number of shards at risk and the days until that risk begins", async () => {
     expect(await samplesOf(undefined)).toEqual([]);
     expect(await samplesOf(reportOf(clusterOf({ percent: 65 })))).toEqual([
       ...['days{loss="node"} +Inf', 'days{loss="zone"} 0'],

@@ -156,10 +156,10 @@ async function stay(seed: number): Promise<boolean> {
   return hasWarned;
 }
 
-describe("the warning that a loss would leave shards unassigned", () => {
+describe("the warning that a node or zone outage would leave shards unassigned", () => {
   // Faster: unit/devnode/simulated-loss-warning
   it.runIf(runsSlowScenarios)(
-    `comes in time in all ${clustersCount} growing clusters, and too early in at most one`,
+    `comes at least a day ahead in all ${clustersCount} growing clusters`,
     async () => {
       const runs: Filled[] = [];
       for (const seed of seeds) runs.push(await fill(seed));
@@ -170,7 +170,7 @@ describe("the warning that a loss would leave shards unassigned", () => {
   );
 
   it(
-    `is a false alarm in at most one of ${clustersCount} clusters that stay just below the limit`,
+    `is a false alarm in at most one of ${clustersCount} clusters with just enough disk`,
     async () => {
       const warned: number[] = [];
       for (const seed of seeds) if (await stay(seed)) warned.push(seed);

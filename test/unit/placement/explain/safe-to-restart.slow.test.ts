@@ -32,8 +32,8 @@ function put(cluster: StateFixture, name: string, nodes: readonly string[]): voi
   }
 }
 
-describe("a node that cannot restart with the others", () => {
-  it("is reported as safe to restart alone, and the advice names the shard at risk", () => {
+describe("a node that shares a shard with other nodes chosen for a restart", () => {
+  it("is reported as safe to restart only alone", () => {
     const cluster = StateFixture.withNodes(3);
     put(cluster, "logs", ["n1", "n2"]);
     put(cluster, "other", ["n2", "n3"]);
@@ -47,7 +47,7 @@ describe("a node that cannot restart with the others", () => {
   });
 });
 
-describe("a deleted index", () => {
+describe("a soft-deleted index", () => {
   const note = "; a restore of deleted indices would need 1 shard from this node";
 
   function withDeleted(nodes: readonly string[]): StateFixture {
@@ -58,7 +58,7 @@ describe("a deleted index", () => {
     return cluster;
   }
 
-  it("does not block a restart of the node with its last copy, but the advice mentions it", () => {
+  it("does not make it unsafe to restart the node with its last copy", () => {
     const cluster = withDeleted(["n1"]);
     expect(ask(cluster)).toMatchObject({
       together: ["n1", "n2"],
@@ -72,7 +72,7 @@ describe("a deleted index", () => {
     expect(ask(cluster).nodes[0]?.why).toBe("the node has no active copy");
   });
 
-  it("is mentioned in the restart advice only if no other running node has a copy", () => {
+  it("is mentioned in a node's restart safety check only if no other node has a copy", () => {
     const cluster = withDeleted(["n1", "n2"]);
     expect(ask(cluster).together).toEqual(["n1", "n2"]);
     expect(ask(cluster).nodes[0]?.why).not.toContain(note);
@@ -81,8 +81,8 @@ describe("a deleted index", () => {
   });
 });
 
-describe("a copy that is moving", () => {
-  it("is treated as being on its source and its target, as the move can end at any time", () => {
+describe("a relocating shard copy", () => {
+  it("counts on both its source and its target node in the restart safety check", () => {
     const cluster = StateFixture.withNodes(3);
     put(cluster, "logs", ["n1", "n2"]);
     const move = { action: "relocate", slot: 1, nodeId: "n3", allocationId: "moved" } as const;
@@ -153,7 +153,7 @@ function randomCluster(random: Random): StateFixture {
 }
 
 describe("the largest set of nodes that can restart together", () => {
-  it("is safe in 80 random clusters, and is maximal whenever it is reported as maximal", () => {
+  it("keeps every shard available in 80 random clusters", () => {
     let manyTogether = 0;
     let proven = 0;
     let unsafe = 0;
@@ -194,8 +194,8 @@ describe("the largest set of nodes that can restart together", () => {
   });
 });
 
-describe("the restart advice for one node", () => {
-  it("is unsafe if the node has a last in-sync copy, and names the shards and the reason", () => {
+describe("the check whether a node is safe to restart", () => {
+  it("fails if the node has a shard's last in-sync copy, and names that shard", () => {
     const cluster = StateFixture.withNodes(3);
     put(cluster, "a", ["n1", "n2"]);
     put(cluster, "b", ["n3"]);
@@ -231,7 +231,7 @@ describe("the restart advice for one node", () => {
     ]);
   });
 
-  it("is safe for an empty node, unsafe for an unknown one, and lists shards that are down", () => {
+  it("passes for an empty node, but not for an unknown node", () => {
     const cluster = StateFixture.withNodes(3);
     put(cluster, "a", ["n1"]);
     cluster.ok(nodeOffline("n1"));
@@ -249,7 +249,7 @@ describe("the restart advice for one node", () => {
     expect(advice.alreadyDownCount).toBe(2);
   });
 
-  it("is unsafe if the other copy is on a node that is silent or about to restart", () => {
+  it("fails if a shard's only other node has not reported or is about to restart", () => {
     const cluster = StateFixture.withNodes(2);
     put(cluster, "a", ["n1", "n2"]);
     expect(ask(cluster, ["n1"]).together).toEqual(["n1"]);
@@ -267,7 +267,7 @@ describe("the restart advice for one node", () => {
     expect(ask(cluster).together).toHaveLength(1);
   });
 
-  it("lists a bounded number of shards and counts the rest", () => {
+  it("lists a bounded number of shards at risk, but counts them all", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "a", { numberOfShards: 30 });
     for (let shard = 0; shard < 30; shard += 1) {
@@ -281,8 +281,8 @@ describe("the restart advice for one node", () => {
   });
 });
 
-describe("largestSet", () => {
-  it("selects as many nodes as possible, but never all nodes of a given group", () => {
+describe("the search for nodes that can restart together", () => {
+  it("selects as many as possible, but never all nodes of one shard", () => {
     expect(largestSet(3, [])).toEqual({ members: [0, 1, 2], isLargest: true });
     expect(largestSet(4, [[0, 1, 2]]).members).toHaveLength(3);
     const pairs = Array.from({ length: 24 }, (_, a) => a).flatMap((a) =>

@@ -32,8 +32,8 @@ function picture(view: ClusterView): unknown {
   return { nodes, relocations: view.relocations, recoveries: view.recoveries };
 }
 
-describe("a simulation on a fork of the cluster view", () => {
-  it("matches a view rebuilt from its final state, and leaves the original unchanged", () => {
+describe("a simulation on a copy of the allocator's per-node data", () => {
+  it("updates the copy correctly without changing the original", () => {
     let changed = 0;
     for (let seed = 1; seed <= 60; seed += 1) {
       const { view, leaderStats } = stuckCluster(seed);

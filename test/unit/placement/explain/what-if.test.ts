@@ -48,8 +48,8 @@ function heldBy(world: PlacementCluster, nodeId: string): number {
   return world.view.load(nodeId).held.size;
 }
 
-describe("a what-if plan", () => {
-  it("has no steps if nothing is changed, and never modifies the real cluster", () => {
+describe("a what-if allocation plan", () => {
+  it("is computed without modifying the real cluster state", () => {
     const world = settledWorld();
     const before = world.fixture.state;
     const plan = ask(world, {});
@@ -97,7 +97,7 @@ describe("a what-if plan", () => {
       { indexSettings: { logs: { "index.routing.allocation.total_shards_per_node": "2" } } },
     ],
     ["balance", "no shard limit", {}],
-  ])("labels moves to added nodes as '%s' if it sets %s", (cause, _changes, more) => {
+  ])("gives the cause '%s' for moves to new nodes if it sets %s", (cause, _changes, more) => {
     const { view, leaderStats } = settledWorld();
     const addNodes = [{ count: 2, tier: "hot", labels: {}, diskBytes: 10_000 }];
     const hypothetical = { ...nothing, addNodes, ...more };
@@ -107,7 +107,7 @@ describe("a what-if plan", () => {
     expect(moves.map((step) => step.cause)).toEqual([cause, cause, cause, cause]);
   });
 
-  it("includes all steps in the totals per round, even if there are too many to list", () => {
+  it("counts every step in its totals, even if its list of steps is truncated", () => {
     const world = settledWorld({ "cluster.routing.allocation.node_concurrent_recoveries": "100" });
     for (const name of ["a", "b", "c"]) {
       world.ok(indexCreate(name, { numberOfShards: 250, numberOfReplicas: 2 }));
@@ -139,7 +139,7 @@ describe("a what-if plan", () => {
     expect(unforced.rounds[0]?.shardsAtRiskCount).toBeGreaterThan(0);
   });
 
-  it("names hypothetical nodes +1 and +2, and cannot be applied if it has such nodes", () => {
+  it("cannot be applied if it adds hypothetical nodes", () => {
     const world = settledWorld();
     const plan = ask(world, {
       addNodes: [{ count: 2, tier: "hot", labels: { zone: "c" }, diskBytes: 5_000 }],
@@ -179,7 +179,7 @@ describe("a what-if plan", () => {
     expect(ids[0]).toMatch(/^[0-9a-f]{16}$/);
   });
 
-  it("is rejected with a message for unknown or invalid input", () => {
+  it("is rejected if its request has an unknown node, zone or index, or an invalid value", () => {
     const { view, leaderStats } = settledWorld();
     const problem = (asked: Partial<Hypothetical>): string => {
       const answer = planWhatIf(view, leaderStats, { ...nothing, ...asked }, leavingPlanner);
@@ -196,7 +196,7 @@ describe("a what-if plan", () => {
   });
 });
 
-describe("applying a plan", () => {
+describe("applying a what-if allocation plan", () => {
   it("changes the cluster as predicted", () => {
     const world = settledWorld();
     const plan = ask(world, { drain: ["n1"] });
@@ -213,7 +213,7 @@ describe("applying a plan", () => {
   });
 
   it.each([
-    ["resumes the unreplicated primaries", 0, "resume"],
+    ["reactivates the unreplicated primaries", 0, "resume"],
     ["reassigns the replicas", 1, "assign"],
   ])("%s of a node that has returned", (_label, replicas, expected) => {
     const world = settledWorld();
@@ -243,7 +243,7 @@ describe("applying a plan", () => {
     ["2", "a cluster setting and a drain", { settings: { seen: "1" }, drain: ["n1"] }],
     ["0", "a drain", { drain: ["n1"] }],
     ["1", "a drain", { drain: ["n1"] }],
-  ])("first sets number_of_replicas to %s if the plan has %s", (replicas, _changes, more) => {
+  ])("sets number_of_replicas=%s before placing copies, with %s", (replicas, _changes, more) => {
     const world = settledWorld();
     const indexSettings = { logs: { "index.number_of_replicas": replicas } };
     const plan = ask(world, { indexSettings, ...more });

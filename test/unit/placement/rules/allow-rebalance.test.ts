@@ -49,7 +49,7 @@ function no(what: string, value: string): string {
 const all = no("copies", "indices_all_active");
 const primaries = no("primaries", "indices_primaries_active");
 
-describe("allow_rebalance", () => {
+describe("the setting allow_rebalance", () => {
   it.each([
     ["rebalances in every mode if all copies are active", calm, "yes", "yes"],
     [

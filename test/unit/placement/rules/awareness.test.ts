@@ -48,7 +48,7 @@ function tooMany(count: number, copies: number, zone: string, forced = ""): stri
   return `no awareness: zone=${zone} would have ${what}, the maximum is 1 [${key}=${value}] (${key})`;
 }
 
-describe("awareness", () => {
+describe("allocation awareness", () => {
   it("puts the two copies of a shard into different zones", () => {
     const cluster = zones("a", "b");
     placed(cluster, 1, "a1");
@@ -66,7 +66,7 @@ describe("awareness", () => {
     expect(stays(cluster, "x1", 0)).toBe("yes");
   });
 
-  it("a node without the zone label may neither receive nor keep copies", () => {
+  it("allows no copies on a node without the zone label", () => {
     const cluster = zones("a", "b");
     placed(cluster, 1, "a1");
     const text = `no awareness: x1 has no label zone [${setting}=zone] (${setting})`;
@@ -91,7 +91,7 @@ describe("awareness", () => {
     expect(comes(cluster, "a3", 2)).toBe(`${text} [${setting}=zone] (${setting})`);
   });
 
-  it("a copy that moves within its zone does not count twice", () => {
+  it("counts a copy only once while it moves within its zone", () => {
     const cluster = zones("a", "b");
     placed(cluster, 1, "a1", "b1");
     expect(comes(cluster, "a2", 0)).toBe("yes");
@@ -107,7 +107,7 @@ describe("awareness", () => {
     expect(comes(cluster, "b2", 1)).toBe(tooMany(2, 2, "b"));
   });
 
-  it("requires exactly one of two copies to move when a second zone appears", () => {
+  it("moves exactly one of a shard's two copies when a second zone appears", () => {
     const cluster = zones("a");
     placed(cluster, 1, "a1", "a2");
     expect(stays(cluster, "a1", 0)).toBe("yes");
@@ -124,7 +124,7 @@ describe("awareness", () => {
     expect(decisionText(decideAwareness(question))).toBe("yes");
   });
 
-  it("lets other zones take the copies of a lost zone, unless the zones are forced", () => {
+  it("lets other zones take the copies of a lost zone, unless forced awareness is set", () => {
     const cluster = zones("a", "b", "c");
     placed(cluster, 2, "a1", "b1", "c1");
     expect(comes(cluster, "a2", 2)).toBe(tooMany(2, 3, "a"));
@@ -165,7 +165,7 @@ describe("awareness", () => {
     expect(comes(cluster, "a2", 1)).toBe("yes");
   });
 
-  it("enforces each of several attributes", () => {
+  it("spreads copies by both zone and rack if both attributes are set", () => {
     const cluster = new StateFixture();
     for (const [nodeId, zone, rack] of [
       ["n1", "a", "r1"],

@@ -36,12 +36,12 @@ function later(count: number, value: string): string {
   return `throttle throttled: ${what} [${setting}=${value}] (${setting})`;
 }
 
-describe("concurrent_rebalance", () => {
+describe("the limit on concurrent rebalancing moves", () => {
   it.each([
     ["allows a move if none is running", 0, 0, undefined, "yes"],
     ["allows a second move by default", 1, 0, undefined, "yes"],
     ["throttles a third move by default", 2, 0, undefined, later(2, "2")],
-    ["counts planned moves towards the limit", 1, 1, undefined, later(2, "2")],
+    ["counts planned moves as well as running ones", 1, 1, undefined, later(2, "2")],
     ["throttles a move if the limit is already exceeded", 3, 0, "1", later(3, "1")],
     ["throttles every move if the limit is 0", 0, 0, "0", later(0, "0")],
     ["allows any number of moves if the limit is -1", 3, 0, "-1", "yes"],

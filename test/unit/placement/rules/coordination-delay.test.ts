@@ -22,20 +22,20 @@ function cluster(): StateFixture {
   return built;
 }
 
-describe("the placement rule 'coordination_delay'", () => {
+describe("the wait until coordination nodes can reach a new data node", () => {
   it.each([
     [
-      "delays moving a primary to a new node",
+      "delays moving a primary to that node",
       "logs",
       0,
       "n2",
       `throttle coordination_delay: ${wait} @19501`,
     ],
-    ["allows moving a primary to an established node", "logs", 0, "n4", "yes"],
-    ["allows moving a replica to a new node", "logs", 2, "n2", "yes"],
-    ["allows a new replica on a new node", "new", 1, "n2", "yes"],
+    ["does not delay moving a primary to an older node", "logs", 0, "n4", "yes"],
+    ["does not delay moving a replica to that node", "logs", 2, "n2", "yes"],
+    ["does not delay a new replica on that node", "new", 1, "n2", "yes"],
     [
-      "prefers an established node for a new primary",
+      "makes that node less preferred for a new primary",
       "new",
       0,
       "n2",
@@ -47,9 +47,9 @@ describe("the placement rule 'coordination_delay'", () => {
   });
 
   it.each([
-    ["avoids a new node if no node is given", "", "n3", ""],
-    ["warns if the given node is new", "n2", "n2", wait],
-  ])("swap-primary %s", (...[, nodeId, toNode, text]) => {
+    ["avoid that node by default", "", "n3", ""],
+    ["warn if it targets that node", "n2", "n2", wait],
+  ])("makes a manual primary swap %s", (...[, nodeId, toNode, text]) => {
     const question = copyQuestion(cluster(), { leaderStats });
     const checker = new OperatorRequestChecker(question.view, question.leaderStats, () => "a");
     const result = checker.check({ kind: "swapPrimary", indexName: "logs", shard: 0, nodeId });

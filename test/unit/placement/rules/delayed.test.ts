@@ -33,22 +33,22 @@ function answer(cluster: StateFixture, asked: QuestionOptions): string {
   return decisionText(decideDelayed(copyQuestion(cluster, { slot: 1, ...asked })));
 }
 
-describe("the placement rule 'delayed'", () => {
-  it("a replica waits for its lost node until the index's delayed_timeout has passed", () => {
+describe("delayed allocation", () => {
+  it("makes a replica wait for its lost node until delayed_timeout has passed", () => {
     const cluster = lost();
     expect(answer(cluster, { leaderStats: { nowMs: 0 } })).toBe(waits(5));
     expect(answer(cluster, { leaderStats: { nowMs: 4_999 } })).toBe(waits(1));
     expect(answer(cluster, { leaderStats: { nowMs: 5_000 } })).toBe("yes");
   });
 
-  it("the wait ends when the node is back and has reported its copies", () => {
+  it("ends when the lost node is back and has reported its copies", () => {
     const cluster = lost();
     cluster.ok(nodeRegister("n2"));
     expect(answer(cluster, { leaderStats: { isReady: () => false } })).toBe(waits(5));
     expect(answer(cluster, {})).toBe("yes");
   });
 
-  it("a replica waits for a node with a restart intent until the intent is cleared", () => {
+  it("lasts as long as the lost node is marked as restarting", () => {
     const cluster = lost();
     setIntent(cluster, "n2", "restart");
     const announced = "throttle delayed: waiting for n2 to restart, as announced by ops";
@@ -59,13 +59,13 @@ describe("the placement rule 'delayed'", () => {
     expect(answer(cluster, { leaderStats: { nowMs: 5_000 } })).toBe("yes");
   });
 
-  it("a drain intent does not prolong the wait", () => {
+  it("is not prolonged if the lost node is being drained", () => {
     const cluster = lost();
     setIntent(cluster, "n2", "drain");
     expect(answer(cluster, { leaderStats: { nowMs: 5_000 } })).toBe("yes");
   });
 
-  it("primaries, new replicas and failed replicas are not delayed", () => {
+  it("does not apply to primaries, new replicas or failed replicas", () => {
     const cluster = lost();
     expect(answer(cluster, { slot: 0 })).toBe("yes");
     createIndex(cluster, "new", { numberOfReplicas: 1 });

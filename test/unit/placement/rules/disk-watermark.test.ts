@@ -53,7 +53,7 @@ function lowNo(percent: string, value = "85%"): string {
   return `no disk_low_watermark: ${what} [${low}=${value}] (${low})`;
 }
 
-describe("disk_watermark: incoming copies", () => {
+describe("the disk watermark check for incoming shard copies", () => {
   it.each([
     ["allows a copy on a node far below the low watermark", 10, 5, "yes"],
     ["allows a copy on a node just below the low watermark", 84.9, 0, "yes"],
@@ -169,7 +169,7 @@ function lastStays(cluster: StateFixture, leaderStats: Partial<LeaderStats>): st
   return decisionText(decideDiskRemain(nodeQuestion(cluster, "n1", { ...question, leaderStats })));
 }
 
-describe("disk_watermark: existing copies", () => {
+describe("shard copies, under the disk watermarks", () => {
   it.each([
     ["may stay on a node below the low watermark", 84, "yes"],
     ["may stay on a node between the low and the high watermark", 89.9, "yes"],
@@ -179,7 +179,7 @@ describe("disk_watermark: existing copies", () => {
     expect(stays(primaries(), disks({ n1: used }, 1))).toBe(expected);
   });
 
-  it("must leave a too full node until its projected usage is below the low watermark", () => {
+  it("must leave a full node until its projected usage is below the low watermark", () => {
     const cluster = primaries();
     const leaderStats = disks({ n1: 91 }, 4);
     expect(lastStays(cluster, leaderStats)).toBe(highNo("91.0"));
@@ -243,7 +243,7 @@ describe("disk_watermark: existing copies", () => {
     expect(lastStays(cluster, leaderStats)).toBe(highNo("87.0"));
   });
 
-  it("the explanation gives the disk size in a suitable unit", () => {
+  it("are rejected with a message that gives the disk size in a suitable unit", () => {
     const cluster = goCluster(2);
     createIndex(cluster, "logs");
     const text = (totalBytes: number): string =>

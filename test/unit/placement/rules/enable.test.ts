@@ -35,7 +35,7 @@ const onlyNew = no("only primaries of new shards are placed", "new_primaries");
 const nothing = no("no copies are placed", "none");
 const yes = "yes";
 
-describe("allocation.enable", () => {
+describe("the setting allocation.enable", () => {
   it.each([
     ["allows all copies by default", null, [yes, yes, yes, yes]],
     ["allows all copies if set to all", "all", [yes, yes, yes, yes]],
@@ -50,7 +50,7 @@ describe("allocation.enable", () => {
     expect(answers(value)).toEqual(expected);
   });
 
-  it("the index setting overrides the cluster setting, whether stricter or looser", () => {
+  it("uses the index's value over the cluster's, whether stricter or looser", () => {
     expect(answers("none", "all")).toEqual([yes, yes, yes, yes]);
     const own = no("replicas are not placed", "primaries", ofIndex);
     expect(answers("all", "primaries")).toEqual([yes, yes, yes, own]);

@@ -46,15 +46,15 @@ describe("a new index, if only some nodes have a search engine", () => {
   });
 
   it.each([
-    ["goes to other nodes if the only engine node is offline", nodeOffline("e1"), ["n1", "n2"]],
-    ["goes to other nodes if the only engine node is drained", intentSet("e1"), ["n1", "n2"]],
+    ["goes to the others if the only such node is offline", nodeOffline("e1"), ["n1", "n2"]],
+    ["goes to the others if the only such node is drained", intentSet("e1"), ["n1", "n2"]],
     [
-      "goes to other nodes if the only engine node is excluded",
+      "goes to the others if the only such node is excluded",
       intentSet("e1", { intent: "exclude" }),
       ["n1", "n2"],
     ],
     [
-      "waits if the only engine node is briefly unresponsive",
+      "waits if the only such node is briefly unresponsive",
       nodeOffline("e1", { status: "unhealthy" }),
       ["-"],
     ],
@@ -82,7 +82,7 @@ describe("a new index, if only some nodes have a search engine", () => {
 });
 
 describe("an existing index", () => {
-  it("ignores a preferred tier that has only nodes with another engine kind", () => {
+  it("ignores a preferred tier whose nodes all run a different search engine", () => {
     const world = worldWith("n1");
     const custom = { "index.routing.allocation.include._tier_preference": "fast,hot" };
     nodesOfNewIndex(world, { custom });
@@ -91,7 +91,7 @@ describe("an existing index", () => {
     expect(settledNodes(world)).toEqual(["n1", "n2"]);
   });
 
-  it("blocks a drain if all other nodes have another engine kind", () => {
+  it("blocks its node's drain if all other nodes run a different search engine", () => {
     const world = worldWith("e1", "n1");
     nodesOfNewIndex(world, { numberOfShards: 1, numberOfReplicas: 0 });
     world.ok(intentSet("e1"));
@@ -101,7 +101,7 @@ describe("an existing index", () => {
     expect(stuck?.decision.text).toContain("all copies of an index stay on one kind of node");
   });
 
-  it("rejects an operator's empty primary on a node with another engine kind", () => {
+  it("cannot get a forced empty primary on a node with a different search engine", () => {
     const world = worldWith("e1", "n1");
     nodesOfNewIndex(world, { numberOfShards: 1, numberOfReplicas: 0 });
     world.ok(nodeOffline("e1"));

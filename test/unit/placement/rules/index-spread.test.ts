@@ -31,17 +31,17 @@ function over(here: number, share: number): string {
   return `not_preferred index_spread: ${held}; an even spread would give it ${String(share)}`;
 }
 
-describe("the placement rule 'index_spread'", () => {
+describe("the rule that spreads an index evenly over nodes", () => {
   it.each([
-    ["accepts a node below its even share of the index", 1, 0, "yes"],
-    ["avoids a node that already has its share of the index's copies", 2, 0, over(2, 2)],
-    ["includes replicas when it computes the even share", 2, 1, "yes"],
-    ["avoids a node that has its even share of primaries and replicas", 3, 1, over(3, 3)],
+    ["accepts a node with fewer copies of it than the average", 1, 0, "yes"],
+    ["avoids a node that already has the average number of its shards", 2, 0, over(2, 2)],
+    ["includes replicas in the average number of copies per node", 2, 1, "yes"],
+    ["avoids a node with the average number of copies, counting replicas", 3, 1, over(3, 3)],
   ])("%s", (_, onN1, replicas, expected) => {
     expect(answer(spread(onN1, replicas))).toBe(expected);
   });
 
-  it("computes the share only over the nodes that are eligible for the index", () => {
+  it("averages the copies per node only over nodes that the index can use", () => {
     const cluster = spread(2);
     cluster.ok(register("c1", { tier: "cold" }));
     expect(answer(cluster)).toBe(over(2, 2));

@@ -25,7 +25,7 @@ function full(held: number, most: number): string {
   return `no max_shards: ${what} (max_shards=${String(most)})`;
 }
 
-describe("max_shards", () => {
+describe("a node's shard limit (max_shards)", () => {
   it.each([
     ["accepts a copy if the node has no limit", 0, 2, "yes"],
     ["accepts a copy on an empty node", 1, 0, "yes"],
@@ -36,7 +36,7 @@ describe("max_shards", () => {
     expect(answer(most, held)).toBe(expected);
   });
 
-  it.each(["stalePrimary", "emptyPrimary"] as const)("counts a pending %s as a shard", (kind) => {
+  it.each(["stalePrimary", "emptyPrimary"] as const)("counts a pending %s request", (kind) => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(register("n3", { maxShards: 1 }));
     createIndexOn(cluster, "lost", "n1");

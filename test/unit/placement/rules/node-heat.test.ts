@@ -28,13 +28,13 @@ function hot(percent: number, mean: number): string {
   return `not_preferred node_heat: ${busy}; ${others}`;
 }
 
-describe("node_heat, the rule for CPU load", () => {
+describe("the placement rule for CPU load", () => {
   it.each([
     ["accepts a node if no CPU usage is known", heats(), "yes"],
     ["accepts a node just below 90 percent CPU", heats(89.9, 0, 0), "yes"],
-    ["avoids a node at 90 percent CPU if the mean is 50", heats(90, 30, 30), hot(90, 50)],
-    ["avoids a node at full CPU if the mean is just below 70", heats(100, 54, 55), hot(100, 70)],
-    ["accepts a node at 90 percent CPU if the mean is 70", heats(90, 60, 60), "yes"],
+    ["avoids a node at 90 % CPU if all nodes average 50 %", heats(90, 30, 30), hot(90, 50)],
+    ["avoids a node at full CPU if nodes average under 70 %", heats(100, 54, 55), hot(100, 70)],
+    ["accepts a node at 90 % CPU if all nodes average 70 %", heats(90, 60, 60), "yes"],
     ["omits nodes with unknown CPU usage from the mean", heats(95, 5, undefined), hot(95, 50)],
     ["accepts a busy node if no other node reports CPU", heats(95, undefined, undefined), "yes"],
   ])("%s", (_, leaderStats, expected) => {

@@ -29,13 +29,13 @@ const words: Readonly<Record<NodeIntentKind, string>> = {
   replace: `no node_replace: n1 is being replaced by n4${by}`,
 };
 
-describe("the placement rule 'node_intent'", () => {
+describe("placement during node maintenance", () => {
   it.each([
-    ["drain rejects new copies and evicts existing copies", "drain", words.drain, words.drain],
-    ["exclude rejects new copies but keeps existing copies", "exclude", words.exclude, "yes"],
-    ["restart rejects new copies but keeps existing copies", "restart", words.restart, "yes"],
+    ["a draining node may neither get nor keep copies", "drain", words.drain, words.drain],
+    ["an excluded node keeps its copies but gets no more", "exclude", words.exclude, "yes"],
+    ["a restarting node keeps its copies but gets no more", "restart", words.restart, "yes"],
     [
-      "replace rejects new copies and evicts existing copies",
+      "a node that is being replaced may neither get nor keep copies",
       "replace",
       words.replace,
       words.replace,
@@ -53,13 +53,13 @@ describe("the placement rule 'node_intent'", () => {
     );
   });
 
-  it("accepts new and existing copies if no node has an intent", () => {
+  it("a node that is not under maintenance may get and keep copies", () => {
     const cluster = started();
     expect(decisionText(decideNodeIntent(nodeQuestion(cluster, "n3")))).toBe("yes");
     expect(decisionText(decideNodeIntentRemain(nodeQuestion(cluster, "n1")))).toBe("yes");
   });
 
-  it("omits the operator's reason from the explanation if none was given", () => {
+  it("the message for a draining node omits the operator's reason if none was given", () => {
     const cluster = started();
     setIntent(cluster, "n3", "drain", { reason: "" });
     const text = "no node_drain: n3 is being drained (requested by ops)";
@@ -110,7 +110,7 @@ describe("the placement rule 'node_intent'", () => {
     );
   });
 
-  it("the copies of a replaced node may go to any node if the replaced node is lost", () => {
+  it("if a node is lost while it is being replaced, its copies may go to any node", () => {
     const cluster = started();
     setIntent(cluster, "n2", "replace", { replacementId: "n4" });
     cluster.ok(nodeOffline("n2"));

@@ -15,7 +15,7 @@ function answer(nodeType: NodeType, status: NodeStatus, isReady: boolean): strin
   return decisionText(decideNodeStatus(nodeQuestion(cluster, "n1", { leaderStats })));
 }
 
-describe("node_status", () => {
+describe("the placement rule for node status", () => {
   it.each([
     ["accepts a healthy data node", "data", "healthy", true, "yes"],
     [
@@ -58,7 +58,7 @@ describe("node_status", () => {
     expect(answer(nodeType, status, isReady)).toBe(expected);
   });
 
-  it("omits the status reason from the explanation if it is empty", () => {
+  it("says only that a node is degraded if no cause is recorded", () => {
     const cluster = StateFixture.withNodes(1);
     createIndex(cluster, "logs");
     const question = nodeQuestion(cluster, "n1");

@@ -61,12 +61,12 @@ function versions(source: string, target: string, isStarted = true): StateFixtur
 const older =
   "no node_version: n1 has the primary and version 2.0.0, but n2 has the older version 1.9.0";
 
-describe("node_version", () => {
+describe("the placement rule for software versions", () => {
   it.each([
     ["rejects a replica on a node older than the primary's node", "2.0.0", "1.9.0", 1, older],
     ["rejects moving the primary to an older node", "2.0.0", "1.9.0", 0, older],
-    ["allows a replica on a newer node", "1.9.0", "2.0.0", 1, "yes"],
-    ["allows a replica on a node of the same version", "2.0.0", "2.0.0", 1, "yes"],
+    ["allows a replica on a node newer than the primary's", "1.9.0", "2.0.0", 1, "yes"],
+    ["allows a replica on a node with the primary's version", "2.0.0", "2.0.0", 1, "yes"],
     ["allows a replica on a node with an unparsable version", "2.0.0", "nightly", 1, "yes"],
   ])("%s", (...[, source, target, slot, expected]) => {
     const cluster = versions(source, target);

@@ -4,8 +4,8 @@ import { copyQuestion, decisionText } from "../../../support/placement/rule-inpu
 import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
-describe("rebalance_active", () => {
-  it("a shard is rebalanced only while all of its copies are active", () => {
+describe("rebalancing", () => {
+  it("moves a shard only while all of its copies are active", () => {
     const cluster = StateFixture.withNodes(3);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     const answer = (): string => decisionText(decideRebalanceActive(copyQuestion(cluster)));

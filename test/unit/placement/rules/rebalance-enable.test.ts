@@ -22,7 +22,7 @@ function no(role: string, value: string, setting = ofCluster): string {
   return `no rebalance_disabled: ${what} [${setting}=${value}] (${setting})`;
 }
 
-describe("rebalance_enable", () => {
+describe("the setting rebalance.enable", () => {
   it.each([
     ["primaries and replicas", "all", ["yes", "yes"]],
     ["only primaries", "primaries", ["yes", no("replica", "primaries")]],
@@ -32,7 +32,7 @@ describe("rebalance_enable", () => {
     expect(answers(value)).toEqual(expected);
   });
 
-  it("the index setting overrides the cluster setting, whether stricter or looser", () => {
+  it("uses the index's value over the cluster's, whether stricter or looser", () => {
     expect(answers("none", "all")).toEqual(["yes", "yes"]);
     expect(answers("all", "replicas")).toEqual([no("primary", "replicas", ofIndex), "yes"]);
   });

@@ -7,8 +7,8 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const inactive = "no primary_inactive: waiting for the primary to start";
 
-describe("the placement rule 'recoverable'", () => {
-  it("a lost primary may be created empty only if it has never started", () => {
+describe("the rule that a shard copy needs a source for its data", () => {
+  it("lets a lost primary be created empty only if it has never started", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const answer = (): string => decisionText(decideRecoverable(copyQuestion(cluster)));
@@ -25,7 +25,7 @@ describe("the placement rule 'recoverable'", () => {
     );
   });
 
-  it("a replica is not allocated until its primary is active", () => {
+  it("blocks a replica until its primary is active", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfReplicas: 1 });
     const answer = (): string =>

@@ -7,11 +7,11 @@ import { StateFixture } from "../../../support/state/state-fixture.js";
 
 const refusal = "n1 rejected logs[1]; " + "allocation is retried later, or after n1 restarts";
 
-describe("the placement rule 'refused'", () => {
+describe("placement after a node has refused a shard", () => {
   it.each([
-    ["rejects a node for a shard that the node refused earlier", "n1", 1, `no refused: ${refusal}`],
-    ["accepts a node for a shard other than the one it refused", "n1", 0, "yes"],
-    ["accepts a node for a shard that another node refused", "n2", 1, "yes"],
+    ["does not assign that shard to that node again", "n1", 1, `no refused: ${refusal}`],
+    ["allows other shards on that node", "n1", 0, "yes"],
+    ["allows that shard on other nodes", "n2", 1, "yes"],
   ])("%s", (_, nodeId, shard, expected) => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs", { numberOfShards: 2 });

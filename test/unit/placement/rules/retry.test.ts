@@ -34,12 +34,12 @@ function limited(tries: number, most: number): string {
   return `no retry_limit: ${what} [${setting}=${String(most)}] (${setting})`;
 }
 
-describe("the placement rule 'retry'", () => {
-  it("a copy that never failed does not wait", () => {
+describe("the retry policy for failed shard allocations", () => {
+  it("does not delay a copy that never failed", () => {
     expect(answer(failing(0), 0)).toBe("yes");
   });
 
-  it("a copy that failed is tried again after a while", () => {
+  it("retries a failed copy after a backoff delay", () => {
     const cluster = failing(2);
     const atMs = retryDelayMs(2, cluster.copy("logs", 0).allocationId);
     const text = "failed 2 times, last error: disk full; it will be retried";
@@ -49,7 +49,7 @@ describe("the placement rule 'retry'", () => {
     expect(answer(cluster, atMs)).toBe("yes");
   });
 
-  it("a copy that is assigned again after failures does not wait", () => {
+  it("does not delay a failed copy that is already assigned again", () => {
     const cluster = failing(2);
     cluster.assign("logs", 0, "n1");
     expect(answer(cluster, 0)).toBe("yes");
@@ -65,7 +65,7 @@ describe("the placement rule 'retry'", () => {
     expect(answer(failing(tries, custom), 1e9)).toBe(expected);
   });
 
-  it("a copy that reached max_retries is retried after a node joins", () => {
+  it("retries a copy that reached max_retries once a node joins", () => {
     const cluster = failing(5);
     const view = new ClusterView(cluster.state, 0);
     const before = cluster.state;
@@ -77,13 +77,13 @@ describe("the placement rule 'retry'", () => {
     expect(decisionText(decideRetry(question))).toBe("yes");
   });
 
-  it("a manual retry resets the count of failures", () => {
+  it("resets the count of failures on a manual retry", () => {
     const cluster = failing(5);
     cluster.ok({ kind: "shard.retry", shards: [cluster.ref("logs")] });
     expect(answer(cluster, 0)).toBe("yes");
   });
 
-  it("the backoff doubles up to a limit, with jitter between copies", () => {
+  it("doubles the backoff up to a maximum, with jitter between copies", () => {
     for (let attempt = 1; attempt < 12; attempt += 1) {
       const delayMs = retryDelayMs(attempt, "some-id");
       const most = Math.min(limits.retryBaseMs * 2 ** (attempt - 1), limits.retryMaxMs);

@@ -27,7 +27,7 @@ const onHost =
   "no same_host: host 10.0.0.1 already has a copy of this shard, on n1 " +
   `[${hostSetting}=true] (${hostSetting})`;
 
-describe("same_shard", () => {
+describe("the rule that separates a shard's copies", () => {
   it.each([
     ["rejects a replica on the primary's node", "n1", "false", onNode],
     ["allows a replica on the primary's host if same_shard.host is off", "n2", "false", "yes"],
@@ -42,13 +42,13 @@ describe("same_shard", () => {
     );
   });
 
-  it("a copy does not block itself when it moves within its host", () => {
+  it("lets a copy move between two nodes of the same host", () => {
     const cluster = twoHosts();
     configure(cluster, { [hostSetting]: "true" });
     expect(decisionText(decideSameShard(nodeQuestion(cluster, "n2", { slot: 0 })))).toBe("yes");
   });
 
-  it("a relocating copy counts on its source host until the move ends", () => {
+  it("counts a relocating copy on its source host until the move ends", () => {
     const cluster = twoHosts();
     configure(cluster, { [hostSetting]: "true" });
     const allocationId = cluster.freshId();

@@ -41,7 +41,7 @@ describe("total_shards_per_node", () => {
   it.each([
     ["treats -1 as no limit", "-1", "-1", "yes", "yes"],
     ["treats 0 as no limit", "0", "0", "yes", "yes"],
-    ["accepts a new copy on a node that is one below both limits", "3", "4", "yes", "yes"],
+    ["accepts a node just below the index and cluster limits", "3", "4", "yes", "yes"],
     [
       "rejects new copies at the index limit",
       "2",
@@ -70,7 +70,7 @@ describe("total_shards_per_node", () => {
     expect(stays(made)).toBe(stay);
   });
 
-  it("a copy that is moving away counts against new copies, but not existing ones", () => {
+  it("counts a departing copy when admitting new copies, but not when evicting others", () => {
     const made = cluster("1", "2");
     expect(stays(made)).toMatch(/^no total_shards_per_node/);
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "m1" } as const;

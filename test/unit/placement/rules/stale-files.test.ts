@@ -10,8 +10,8 @@ import {
 import { nodeRegister } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
-describe("the placement rule 'stale_files'", () => {
-  it("rejects a node that has dangling shards with the name of the index", () => {
+describe("the placement rule for leftover shard files", () => {
+  it("rejects a node that has a dangling index with the same name as the new index", () => {
     const cluster = goCluster(2);
     const dangling = [{ indexName: "logs", indexUuid: "", shard: 9 }];
     cluster.ok({ kind: "node.dangling", epoch: 1, nodeId: "g1", dangling });
@@ -25,7 +25,7 @@ describe("the placement rule 'stale_files'", () => {
     );
   });
 
-  it("rejects a legacy Go node for every index if its dangling list is full", () => {
+  it("rejects a legacy Go node that has too many dangling shards to list", () => {
     const cluster = goCluster(1);
     const listOf = (count: number): void => {
       const dangling = Array.from({ length: count }, (_, shard) => ({

@@ -47,7 +47,7 @@ function no(current: string, wanted: string, node: string, tier: string): string
   return `no storage_tier: ${text} [${setting}=${wanted}] (${setting})`;
 }
 
-describe("storage_tier", () => {
+describe("placement by storage tier", () => {
   it("an index without a tier is accepted on every tier", () => {
     expect(answers(tiers(""))).toEqual(["yes", "yes", "yes"]);
     expect(remains(tiers(""))).toEqual([true, true, true]);
@@ -75,12 +75,12 @@ describe("storage_tier", () => {
     expect(answers(some)[1]).toBe("yes");
   });
 
-  it("a copy may stay on a more preferred tier whose nodes are unhealthy", () => {
+  it("a copy may stay on its index's first-choice tier while those nodes are unhealthy", () => {
     expect(remains(tiers("hot,warm", ["h1"]))).toEqual([true, true, false]);
     expect(remains(tiers("warm,hot", ["h1"]))).toEqual([false, true, false]);
   });
 
-  it("rejects all new copies if no listed tier has a healthy node", () => {
+  it("an index gets no new copies if none of its tiers has a healthy node", () => {
     const cluster = tiers("hot,frozen", ["h1"]);
     const [hot, warm] = answers(cluster);
     expect(hot).toBe(no("", "hot,frozen", "h1", "hot"));

@@ -42,7 +42,7 @@ function put(shard: number, nodeId: string, empty: boolean): Placement {
   return { nodeId, indexName: "logs", key, primary: empty, empty };
 }
 
-describe("the placement rule 'throttle'", () => {
+describe("recovery throttling", () => {
   it("a node receives at most two recoveries at once", () => {
     const cluster = primaries(spread);
     cluster.assign("logs", 1, "n8", 0);

@@ -11,10 +11,10 @@ import { createIndex } from "../../../support/data-nodes/report-builders.js";
 import { nodeOffline } from "../../../support/state/commands.js";
 import { StateFixture } from "../../../support/state/state-fixture.js";
 
-describe("the allocation delay for a node that may still obey the previous leader", () => {
+describe("the wait until a node can no longer obey the previous leader", () => {
   it.each([
-    ["throttles allocation to that node until the delay ends", "n1", 49],
-    ["allows allocation to that node when the delay ends", "n1", 50],
+    ["postpones shard allocation to that node", "n1", 49],
+    ["stops blocking allocation to that node at its deadline", "n1", 50],
     ["does not affect other nodes", "n2", 0],
   ])("%s", (_, nodeId, nowMs) => {
     const cluster = StateFixture.withNodes(2);
@@ -30,7 +30,7 @@ describe("the allocation delay for a node that may still obey the previous leade
     ).toBe(expected);
   });
 
-  it.each(["stalePrimary", "emptyPrimary"] as const)("also applies to the command %s", (kind) => {
+  it.each(["stalePrimary", "emptyPrimary"] as const)("delays a manual %s allocation", (kind) => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1"));
@@ -46,7 +46,7 @@ describe("the allocation delay for a node that may still obey the previous leade
     expect(resultAt(50).assignment).toMatchObject({ action: kind, nodeId: "n2" });
   });
 
-  it("is looked up by node, index name and allocation ID", () => {
+  it("is tracked per node, index name and allocation ID", () => {
     const cluster = StateFixture.withNodes(2);
     createIndex(cluster, "logs");
     const allocationId = cluster.assign("logs", 0, "n1");

@@ -43,7 +43,7 @@ const leaderStats: LeaderStats = {
 
 const { signal } = new AbortController();
 
-describe("a what-if request in a worker thread", () => {
+describe("a what-if allocation plan in a worker thread", () => {
   it("gives the same results as in the main thread", async () => {
     const state = startedState();
     const threads = new WhatIfThreads(setImmediate);
@@ -60,7 +60,7 @@ describe("a what-if request in a worker thread", () => {
     );
   }, 20_000);
 
-  it("is cancelled if its caller aborts, and rejected if too many are pending", async () => {
+  it("is rejected as overloaded if two other plans are pending", async () => {
     const state = startedState();
     const threads = new WhatIfThreads(setImmediate);
     const caller = new AbortController();
@@ -76,8 +76,8 @@ describe("a what-if request in a worker thread", () => {
   }, 20_000);
 });
 
-describe("the simulation of losses in a thread", () => {
-  it("gives the same report as the main thread, and is cancelled by a what-if plan", async () => {
+describe("the simulation of node and zone outages in a worker thread", () => {
+  it("gives the same report as in the main thread", async () => {
     const state = startedState();
     const threads = new WhatIfThreads(setImmediate);
     const usage = new Map([["hot", { copiesBytes: 600, otherBytes: 50 }]]);

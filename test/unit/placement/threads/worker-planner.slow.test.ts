@@ -75,7 +75,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
     expect((await finalOf(port)).isFinal).toBe(true);
   });
 
-  it("returns interim plans during a long search, and their move count never drops", async () => {
+  it("returns growing interim plans during a long computation", async () => {
     const cluster = new PlannedCluster();
     // Several times the work after which the first interim plan is due.
     cluster.addNodes(100);
@@ -118,7 +118,7 @@ describe.each(kinds)("a planner %s", (_, create) => {
   });
 });
 
-describe("small updates for the planner thread", () => {
+describe("small cluster state updates for the planner's worker thread", () => {
   it("are sent only when many are queued or a plan is requested", async () => {
     const turns: (() => void)[] = [];
     const port = new WorkerPlanner((callback) => turns.push(callback));
