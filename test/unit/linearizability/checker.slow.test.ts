@@ -42,12 +42,12 @@ const registerTable: readonly [string, Verdict, readonly RegisterOperation[]][] 
   ["a lost write", "not-linearizable", [write(0, 1, 7), read(2, 3)]],
   ["a stale read", "not-linearizable", [write(0, 1, 7), write(2, 3, 8), read(4, 5, 7)]],
   [
-    "reads of the old, then the new value during a write",
+    "reading the old, then the new value during a write",
     "linearizable",
     [write(0, 9, 7), read(1, 2), read(3, 4, 7)],
   ],
   [
-    "reads of the new, then the old value during a write",
+    "reading the new, then the old value during a write",
     "not-linearizable",
     [write(0, 9, 7), read(1, 2, 7), read(3, 4)],
   ],
@@ -108,7 +108,7 @@ const registerTable: readonly [string, Verdict, readonly RegisterOperation[]][] 
     [write(0, 1, 1), cas(2, 9, [1, 2, true]), cas(2, 9, [1, 3, true])],
   ],
   [
-    "a read that results from a chain of unanswered calls",
+    "a read of a value that only three unanswered writes together explain",
     "linearizable",
     [
       write(0, neverReturned, 1),
@@ -170,7 +170,7 @@ function withOneLie(history: readonly RegisterOperation[], seed: number): Regist
 }
 
 describe("the linearizability checker", () => {
-  it.each(registerTable)("given %s, returns the verdict %s", (_, verdict, operations) => {
+  it.each(registerTable)("classifies %s as %s", (_, verdict, operations) => {
     const result = checkLinearizable(registerModel, operations);
     expect(result.verdict).toBe(verdict);
     expect(isLinearizableByForce(registerModel, operations)).toBe(verdict === "linearizable");
@@ -231,7 +231,7 @@ describe("the linearizability checker", () => {
   });
 });
 
-describe("the checker with a history of several keys", () => {
+describe("the linearizability checker, given several keys", () => {
   const put = (key: string, value: string, at: number): Operation<KeyValueInput, object> => ({
     client: 0,
     input: { kind: "put", key, value },
@@ -240,7 +240,7 @@ describe("the checker with a history of several keys", () => {
     returnedAt: at + 1,
   });
 
-  it("checks each key separately, and names the failing key in the counterexample", () => {
+  it("names the key whose history is not linearizable", () => {
     const good = [put("a", "1", 0), put("b", "1", 2), put("b", "2", 4)];
     const lie = {
       client: 3,
@@ -255,7 +255,7 @@ describe("the checker with a history of several keys", () => {
     expect(result.counterexample?.placed).toHaveLength(2);
   });
 
-  it("needs fewer than 400 000 steps for 20 000 operations by 200 clients", () => {
+  it("checks 20,000 operations in fewer than 400,000 search steps", () => {
     const shape: HistoryShape<string, KeyValueInput, { value?: string }> = {
       model: keyValueModel,
       clientsCount: 200,
@@ -277,25 +277,25 @@ describe("the checker with a history of several keys", () => {
   });
 });
 
-describe("the checker's step budget", () => {
+describe("the linearizability checker, given a hard history", () => {
   // Readers that each saw a different one of many concurrent writes: exponentially many orders
   // fail.
   const writers = Array.from({ length: 9 }, (_, n) => write(0, 1000, n));
   const hard = [...writers, read(10, 1000, 3), read(1001, 1002, 3), read(1003, 1004, 4)];
 
-  it("gives the verdict unknown, with the search progress, if it runs out", () => {
+  it("returns 'unknown' if it reaches its limit of search steps", () => {
     const result = checkLinearizable(registerModel, hard, { stepsMax: 200 });
     expect(result.verdict).toBe("unknown");
     expect(result.stepsCount).toBeLessThanOrEqual(200);
     expect(result.counterexample).toBeDefined();
   });
 
-  it("lets the checker reject a hard history if the budget is large enough", () => {
+  it("finds the violation within its default limit of search steps", () => {
     expect(checkLinearizable(registerModel, hard).verdict).toBe("not-linearizable");
   });
 });
 
-describe("the checker with a counter whose add() adds either 1 or 2", () => {
+describe("for a counter whose add() adds either 1 or 2", () => {
   /** A counter whose add may be rounded up. Reads reveal the result. */
   const coarse: Model<number, "add" | "read", number> = {
     init: 0,
@@ -323,12 +323,12 @@ describe("the checker with a counter whose add() adds either 1 or 2", () => {
     [2, 4, "linearizable"],
     [1, 4, "not-linearizable"],
     [3, 4, "not-linearizable"],
-  ] as const)("reads of %i after one add() and %i after two are %s", (first, second, verdict) => {
+  ] as const)("reading %i after one add() and %i after two is %s", (first, second, verdict) => {
     const history = [at("add", 0, 1), at("read", first, 2), at("add", 0, 3), at("read", second, 4)];
     expect(checkLinearizable(coarse, history).verdict).toBe(verdict);
   });
 
-  it("keeps every possible state until a read rules it out", () => {
+  it("the checker accepts only totals from 3 to 6 after three add() calls", () => {
     const adds = [at("add", 0, 1), at("add", 0, 2), at("add", 0, 3)];
     for (const [total, verdict] of [
       [2, "not-linearizable"],
@@ -341,8 +341,8 @@ describe("the checker with a counter whose add() adds either 1 or 2", () => {
   });
 });
 
-describe("a counterexample", () => {
-  it("reports the valid prefix, the call that cannot follow, and the pending calls", () => {
+describe("the linearizability checker", () => {
+  it("explains a violation with the longest valid order and the call that cannot follow", () => {
     const history = [write(0, 1, 1), write(2, 3, 2), write(4, 90, 5), read(10, 20, 1)];
     const { counterexample } = checkLinearizable(registerModel, history);
     expect(counterexample).toBeDefined();
@@ -354,7 +354,7 @@ describe("a counterexample", () => {
     expect(text.at(-1)).toBe("nothing else was under way");
   });
 
-  it("is not produced for an operation with invalid times; the checker throws instead", () => {
+  it("throws for an operation with inconsistent call and return times", () => {
     expect(() => checkLinearizable(registerModel, [read(5, 4)])).toThrow("before its call");
     const answered = { ...read(1, 2), returnedAt: neverReturned };
     expect(() => checkLinearizable(registerModel, [answered])).toThrow("with its time");

@@ -107,7 +107,7 @@ const good: readonly Row[] = [
     ],
   ],
   [
-    "an update of the expected version",
+    "a conditional update whose expected version matches",
     [
       created([0, 1], 5),
       operation(
@@ -140,7 +140,7 @@ const good: readonly Row[] = [
     ],
   ],
   [
-    "full listings that match their versions",
+    "index listings that match the cluster state version that they report",
     [created([0, 1], 5), created([2, 9], 6, "b")],
     [all([3, 4], 5, { a: view(5) }), all([5, 6], 6, { a: view(5), b: view(6) })],
   ],
@@ -160,7 +160,7 @@ const bad: readonly Row[] = [
     [created([0, 1], 5), updated([2, 3], 6), got([4, 5], 5, view(5))],
   ],
   [
-    "old content at a new version",
+    "a read that returns old content with a new cluster state version",
     [created([0, 1], 5), updated([2, 3], 6), got([4, 5], 6, view(5))],
   ],
   ["an 'exists' error for a missing index", [refused([0, 1], create("x"), "exists")]],
@@ -169,14 +169,14 @@ const bad: readonly Row[] = [
     [created([0, 1], 5), refused([2, 3], { kind: "delete", name: "a" }, "missing")],
   ],
   [
-    "a conflict although the expected version matches",
+    "a conflict error for an update whose expected version matches",
     [
       created([0, 1], 5),
       refused([2, 3], { kind: "update", name: "a", mark: "x", expectedVersion: 5 }, "conflict"),
     ],
   ],
   [
-    "a successful update although the expected version differs",
+    "a successful conditional update whose expected version does not match",
     [
       created([0, 1], 5),
       operation(
@@ -215,13 +215,13 @@ const bad: readonly Row[] = [
     "a failed write that takes effect",
     [got([0, 1], 9, { uuid: "z", version: 9, mark: "refused" })],
   ],
-  ["two writes at one version", [created([0, 9], 5), created([1, 8], 5, "b")]],
+  ["two writes with one cluster state version", [created([0, 9], 5), created([1, 8], 5, "b")]],
   [
-    "a version that decreases between writes to two indices",
+    "a cluster state version that decreases between writes to two indices",
     [created([0, 1], 6), created([2, 3], 5, "b")],
   ],
   [
-    "a read whose version misses an acknowledged write to another index",
+    "a read from a cluster state older than another index's acknowledged write",
     [created([0, 1], 5), created([2, 3], 6, "b"), got([4, 5], 5, view(5))],
   ],
   [
@@ -241,7 +241,7 @@ const bad: readonly Row[] = [
     [all([4, 5], 6, { b: view(6) })],
   ],
   [
-    "a listing that mixes two versions",
+    "an index listing that mixes two cluster state versions",
     [created([0, 1], 5), created([2, 9], 6, "b"), updated([2, 9], 7)],
     [all([3, 4], 7, { a: view(5, 7) })],
   ],
@@ -265,7 +265,7 @@ describe("the linearizability check of index operations", () => {
     expect(judgement.lines.length).toBeGreaterThan(2);
   });
 
-  it("gives the verdict unknown if the step budget runs out", () => {
+  it("returns 'unknown' if it reaches its limit of search steps", () => {
     const history = {
       operations: [created([0, 1], 5), got([2, 3], 5, view(5))],
       catalogueReads: [],
@@ -274,7 +274,7 @@ describe("the linearizability check of index operations", () => {
     expect(judgement).toMatchObject({ ok: false, verdict: "unknown" });
   });
 
-  it("round-trips a history through text, and reports a malformed line", () => {
+  it("reads back a history that it has written as text", () => {
     for (const [, operations, catalogueReads = []] of [...good, ...bad]) {
       const history = { operations, catalogueReads };
       expect(parseIndexHistory(formatIndexHistory(history))).toEqual(history);

@@ -71,8 +71,8 @@ describe("a Jepsen log", () => {
   });
 });
 
-describe("a key-value log", () => {
-  it("is parsed into operations with unchanged strings, or rejected if malformed", () => {
+describe("a published history of key-value operations", () => {
+  it("is parsed with its string values unchanged", () => {
     const text =
       '{:process 3, :type :invoke, :f :append, :key "7", :value "x 0 0 y"}\n' +
       '{:process 3, :type :ok, :f :append, :key "7", :value "x 0 0 y"}\n' +

@@ -57,7 +57,7 @@ function namesWith(holds: (facts: MethodFacts) => boolean): string[] {
 }
 
 describe("the table of gRPC methods", () => {
-  it("has exactly the methods of the three services", () => {
+  it("lists exactly the methods that the master's gRPC services define", () => {
     const services = [wire.MasterService, wire.AllocationAdmin, wire.AdminService];
     const names = services.flatMap(({ service }) => Object.keys(service));
     expect(Object.keys(methodFacts).sort()).toEqual(names.sort());
@@ -70,7 +70,7 @@ describe("the table of gRPC methods", () => {
     },
   );
 
-  it("lists the same leader-only and local methods as release 0.5", () => {
+  it("marks the same methods as leader-only or callable in-process as release 0.5", () => {
     expect(namesWith(({ runsOn }) => runsOn === "leader")).toEqual(namesIn(released.onLeader));
     expect(namesWith(({ isLocal }) => isLocal === true)).toEqual(namesIn(released.local));
   });
@@ -80,14 +80,14 @@ describe("the table of gRPC methods", () => {
     expect(repeated).toEqual(namesIn(released.repeatedByMasters));
   });
 
-  it("lets the client retry the same methods as in release 0.5, except PlanAllocation", () => {
+  it("lets clients retry the same methods as release 0.5, except allocation planning", () => {
     const repeated = namesWith(({ retry }) => retry === "always" || retry === "by-client");
     expect([...repeated, "PlanAllocation"].sort()).toEqual(namesIn(released.repeatedByClient));
     expect(namesIn(released.changesOfClient).filter((name) => repeated.includes(name))).toEqual([]);
   });
 
   it.each(Object.entries(released.permissions))(
-    "keeps the audit rules of release 0.5 for methods that require the permission '%s'",
+    "keeps the audit logging of release 0.5 for methods that require the permission '%s'",
     (needed, list) => {
       for (const name of namesIn(list)) {
         const isRecorded = needed !== "read" && !/^(?:List|Get)/.test(name);

@@ -28,6 +28,6 @@ engineSuite("the manual's example engine", () => {
   return (load("./engine.mjs") as { readonly engine: Engine }).engine;
 });
 
-it("the example engine in the manual has fewer than 100 lines", () => {
+it("the example storage engine in the manual has fewer than 100 lines", () => {
   expect(examplePrograms().engine.split("\n").length).toBeLessThan(100);
 });

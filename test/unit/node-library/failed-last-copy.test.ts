@@ -9,16 +9,16 @@ type Event = "fails" | "is deleted" | "crashes" | "is erased";
 
 const cases: readonly (readonly [string, readonly Event[], boolean])[] = [
   ["not empty after the last copy of a shard fails on it", ["fails"], false],
-  ["not empty after its copy fails and the node crashes", ["fails", "crashes"], false],
-  ["not empty after its copy fails and the index is deleted", ["fails", "is deleted"], false],
+  ["not empty if it crashes after a shard's last copy fails on it", ["fails", "crashes"], false],
+  ["not empty while it stores a deleted index's failed shard", ["fails", "is deleted"], false],
   [
-    "not empty after a copy failure, an index deletion and a crash",
+    "not empty if it crashes with a deleted index's failed shard copy on disk",
     ["fails", "is deleted", "crashes"],
     false,
   ],
-  ["empty after its copy fails and its disk is erased", ["fails", "is erased"], true],
+  ["empty after its only shard copy fails and its disk is erased", ["fails", "is erased"], true],
   [
-    "empty after a copy failure, an index deletion and a disk wipe",
+    "empty after a disk wipe removes a deleted index's failed shard copy",
     ["fails", "is deleted", "is erased"],
     true,
   ],

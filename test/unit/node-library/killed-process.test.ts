@@ -55,7 +55,7 @@ async function work(files: NodeFiles, stores: MemoryStore[]): Promise<void> {
   if (copy.record.primaryTerm < 2) await copy.change({ primaryTerm: 2 });
 }
 
-it("the leader epoch and a shard copy survive a kill followed by a power failure", async () => {
+it("a data node keeps its metadata if it is killed, restarts and then loses power", async () => {
   let hasCrashed = true;
   let at = 1;
   for (; hasCrashed; at += 1) {

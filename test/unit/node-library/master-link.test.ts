@@ -9,7 +9,7 @@ import { ConnectionProblems } from "../../../src/node-library/network/connection
 import { GrpcMasterLink } from "../../../src/node-library/network/connections.js";
 import { GrpcHarness } from "../../support/api/grpc-harness.js";
 
-it("cancels a watch when it replaces a silent connection to the same master", async () => {
+it("a data node cancels its watch when it replaces a silent connection to a master", async () => {
   const master = new GrpcHarness();
   await master.start();
   const sockets: Socket[] = [];

@@ -28,7 +28,7 @@ function olderMaster(): MasterLink {
   };
 }
 
-it("a node tries the next master if one is too old to support storage engines", async () => {
+it("a data node tries the next master if one is too old to accept its registration", async () => {
   const clock = VirtualClock.repeatable(1_000_000);
   const links = [olderMaster(), olderMaster()];
   const masters = new Masters(links, clock);

@@ -21,7 +21,7 @@ async function startSnapshot(): Promise<{ shard: ScriptedShard; replica: Library
   return { shard, replica };
 }
 
-it("sends a returning copy only the writes that it has missed", async () => {
+it("a restarted replica receives only the writes that it has missed", async () => {
   const shard = await ScriptedShard.open(2);
   await shard.fill(0, 5000);
   const { replica } = shard;
@@ -33,7 +33,7 @@ it("sends a returning copy only the writes that it has missed", async () => {
   expect(await shard.contentOn(replica)).toEqual(await shard.contentOn(shard.primary));
 });
 
-it("throttles a snapshot transfer, and resumes the transfer after power failures", async () => {
+it("a throttled full copy of a shard resumes after power failures", async () => {
   const { shard, replica } = await startSnapshot();
   const { clock } = shard.cluster;
   await clock.advance(5000);
@@ -49,7 +49,7 @@ it("throttles a snapshot transfer, and resumes the transfer after power failures
   expect(await shard.contentOn(replica)).toHaveLength(1000);
 });
 
-it("accepts writes on a half-recovered copy that an operator forces to be primary", async () => {
+it("a half-recovered replica accepts writes after a forced promotion to primary", async () => {
   const { shard, replica } = await startSnapshot();
   const { primary, cluster } = shard;
   await cluster.clock.advance(3000);
@@ -67,7 +67,7 @@ it("accepts writes on a half-recovered copy that an operator forces to be primar
   expect(await shard.contentOn(primary)).toEqual(await shard.contentOn(replica));
 });
 
-it("replaces a primary whose disk has lost acknowledged writes", async () => {
+it("a primary shard is replaced if its disk has lost acknowledged writes", async () => {
   const shard = await ScriptedShard.open(2);
   const { primary, replica } = shard;
   await shard.fill(0, 1);
@@ -81,7 +81,7 @@ it("replaces a primary whose disk has lost acknowledged writes", async () => {
   for (const node of [primary, replica]) expect(await shard.contentOn(node)).toHaveLength(4);
 });
 
-it("serves the only copy again after its disk was full", async () => {
+it("a shard without replicas accepts writes once its full disk has free space", async () => {
   const shard = await ScriptedShard.open(1);
   const { primary } = shard;
   await shard.fill(0, 1);
@@ -93,7 +93,7 @@ it("serves the only copy again after its disk was full", async () => {
   expect(await shard.contentOn(primary)).toHaveLength(2);
 });
 
-it("trims the log and the markers of deleted documents after the minimum age", async () => {
+it("a shard trims its operation log and tombstones after their retention time", async () => {
   const shard = await ScriptedShard.open(2, { logBytesMax: 0 });
   await shard.fill(0, 50);
   await shard.write(Array.from({ length: 49 }, (_, at) => ({ action: "delete", id: `d${at}` })));
@@ -127,7 +127,7 @@ it.each([50, 200])(
   },
 );
 
-it("reports a copy as recovered only after that state is durable", async () => {
+it("a replica is reported as recovered only after that status is saved on disk", async () => {
   const shard = await ScriptedShard.open(2);
   const { replica } = shard;
   replica.crash("power");

@@ -56,7 +56,7 @@ describe("a call to another data node", () => {
     expect((await callPort(port)).reasons).toEqual([expect.stringMatching(/requires TLS/)]);
   });
 
-  it("reports that the address is an HTTP port", async () => {
+  it("reports the wrong kind of port if it reaches an HTTP server", async () => {
     const port = await portOf(createHttpServer());
     expect((await callPort(port)).reasons).toEqual([expect.stringMatching(/an HTTP port/)]);
   });

@@ -45,7 +45,7 @@ async function expectNoMove(): Promise<void> {
   expect(await acknowledges(homes, homes.kubernetes.plane(0), "meanwhile")).toBe(true);
 }
 
-it("a move to Raft starts only once the new Raft master is ready", async () => {
+it("the cluster state moves from Kubernetes to Raft only once a Raft master is ready", async () => {
   await expectNoMove();
   await startReady();
   await homes.pass(takeoverNoticeMs + 2000);
@@ -57,7 +57,7 @@ it("a move to Raft starts only once the new Raft master is ready", async () => {
   expect((await requestMove()).isDone).toBe(true);
 });
 
-it("a move to Raft does not start if the new master cannot reach the API server", async () => {
+it("the cluster state stays in Kubernetes if the new Raft master loses API access", async () => {
   await startReady();
   homes.interfere = () => "fail";
   await homes.pass(takeoverNoticeMs + 2000);
@@ -65,7 +65,7 @@ it("a move to Raft does not start if the new master cannot reach the API server"
   await expectNoMove();
 });
 
-it("a move to Raft does not start if the new master was ready but has stopped", async () => {
+it("the cluster state stays in Kubernetes if the new Raft master has stopped", async () => {
   await startReady();
   await homes.raft.stop(arriving);
   await homes.pass(500);

@@ -27,8 +27,8 @@ async function founded(featureVersion: number): Promise<number> {
   return leader;
 }
 
-describe("a move from Raft to Kubernetes", () => {
-  it("makes the Raft masters serve only local reads until the cluster moves back", async () => {
+describe("moving the cluster state from Raft to Kubernetes", () => {
+  it("makes the Raft masters reject writes and linearizable reads", async () => {
     const leader = await founded(featureVersionMax);
     const seen: (string | undefined)[] = [];
     members.plane(leader).onLeaderChange(({ isSelf, movedTo }) => {
@@ -60,7 +60,7 @@ describe("a move from Raft to Kubernetes", () => {
     expect(after.state.indices.sortedKeys()).toEqual(["late", "logs"]);
   });
 
-  it("is rejected at feature version 1, and writes nothing to the log", async () => {
+  it("is rejected if the cluster's feature version is too old", async () => {
     const leader = await founded(1);
     for (const at of [leader, ...members.others(leader)]) {
       const moved = propose(at, { kind: "cluster.move", to: "kubernetes" });

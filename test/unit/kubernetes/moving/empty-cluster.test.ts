@@ -11,11 +11,11 @@ const kinds = Object.entries(state).flatMap(([key, value]) =>
   value instanceof PersistentMap && !["moves", "absences"].includes(key) ? [key] : [],
 );
 
-it("isEmpty is true for a new cluster, and false for a cluster with a setting", () => {
+it("a new cluster counts as empty, and may be overwritten, until it has a setting", () => {
   expect([isEmpty(state), isEmpty({ ...state, settings: { a: "1" } })]).toEqual([true, false]);
   expect(kinds).toContain("tombstones");
 });
 
-it.each(kinds)("isEmpty is false if the cluster state has an entry in `%s`", (kind) => {
+it.each(kinds)("a cluster state does not count as empty if its `%s` map has an entry", (kind) => {
   expect(isEmpty({ ...state, [kind]: PersistentMap.from([["key", {}]]) })).toBe(false);
 });

@@ -91,11 +91,11 @@ async function moveBack(): Promise<void> {
   }
 }
 
-describe("an outage of the API server", () => {
+describe("moving the cluster state", () => {
   it.each([
     ["while the state is copied", false],
     ["after Raft has stopped accepting writes", true],
-  ])("does not abort a move to Kubernetes if the server goes down %s", async (_, isClosed) => {
+  ])("to Kubernetes survives an API server outage %s", async (_, isClosed) => {
     const isCopying = copyBegins();
     const moving = homes.moveToKubernetes();
     const isThere = (): boolean =>
@@ -113,7 +113,7 @@ describe("an outage of the API server", () => {
   it.each([
     ["3 s", 3000],
     ["12 s", 12_000],
-  ])("loses no write if the server is down for %s during a move to Raft", async (_, lostMs) => {
+  ])("to Raft loses no write if the API server is down for %s", async (_, lostMs) => {
     await homes.moveToKubernetes();
     await startNewcomer();
     const moving = moveBack();
@@ -129,14 +129,14 @@ describe("an outage of the API server", () => {
   });
 });
 
-describe("a Raft master that takes over a cluster from Kubernetes", () => {
+describe("a Raft master that imports the cluster state from Kubernetes", () => {
   it.each<[string, TakeoverStep]>([
-    ["before it saves its first snapshot", "the copy has no snapshot"],
-    ["before its write to the Kubernetes log", "the log is not taken over"],
-    ["before its write to the Kubernetes log returns", "nobody told it that it has the log"],
-    ["before it records the cluster on its disk", "the cluster is not recorded"],
+    ["before saving its first snapshot", "the copy has no snapshot"],
+    ["before claiming the state in Kubernetes", "the log is not taken over"],
+    ["before Kubernetes confirms its takeover", "nobody told it that it has the log"],
+    ["before recording the cluster on disk", "the cluster is not recorded"],
     ["before it becomes the leader", "it has not led"],
-  ])("completes the takeover on restart if it crashed %s", async (_, step) => {
+  ])("recovers from a crash %s", async (_, step) => {
     await homes.moveToKubernetes();
     const crash = new TakeoverCrash(step);
     await startNewcomer(crash);
@@ -147,7 +147,7 @@ describe("a Raft master that takes over a cluster from Kubernetes", () => {
   });
 });
 
-describe("a Raft master that copies the state from Kubernetes", () => {
+describe("a Raft master that copies the cluster state from Kubernetes", () => {
   interface Step {
     readonly data: Uint8Array;
     /** State after the entry. */
@@ -171,7 +171,7 @@ describe("a Raft master that copies the state from Kubernetes", () => {
     return (at) => assertDefined(steps[at], "the entry was recorded");
   }
 
-  it("completes the takeover even if the copying restarts at any point", async () => {
+  it("finishes even if the copying restarts at any point", async () => {
     await homes.moveToKubernetes();
     const step = await recordSteps();
     await homes.stopWriters(writers);
@@ -198,8 +198,8 @@ describe("a Raft master that copies the state from Kubernetes", () => {
   });
 });
 
-describe("a Raft leader that is deposed during a move", () => {
-  it("does not disturb the move, although it can still reach the API", async () => {
+describe("moving the cluster state from Raft to Kubernetes", () => {
+  it("succeeds even if a deposed Raft leader can reach the API server", async () => {
     const isCopying = copyBegins();
     const moving = homes.moveToKubernetes();
     await homes.until("it copies the state", isCopying);
@@ -211,12 +211,12 @@ describe("a Raft leader that is deposed during a move", () => {
   });
 });
 
-describe("cancelling a move between Raft and Kubernetes at the last moment", () => {
+describe("cancelling a move of the cluster state", () => {
   const orRefused = (call: Promise<unknown>): Promise<unknown> =>
     homes.raft.settle(call).catch((thrown: unknown) => MasterError.from(thrown).code);
 
   it.each([0, 10])(
-    "leaves exactly one leader (%i ms after Raft has stopped accepting writes)",
+    "to Kubernetes, %i ms after Raft stops accepting writes, leaves one leader",
     async (delayMs) => {
       const moving = orRefused(homes.moveToKubernetes());
       await homes.until("the masters are closed", () =>
@@ -232,7 +232,7 @@ describe("cancelling a move between Raft and Kubernetes at the last moment", () 
   );
 
   it.each([0, 10])(
-    "leaves exactly one leader (%i ms after the request to move to Raft)",
+    "to Raft, %i ms after the move starts, leaves exactly one leader",
     async (delayMs) => {
       await homes.moveToKubernetes();
       await startNewcomer();

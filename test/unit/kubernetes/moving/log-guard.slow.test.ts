@@ -109,7 +109,7 @@ function lease(): ReturnType<TwoBackends["server"]["respond"]> {
 }
 
 describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (downMs) => {
-  it("does not undo the confirmed cancellation of a move to Kubernetes", async () => {
+  it("does not reactivate a cancelled move of the cluster state to Kubernetes", async () => {
     const { kubernetes, raft } = homes;
     await restore(await cancelMove(), downMs);
     kubernetes.heal();
@@ -118,7 +118,7 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
     expect(kubernetes.member(0).waitsBecause).toContain("the cluster runs on Raft masters");
   });
 
-  it("does not undo a move to Raft", async () => {
+  it("does not undo a move of the cluster state from Kubernetes to Raft", async () => {
     const { kubernetes, raft } = homes;
     await restore(await moveToRaft(), downMs);
     await kubernetes.restart(0);
@@ -127,12 +127,12 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
   });
 });
 
-describe("a finished move to Raft", () => {
+describe("a cluster state that has moved to Raft", () => {
   const requestMove = (): Promise<string> =>
     outcomeOf(assertDefined(homes.moves[4], "the master runs").move("kubernetes"));
 
   it.each([
-    ["`cluster revive`", () => revive(4)],
+    ["a forced quorum recovery", () => revive(4)],
     ["a request to move back to Kubernetes", requestMove],
     [
       "a rejected move back to Kubernetes",
@@ -144,7 +144,7 @@ describe("a finished move to Raft", () => {
         expect(await requestMove()).toContain("discard the log");
       },
     ],
-  ])("survives an etcd restore, even after %s", async (_, disturb) => {
+  ])("stays there despite an etcd restore after %s", async (_, disturb) => {
     const { kubernetes, raft } = homes;
     const backup = await moveToRaft();
     await disturb();
@@ -157,7 +157,7 @@ describe("a finished move to Raft", () => {
   });
 });
 
-describe("Raft masters whose move to Kubernetes was erased by an etcd restore", () => {
+describe("if an etcd restore erases a move of the cluster state to Kubernetes", () => {
   beforeEach(async () => {
     const { kubernetes, raft } = homes;
     const backup = await moveToRaft();
@@ -177,7 +177,7 @@ describe("Raft masters whose move to Kubernetes was erased by an etcd restore", 
     await homes.pass(35_000);
   });
 
-  it("finish cancelling the move if a restart interrupts the cancellation", async () => {
+  it("cancelling the move succeeds despite a master restart", async () => {
     const { kubernetes, raft } = homes;
     let failuresCount = 0;
     homes.interfere = (method, path) => {
@@ -200,7 +200,7 @@ describe("Raft masters whose move to Kubernetes was erased by an etcd restore", 
     expect(await acknowledges(homes, kubernetes.plane(0), "fork")).toBe(false);
   });
 
-  it("accept writes again only after a cancellation with --accept-data-loss", async () => {
+  it("cancelling the move requires --accept-data-loss", async () => {
     const { kubernetes, raft } = homes;
     expect(await cancel(false)).toContain("objects of the log on the Kubernetes API were deleted");
     expect(await cancel(true)).toBe("done");
@@ -209,8 +209,8 @@ describe("Raft masters whose move to Kubernetes was erased by an etcd restore", 
   });
 });
 
-describe("a move directly after a restore of etcd", () => {
-  it("copies no state until other masters have had time to report their log position", async () => {
+describe("moving the cluster state to Kubernetes right after an etcd restore", () => {
+  it("first waits for masters to report lost writes", async () => {
     const { server, kubernetes } = homes;
     for (const at of kubernetes.indexes) await kubernetes.stop(at);
     await restore({ ...server.backup(), objects: new Map() }, 10_000);
@@ -221,8 +221,8 @@ describe("a move directly after a restore of etcd", () => {
   });
 });
 
-describe("a fallback to the old Raft masters after a move to Kubernetes", () => {
-  it("needs `cluster revive` if a cluster with data nodes lost its Kubernetes log", async () => {
+describe("a fallback from Kubernetes storage to the old Raft masters", () => {
+  it("requires the command `cluster revive` if the cluster has data nodes", async () => {
     const { kubernetes, raft, server } = homes;
     await homes.commit(await homes.raftPlane(), nodeRegister("n1"));
     await homes.moveToKubernetes();
@@ -237,7 +237,7 @@ describe("a fallback to the old Raft masters after a move to Kubernetes", () => 
     expect(raft.plane(0).leader().epoch).toBeGreaterThan(lostEpoch);
   });
 
-  it("is rejected without suggesting `cluster revive` if the Kubernetes log exists", async () => {
+  it("is rejected while Kubernetes holds the cluster state", async () => {
     await homes.commit(await homes.raftPlane(), nodeRegister("n1"));
     await homes.moveToKubernetes();
     const message = await cancel(true);
@@ -245,7 +245,7 @@ describe("a fallback to the old Raft masters after a move to Kubernetes", () => 
     expect(message).not.toContain("revive");
   });
 
-  it("is not triggered by `cluster revive` if the Kubernetes log is intact", async () => {
+  it("cannot be forced with `cluster revive` while that storage is intact", async () => {
     await homes.moveToKubernetes();
     await stopRaft([1, 2]);
     await revive(0);
@@ -255,7 +255,7 @@ describe("a fallback to the old Raft masters after a move to Kubernetes", () => 
   });
 });
 
-describe("a forced fallback to Raft after the loss of the Kubernetes log", () => {
+describe("a fallback to Raft after Kubernetes lost the cluster state", () => {
   /** Returns a backup of that log, and its last version. */
   async function loseRewrittenLog(): Promise<{ backup: Backup; version: number }> {
     const { kubernetes, server } = homes;
@@ -280,7 +280,7 @@ describe("a forced fallback to Raft after the loss of the Kubernetes log", () =>
     expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
   });
 
-  it("sends a full snapshot to a watcher that resumes from a lost state version", async () => {
+  it("sends a snapshot to watchers that saw lost writes", async () => {
     const { version } = await loseRewrittenLog();
     const sink = {
       onDelta: vi.fn<() => void>(),
@@ -295,7 +295,7 @@ describe("a forced fallback to Raft after the loss of the Kubernetes log", () =>
   });
 });
 
-describe.each(["restored", "deleted"])("old Raft masters with a %s Kubernetes log", (fault) => {
+describe.each(["restored", "deleted"])("after Kubernetes storage is %s, old masters", (fault) => {
   /** The first Raft masters miss the end of their move, and the move to master 4. */
   beforeEach(async () => {
     const { kubernetes, server } = homes;
@@ -317,7 +317,7 @@ describe.each(["restored", "deleted"])("old Raft masters with a %s Kubernetes lo
     ["without", false],
     ["with", true],
   ])(
-    "cannot take the cluster back from newer Raft masters (%s --accept-data-loss)",
+    "cannot displace the current Raft masters %s --accept-data-loss",
     async (_, loses) => {
       expect(await cancel(loses)).toContain("first remove their mark");
       await homes.pass(30_000);
@@ -326,7 +326,7 @@ describe.each(["restored", "deleted"])("old Raft masters with a %s Kubernetes lo
     },
   );
 
-  it("can take the cluster back once the Lease annotation `on-raft` is removed", async () => {
+  it("can take over once their successors' Lease annotation is removed", async () => {
     await stopRaft([4]);
     const patch = { metadata: { annotations: { "quidditch.io/on-raft": null } } };
     homes.server.respond("PATCH", leaseName(), JSON.stringify(patch));
@@ -335,8 +335,8 @@ describe.each(["restored", "deleted"])("old Raft masters with a %s Kubernetes lo
   });
 });
 
-describe("an obsolete Kubernetes log of a cluster that runs on Raft", () => {
-  it("rejects writes after the Lease is deleted, even if no move was recorded", async () => {
+describe("a Raft cluster's obsolete state in Kubernetes", () => {
+  it("rejects writes even if the Lease that marks it obsolete is deleted", async () => {
     const { kubernetes, raft, server } = homes;
     const identity = { clusterUuid: "moving", clusterName: "c", featureVersion: featureVersionMax };
     await homes.commit(kubernetes.plane(await kubernetes.leader()), {
@@ -365,7 +365,7 @@ describe("an obsolete Kubernetes log of a cluster that runs on Raft", () => {
     expect(await acknowledges(homes, kubernetes.plane(0), "after")).toBe(false);
   });
 
-  it("becomes writable only through a log rewrite with --accept-data-loss", async () => {
+  it("becomes writable only through `cluster rewrite --accept-data-loss`", async () => {
     const { kubernetes } = homes;
     await restore(await moveToRaft(), 10_000);
     await kubernetes.restart(0);
@@ -377,8 +377,8 @@ describe("an obsolete Kubernetes log of a cluster that runs on Raft", () => {
   });
 });
 
-describe("the Lease annotation that marks a cluster as running on Raft", () => {
-  it("keeps the state version increasing but bounded over repeated recoveries", async () => {
+describe("the Lease annotation that Raft masters set", () => {
+  it("keeps the cluster state version bounded over repeated disaster recoveries", async () => {
     const { kubernetes, raft, server } = homes;
     await stopRaft([1, 2]);
     await revive(0);
@@ -398,7 +398,7 @@ describe("the Lease annotation that marks a cluster as running on Raft", () => {
   });
 
   it.each([401, 403, 429, 503])(
-    "prevents split brain after an etcd restore, even if requests first get HTTP %i",
+    "prevents split brain after an etcd restore, despite brief HTTP %i errors",
     async (status) => {
       let untilMs = 0;
       const openLog = homes.openLog.bind(homes);
@@ -427,7 +427,7 @@ describe("the Lease annotation that marks a cluster as running on Raft", () => {
     expect(JSON.stringify(before)).toMatch(/[",]\d+ own,7 other"/);
   });
 
-  it("blocks a move by older Raft masters if newer Raft masters have set it", async () => {
+  it("keeps outdated Raft masters from moving their state to Kubernetes", async () => {
     await homes.kubernetes.leader();
     await homes.raft.settle(homes.openLog(3).keepMark({ clusterUuid: "moving", version: 500 }));
     const move = await leaderMoveCommands(homes);
@@ -437,7 +437,7 @@ describe("the Lease annotation that marks a cluster as running on Raft", () => {
     expect(await acknowledges(homes, homes.raft.plane(0), "open")).toBe(true);
   });
 
-  it("does not block a new move after a cancelled move", async () => {
+  it("does not block retrying a cancelled move of the cluster state to Kubernetes", async () => {
     await cancelMove();
     homes.kubernetes.heal();
     await homes.pass(6000);

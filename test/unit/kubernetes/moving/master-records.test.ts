@@ -15,9 +15,9 @@ afterEach(async () => {
   await homes.close();
 });
 
-describe("a master that was killed", () => {
+describe("a killed master", () => {
   it.each([0, 3_600_000])(
-    "is reported as not running (cluster clock %i ms ahead of the API server's clock)",
+    "is reported as not running if its clock was %i ms ahead of the API server's",
     async (aheadMs) => {
       const { kubernetes, raft } = homes;
       const plane = kubernetes.member(0).controlPlane;

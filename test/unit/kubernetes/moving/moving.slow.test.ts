@@ -31,8 +31,8 @@ async function kubernetesPlane(): Promise<PlaneWithTimeouts> {
   return homes.kubernetes.plane(await homes.kubernetes.leader());
 }
 
-describe("a cluster on Raft masters", () => {
-  it("moves to the Kubernetes API with its whole state, and accepts writes there", async () => {
+describe("moving the cluster state from Raft to Kubernetes", () => {
+  it("preserves the whole state", async () => {
     const plane = await homes.raftPlane();
     for (let n = 0; n < 5; n += 1) await homes.commit(plane, indexCreate(`before-${String(n)}`));
     await homes.commit(plane, { kind: "cluster.backedUp", version: 1 });
@@ -51,7 +51,7 @@ describe("a cluster on Raft masters", () => {
     expect(plane.leader().movedTo).toBe("kubernetes");
   });
 
-  it("loses no acknowledged write when it moves to Kubernetes and back", async () => {
+  it("loses no acknowledged write, even if the state then moves back", async () => {
     const writers = homes.startWriters(2);
     await homes.pass(500);
     await homes.moveToKubernetes();
@@ -78,7 +78,7 @@ describe("a cluster on Raft masters", () => {
     await expect(homes.raft.settle(read)).rejects.toMatchObject({ code: "wrong_state" });
   });
 
-  it("leaves the Lease without a holder after a move to Kubernetes and back", async () => {
+  it("leaves the Lease without a holder once the state has moved back", async () => {
     const { kubernetes, raft, server } = homes;
     await homes.moveToKubernetes();
     await homes.startTakeover(5, () => undefined);
@@ -94,7 +94,7 @@ describe("a cluster on Raft masters", () => {
     expect(lease.body.spec).toMatchObject({ holderIdentity: "" });
   });
 
-  it("moves with less than 3 s of downtime, even if the Lease holder has stopped", async () => {
+  it("causes under 3 s of downtime, even if the Lease holder has stopped", async () => {
     const { kubernetes, raft } = homes;
     const killed = await kubernetes.leader();
     await kubernetes.stop(killed);
@@ -106,14 +106,14 @@ describe("a cluster on Raft masters", () => {
     expect(homes.clock.monotonicMs() - closedMs).toBeLessThan(3000);
   });
 
-  it("refuses to move if another cluster has data on the Kubernetes API", async () => {
+  it("is rejected if another cluster has data there", async () => {
     await homes.commit(await kubernetesPlane(), nodeRegister("n1"));
     await expect(homes.moveToKubernetes()).rejects.toMatchObject({ code: "wrong_state" });
     await homes.commit(await homes.raftPlane(), indexCreate("logs"));
     await homes.commit(await kubernetesPlane(), indexCreate("logs"));
   });
 
-  it("does not overwrite another cluster's data on Kubernetes when cancelling a move", async () => {
+  it("does not overwrite another cluster's data, even when cancelled", async () => {
     await homes.commit(await kubernetesPlane(), nodeRegister("n1"));
     await homes.commit(await homes.raftPlane(), { kind: "cluster.move", to: "kubernetes" });
     const move = assertDefined(homes.moves[homes.raftLeader()], "somebody leads the masters");
@@ -125,7 +125,7 @@ describe("a cluster on Raft masters", () => {
 
   // 520 writes go once around the ring.
   it.each([1, 520])(
-    "aborts a move if the Kubernetes log is written concurrently (concurrent writes: %i)",
+    "aborts if another master writes there meanwhile (writes: %i)",
     async (count) => {
       const [log, there] = [homes.openLog(0), await kubernetesPlane()];
       await homes.pass(500);
@@ -140,14 +140,14 @@ describe("a cluster on Raft masters", () => {
 
 /** The moment at which the leader's process ends: before the nth write to the API that fits. */
 const crashes: readonly (readonly [string, number, "open" | "closed"])[] = [
-  ["before it starts the Kubernetes log", 1, "open"],
+  ["before its first API write", 1, "open"],
   ["before it writes a snapshot chunk", 2, "open"],
   ["before it publishes the snapshot", 3, "open"],
   ["while it copies log entries", 6, "open"],
   ["before it copies the final log entries", 1, "closed"],
 ];
 
-describe("a move to Kubernetes", () => {
+describe("moving the cluster state to Kubernetes", () => {
   it.each(crashes)("completes if the Raft leader crashes %s", async (_, nth, side) => {
     const writers = homes.startWriters(1);
     let count = 0;
@@ -171,14 +171,14 @@ describe("a move to Kubernetes", () => {
   });
 });
 
-describe("the cancellation of a move", () => {
+describe("a move of the cluster state", () => {
   const takeBack = async (): Promise<unknown> => {
     await homes.until("the masters have a leader", () => homes.raftLeader() >= 0);
     const move = assertDefined(homes.moves[homes.raftLeader()], "each master has its part");
     return homes.raft.settle(move.cancel({ deadlineMs: undefined }));
   };
 
-  it("makes the Raft masters writable again, and no Kubernetes-mode master leads", async () => {
+  it("from Raft to Kubernetes leaves Raft writable if it is cancelled", async () => {
     const writers = homes.startWriters(1);
     // The caller that requested the move keeps polling and gets the result.
     const moving = homes.moveToKubernetes().then(
@@ -209,13 +209,13 @@ describe("the cancellation of a move", () => {
     expect(await homes.raft.settle(moving)).toBe("wrong_state");
   });
 
-  it("is rejected once a Kubernetes-mode master is the leader", async () => {
+  it("to Kubernetes cannot be cancelled once a master leads the cluster there", async () => {
     await homes.moveToKubernetes();
     await expect(takeBack()).rejects.toMatchObject({ code: "wrong_state" });
     await homes.commit(await kubernetesPlane(), indexCreate("after"));
   });
 
-  it("happens automatically if no Raft master takes over the cluster", async () => {
+  it("from Kubernetes to Raft is cancelled if no Raft master takes over", async () => {
     await homes.moveToKubernetes();
     const { move } = homes.kubernetes.member(await homes.kubernetes.leader());
     const ask = (): Promise<unknown> =>

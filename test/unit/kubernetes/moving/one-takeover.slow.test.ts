@@ -57,10 +57,10 @@ async function failedStart(at: number): Promise<string> {
   return outcome;
 }
 
-describe("a second Raft master that starts with --from-kubernetes", () => {
+describe("a second Raft master that tries to import the state from Kubernetes", () => {
   // The log is read in batches of growing size, which must also end between the two entries.
   it.each([0, 1, 2, 3, 4])(
-    "exits and suggests --join (writes before the first master's takeover: %i)",
+    "exits with the advice to use --join (indices: %i)",
     async (count) => {
       for (let n = 0; n < count; n += 1)
         await homes.commit(homes.kubernetes.plane(0), indexCreate(`i-${String(n)}`));
@@ -71,7 +71,7 @@ describe("a second Raft master that starts with --from-kubernetes", () => {
     },
   );
 
-  it("exits and moves its data aside if another master wins the takeover", async () => {
+  it("moves its data aside if it loses the race", async () => {
     await startWaiting(first);
     await startWaiting(second);
     await requestMove();
@@ -84,7 +84,7 @@ describe("a second Raft master that starts with --from-kubernetes", () => {
   });
 });
 
-describe("a master that restarts with --from-kubernetes after its takeover", () => {
+describe("a Raft master that restarts after importing the state from Kubernetes", () => {
   it("rejoins its cluster if its data is damaged", async () => {
     await moveTo(first);
     const admin = homes.raft.admin(first);
@@ -113,7 +113,7 @@ describe("a master that restarts with --from-kubernetes after its takeover", () 
     );
   });
 
-  it("exits and keeps its log if its cluster formation file is missing", async () => {
+  it("exits with its log intact if its bootstrap record is missing", async () => {
     await moveTo(first);
     await homes.raft.stop(first);
     const { formation, wal } = homes.raft.paths(first);
@@ -123,7 +123,7 @@ describe("a master that restarts with --from-kubernetes after its takeover", () 
     expect(readdirSync(wal)).toEqual(segments);
   });
 
-  it("moves its Raft log aside if release 0.5 left the takeover unfinished", async () => {
+  it("moves its log aside if release 0.5 left the import unfinished", async () => {
     await moveTo(first);
     await homes.raft.stop(first);
     const { directory, formation, setAside } = homes.raft.paths(first);
@@ -135,7 +135,7 @@ describe("a master that restarts with --from-kubernetes after its takeover", () 
     ]);
   });
 
-  it("exits if its disk was restored to a state from before the takeover", async () => {
+  it("exits if its disk was restored from before the import", async () => {
     await startWaiting(first);
     const { directory } = homes.raft.paths(first);
     cpSync(directory, `${directory}-copy`, { recursive: true });
@@ -149,7 +149,7 @@ describe("a master that restarts with --from-kubernetes after its takeover", () 
   });
 });
 
-describe("a move to Raft while no Raft master runs", () => {
+describe("moving the cluster state from Kubernetes to absent Raft masters", () => {
   it("can be cancelled through a master that has just started", async () => {
     const { kubernetes } = homes;
     await homes.commit(kubernetes.plane(0), { kind: "cluster.move", to: "raft" });
@@ -160,7 +160,7 @@ describe("a move to Raft while no Raft master runs", () => {
     await homes.commit(kubernetes.plane(1), indexCreate("after"));
   });
 
-  it("cannot be cancelled if the log was deleted, and suggests `cluster rewrite`", async () => {
+  it("cannot be cancelled if the log in Kubernetes was deleted", async () => {
     await requestMove();
     deleteObjects(homes.server, "quidditchlogs");
     await homes.pass(12_000);
@@ -173,7 +173,7 @@ describe("a move to Raft while no Raft master runs", () => {
     expect(homes.kubernetes.events.map(({ event }) => event)).not.toContain("move-waits");
   });
 
-  it("times out even if all Kubernetes-mode masters restart", async () => {
+  it("times out even if all current masters restart", async () => {
     const { kubernetes } = homes;
     await requestMove();
     for (const at of kubernetes.indexes) kubernetes.kill(at);

@@ -43,8 +43,8 @@ async function startPods(): Promise<void> {
   for (const at of homes.kubernetes.indexes) await homes.kubernetes.restart(at);
 }
 
-describe("cancelling a move after Raft has stopped accepting writes", () => {
-  it("succeeds for two concurrent calls, and leaves only Raft writable", async () => {
+describe("cancelling a nearly finished move from Raft to Kubernetes storage", () => {
+  it("twice concurrently leaves only Raft writable", async () => {
     homes = await TwoBackends.start();
     await moveWithoutKubernetesLeader(homes);
     homes.interfere = (method, path) =>
@@ -58,11 +58,11 @@ describe("cancelling a move after Raft has stopped accepting writes", () => {
   });
 
   it.each([
-    ["before the cancellation starts", 0],
-    ["at the cancellation's first API write", 1],
-    ["at the cancellation's second API write", 2],
-    ["at the cancellation's third API write", 3],
-  ])("leaves exactly one backend writable if the Raft followers pause %s", async (_, nth) => {
+    ["beforehand", 0],
+    ["at the first API write", 1],
+    ["at the second API write", 2],
+    ["at the third API write", 3],
+  ])("leaves exactly one writable if followers pause %s", async (_, nth) => {
     homes = await TwoBackends.start();
     await moveWithoutKubernetesLeader(homes);
     const followers = homes.raft.others(homes.raftLeader());
@@ -83,7 +83,7 @@ describe("cancelling a move after Raft has stopped accepting writes", () => {
     expect(await writableBackends(homes)).toEqual(nth === 0 ? [expect.any(String)] : ["raft"]);
   });
 
-  it("is completed by the next leader", async () => {
+  it("is completed by the next leader after a leader change", async () => {
     homes = await TwoBackends.start();
     await moveWithoutKubernetesLeader(homes);
     homes.interfere = () => "fail";
@@ -100,8 +100,8 @@ describe("cancelling a move after Raft has stopped accepting writes", () => {
   });
 });
 
-describe("cancelling a move while Raft still accepts writes", () => {
-  it("leaves only Raft writable, even if a command of that move arrives late", async () => {
+describe("a cancelled move of the cluster state to Kubernetes", () => {
+  it("is not resumed by one of its commands that arrives late", async () => {
     homes = await TwoBackends.start();
     await stopPods();
     const move = await leaderMoveCommands(homes);
@@ -122,7 +122,7 @@ describe("cancelling a move while Raft still accepts writes", () => {
   });
 });
 
-describe("a move to Kubernetes", () => {
+describe("moving the cluster state to Kubernetes", () => {
   it("continues after a leader change and a restart of all masters", async () => {
     homes = await TwoBackends.start();
     await stopPods();
@@ -179,7 +179,7 @@ describe("a move to Kubernetes", () => {
   });
 
   it.each([1, 2])(
-    "fails instead of hanging if a copied log entry is deleted (entry %i after the snapshot)",
+    "fails instead of hanging if copied log entry %i is deleted there",
     async (nth) => {
       homes = await TwoBackends.start();
       await stopPods();
@@ -198,7 +198,7 @@ describe("a move to Kubernetes", () => {
     },
   );
 
-  it("succeeds even if the Lease still records a high position of a deleted log", async () => {
+  it("succeeds even if the Lease records the last index of an earlier, deleted log", async () => {
     homes = await TwoBackends.start();
     const plane = homes.kubernetes.plane(await homes.kubernetes.leader());
     // The copy of a move into an empty log would start at 513.
@@ -238,12 +238,12 @@ describe("a move to Kubernetes", () => {
   });
 });
 
-describe("a move to a Kubernetes log that holds another cluster's data", () => {
+describe("moving the cluster state to occupied Kubernetes storage", () => {
   it.each([
     ["with", true],
     ["without", false],
   ])(
-    "reports the conflict, and succeeds once that data is deleted (request %s a move ID)",
+    "fails until the other cluster's data is deleted (polled %s the operation's ID)",
     async (_, hasId) => {
       homes = await TwoBackends.start();
       await homes.commit(
@@ -265,8 +265,8 @@ describe("a move to a Kubernetes log that holds another cluster's data", () => {
   );
 });
 
-describe("the old Raft masters, if the Kubernetes log is deleted after a move", () => {
-  it("do not copy their outdated state to Kubernetes a second time", async () => {
+describe("if the cluster state is deleted after moving to Kubernetes", () => {
+  it("the old Raft masters do not upload their outdated copy", async () => {
     homes = await TwoBackends.start();
     await homes.moveToKubernetes();
     await stopPods();
@@ -276,7 +276,7 @@ describe("the old Raft masters, if the Kubernetes log is deleted after a move", 
     expect((await homes.raft.settle(homes.openLog(0).read())).survey.slots.size).toBe(0);
   });
 
-  it("accept writes again only after `cluster move --cancel --accept-data-loss`", async () => {
+  it("falling back to the old Raft masters requires --accept-data-loss", async () => {
     homes = await TwoBackends.start();
     await homes.moveToKubernetes();
     const move = await leaderMoveCommands(homes);
@@ -291,7 +291,7 @@ describe("the old Raft masters, if the Kubernetes log is deleted after a move", 
     expect(await writableBackends(homes)).toEqual(["raft"]);
   });
 
-  it("need --accept-data-loss to cancel the move if its outcome is unknown", async () => {
+  it("cancelling the unconfirmed move requires --accept-data-loss", async () => {
     homes = await TwoBackends.start();
     await moveWithoutKubernetesLeader(homes);
     deleteObjects(homes.server, "quidditchlogs", "quidditchsnapshots");
@@ -305,7 +305,7 @@ describe("the old Raft masters, if the Kubernetes log is deleted after a move", 
   });
 });
 
-describe("a cluster with feature version 10", () => {
+describe("a cluster whose upgrade from release 0.5 is unfinished", () => {
   /** Copies the state and closes Raft, as release 0.5 does. The closing entry is not copied. */
   async function beginOldMove(): Promise<void> {
     homes = await TwoBackends.start(10);
@@ -316,21 +316,21 @@ describe("a cluster with feature version 10", () => {
     await homes.commit(await homes.raftPlane(), { kind: "cluster.move", to: "kubernetes" });
   }
 
-  it("rejects a new move, and suggests `upgrade finish`", async () => {
+  it("refuses to start moving its state to Kubernetes", async () => {
     homes = await TwoBackends.start(10);
     await expect(homes.moveToKubernetes()).rejects.toThrow(
       /needs feature version 11.*upgrade finish/,
     );
   });
 
-  it("finishes a move that release 0.5 began", async () => {
+  it("completes a move to Kubernetes storage that release 0.5 began", async () => {
     await beginOldMove();
     await startPods();
     await homes.moveToKubernetes();
     expect(await writableBackends(homes)).toEqual(["kubernetes"]);
   });
 
-  it("cancels a move that release 0.5 began, even if the leader changes meanwhile", async () => {
+  it("can cancel a running move to Kubernetes storage despite a leader change", async () => {
     await beginOldMove();
     await homes.pass(1500);
     const leader = homes.raftLeader();

@@ -63,7 +63,7 @@ function indicesInKubernetes(): readonly string[] {
 }
 
 describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (downMs) => {
-  it("does not revive a move to Raft that was cancelled after the backup", async () => {
+  it("does not reactivate a cancelled move of the cluster state to Raft", async () => {
     const { server, raft } = homes;
     await foundOnKubernetes();
     await restoreCancelledMove();
@@ -75,7 +75,7 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
     expect(indicesInKubernetes()).toEqual(["precious"]);
   });
 
-  it("does not allow a finished move to Kubernetes to be cancelled", async () => {
+  it("does not make a finished move to Kubernetes storage cancellable", async () => {
     const { server, kubernetes, raft } = homes;
     await moveWithoutKubernetesLeader(homes);
     const backup = server.backup();
@@ -94,8 +94,8 @@ describe.each([10_000, 10_300, 10_600])("a restore of etcd that takes %i ms", (d
   });
 });
 
-describe("a new Raft master that was paused during an etcd restore", () => {
-  it("does not take over the cluster on the basis of a stale API response", async () => {
+describe("a Raft master that was paused during an etcd restore", () => {
+  it("does not import a stale cluster state from Kubernetes", async () => {
     const { server, kubernetes, raft } = homes;
     await foundOnKubernetes();
     let isPaused = false;
@@ -128,8 +128,8 @@ describe("a new Raft master that was paused during an etcd restore", () => {
   });
 });
 
-describe("cancelling a move to Kubernetes", () => {
-  it("fails if etcd is restored midway and a Kubernetes-mode master becomes leader", async () => {
+describe("cancelling a move from Raft to Kubernetes storage", () => {
+  it("fails if an etcd restore lets a master become leader on Kubernetes", async () => {
     const { server, raft } = homes;
     await moveWithoutKubernetesLeader(homes);
     await homes.pass(4000);
@@ -148,9 +148,9 @@ describe("cancelling a move to Kubernetes", () => {
   });
 
   it.each([
-    ["write the first snapshot chunk", "POST"],
-    ["publish the snapshot", "PUT"],
-  ])("loses no write if etcd is restored during the request to %s", async (_, method) => {
+    ["writing a snapshot chunk", "POST"],
+    ["publishing the snapshot", "PUT"],
+  ])("loses no write if etcd is restored while %s", async (_, method) => {
     const { server, kubernetes, raft } = homes;
     let resume: (() => void) | undefined;
     let isArmed = false;
@@ -191,7 +191,7 @@ describe("cancelling a move to Kubernetes", () => {
     expect(await acknowledges(homes, raft.plane(0), "fork")).toBe(false);
   });
 
-  it("does not mistake a slow list request for an outage, and succeeds", async () => {
+  it("does not mistake a slow list request for an API server outage", async () => {
     await moveWithoutKubernetesLeader(homes);
     homes.interfere = (_, path) =>
       path.includes("continue=") ? pause(homes.clock, outageMs + 500) : undefined;

@@ -32,7 +32,7 @@ function retirements(): Record<Backend, (Backend | undefined)[]> {
   };
 }
 
-it("after a move, the old masters retire only once the new masters have a leader", async () => {
+it("old masters retire only once the cluster state's new backend has a leader", async () => {
   const { raft, kubernetes } = homes;
   const seen = new Set<Backend | undefined>();
   const subscription = kubernetes.plane(0).onLeaderChange(() => {

@@ -55,7 +55,7 @@ class WatchClient {
 }
 
 describe("a watch of the cluster state", () => {
-  it("does not miss the first change after a move to Kubernetes", async () => {
+  it("misses no change when the state moves from Raft to Kubernetes", async () => {
     const { raft, kubernetes } = homes;
     const client = new WatchClient(raft.plane(0));
     await homes.moveToKubernetes();
@@ -66,7 +66,7 @@ describe("a watch of the cluster state", () => {
     expect(client.indices).toContain("first");
   });
 
-  it("does not miss the first change after a move to Raft", async () => {
+  it("misses no change when the state moves from Kubernetes to Raft", async () => {
     const { raft, kubernetes } = homes;
     const identity = { clusterUuid: "own", clusterName: "c", featureVersion: featureVersionMax };
     await homes.commit(kubernetes.plane(await kubernetes.leader()), {
@@ -83,7 +83,7 @@ describe("a watch of the cluster state", () => {
     expect(client.indices).toContain("first");
   });
 
-  it("is rejected if it starts on the source masters after the move", async () => {
+  it("is rejected by the Raft masters after the state has moved to Kubernetes", async () => {
     await homes.moveToKubernetes();
     await homes.pass(2000);
     const plane = homes.raft.plane(0);
@@ -95,7 +95,7 @@ describe("a watch of the cluster state", () => {
     expect(calls).toEqual(["rejected"]);
   });
 
-  it("gets every version if the move is cancelled", async () => {
+  it("gets every version if moving the state to Kubernetes is cancelled", async () => {
     const { raft } = homes;
     const client = new WatchClient(raft.plane(0));
     await moveWithoutKubernetesLeader(homes);

@@ -70,7 +70,7 @@ it.each([
   ["True", "the leader stops and another master takes over", ["me", "", "m2"], 0],
   ["True", "a partitioned former leader stops", ["me", ""], -1],
   ["True", "a follower stops", ["m1", ""], 0],
-])("the Ready condition is %s after %s", async (expected, _when, leaderIds, laterEpochsCount) => {
+])("the cluster has Ready=%s after %s", async (expected, _when, leaderIds, laterEpochsCount) => {
   await kubectl.changeLeader();
   await kubectl.pass(3_000);
   const { epoch } = kubectl.leader.plane.leader();
@@ -112,7 +112,7 @@ it.each([
   ["raft", "controlPlane.mode=k8s"],
   ["kubernetes", "controlPlane.mode=raft"],
 ] as const)(
-  "a new master in %s mode refuses to replace an existing cluster, and suggests %s",
+  "a new master with %s storage suggests %s instead of replacing an existing cluster",
   async (mode, way) => {
     const founder: Founder = {
       mode,
@@ -162,7 +162,7 @@ it.each([
   ["starts", "its own cluster", "quidditch-0001", false],
   ["refuses to start", "another cluster", "quidditch-test-0001", true],
 ])(
-  "a master of an existing cluster %s if the only log in the namespace belongs to %s",
+  "a master of an existing cluster %s if the namespace's only QuidditchLog belongs to %s",
   async (_verb, _owner, name, isStopped) => {
     const cluster = { metadata: { name: "quidditch" }, status: { clusterUuid: "earlier" } };
     const call = (_: string, path: string): Promise<KubeResponse> => {

@@ -62,7 +62,7 @@ it("masters remove their own finalizer, and no other, in a terminating namespace
 
 it.each([
   ["the leader removes", "m1", []],
-  ["a master without a leader removes", "", []],
+  ["a master that knows no leader removes", "", []],
   ["a follower does not remove", "m2", names],
 ])("%s the finalizers when the namespace is being deleted", async (_who, leaderId, left) => {
   masterWith(leaderId);
@@ -93,14 +93,14 @@ it.each([
     'User "terminated" cannot create resource "quidditchclusters" in the namespace "search"',
   ],
   [
-    "reports only a terminating CRD",
+    "finds only that the CRD is terminating",
     403,
     "create not allowed while custom resource definition is terminating",
   ],
   ["gets HTTP 404", 404, "404 page not found"],
-  ["reports only a terminating server", 503, "the server is terminating"],
+  ["finds only that the API server is terminating", 503, "the server is terminating"],
 ])(
-  "a master keeps finalizers if its probe for a namespace deletion %s",
+  "a master keeps finalizers if its check for a terminating namespace %s",
   async (_, status, message) => {
     kubectl.leader.plane.setLeading(false);
     const master = masterWith("", (method, path, options) =>

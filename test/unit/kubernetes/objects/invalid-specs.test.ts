@@ -13,7 +13,7 @@ beforeEach(async () => {
 
 const field = (parameters: object): object => ({ properties: { title: parameters } });
 
-describe("a QuidditchIndex", () => {
+describe("a QuidditchIndex resource", () => {
   it.each([
     [
       "an unknown field type",
@@ -55,7 +55,7 @@ describe("a QuidditchIndex", () => {
       { settings: { priority: "1", "index.priority": "2" } },
       "[index.priority] is given twice",
     ],
-  ])("is rejected, as in the REST API, if its spec has %s", async (_, body, reason) => {
+  ])("is rejected if its spec has %s", async (_, body, reason) => {
     const { state } = kubectl.leader.plane.fixture;
     expect(() => runToEnd(indexBodyOf(body, state))).toThrow();
     kubectl.create("products", { shards: 1, ...body });

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { mergePatchOf, type Fields } from "../../../../src/kubernetes/objects/kube-object.js";
 import { parseBody } from "../../../../src/kubernetes/client/client.js";
 
-it("a merge patch keeps all digits of a large number, and omits unchanged numbers", () => {
+it("a merge patch compares and writes large numbers without rounding them", () => {
   const objectWith = (id: string): Fields => {
     const text = `{"metadata":{"name":"a"},"spec":{"mappings":{"id":${id},"same":1.0,"n":1}}}`;
     const body = parseBody(text) as unknown as Fields;

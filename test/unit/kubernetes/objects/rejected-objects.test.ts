@@ -53,7 +53,7 @@ describe("a rejected QuidditchIndex", () => {
       remedy: { kind: "template.delete", template: "index", names: ["events"] },
     },
     {
-      event: "`upgrade finish` enables a setting that it uses",
+      event: "a cluster upgrade enables a setting that it uses",
       reason: /run `quidditch-admin upgrade finish`/,
       remedy: upgrade,
       spec: { settings: { "index.routing.allocation.exclude._host_ip": "10.9.9.9" } },
@@ -78,7 +78,7 @@ describe("a rejected QuidditchIndex", () => {
   });
 
   it.each(["Retain", "Delete"])(
-    "is applied once a competing object for the same index is deleted (deletionPolicy %s)",
+    "is applied once a competing QuidditchIndex with deletionPolicy %s is deleted",
     async (deletionPolicy) => {
       kubectl.create("team-a", { index: "shared", shards: 1, replicas: 1, deletionPolicy });
       await kubectl.pass(3_000);

@@ -22,7 +22,7 @@ async function set(key: string, value: string): Promise<void> {
   await kubectl.pass(5_000);
 }
 
-it("the index status reports too few nodes for the replicas, but stays Ready", async () => {
+it("a QuidditchIndex's status reports that there are too few nodes for its replicas", async () => {
   expect(await messageWith(7)).toMatch(/^10 of 14 replicas unassigned; .* only 3 data nodes/);
   expect(kubectl.condition("books", "Ready")).toBe("True PrimariesActive");
   expect(kubectl.condition("books", "Synced")).toBe("True InForce");

@@ -24,7 +24,7 @@ function proposedAbout(name: string): string[] {
 }
 
 describe("a new QuidditchIndex", () => {
-  it("creates the index, and shows the index's health in its status", async () => {
+  it("shows the health of the created index in its status", async () => {
     kubectl.create("products", { shards: 3, replicas: 1, refreshInterval: "5s" });
     await kubectl.pass(3_000);
     const { settings } = kubectl.leader.plane.fixture.index("products");
@@ -48,7 +48,7 @@ describe("a new QuidditchIndex", () => {
     ]);
   });
 
-  it("is rejected while the masters lack memory for the index, and is applied later", async () => {
+  it("is applied only once the masters have enough memory for the index", async () => {
     kubectl.capacityBytes = 100;
     kubectl.create("products", { shards: 1 });
     await kubectl.pass(3_000);
@@ -60,7 +60,7 @@ describe("a new QuidditchIndex", () => {
     expect(hasIndex("products")).toBe(true);
   });
 
-  it("keeps its spec if the index's settings are changed through another API", async () => {
+  it("keeps its spec if the index's settings are changed outside Kubernetes", async () => {
     kubectl.create("products", { shards: 1 });
     const { spec } = kubectl.index("products");
     await kubectl.pass(3_000);
@@ -194,7 +194,7 @@ describe("an index that a QuidditchIndex manages", () => {
     await kubectl.pass(3_000);
   });
 
-  it("gets the settings of a changed spec, and defaults for removed settings", async () => {
+  it("follows a spec change that sets one setting and removes another", async () => {
     kubectl.patch("products", { spec: { replicas: 1, settings: { "index.blocks.write": null } } });
     await kubectl.pass(3_000);
     const { settings } = kubectl.leader.plane.fixture.index("products");
@@ -223,7 +223,7 @@ describe("an index that a QuidditchIndex manages", () => {
     expect(kubectl.status("products")).toMatchObject({ state: "ACTIVE", replicas: 1 });
   });
 
-  it("keeps a change made through another API until the spec changes", async () => {
+  it("keeps a setting changed outside Kubernetes until the spec changes", async () => {
     const settle = { kind: "index.settings", name: "products" } as const;
     await kubectl.leader.propose({ ...settle, patch: { numberOfReplicas: 1 } });
     await kubectl.pass(120_000);
@@ -240,7 +240,7 @@ describe("an index that a QuidditchIndex manages", () => {
     expect(kubectl.condition("products", "Synced")).toBe("True InForce");
   });
 
-  it("is not recreated automatically after a deletion through another API", async () => {
+  it("is not recreated automatically after it is deleted outside Kubernetes", async () => {
     await kubectl.leader.propose({ kind: "index.delete", name: "products" });
     await kubectl.pass(120_000);
     expect(hasIndex("products")).toBe(false);
@@ -265,7 +265,7 @@ describe("an index whose QuidditchIndex is deleted", () => {
     expect(kubectl.events("products").at(-1)).toBe("Normal Deleted: the index was deleted");
   });
 
-  it("is kept with deletionPolicy Retain, and gets a new QuidditchIndex", async () => {
+  it("is kept if the deletionPolicy is Retain", async () => {
     kubectl.create("products", { shards: 2, deletionPolicy: "Retain" });
     await kubectl.pass(3_000);
     const { uid } = kubectl.index("products").metadata;
@@ -297,7 +297,7 @@ describe("an index whose QuidditchIndex is deleted", () => {
     expect(hasIndex("products")).toBe(false);
   });
 
-  it("is kept if the index has meanwhile been recreated through another API", async () => {
+  it("is kept if it has meanwhile been recreated outside Kubernetes", async () => {
     kubectl.create("products", { shards: 2 });
     await kubectl.pass(3_000);
     await kubectl.leader.propose({ kind: "index.delete", name: "products" });
@@ -367,7 +367,7 @@ describe("a new leader", () => {
   }
 
   it.each([0, 1, 2, 3, 4])(
-    "finishes an interrupted index creation (the old leader had sent %i of its API writes)",
+    "finishes creating an index that the old leader abandoned after %i Kubernetes writes",
     async (writes) => {
       await interruptAfter(writes, () => kubectl.create("products", { shards: 2 }));
       expect(proposedAbout("products")).toEqual(["index.create"]);
@@ -376,7 +376,7 @@ describe("a new leader", () => {
   );
 
   it.each([0, 1, 2, 3])(
-    "finishes an interrupted index deletion (the old leader had sent %i of its API writes)",
+    "finishes deleting an index that the old leader abandoned after %i Kubernetes writes",
     async (writes) => {
       kubectl.create("products", { shards: 2 });
       await kubectl.pass(3_000);

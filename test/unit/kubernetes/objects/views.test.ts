@@ -70,7 +70,7 @@ describe("an auto-generated QuidditchIndex", () => {
     expect(kubectl.names()).toEqual(["logs", expect.stringMatching(/^logs-[0-9a-f]{8}$/)]);
   });
 
-  it("is recreated if a user deletes it, and an Event says how to delete the index", async () => {
+  it("is recreated if a user deletes it without setting a deletionPolicy", async () => {
     await kubectl.leader.createIndex("logs", {});
     await kubectl.pass(3_000);
     kubectl.delete("logs");
@@ -205,7 +205,7 @@ describe("QuidditchNode and QuidditchCluster objects", () => {
 });
 
 describe("the leader's writes of custom resources", () => {
-  it("are limited to ten per second, and user-created objects have priority", async () => {
+  it("serve user-created objects first within a limit of ten per second", async () => {
     kubectl.writes.length = 0;
     for (let n = 0; n < 60; n += 1) {
       await kubectl.leader.propose(indexCreate(`logs-${String(n)}`));
@@ -237,7 +237,7 @@ describe("the leader's writes of custom resources", () => {
     ]);
   });
 
-  it("are retried after the Retry-After time if throttled, without delaying others", async () => {
+  it("honour Retry-After only for the object whose write was throttled", async () => {
     await kubectl.pass(5_000);
     kubectl.writes.length = 0;
     kubectl.server.throttledCount = 1;
@@ -253,7 +253,7 @@ describe("the leader's writes of custom resources", () => {
   });
 
   it.each([1, 2, 3])(
-    "are retried if one gets no response (write %i after an index is created)",
+    "are retried if write number %i for a new index gets no response",
     async (number) => {
       await kubectl.pass(5_000);
       kubectl.writes.length = 0;
@@ -278,7 +278,7 @@ describe("the leader's writes of custom resources", () => {
     expect(kubectl.writes).toEqual([]);
   });
 
-  it("resume after an outage of the server", async () => {
+  it("resume after an outage of the API server", async () => {
     kubectl.server.stop();
     await kubectl.leader.createIndex("logs", {});
     await kubectl.pass(20_000);
@@ -290,7 +290,7 @@ describe("the leader's writes of custom resources", () => {
   });
 });
 
-describe("a cluster with more indices than shownIndicesCountMax", () => {
+describe("a cluster with too many indices to show in Kubernetes", () => {
   it("removes auto-generated QuidditchIndex objects, but keeps those of users", async () => {
     const { shownIndicesCountMax: max, shownAgainIndicesCount: again } = limits;
     limits.shownIndicesCountMax = 4;
@@ -321,12 +321,12 @@ describe("a cluster with more indices than shownIndicesCountMax", () => {
 
 describe("the leader's cache of custom resources", () => {
   it.each([
-    ["the written version", "2", ["2"]],
+    ["that write", "2", ["2"]],
     ["a later version", "2", ["3"]],
-    ["a later deletion", "2", []],
-    ["the requested deletion", deleted, []],
+    ["the object's later deletion", "2", []],
+    ["the deletion that was written", deleted, []],
   ])(
-    "counts as up to date after a write if a relist has already returned %s",
+    "does not await a write's watch event if a relist returned %s",
     async (_, written, listed) => {
       let versions = ["1"];
       let sink: KubeWatchSink | undefined;

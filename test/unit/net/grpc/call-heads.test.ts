@@ -15,7 +15,7 @@ it.each([
   ["at its deadline", 0, "10m"],
   ["with a fraction of a millisecond left", 1e-9, "10m"],
   ["with two seconds left", 2000, "2048m"],
-  ["with more time left than eight digits can express", 1e12, "99999990m"],
+  ["whose timeout exceeds the header's eight digits", 1e12, "99999990m"],
   ["without a deadline", Infinity, "99999990m"],
   ["with a deadline that is not a number", NaN, "10m"],
 ])("sends a valid grpc-timeout for a call %s", (_name, leftMs, expected) => {

@@ -220,7 +220,7 @@ const own: readonly Row[] = [
 ];
 
 describe("the gRPC client", () => {
-  it.each(shared)("fails like grpc-js on %s", async (_name, frames, code, details) => {
+  it.each(shared)("fails with grpc-js's status for %s", async (_name, frames, code, details) => {
     scripted.reply = (id) => Buffer.concat(frames(id));
     expect(await ours()).toMatchObject({ code, details });
     expect(await theirs()).toMatchObject({ code });

@@ -15,7 +15,7 @@ import {
 const same = (bytes: Buffer): Buffer => bytes;
 const method = { path: "/test.Bytes/One", requestSerialize: same, responseDeserialize: same };
 
-describe.each(["native", "grpc-js"] as const)("the unary client with the %s server", (kind) => {
+describe.each(["native", "grpc-js"] as const)("a unary client of a %s gRPC server", (kind) => {
   let service: TestService;
   let client: UnaryClient<number>;
 
@@ -52,7 +52,7 @@ describe.each(["native", "grpc-js"] as const)("the unary client with the %s serv
     expect(values.findIndex((value, n) => !messages[n]?.equals(value as Buffer))).toBe(-1);
   });
 
-  it("gets the response to a running call from a draining server", async () => {
+  it("gets the response to a running call during a graceful server shutdown", async () => {
     let finish: () => void = () => undefined;
     const begun = new Promise<void>((resolve) => {
       service.handlers.unary = (call, respond) => {
@@ -69,7 +69,7 @@ describe.each(["native", "grpc-js"] as const)("the unary client with the %s serv
     expect(await first).toEqual({ ok: true, value: Buffer.from("first") });
   });
 
-  it("fails a call at its deadline, and the handler gets a cancelled event", async () => {
+  it("cancels the server's handler when a call reaches its deadline", async () => {
     const cancelled = new Promise<void>((resolve) => {
       service.handlers.unary = (call) => {
         call.on("cancelled", resolve);

@@ -68,8 +68,8 @@ function outcomeOf(result: UnaryResult<Buffer, CallStatus>): string {
 
 const echoed = (id: number): Buffer => grpcResponse(id, server.connection.bodyOf(id).subarray(5));
 
-describe("a call", () => {
-  it("sends the standard gRPC headers, and returns the response message", async () => {
+describe("a gRPC call", () => {
+  it("is sent with the standard gRPC headers", async () => {
     server.reply = echoed;
     expect(await ask("hello")).toBe("hello");
     expect(server.connection.fields).toMatchObject({
@@ -87,7 +87,7 @@ describe("a call", () => {
     expect(server.connections).toHaveLength(1);
   });
 
-  it("accepts answers that are split, padded and continued in every legal way", async () => {
+  it("accepts a response with split DATA, padding and CONTINUATION frames", async () => {
     server.reply = (id) => {
       const block = Buffer.concat([
         // The table gets other sizes, and a field that the trailers name by its number.
@@ -118,7 +118,7 @@ describe("a call", () => {
     expect(await ask()).toBe("in pieces");
   });
 
-  it("ends at its deadline and notifies the server", async () => {
+  it("is cancelled with RST_STREAM at its deadline", async () => {
     const asked = ask();
     await settled();
     clock.advanceSync(deadlineMs);
@@ -204,8 +204,8 @@ describe("large messages", () => {
   });
 });
 
-describe("the server's limit on concurrent streams", () => {
-  it("makes the client queue further calls until a stream is free", async () => {
+describe("the gRPC client", () => {
+  it("queues calls that exceed the server's limit on concurrent streams", async () => {
     server.greeting = settingsFrame([[settingId.streamsCountMax, 1]]);
     server.reply = echoed;
     expect(await ask("first")).toBe("first");
@@ -219,9 +219,9 @@ describe("the server's limit on concurrent streams", () => {
   });
 
   it.each([
-    { name: "does not apply unless SETTINGS set it", settings: [[], []], expected: 300 },
-    { name: "can be set by later SETTINGS", settings: [[], [250]], expected: 250 },
-    { name: "is kept if later SETTINGS omit it", settings: [[150], []], expected: 150 },
+    { name: "assumes no stream limit by default", settings: [[], []], expected: 300 },
+    { name: "obeys a stream limit in later SETTINGS", settings: [[], [250]], expected: 250 },
+    { name: "keeps a stream limit after empty SETTINGS", settings: [[150], []], expected: 150 },
   ])("$name", async ({ settings: [first, later], expected }) => {
     const settingsOf = (limits: readonly number[] = []): Buffer =>
       settingsFrame(limits.map((limit) => [settingId.streamsCountMax, limit]));
@@ -238,7 +238,7 @@ describe("the server's limit on concurrent streams", () => {
     await Promise.all(asked);
   });
 
-  it("makes the client retry a call only once after REFUSED_STREAM", async () => {
+  it("retries a call only once after REFUSED_STREAM", async () => {
     const refused = (id: number): Buffer => resetFrame(id, errorCode.refusedStream);
     server.reply = (id) => (id === 1 ? refused(id) : echoed(id));
     expect(await ask("taken")).toBe("taken");
@@ -249,7 +249,7 @@ describe("the server's limit on concurrent streams", () => {
 });
 
 describe("when the server shuts down", () => {
-  it("started calls finish, and the client sends the others on a new connection", async () => {
+  it("the client resends only the calls that GOAWAY reports as unprocessed", async () => {
     const asked = [ask("a"), ask("b")];
     await settled();
     const [first] = server.connections;
@@ -264,7 +264,7 @@ describe("when the server shuts down", () => {
     expect(first?.socket.destroyed).toBe(true);
   });
 
-  it("an idle client reconnects, and its next call succeeds", async () => {
+  it("an idle client reconnects for its next call", async () => {
     server.reply = echoed;
     expect(await ask("a")).toBe("a");
     server.connection.socket.push(null);
@@ -319,9 +319,9 @@ describe("after a call times out", () => {
   });
 
   it.each([
-    ["a pending connection", connectMsMax, false],
+    ["an unfinished connection attempt", connectMsMax, false],
     ["an accepted but silent connection", firstResponseMsMax, true],
-  ])("%s is kept until the connection's timeout", async (_name, patienceMs, isTaken) => {
+  ])("%s is kept until its own timeout expires", async (_name, patienceMs, isTaken) => {
     server.isReachable = isTaken;
     server.greeting = Buffer.alloc(0);
     const linksCounts: number[] = [];
@@ -335,7 +335,7 @@ describe("after a call times out", () => {
     expect(linksCounts).toEqual([1, 1, 1, 2]);
   });
 
-  it("other calls that wait for a stalled connection use the next connection", async () => {
+  it("other calls that wait for the same stalled connection switch to a new one", async () => {
     server.isReachable = false;
     const patient = ask("patient", 30_000);
     const brief = ask("brief", connectMsMax);
@@ -347,8 +347,8 @@ describe("after a call times out", () => {
   });
 });
 
-describe("a client that is closed", () => {
-  it("finishes running calls, ends waiting ones, and accepts no more", async () => {
+describe("closing the gRPC client", () => {
+  it("fails all calls except those that were already sent", async () => {
     server.greeting = settingsFrame([[settingId.streamsCountMax, 1]]);
     server.reply = echoed;
     expect(await ask("a")).toBe("a");

@@ -79,7 +79,7 @@ async function codeOf(streamId: number): Promise<string | undefined> {
   return client.fields(end?.payload ?? Buffer.alloc(0))["grpc-status"];
 }
 
-it("runs the handler once for identical concurrent calls, and answers each call", async () => {
+it("the server answers identical concurrent calls with one run of the handler", async () => {
   client.send(call(1, "a"), call(3, "a"), call(5, "a"));
   await settled();
   expect(served).toHaveLength(1);
@@ -88,7 +88,7 @@ it("runs the handler once for identical concurrent calls, and answers each call"
   for (const id of [1, 3, 5]) expect(await client.body(id)).toBe(body("answer").toString());
 });
 
-it("runs the handler again for a later call", async () => {
+it("the server does not merge identical calls that arrive at different times", async () => {
   client.send(call(1, "a"));
   await settled();
   settlingId += 2;
@@ -101,8 +101,8 @@ it.each<readonly [string, Buffer]>([
   ["a different request", call(3, "b")],
   ["different metadata", call(3, "a", [["x-name", "value"]])],
   ["a different method", call(3, "a", [], "One")],
-  ["a deadline", call(3, "a", [["grpc-timeout", "5S"]])],
-])("does not merge two calls if the second has %s", async (_what, other) => {
+  ["a deadline and the first has none", call(3, "a", [["grpc-timeout", "5S"]])],
+])("the server does not merge two concurrent calls if the second has %s", async (_what, other) => {
   client.send(call(1, "a"), other);
   await settled();
   expect((served[0]?.call as unknown as ServedCall).callsCount).toBe(1);
@@ -112,14 +112,14 @@ it.each<readonly [string, Buffer]>([
   expect(await client.body(3)).toMatch(/[ab]$/);
 });
 
-it("does not merge identical calls with large requests", async () => {
+it("the server runs the handler for each identical call if the requests are large", async () => {
   const text = "a".repeat(sharedRequestBytesMax);
   client.send(call(1, text), call(3, text));
   await settled();
   expect(served).toHaveLength(2);
 });
 
-it("merges calls with nearly equal deadlines", async () => {
+it("identical calls share one run of the handler if their deadlines are nearly equal", async () => {
   const timeout = (ms: number): readonly Header[] => [["grpc-timeout", `${String(ms)}m`]];
   client.send(
     call(1, "a", timeout(1000)),
@@ -134,7 +134,7 @@ it("merges calls with nearly equal deadlines", async () => {
   expect(await client.body(3)).toBe(body("in time").toString());
 });
 
-it("keeps a merged call running for the other callers when one caller cancels", async () => {
+it("a handler that serves several identical calls continues if one is cancelled", async () => {
   client.send(call(1, "a"), call(3, "a"), resetFrame(1, 8));
   await settled();
   let isOver = false;
@@ -157,7 +157,7 @@ it("does not merge a new call with an identical call that was cancelled", async 
   expect(served).toHaveLength(2);
 });
 
-it("reports a handler failure to all callers", async () => {
+it("all identical calls fail if their shared handler throws", async () => {
   service.handlers.sharedUnary = () => {
     throw new Error("secret");
   };
@@ -166,7 +166,7 @@ it("reports a handler failure to all callers", async () => {
   expect(await codeOf(3)).toBe(String(status.UNKNOWN));
 });
 
-it("sends a shared response to each stream only as far as its window allows", async () => {
+it("a response shared by identical calls obeys each stream's flow-control window", async () => {
   const small = RawClient.withPreface(service.port, [[settingId.initialWindowBytes, 10]]);
   small.send(call(1, "a"), call(3, "a"));
   await small.find(({ type }) => type === frameType.settings);

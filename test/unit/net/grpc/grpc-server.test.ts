@@ -75,7 +75,7 @@ describe("a request", () => {
     expect(await endOf(1)).toMatchObject({ ":status": "200", "grpc-status": String(code) });
   });
 
-  it("exposes only the headers whose names are valid in gRPC metadata", async () => {
+  it("reaches the handler without headers whose names are invalid in gRPC metadata", async () => {
     let names: string[] = [];
     service.handlers.unary = (call, respond) => {
       names = Object.keys(call.metadata.getMap());
@@ -103,7 +103,7 @@ describe("a request", () => {
     ["has an unknown encoding", "br", Buffer.alloc(9), status.UNIMPLEMENTED],
     ["is corrupt", "gzip", Buffer.alloc(9), status.INTERNAL],
     ["expands beyond the size limit", "gzip", gzipSync(Buffer.alloc(requestBytesMax + 1)), 8],
-    ["is declared as identity", "identity", Buffer.alloc(9), status.INTERNAL],
+    ["comes with `grpc-encoding: identity`", "identity", Buffer.alloc(9), status.INTERNAL],
   ])("is rejected if its compressed message %s", async (_how, encoding, bytes, code) => {
     const body = data(1, framed(bytes, true), true);
     client.send(grpcRequest(1, "One", [["grpc-encoding", encoding]]), body);
@@ -157,7 +157,7 @@ describe("the grpc-timeout header", () => {
     expect(deadlineMs).toBe(clock.wallMs() + ms);
   });
 
-  it("is accepted with 99999999 hours, and rejected if it is malformed", async () => {
+  it("may have any well-formed value up to 99999999 hours", async () => {
     const body = (id: number): Buffer => data(id, framed(nothing), true);
     client.send(grpcRequest(1, "One", [["grpc-timeout", "99999999H"]]), body(1));
     expect((await endOf(1))["grpc-status"]).toBe("0");
@@ -181,7 +181,7 @@ describe("a client", () => {
     expect(service.misbehaviours).toEqual(["this is not HTTP/2"]);
   });
 
-  it("gets no response after it resets a call, and the handler is cancelled", async () => {
+  it("gets no response to a call that it has cancelled with RST_STREAM", async () => {
     const gone = new Promise<void>((resolve) => {
       service.handlers.unary = (call, respond) => {
         call.on("cancelled", () => {

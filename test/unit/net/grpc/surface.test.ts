@@ -26,7 +26,7 @@ function ended(call: ClientCall): Promise<StatusObject> {
   return new Promise<StatusObject>((resolve) => call.on("status", resolve));
 }
 
-describe("the server", () => {
+describe("the gRPC server", () => {
   beforeEach(async () => {
     service = new TestService("native");
     await service.start();
@@ -36,7 +36,7 @@ describe("the server", () => {
     await service.stop();
   });
 
-  it("passes request metadata to the handler, and sends its headers and trailers", async () => {
+  it("passes metadata between the client and the handler in both directions", async () => {
     const bytes = Buffer.from([0, 255, 10, 13]);
     service.handlers.unary = (call, respond) => {
       const { metadata } = call;
@@ -63,7 +63,7 @@ describe("the server", () => {
   });
 
   it.each(["plain", "100% sure", "Grüße 🦆", "two\nlines", "a space at the end ", "a:b/c?d=e&f"])(
-    "sends the text of an error unchanged: %j",
+    "delivers the error message %j unchanged",
     async (details) => {
       service.handlers.unary = (_call, respond) => {
         const metadata = new Metadata();
@@ -76,7 +76,7 @@ describe("the server", () => {
     },
   );
 
-  it("gives the handler the deadline, and a cancelled event when the call ends", async () => {
+  it("notifies the handler of a call's deadline and of the call's end", async () => {
     const deadline = Date.now() + 20_000;
     const over = new Promise<void>((resolve) => {
       service.handlers.unary = (call, respond) => {
@@ -230,7 +230,7 @@ describe("the server", () => {
     );
   });
 
-  it("lets running calls finish during a drain, and aborts the rest at the timeout", async () => {
+  it("lets running calls finish during shutdown until the grace period ends", async () => {
     let finish: () => void = () => undefined;
     const running = new Promise<void>((resolve) => {
       service.handlers.unary = (call, respond) => {
@@ -252,7 +252,7 @@ describe("the server", () => {
     await closed;
   });
 
-  it.each([0, 50])("ends an open stream with UNAVAILABLE after %i ms of shutdown", async (ms) => {
+  it.each([0, 50])("ends streams with UNAVAILABLE after a %i ms shutdown timeout", async (ms) => {
     service.handlers.serverStream = (call) => call.write(Buffer.from("first"));
     const call = service.serverStream(Buffer.alloc(0));
     call.on("error", () => undefined);

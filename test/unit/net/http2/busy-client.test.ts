@@ -96,7 +96,7 @@ describe("a client that cancels many calls", () => {
     ["10,000 calls in 30 s", 30, 334],
     ["9000 calls at once", 1, 9000],
     ["2000 calls per second for 10 s", 10, 2000],
-  ])("keeps its other calls and its watch if it cancels %s", async (_name, seconds, perSecond) => {
+  ])("keeps its other streams if it cancels %s", async (_name, seconds, perSecond) => {
     const client = new MemoryClient();
     await client.send(request(1, true, [], silent));
     let id = 3;
@@ -111,7 +111,7 @@ describe("a client that cancels many calls", () => {
     expect(server.openCount).toBe(1);
   });
 
-  it("is disconnected above the RST_STREAM limit, and the error names the limit", async () => {
+  it("is disconnected if it exceeds the rate limit for RST_STREAM frames", async () => {
     const client = new MemoryClient();
     const { burst } = limits.frameAllowances.reset;
     await client.send(givenUp(1, burst + 1));
@@ -163,7 +163,7 @@ describe("a client that gets large answers", () => {
 });
 
 describe("a client that stops reading one response", () => {
-  it("loses only that stream, and keeps its other calls", async () => {
+  it("loses only the stream of that response", async () => {
     const client = new MemoryClient([[settingId.initialWindowBytes, 0]]);
     await client.send(request(1, true, [], silent), request(3, true));
     for (let ms = 0; ms <= limits.responseUnreadMsMax; ms += limits.sweepMs) {

@@ -4,7 +4,7 @@ import { ConnectionAge } from "../../../../src/net/http2/server-connection.js";
 
 const limits = { keepaliveIntervalMs: 10, keepaliveTimeoutMs: 5, idleMsMax: 100, ageMsMax: 1000 };
 
-it("pings a silent connection once, and closes it if there is no reply", () => {
+it("a silent connection is closed after one unanswered keepalive ping", () => {
   const age = new ConnectionAge(limits);
   expect(age.pass(9, true)).toBeUndefined();
   expect(age.pass(1, true)).toBe("ping");

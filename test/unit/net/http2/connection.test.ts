@@ -42,7 +42,7 @@ const turn = (): Promise<void> =>
     setImmediate(resolve);
   });
 
-describe("a connection", () => {
+describe("an HTTP/2 connection", () => {
   it("never fails with an internal error, whatever it receives", async () => {
     const block = encodeHeaders(requestHeaders);
     const payload = fc.oneof(
@@ -93,7 +93,7 @@ describe("a connection", () => {
     expect(await client.body(1)).toBe("/echo");
   });
 
-  it("sends as much as the windows allow, and the rest when they open", async () => {
+  it("sends response data only as fast as the flow-control windows allow", async () => {
     const body = Buffer.from(Array.from({ length: 100 }, (_, n) => n));
     client.send(settingsFrame([[settingId.initialWindowBytes, 10]]));
     client.send(request(1, false), frame(frameType.data, frameFlag.endStream, 1, body));
@@ -109,7 +109,7 @@ describe("a connection", () => {
     expect(sizes()).toEqual([10, 2, 88]);
   });
 
-  it("interleaves answers that are larger than their windows", async () => {
+  it("interleaves the DATA frames of two large responses", async () => {
     const body = Buffer.alloc(60_000, 1);
     client.send(windowUpdateFrame(0, 1_000_000));
     for (const id of [1, 3]) {
@@ -140,10 +140,10 @@ describe("a connection", () => {
   });
 
   describe.each([
-    ["a server stop", {}, 0],
-    ["the maximum connection age", { ageMsMax: 3000 }, 4000],
-    ["the idle timeout", { idleMsMax: 3000 }, 3000],
-  ])("graceful shutdown caused by %s", (_name, limits, waitMs) => {
+    ["server shutdown", {}, 0],
+    ["reaching its maximum age", { ageMsMax: 3000 }, 4000],
+    ["reaching its idle timeout", { idleMsMax: 3000 }, 3000],
+  ])("on %s", (_name, limits, waitMs) => {
     beforeEach(async () => {
       client.close();
       await server.close();
@@ -170,13 +170,13 @@ describe("a connection", () => {
       expect(server.failures).toEqual([]);
     });
 
-    it("closes as soon as an idle client has acknowledged the shutdown ping", async () => {
+    it("closes once an idle client acknowledges the ping after GOAWAY", async () => {
       client.send(client.pong());
       await client.find(() => false);
       expect(client.goAwayStreamIds).toEqual([streamIdMax, 0]);
     });
 
-    it("closes after a timeout if the client does not acknowledge the shutdown ping", async () => {
+    it("eventually closes if the client ignores the ping after GOAWAY", async () => {
       server.clock.advanceSync(testLimits.keepaliveTimeoutMs + sweepMs);
       await client.find(() => false);
       expect(client.goAwayStreamIds).toEqual([streamIdMax, 0]);
@@ -193,7 +193,7 @@ describe("a connection", () => {
     expect(late.goAwayStreamIds).toEqual([streamIdMax, 1]);
   });
 
-  it("sends GOAWAY with the last accepted stream when the drain timeout expires", async () => {
+  it("sends GOAWAY with the last accepted stream ID when shutdown times out", async () => {
     client.send(request(1, true, [], [":path", "/silent"]));
     await server.untilRead(client.socket);
     server.http2.drain(500);

@@ -153,7 +153,7 @@ const floods: readonly (readonly [string, () => Buffer, Buffer, number])[] = [
   ],
 ];
 
-describe.each(floods)("the limit on %s", (_name, allowed, tooMuch, code) => {
+describe.each(floods)("the server's limit on %s", (_name, allowed, tooMuch, code) => {
   it("disconnects a client only when it exceeds the limit", async () => {
     const client = greeted();
     client.send(allowed());

@@ -23,7 +23,7 @@ function fieldsOf(decoder: HeaderDecoder, hex: string): readonly Header[] {
 }
 
 describe("the HPACK decoder", () => {
-  it("reads the requests of RFC 7541, C.4, where later ones refer to earlier ones", () => {
+  it("decodes the example requests of RFC 7541, appendix C.4", () => {
     const decoder = new HeaderDecoder();
     const first = fieldsOf(decoder, "8286 8441 8cf1 e3c2 e5f2 3a6b a0ab 90f4 ff");
     expect(first).toEqual([
@@ -45,12 +45,12 @@ describe("the HPACK decoder", () => {
   });
 
   it.each([
-    ["an index beyond the table", "be"],
-    ["index 0", "80"],
+    ["an index beyond the end of the header table", "be"],
+    ["the invalid header table index 0", "80"],
     ["a truncated string", "400a61"],
     ["an overlong integer", "ffffffffffffff"],
     ["a table size update after a field", "8220"],
-    ["a table size above the limit", "3fe21f"],
+    ["a dynamic table size above the allowed maximum", "3fe21f"],
     ["a whole byte of Huffman padding", "40 82 1f ff 00"],
     ["Huffman padding with zero bits", "40 81 18 00"],
     ["the EOS symbol inside a string", "40 84 ffffffff 00"],
@@ -77,7 +77,7 @@ describe("the header block of a request", () => {
     return new RequestHeads().read(block, 0, block.length);
   }
 
-  it("is cached for identical bytes, unless the dynamic table has changed", () => {
+  it("is decoded only once for identical bytes, unless HPACK's dynamic table changes", () => {
     const heads = new RequestHeads();
     const block = encodeHeaders(good);
     const first = heads.read(block, 0, block.length);
@@ -104,7 +104,7 @@ describe("the header block of a request", () => {
     ["with an upper-case header name", [...good, ["Name", "x"]]],
     ["with a line break in a value", [...good, ["name", "x\r\ny"]]],
     ["with an HTTP/1 connection header", [...good, ["connection", "close"]]],
-    ["with a te header other than trailers", [...good, ["te", "gzip"]]],
+    ["with a `te` header whose value is not `trailers`", [...good, ["te", "gzip"]]],
     ["with an invalid content-length", [...good, ["content-length", "1e3"]]],
   ])("is malformed %s", (_how, headers) => {
     expect(read(good)).toMatchObject({ method: "POST", path: "/echo" });
@@ -112,7 +112,7 @@ describe("the header block of a request", () => {
   });
 });
 
-describe("a header block that differs from the cached one in one value", () => {
+describe("a request that repeats the previous request's headers except one", () => {
   const all: readonly Header[] = [
     [":method", "PUT"],
     [":scheme", "http"],
@@ -149,8 +149,8 @@ describe("a header block that differs from the cached one in one value", () => {
     ["parsed with its new path", 2, "/b", { path: "/b", method: "PUT", contentLength: 5 }],
     ["parsed with its new content-length", 3, "7", { path: "/a", contentLength: 7 }],
     ["rejected for an invalid content-length", 3, "x", "malformed"],
-    ["rejected for an invalid te header", 4, "gzip", "malformed"],
-    ["rejected for a line break in the value", 5, "1\r\n", "malformed"],
+    ["rejected for an invalid `te` header", 4, "gzip", "malformed"],
+    ["rejected if that header contains a line break", 5, "1\r\n", "malformed"],
   ])("is %s", (_what, at, value, expected) => {
     const head = readAfter(at, value);
     if (typeof expected === "string") expect(head).toBe(expected);
@@ -193,7 +193,7 @@ describe("HPACK compatibility with node:http2", () => {
     node.close();
   });
 
-  it("HeaderDecoder decodes random headers that Node.js encoded", async () => {
+  it("this project's decoder reads random headers that Node.js encoded", async () => {
     await fc.assert(
       fc.asyncProperty(blocks, async (requests) => {
         seen.length = 0;
@@ -212,7 +212,7 @@ describe("HPACK compatibility with node:http2", () => {
     );
   });
 
-  it("Node.js decodes random headers that encodeHeaders encoded", async () => {
+  it("Node.js reads random headers that this project's encoder wrote", async () => {
     await fc.assert(
       fc.asyncProperty(blocks, async (requests) => {
         received.length = 0;

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { createRandom } from "../../../../src/base/random.js";
 import { OpenStreams } from "../../../../src/net/http2/endpoint.js";
 
-it("behaves like a Map under random additions and deletions of streams", () => {
+it("the table of open streams behaves like a Map under random additions and deletions", () => {
   const random = createRandom(2);
   const streams = new OpenStreams<{ readonly id: number }>();
   const map = new Map<number, { readonly id: number }>();

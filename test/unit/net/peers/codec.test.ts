@@ -58,10 +58,10 @@ describe("the codec of Raft messages", () => {
     ["rejects a sender ID that is not a safe integer", { ...good, from: 2 ** 60 }, "from"],
     ["rejects a term that is not a safe integer", { ...good, term: 2 ** 53 }, "term"],
     ["rejects a commit index that is not a safe integer", { ...good, commit: 2 ** 60 }, "commit"],
-    ["rejects a context that is not a safe integer", { ...good, context: 2 ** 60 }, "context"],
+    ["rejects an unsafe integer in the `context` field", { ...good, context: 2 ** 60 }, "context"],
     ["rejects a message without a kind", { ...good, kind: "KIND_UNSPECIFIED" }, "kind"],
     ["rejects an unknown message kind", { ...good, kind: 99 as 0 }, "kind"],
-    ["rejects a proposal in the Raft stream", { ...good, kind: "KIND_PROPOSE" }, "kind"],
+    ["rejects proposals, which use a separate RPC", { ...good, kind: "KIND_PROPOSE" }, "kind"],
     ["rejects a snapshot without metadata", { ...good, kind: "KIND_SNAPSHOT" }, "snapshot"],
     [
       "rejects a snapshot with too many voters",
@@ -74,16 +74,16 @@ describe("the codec of Raft messages", () => {
       "learners",
     ],
     [
-      "accepts consecutive entries",
+      "accepts an append with consecutive log entries",
       { ...append, entries: [entry, { ...entry, log_index: 9 }] },
       undefined,
     ],
     [
-      "rejects entries with a gap",
+      "rejects an append with a gap in its log indexes",
       { ...append, entries: [{ ...entry, log_index: 9 }] },
       "entries.log_index",
     ],
-    ["rejects duplicate entries", { ...append, entries: [entry, entry] }, "entries.log_index"],
+    ["rejects duplicate log entries", { ...append, entries: [entry, entry] }, "entries.log_index"],
     [
       "rejects an entry of an unknown kind",
       { ...append, entries: [{ ...entry, kind: 2 }] },
@@ -98,7 +98,7 @@ describe("the codec of Raft messages", () => {
     expect(refusedField(() => receive([message]))).toBe(field);
   });
 
-  it("rejects a whole frame if it has an invalid message or too many messages", () => {
+  it("rejects a whole batch that is too long or contains an invalid message", () => {
     expect(refusedField(() => receive([good, { ...good, to: 0 }]))).toBe("to");
     const full = Array.from({ length: frameMessagesMax }, () => good);
     expect(receive(full)).toHaveLength(frameMessagesMax);
@@ -106,7 +106,7 @@ describe("the codec of Raft messages", () => {
   });
 });
 
-describe("forwarded proposals", () => {
+describe("proposals forwarded to the leader", () => {
   const request: ForwardProposalRequest__Output = {
     cluster_uuid: "c",
     from: 1,
@@ -118,7 +118,7 @@ describe("forwarded proposals", () => {
     origin: "o",
   };
 
-  it("keep their sender, epoch and tag when they are decoded", () => {
+  it("keep their sender, leader epoch and proposal ID when they are decoded", () => {
     expect(decodeForward(request)).toMatchObject({
       from: 1,
       epoch: 2,

@@ -88,7 +88,7 @@ function heartbeat(commit: number): Message {
   return { kind: "heartbeat", from: 1, to: 2, term: 1, commit, readRound: 0 };
 }
 
-describe("a probe of a port that is not a Raft port", () => {
+describe("a discovery probe that is sent to the wrong port", () => {
   it.each([
     [
       "recognizes the gRPC port of a data node",
@@ -107,7 +107,7 @@ describe("a probe of a port that is not a Raft port", () => {
   });
 });
 
-describe("a member that restarts at new addresses", () => {
+describe("a Raft member whose address changes with each restart", () => {
   /** Like the address of a deleted pod, where an attempt ends only by its timeout. */
   async function silenceAt(address: string, dialed: string[]): Promise<void> {
     const sockets: Socket[] = [];
@@ -148,12 +148,12 @@ describe("a member that restarts at new addresses", () => {
     return { one, dialed, round: [addressOf(all, 1), addressOf(all, 4)] };
   }
 
-  it("is reached at its newest address without a timeout", async () => {
+  it("is reached without waiting for old addresses to time out", async () => {
     const { one } = await afterRestarts(0);
     expect(one.logged.filter((event) => event === "peer-connected")).toHaveLength(3);
   });
 
-  it("is dialed only at its address in the configuration and at its latest address", async () => {
+  it("is dialed only at its configured address and its latest address", async () => {
     const { one, dialed, round } = await afterRestarts(reconnectBackoffMaxMs);
     dialed.length = 0;
     await eventually("it is dialed for several rounds", () => {
@@ -165,7 +165,7 @@ describe("a member that restarts at new addresses", () => {
     expect(new Set(dialed)).toEqual(new Set(round));
   });
 
-  it("is dialed with a longer timeout only after each known address was tried", async () => {
+  it("is dialed at each known address before the connect timeout grows", async () => {
     const { one } = await afterRestarts(reconnectBackoffMaxMs);
     one.logged.length = 0;
     const twoRoundsMs = (1 + 1 + 2 + 2) * openingPatienceMinMs + reconnectBackoffMaxMs * 2;
@@ -175,16 +175,16 @@ describe("a member that restarts at new addresses", () => {
 });
 
 describe.each([
-  ["gRPC only", false],
-  ["gRPC and direct TCP", true],
-])("Raft members (%s)", (_, isPlain) => {
+  ["only gRPC", false],
+  ["raw TCP", true],
+])("Raft members that use %s", (_, isPlain) => {
   const listen = (memberId: number, address: string, bootCount = 1): Promise<Peer> =>
     members.listen(memberId, address, { bootCount, direct: isPlain });
   const pair = (): ReturnType<typeof members.connectedPair> =>
     members.connectedPair({ direct: isPlain });
   const connected = (peer: Peer): Promise<true> => members.untilConnected(peer, isPlain);
 
-  it("connect to a new or returned member as soon as it sends a message", async () => {
+  it("connect to a new or restarted member as soon as it contacts them", async () => {
     const formation = await clusterPeersOf(2);
     const one = await listen(1, addressOf(formation, 0));
     one.transport.join(formation);
@@ -303,7 +303,7 @@ describe.each([
     expect(two.received).toEqual([]);
   });
 
-  it("forward a proposal, and return its acceptance, rejection or error", async () => {
+  it("receive the outcome of a proposal that they forward to the leader", async () => {
     const { one, two } = await pair();
     const tag = { member: 1, boot: 1, sequence: 1 };
     const request = { from: 1, epoch: 7, command: snapshotChunk, tag, origin: "o" };
@@ -319,7 +319,7 @@ describe.each([
     await expect(one.transport.forward(2, request, 2000)).rejects.toThrow("did not answer");
   });
 
-  it("fetch a snapshot, fail for a missing snapshot, and can abandon a transfer", async () => {
+  it("handle complete, failed and abandoned snapshot downloads", async () => {
     const { one } = await pair();
     const warnings: Error[] = [];
     const onWarning = (warning: Error): unknown => warnings.push(warning);
@@ -344,7 +344,7 @@ describe.each([
     expect(warnings).toEqual([]);
   });
 
-  it("explain a rejected handshake: wrong cluster, wrong receiver, older disk", async () => {
+  it("send a peer the reason why they reject its handshake", async () => {
     const cluster = await clusterPeersOf(3);
     const two = await listen(2, addressOf(cluster, 1));
     two.transport.join(cluster);
@@ -364,7 +364,7 @@ describe.each([
     );
   });
 
-  it("reject a member with an outdated release, and connect after its upgrade", async () => {
+  it("reject a member with an outdated release until it is upgraded", async () => {
     const formation = await clusterPeersOf(2);
     const one = await listen(1, addressOf(formation, 0));
     const old = await members.listen(2, addressOf(formation, 1), {
@@ -390,7 +390,7 @@ describe.each([
     );
   });
 
-  it("deliver state reports, and ignore a member after notifying it of its removal", async () => {
+  it("ignore a member after notifying it of its removal", async () => {
     const { one, two, clusterPeers } = await pair();
     const report = {
       term: 1,
@@ -464,7 +464,7 @@ describe.each([
     await arrivesAt(after);
   });
 
-  it("reach a moved member at the address that it announces", async () => {
+  it("reach a member at the new address that it announces", async () => {
     const cluster = await clusterPeersOf(3);
     const one = await listen(1, addressOf(cluster, 0));
     const members = cluster.members.slice(0, 2);
@@ -479,7 +479,7 @@ describe.each([
     await eventually("it arrives", () => (moved.received.length > 0 ? true : undefined));
   });
 
-  it("connect to a member that a probe found at an unannounced address", async () => {
+  it("connect to a member that discovery found at an unknown address", async () => {
     const cluster = await clusterPeersOf(4);
     const [first, second, third, fourth] = cluster.members;
     if (!first || !second || !third || !fourth) throw new Error("four addresses");
@@ -497,7 +497,7 @@ describe.each([
     expect(two.transport.connectedAt(1)).toBe(first.address);
   });
 
-  it("send to a member outside the configuration only while it stays connected", async () => {
+  it("send to a peer outside the Raft configuration only while it stays connected", async () => {
     const cluster = await clusterPeersOf(2);
     const two = await listen(2, addressOf(cluster, 1));
     const [, second] = cluster.members;
@@ -519,7 +519,7 @@ describe.each([
     expect(two.transport.stats().droppedMessages).toBe(0);
   });
 
-  it("forward membership operations only within the same cluster", async () => {
+  it("reject membership requests from another cluster", async () => {
     const { one, clusterPeers } = await pair();
     const call = { clusterUuid: "c", request: { kind: "list" }, budgetMs: 1000 } as const;
     const address = addressOf(clusterPeers, 1);

@@ -11,7 +11,7 @@ const lineage = { incarnationId: 2 ** 47, firstTerm: 1.8e15, logTerm: 1.8e15 + 1
 const newer = { ...lineage, clusterUuid: "c", memberId: 9, nodeId: "m9", address: "m9:9300" };
 const original = { incarnationId: 0, firstTerm: 0, logTerm: 3 };
 
-it("after 'cluster revive', an old master is rejected and learns of the new master", async () => {
+it("after a forced quorum recovery, an old master is referred to the new master", async () => {
   const formation = await clusterPeersOf(2);
   const met: Introduction[] = [];
   const learned: Introduction[] = [];
@@ -33,7 +33,7 @@ it("after 'cluster revive', an old master is rejected and learns of the new mast
   expect(met).toMatchObject([{ ...original, memberId: 1, address: addressOf(formation, 0) }]);
 });
 
-it("a handshake carries the sender's log position, and a probe carries its identity", async () => {
+it("a master sends its log position and identity when it first contacts a peer", async () => {
   const formation = await clusterPeersOf(2);
   const startPosition = { term: 5, vote: 4, logIndex: 30, logTerm: 3, commitLogIndex: 20 };
   const seen: unknown[] = [];
@@ -54,7 +54,7 @@ it("a handshake carries the sender's log position, and a probe carries its ident
   expect(seen).toMatchObject([sender, newer, { startPosition }]);
 });
 
-it("a master restored from a backup notifies a removed master of its removal", async () => {
+it("a master restored from a backup notifies a former member that it was removed", async () => {
   const formation = await clusterPeersOf(2);
   const address = addressOf(formation, 0);
   const old = await listen(1, address);

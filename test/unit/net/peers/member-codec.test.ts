@@ -135,8 +135,8 @@ function resultBack(outcome: AdministerResult): AdministerResult {
   return decodeAdministered(Administer.responseDeserialize(bytes));
 }
 
-describe("a membership message", () => {
-  it("survives a round trip", () => {
+describe("a Raft membership message", () => {
+  it("is unchanged after encoding and decoding", () => {
     const same = <T>(arbitrary: fc.Arbitrary<T>, back: (value: T) => T): void => {
       fc.assert(
         fc.property(arbitrary, (value) => {
@@ -210,7 +210,7 @@ describe("a membership message", () => {
           Administer.responseDeserialize(Administer.responseSerialize({ accepted: true })),
         ),
     ],
-  ])("is rejected if the field %s of %s is out of bounds", (field, _message, decode) => {
+  ])("is rejected if its field `%s` is out of bounds (in %s)", (field, _message, decode) => {
     let thrown: unknown;
     try {
       decode();

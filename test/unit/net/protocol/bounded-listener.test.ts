@@ -42,7 +42,7 @@ function isLetIn(localAddress: string): Promise<boolean> {
   });
 }
 
-it("limits connections per host and in total, and accepts more when some close", async () => {
+it("the listener limits the number of open connections per host and in total", async () => {
   expect(await isLetIn("127.0.0.1")).toBe(true);
   expect(await isLetIn("127.0.0.1")).toBe(true);
   expect(await isLetIn("127.0.0.1")).toBe(false);
@@ -52,7 +52,7 @@ it("limits connections per host and in total, and accepts more when some close",
   while (!(await isLetIn("127.0.0.1")));
 });
 
-it("logs refused connections at most once a minute, with their count", async () => {
+it("the listener logs the number of refused connections at most once a minute", async () => {
   for (let n = 0; n < 5; n += 1) await isLetIn("127.0.0.1");
   expect(log.lines).toHaveLength(1);
   expect(log.lines[0]?.fields).toMatchObject({ host: "127.0.0.1", refusedCount: 1 });
@@ -61,7 +61,7 @@ it("logs refused connections at most once a minute, with their count", async () 
   expect(log.lines[1]?.fields).toMatchObject({ refusedCount: 3 });
 });
 
-it("serves the connections that it accepts", async () => {
+it("the listener passes accepted connections to the gRPC server", async () => {
   const client = new Client(`127.0.0.1:${String(port)}`, credentials.createInsecure());
   const error = await new Promise<ServiceError | null>((resolve) => {
     const same = (bytes: Buffer): Buffer => bytes;

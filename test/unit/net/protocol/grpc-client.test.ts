@@ -115,9 +115,9 @@ function swallow(socket: Socket | undefined): void {
 
 describe.each([
   // The first, its replacement, and one to find out for each call after silence.
-  ["the gRPC client FreshConnection", libraryAsker, 2 + 3],
+  ["the reconnecting wrapper of a grpc-js client", libraryAsker, 2 + 3],
   // The first, its replacement, and another one: the greeting of each was a sign of life.
-  ["the client of data nodes", dataNodeAsker, 3],
+  ["the gRPC client that calls data nodes", dataNodeAsker, 3],
 ] as const)("%s", (_name, askerOf, countWhenHung) => {
   let asker: Asker;
   beforeEach(() => {
@@ -143,7 +143,7 @@ describe.each([
     expect(passing).toHaveLength(countWhenHung);
   });
 
-  it("reports 'timeout' for no response, and 'unreachable' for a closed port", async () => {
+  it("distinguishes a server that does not respond from a closed port", async () => {
     expect(await asker.ask(5_000)).toBe("n1");
     swallow(passing[0]);
     expect(await asker.ask(50)).toBe("timeout");

@@ -33,7 +33,7 @@ function reasonOf(harness: GrpcHarness): unknown {
   return harness.deps.log.lines.find(({ fields }) => fields["event"] === "no-local-socket");
 }
 
-it("the admin socket has mode 0600, serves calls, and is removed on stop", async () => {
+it("the Unix admin socket has mode 0600 and exists only while the server runs", async () => {
   const path = join(scratchDirectory(), "admin.sock");
   const harness = await serving(path);
   expect(statSync(path).mode & 0o777).toBe(0o600);
@@ -42,7 +42,7 @@ it("the admin socket has mode 0600, serves calls, and is removed on stop", async
   expect(existsSync(path)).toBe(false);
 });
 
-it("replaces a stale socket file that an earlier process left behind", async () => {
+it("the server replaces a stale admin socket that an earlier process left behind", async () => {
   const path = join(scratchDirectory(), "admin.sock");
   const former = createServer();
   await new Promise<void>((resolve) => former.listen(path, resolve));
@@ -55,7 +55,7 @@ it("replaces a stale socket file that an earlier process left behind", async () 
   expect(await askedOn(`${path}.kept`)).toBeDefined();
 });
 
-it("does not replace a socket that is in use, or a regular file", async () => {
+it("the admin socket never replaces a socket in use or a regular file", async () => {
   const path = join(scratchDirectory(), "admin.sock");
   await serving(path);
   expect(reasonOf(await serving(path))).toBeDefined();
@@ -76,7 +76,7 @@ it("the server starts without the admin socket if its path is too long", async (
   expect((await harness.ok("GetClusterState", {})).version).toBeDefined();
 });
 
-it("quidditch-admin finds the existing socket, and silently skips missing paths", async () => {
+it("the admin CLI silently skips missing paths when it searches for the Unix socket", async () => {
   const path = join(scratchDirectory(), "admin.sock");
   await serving(path);
   const said: string[] = [];

@@ -123,11 +123,11 @@ async function memberTwo(): Promise<{ two: Peer; address: string }> {
   return { two, address };
 }
 
-describe("members of different releases", () => {
+describe("Raft members of different releases", () => {
   it.each([
     ["receiver", 1, {}, { direct: false }],
     ["sender", 1, { direct: false }, {}],
-  ])("use only gRPC if the %s lacks direct TCP", async (_, commit, optionsOfOne, optionsOfTwo) => {
+  ])("use gRPC if the %s lacks raw TCP support", async (_, commit, optionsOfOne, optionsOfTwo) => {
     const { one, two } = await connectedPair(optionsOfOne, optionsOfTwo);
     one.transport.send([heartbeat(commit)]);
     await eventually("it arrives", () => (two.received.length > 0 ? true : undefined));
@@ -137,8 +137,8 @@ describe("members of different releases", () => {
   });
 });
 
-describe("the peer port", () => {
-  it("accepts direct TCP and HTTP/2 connections whose bytes arrive one by one", async () => {
+describe("a master's Raft port", () => {
+  it("recognizes both raw TCP and HTTP/2 peers, even if bytes arrive one by one", async () => {
     const { two, address } = await memberTwo();
     const { token = "", end } = await greet(address);
     const plain = await dial(address);
@@ -176,8 +176,8 @@ describe("the peer port", () => {
   });
 });
 
-describe("the token for a direct TCP connection", () => {
-  it("is valid only after a handshake, and only while the gRPC stream is open", async () => {
+describe("the token that authorizes a Raft peer's raw TCP connection", () => {
+  it("is valid only while the peer's gRPC stream is open", async () => {
     const { two, address } = await memberTwo();
     const guess = await dial(address);
     guess.socket.write(encodeOpening("00".repeat(16)));
@@ -195,7 +195,7 @@ describe("the token for a direct TCP connection", () => {
     expect(late.received()).toHaveLength(0);
   });
 
-  it("is not issued to a member with an outdated boot count, or to a removed member", async () => {
+  it("is denied to removed members and members with a rolled-back disk", async () => {
     const { two, address } = await memberTwo();
     expect((await greet(address, 13)).token).toBeUndefined();
     const { token = "" } = await greet(address);
@@ -208,8 +208,8 @@ describe("the token for a direct TCP connection", () => {
   });
 });
 
-describe("a direct TCP connection that sends a corrupt frame", () => {
-  it("is closed with one log line, and its token stays valid for a new connection", async () => {
+describe("a Raft peer that sends a corrupt frame over raw TCP", () => {
+  it("is disconnected, but may reconnect", async () => {
     const { two, address } = await memberTwo();
     const { token = "", end } = await greet(address);
     const plain = await dial(address);
@@ -260,7 +260,7 @@ function isDown(link: DirectLink): Promise<true> {
   return eventually("it is down", () => (link.isUp ? undefined : true));
 }
 
-describe("the link to a peer", () => {
+describe("the raw TCP link to a Raft peer", () => {
   it("falls back to gRPC for a while after repeated failures", async () => {
     const { link, clock, taken } = await fakePeer((socket) => {
       socket.write(alive);
@@ -303,7 +303,7 @@ describe("the link to a peer", () => {
     link.close();
   });
 
-  it("drops messages for a peer that does not read, and reports that", async () => {
+  it("reports messages as dropped if the peer stops reading", async () => {
     const { link, taken } = await fakePeer((socket) => {
       socket.write(alive);
       socket.pause();
@@ -327,7 +327,7 @@ describe("the link to a peer", () => {
     link.close();
   });
 
-  it("fails a forwarded proposal with leader_lost after a timeout or a reset", async () => {
+  it("fails a forwarded proposal after a timeout or a connection reset", async () => {
     const { link, clock, taken } = await fakePeer((socket) => {
       socket.write(alive);
     });
@@ -343,7 +343,7 @@ describe("the link to a peer", () => {
   });
 });
 
-describe("a direct TCP connection", () => {
+describe("a raw TCP connection between Raft members", () => {
   /** A connection whose socket only records its writes. */
   function counted(): { connection: DirectConnection; writes: Buffer[] } {
     const writes: Buffer[] = [];
@@ -367,7 +367,7 @@ describe("a direct TCP connection", () => {
       process.nextTick(resolve);
     });
 
-  it("combines all messages of one tick into a single socket write", async () => {
+  it("combines all messages of one event loop tick into a single socket write", async () => {
     const { connection, writes } = counted();
     for (let commit = 0; commit < 50; commit += 1) connection.send(heartbeat(commit));
     expect(writes).toHaveLength(0);
@@ -393,7 +393,7 @@ describe("a direct TCP connection", () => {
   });
 });
 
-describe("forwarded proposals", () => {
+describe("proposals forwarded to the leader", () => {
   it("are answered at once if rejected, and in one batch if accepted", async () => {
     const { one, two } = await connectedPair();
     const refused = await one.transport.forward(2, { ...request, epoch: 8 }, 2000);

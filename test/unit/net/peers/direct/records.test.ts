@@ -99,8 +99,8 @@ function sealed(body: Buffer): Buffer {
   return Buffer.concat([head, body]);
 }
 
-describe("the codec of direct TCP connections", () => {
-  it("round-trips every kind of record, however the frames are split", () => {
+describe("the codec for Raft messages over raw TCP", () => {
+  it("round-trips every kind of message, however the bytes are split", () => {
     fc.assert(
       fc.property(records, records, fc.array(fc.nat(2000)), (first, second, cuts) => {
         const bytes = Buffer.concat([frameOf(first), frameOf(second)]);
@@ -113,7 +113,7 @@ describe("the codec of direct TCP connections", () => {
     );
   });
 
-  it("round-trips records that are split at every byte", () => {
+  it("round-trips messages that arrive one byte at a time", () => {
     const [sent = []] = fc.sample(fc.array(record, { minLength: 30, maxLength: 30 }), {
       seed: 2,
       numRuns: 1,
@@ -137,7 +137,7 @@ describe("the codec of direct TCP connections", () => {
     );
   });
 
-  it("delivers no records from an incomplete frame or a frame with a flipped bit", () => {
+  it("delivers no messages from an incomplete frame or a frame with a flipped bit", () => {
     const [sent = []] = fc.sample(records, { seed: 4, numRuns: 1 });
     const frame = frameOf(sent);
     for (let at = 0; at < frame.length; at += 1) {
@@ -155,7 +155,7 @@ describe("the codec of direct TCP connections", () => {
   });
 });
 
-describe("a direct TCP connection", () => {
+describe("a raw TCP connection between Raft members", () => {
   const heartbeat: DirectRecord = {
     kind: "heartbeat",
     ...ends,
@@ -182,7 +182,7 @@ describe("a direct TCP connection", () => {
     expect(refusedField(() => receive([head, Buffer.from([1])]))).toBe("frame length");
   });
 
-  it("rejects too many records in a frame, and too many entries in an append", () => {
+  it("rejects a frame with too many messages or log entries", () => {
     const full = Array.from({ length: frameMessagesMax }, () => heartbeat);
     expect(receive([frameOf(full)])).toHaveLength(frameMessagesMax);
     expect(refusedField(() => receive([frameOf([...full, heartbeat])]))).toBe("records");
@@ -201,7 +201,7 @@ describe("a direct TCP connection", () => {
     expect(refusedField(() => receive([frameOf([last])]))).toBe("log_index");
   });
 
-  it("does not carry snapshots or relayed messages, which use gRPC", () => {
+  it("does not carry snapshots or messages relayed for a third member", () => {
     const transfer: Message = { kind: "transferLeader", from: 3, to: 2, term: 0 };
     expect(isDirectMessage(transfer, 1)).toBe(false);
     expect(isDirectMessage({ ...transfer, from: 1 }, 1)).toBe(true);
