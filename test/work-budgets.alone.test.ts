@@ -10,7 +10,7 @@ import { countWork } from "./bench/work/work.js";
 const patienceMs = 300_000;
 
 it(
-  "no call costs more than its budget (after an intended change: npm run bench -- work --update)",
+  "no API call exceeds its budget of messages, syncs or memory (to reset: npm run bench -- work --update)",
   async () => {
     const verdicts = judgeWork(await countWork(), readBudgets());
     expect(verdicts.length).toBeGreaterThan(0);

@@ -81,8 +81,8 @@ function step(cluster: StateFixture, run: () => void): StateDelta {
   return { before, after: cluster.state, changes: seen.flat() };
 }
 
-describe("itemsOf", () => {
-  it("returns one key-value item per node, index, shard, intent, tombstone and move", () => {
+describe("encoding the cluster state as key-value items", () => {
+  it("returns one item per node, index, shard, planned node operation, deleted index and shard move", () => {
     const keys = [...itemsOf(rich().state)].map(([key]) => key).sort();
     const tombstone = keys.find((key) => key.startsWith("tombstone/"));
     expect(keys).toEqual([
@@ -103,7 +103,7 @@ describe("itemsOf", () => {
     ]);
   });
 
-  it("writes canonical JSON: declared order of fields, sorted keys", () => {
+  it("writes JSON with fields in their declared order and map keys sorted", () => {
     const items = new Map(itemsOf(rich().state));
     expect(items.get("settings")).toBe('{"a":"1","b":"2"}');
     expect(items.get("meta")).toMatch(
@@ -118,8 +118,8 @@ describe("itemsOf", () => {
   });
 });
 
-describe("itemDelta", () => {
-  it("writes only the shard, its history record and the key `meta` if one shard moves", () => {
+describe("the key-value update for a cluster state change", () => {
+  it("has only the shard, its history record and the key `meta` if one shard moves", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0, 5);
     const delta = step(cluster, () => {
@@ -160,7 +160,7 @@ describe("itemDelta", () => {
   });
 });
 
-describe("stateFromItems", () => {
+describe("decoding the cluster state from key-value items", () => {
   const decode = (items: Iterable<Item>): string => {
     const decoded = stateFromItems(items);
     return decoded.ok ? "ok" : decoded.problem;
@@ -245,10 +245,10 @@ describe("stateFromItems", () => {
   });
 });
 
-describe("the state hash", () => {
+describe("the hash of the cluster state", () => {
   const emptyHash = "0".repeat(32);
 
-  it("does not depend on order, and depends on every item", () => {
+  it("depends on every key-value item, but not on the order of the items", () => {
     const { state } = rich();
     const items = [...itemsOf(state)];
     const hash = hashState(state, textHash);
@@ -260,7 +260,7 @@ describe("the state hash", () => {
     }
   });
 
-  it("is updated incrementally, and wraps around at zero and at 2^128", () => {
+  it("is updated by adding and subtracting the hashes of changed items, modulo 2^128", () => {
     const large = (): bigint => (1n << 128n) - 1n;
     const put: Item = ["a", "1"];
     const one = updateHash(emptyHash, { puts: [put], deletes: [], previous: [] }, large);

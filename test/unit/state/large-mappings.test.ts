@@ -47,7 +47,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-it("validating or merging a large mapping yields at least once per field", () => {
+it("validating or merging a large mapping can pause for other work after each field", () => {
   const mapping = { properties: fields("f", { type: "long" }) };
   const all = [
     parseMapping(mapping),
@@ -89,7 +89,7 @@ it("looking up the analyzers of many fields enumerates the settings only once", 
   expect(listingsCount()).toBe(1);
 });
 
-it("long lists in _meta are merged incrementally, without duplicates", () => {
+it("long lists in the _meta of two mappings are merged in small steps, without duplicates", () => {
   const list = Array.from({ length: count }, (_, at) => at);
   const { result, stepsCount } = countedSteps(
     overlaid({ _meta: { list } }, { _meta: { list: [-1, ...list] } }),
@@ -98,7 +98,7 @@ it("long lists in _meta are merged incrementally, without duplicates", () => {
   expect(stepsCount).toBeGreaterThan(count / 16);
 });
 
-it("the state machine does not parse _meta or the content of a template", () => {
+it("the state machine stores a mapping's _meta and a template's mappings without parsing them", () => {
   const cluster = new StateFixture();
   cluster.upgrade();
   const meta = { _meta: fields("meta", {}) };
@@ -119,7 +119,7 @@ it("the state machine does not parse _meta or the content of a template", () => 
   expect(cluster.state.indices.get("books")?.mappings).toBe(textOf(merged));
 });
 
-it("the state machine merges random mappings with the same result as mergeMappings", () => {
+it("the state machine's merge of random mappings equals the merge of the fully parsed mappings", () => {
   const { group } = fc.letrec<{ group: Record<string, unknown>; fields: object }>((tie) => ({
     fields: fc.dictionary(
       fc.constantFrom("a", "b", "9", "10"),
@@ -168,7 +168,7 @@ it("the state machine merges random mappings with the same result as mergeMappin
   fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
-it("adding a field does not copy the existing fields, and enforces the field limit", () => {
+it("adding a field to a large mapping enforces the field limit without copying all fields", () => {
   const cluster = new StateFixture();
   cluster.upgrade();
   const many = Array.from(
@@ -194,7 +194,7 @@ it("adding a field does not copy the existing fields, and enforces the field lim
   expect(result).toMatchObject({ message: expect.stringContaining("too many fields") as unknown });
 });
 
-it("a large mapping is encoded for gRPC incrementally, and its size can be estimated first", () => {
+it("a large mapping is encoded for gRPC in small steps, to at least its estimated size", () => {
   const mappings =
     mappingText({ properties: fields("f", { properties: { a: { type: "ip" } } }) }) ?? "";
   const { result, stepsCount } = countedSteps(mappingBytesSteps(mappings));

@@ -40,8 +40,8 @@ const books = {
   },
 };
 
-describe("mappings in OpenSearch's JSON format", () => {
-  it("a mapping is returned as sent, and gRPC clients get the subset that gRPC supports", () => {
+describe("index mappings", () => {
+  it("a JSON mapping is stored in full, though gRPC clients get only the parts that gRPC supports", () => {
     const { mappings } = withMapping(books).index("books");
     expect(toMappingTree(mappings)).toEqual(books);
     expect(toFieldMappings(mappings)).toEqual({
@@ -51,7 +51,7 @@ describe("mappings in OpenSearch's JSON format", () => {
     });
   });
 
-  it("an update can be merged into a mapping that was created through gRPC", () => {
+  it("a JSON update can be merged into a mapping that was created through gRPC", () => {
     const cluster = new StateFixture();
     cluster.upgrade();
     const properties = { name: leaf("keyword", { index: false }) };
@@ -141,7 +141,7 @@ describe("mappings in OpenSearch's JSON format", () => {
     expect(cluster.rejects(off, "invalid_argument").message).toContain(`[_source] ${conflict}`);
   });
 
-  it("an update is rejected for an unknown index or a wrong expected UUID", () => {
+  it("an update is rejected if the index is unknown or does not have the expected UUID", () => {
     const cluster = withMapping(books);
     const more = put({ properties: { x: { type: "long" } } });
     cluster.rejects({ ...more, name: "none" }, "index_not_found");
@@ -197,9 +197,9 @@ describe("mappings in OpenSearch's JSON format", () => {
   });
 
   it.each<readonly [string, string, string]>([
-    ["an empty text", "", "canonical JSON"],
-    ["an array", "[]", "canonical JSON"],
-    ["JSON with unsorted keys", '{"b":1,"a":1}', "canonical JSON"],
+    ["an empty string as its body", "", "canonical JSON"],
+    ["an array as its body", "[]", "canonical JSON"],
+    ["unsorted JSON keys", '{"b":1,"a":1}', "canonical JSON"],
     [
       "JSON that is nested too deeply",
       `{"a":${"[".repeat(100_000)}${"]".repeat(100_000)}}`,
@@ -207,14 +207,14 @@ describe("mappings in OpenSearch's JSON format", () => {
     ],
     ["properties that are not an object", '{"properties":1}', "in an object"],
     ["a field that is not an object", '{"properties":{"a":1}}', "must be an object"],
-    ["a type that is not a string", '{"properties":{"a":{"type":1}}}', "must be a string"],
+    ["a field type that is not a string", '{"properties":{"a":{"type":1}}}', "must be a string"],
     ["an empty field name", '{"properties":{"":{"type":"text"}}}', "field name must not be empty"],
     [
       "multi-fields in an array",
       '{"properties":{"a":{"fields":[],"type":"text"}}}',
       "in an object",
     ],
-  ])("the state machine rejects %s", (_, mapping, text) => {
+  ])("the state machine rejects a mapping update with %s", (_, mapping, text) => {
     const cluster = withMapping(books);
     const command = { kind: "index.mappings", name: "books", mapping } as const;
     expect(cluster.rejects(command, "invalid_argument").message).toContain(text);

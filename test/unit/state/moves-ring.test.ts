@@ -31,7 +31,7 @@ function chain(cluster: StateFixture, name: string, shard = 0): readonly MoveRec
 }
 
 describe("the history of shard moves", () => {
-  it("records a relocation with its copy, nodes, time, reason, initiator and plan", () => {
+  it("records which copy was relocated, between which nodes, when, why and by whom", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 0);
     const move = { action: "relocate", slot: 0, nodeId: "n2", allocationId: "target" } as const;
@@ -140,7 +140,7 @@ describe("the history of shard moves", () => {
     expect(promoted?.previous).toBe(lost?.seq);
   });
 
-  it("truncates a long reason and a long origin", () => {
+  it("truncates an overlong reason or initiator name in a record", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     cluster.ok(failure(cluster, { reason: "copy_missing", detail: "x".repeat(5_000) }, 0));
@@ -154,7 +154,7 @@ describe("the history of shard moves", () => {
   });
 });
 
-describe("the chain of move records of a shard", () => {
+describe("the move history of one shard", () => {
   it("has all records of that shard, newest first, and none of other shards", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("logs", 1, 2);
@@ -174,7 +174,7 @@ describe("the chain of move records of a shard", () => {
     ]);
   });
 
-  it("starts over for a new index of the same name", () => {
+  it("has no records from a deleted index of the same name", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     cluster.ok({ kind: "index.delete", name: "logs" });
@@ -184,7 +184,7 @@ describe("the chain of move records of a shard", () => {
   });
 });
 
-describe("the ring buffer of move records", () => {
+describe("the ring buffer that stores the history of shard moves", () => {
   it("overwrites the oldest record when it is full", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);

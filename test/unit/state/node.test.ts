@@ -6,8 +6,8 @@ import type { DanglingShard } from "../../../src/state/model/model.js";
 import { indexCreate, nodeOffline, nodeRegister } from "../../support/state/commands.js";
 import { StateFixture } from "../../support/state/state-fixture.js";
 
-describe("node.register", () => {
-  it("adds a healthy node", () => {
+describe("registering a data node", () => {
+  it("adds the node to the cluster state as healthy", () => {
     const cluster = new StateFixture();
     cluster.ok(nodeRegister("n1", { capabilities: ["peer_recovery", "fencing", "fencing"] }));
     expect(cluster.state.nodes.get("n1")).toEqual({
@@ -32,7 +32,7 @@ describe("node.register", () => {
     });
   });
 
-  it("updates a known node and increments its incarnation, but keeps its join time", () => {
+  it("updates the address and registration count of a known node, but not its join time", () => {
     const cluster = StateFixture.withNodes(1);
     const joinedAtMs = cluster.nowMs;
     cluster.ok(nodeRegister("n1"));
@@ -61,8 +61,8 @@ describe("node.register", () => {
   });
 });
 
-describe("node.unregister", () => {
-  it("removes the node, and unassigns its copies but keeps their allocation IDs", () => {
+describe("unregistering a data node", () => {
+  it("leaves the removed node's shard copies unassigned, with their allocation IDs", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.startedIndex("logs", 1);
     const { allocationId } = cluster.copy("logs", 1);
@@ -77,13 +77,13 @@ describe("node.unregister", () => {
     });
   });
 
-  it("accepts an unknown node and changes nothing", () => {
+  it("succeeds without a change if the node is unknown", () => {
     StateFixture.withNodes(1).unchanged({ kind: "node.unregister", nodeId: "n7" });
   });
 });
 
-describe("node.verdict (the result of a health check)", () => {
-  it("sets the status and reason, and unassigns copies only if the node is offline", () => {
+describe("recording the result of a node's health check", () => {
+  it("unassigns the node's shard copies if it is offline, but not if it is only unhealthy", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.startedIndex("logs", 0);
     cluster.ok(nodeOffline("n1", { status: "unhealthy", reason: "silent for 5 s" }));
@@ -99,7 +99,7 @@ describe("node.verdict (the result of a health check)", () => {
     expect(cluster.state.nodes.get("n1")?.statusReason).toBe("still silent");
   });
 
-  it("is rejected for a wrong leader epoch, an unknown node, or an old node incarnation", () => {
+  it("is rejected if the leader has changed, or the node is unknown or has re-registered", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.rejects(nodeOffline("n1", { epoch: 0 }), "wrong_state");
     cluster.rejects(nodeOffline("n1", { epoch: 2 }), "wrong_state");
@@ -110,13 +110,13 @@ describe("node.verdict (the result of a health check)", () => {
     cluster.ok(nodeOffline("n1", { incarnation: 2 }));
   });
 
-  it("truncates a long reason instead of rejecting the command", () => {
+  it("truncates an overlong failure reason instead of rejecting it", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(nodeOffline("n1", { reason: "x".repeat(5_000) }));
     expect(cluster.state.nodes.get("n1")?.statusReason).toHaveLength(limits.detailLengthMax);
   });
 
-  it("unassigns all copies of an offline node in one state version, and is idempotent", () => {
+  it("unassigns all shard copies of an offline node in a single cluster state update", () => {
     const cluster = StateFixture.withNodes(3);
     cluster.startedIndex("a", 1, 3);
     cluster.startedIndex("b", 1, 2);
@@ -139,7 +139,7 @@ describe("node.verdict (the result of a health check)", () => {
   });
 });
 
-describe("node.dangling", () => {
+describe("a report of a node's dangling shards (on disk, but not in the cluster state)", () => {
   const dangling = (indexName: string, shard: number): DanglingShard => ({
     indexName,
     indexUuid: "",
@@ -152,7 +152,7 @@ describe("node.dangling", () => {
     dangling: list,
   });
 
-  it("replaces the node's list of dangling shards, sorted and without duplicates", () => {
+  it("replaces the stored list, sorted and without duplicates", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(command([dangling("b", 1), dangling("a", 10), dangling("a", 9), dangling("b", 1)]));
     expect(cluster.state.nodes.get("n1")?.dangling).toEqual([
@@ -165,7 +165,7 @@ describe("node.dangling", () => {
     expect(cluster.state.nodes.get("n1")?.dangling).toEqual([]);
   });
 
-  it("accepts invalid index names, and truncates the list at its limit", () => {
+  it("is stored up to a maximum length, even if its index names are invalid", () => {
     const cluster = StateFixture.withNodes(1);
     const many = Array.from({ length: 1_500 }, (_, n) => dangling("../BAD Name", n));
     cluster.ok(command(many));
@@ -174,7 +174,7 @@ describe("node.dangling", () => {
     expect(list?.[0]).toEqual(dangling("../BAD Name", 0));
   });
 
-  it("is refused for an unknown node or an old epoch", () => {
+  it("is rejected if the node is unknown or the leader has changed", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.rejects({ ...command([]), nodeId: "n2" }, "node_not_found");
     cluster.rejects({ ...command([]), epoch: 7 }, "wrong_state");

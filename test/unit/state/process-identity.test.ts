@@ -35,8 +35,8 @@ function failed(cluster: StateFixture, process: ReportingProcess): ShardFailed {
   return { kind: "shard.failed", epoch: 0, items: [{ ...item, reason: "allocation_failed" }] };
 }
 
-describe("the process UUID of a data node", () => {
-  it("is stored with the node, and replaced by the next registration", () => {
+describe("data node processes that share a node ID", () => {
+  it("each registration replaces the node's stored process UUID", () => {
     const cluster = creating();
     expect(cluster.state.nodes.get("n1")?.processUuid).toBe("first");
     cluster.ok(nodeRegister("n1", { processUuid: "second" }));
@@ -45,7 +45,7 @@ describe("the process UUID of a data node", () => {
     expect(cluster.state.nodes.get("n1")?.processUuid).toBe("");
   });
 
-  it("only the last registered process can report copies as started or failed", () => {
+  it("only the last registered process can report shard copies as started or failed", () => {
     const cluster = creating();
     cluster.ok(nodeRegister("n1", { processUuid: "second" }));
     cluster.rejects(started(cluster, first), "wrong_state");
@@ -58,13 +58,13 @@ describe("the process UUID of a data node", () => {
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("is not checked if a shard report has no process UUID", () => {
+  it("a shard-started report without a process UUID is accepted", () => {
     const cluster = creating();
     cluster.ok(started(cluster));
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("a shard report is rejected if it comes from an unregistered node or process", () => {
+  it("a shard-started report from an unregistered node or process is rejected", () => {
     const cluster = creating();
     cluster.rejects(started(cluster, { nodeId: "n9", processUuid: "first" }), "node_not_found");
     cluster.rejects(started(cluster, { nodeId: "n2", processUuid: "first" }), "wrong_state");
@@ -79,7 +79,7 @@ describe("the process UUID of a data node", () => {
     expect(cluster.state.nodes.has("n1")).toBe(false);
   });
 
-  it("is rejected if it is too long, or if a shard report has an empty UUID", () => {
+  it("a shard report with an empty or overlong process UUID is rejected", () => {
     const long = "x".repeat(limits.uuidLengthMax + 1);
     const cluster = creating();
     expect(validateCommand(nodeRegister("n1", { processUuid: long }))?.code).toBe(

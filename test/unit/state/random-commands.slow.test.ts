@@ -416,12 +416,12 @@ const allowed = new Set(
   ]),
 );
 
-describe("random command sequences", () => {
+describe("random sequences of cluster state commands", () => {
   const seen = new Set<string>();
   const events = new Set<string>();
   const outcomes = new Set<string>();
 
-  it("keep all invariants, and cause only allowed state transitions of shard copies", () => {
+  it("cause only allowed state transitions of shard copies", () => {
     fc.assert(
       fc.property(fc.array(stepArbitrary, { maxLength: 60, size: "max" }), (steps) => {
         const cluster = StateFixture.withNodes(4);
@@ -474,7 +474,7 @@ describe("random command sequences", () => {
     }
   });
 
-  it("produce every kind of move record", () => {
+  it("produce every kind of event in the history of shard moves", () => {
     expect([...events].sort()).toEqual([
       "assigned",
       "cancelled",

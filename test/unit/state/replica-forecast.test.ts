@@ -31,16 +31,16 @@ const cases: Readonly<Record<string, Case>> = {
     index: { numberOfReplicas: 3 },
     warns: undefined,
   },
-  "warns if there are more copies than nodes": {
+  "warns if a shard has more copies than there are data nodes": {
     warns:
       /^2 of 5 replicas of each shard of index \[wide\] can never be allocated, because only 4 data nodes can have a copy: add such nodes, or set index\.number_of_replicas=3$/,
   },
-  "warns about a replica if there is only one data node": {
+  "warns if there is one replica but only one data node": {
     nodes: [{}],
     index: { numberOfReplicas: 1 },
     warns: /^1 of 1 replica .*=0$/,
   },
-  "warns if the tier has too few nodes": {
+  "warns if the index's storage tier has too few nodes": {
     nodes: [{ tier: "hot" }, { tier: "hot" }, { tier: "cold" }],
     index: { numberOfReplicas: 2, tiering: { defaultTier: "hot", tierRules: {} } },
     warns: /^1 of 2 replicas .* 2 data nodes .*tier \[cold\]/,
@@ -88,7 +88,7 @@ const cases: Readonly<Record<string, Case>> = {
     index: { numberOfReplicas: 1 },
     warns: /^replicas .* stay unassigned while cluster\.routing\.allocation\.enable=primaries$/,
   },
-  "warns if a drain leaves too few nodes": {
+  "warns if too few nodes remain because one is being drained": {
     drained: "n1",
     index: { numberOfReplicas: 3 },
     warns: /^1 of 3 replicas .*\[n1\] has the intent drain/,
@@ -107,7 +107,7 @@ function stateOf({ nodes = four, cluster: settings = {}, drained }: Case): Clust
   return { ...cluster.state, settings };
 }
 
-describe("newIndexWarnings", () => {
+describe("the check of a new index for unallocatable replicas", () => {
   it.each(Object.entries(cases))("%s", (_, one) => {
     const settings = indexSettings({ numberOfReplicas: 5, ...one.index });
     const found = newIndexWarnings(stateOf(one), { name: "wide", settings });

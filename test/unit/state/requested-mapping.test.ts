@@ -58,7 +58,7 @@ describe("merging the mappings of two templates", () => {
     ["keyword and object", keyword, { properties: { a: keyword } }, "[keyword] and [object]"],
     ["nested and keyword", { type: "nested" }, keyword, "[nested] and [keyword]"],
     ["nested and object", { type: "nested" }, { type: "object" }, "[nested] and [object]"],
-  ])("fails if they give one field the types %s", (_label, below, above, types) => {
+  ])("fails if the templates give the same field the types %s", (_label, below, above, types) => {
     const within = (field: object): object => ({ properties: { o: { properties: { f: field } } } });
     expect(() => runToEnd(overlaid(within(below) as never, within(above) as never))).toThrow(
       `templates define field [o.f] with the types ${types}`,

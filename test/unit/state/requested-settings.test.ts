@@ -122,7 +122,7 @@ function isDefault({ form, fallback }: OwnedSetting, value: string): boolean {
 }
 
 describe("validation of settings", () => {
-  it("each known setting has an effect, is reported as having none, or is rejected", () => {
+  it("a known setting that is accepted either has an effect or causes a 'no effect' warning", () => {
     const accepted = new Set<string>();
     for (const { scope, row } of rows) {
       for (const value of texts) {
@@ -142,7 +142,7 @@ describe("validation of settings", () => {
     expect(never.map(({ row }) => row.key)).toEqual([]);
   });
 
-  it("each cluster setting is read by code in src/, unless it is marked isStoredOnly", () => {
+  it("each cluster setting is read by code in src/, unless it is declared to have no effect", () => {
     const folder = new URL("../../../src/", import.meta.url);
     const source = readdirSync(folder, { recursive: true, encoding: "utf8" })
       .filter(
@@ -159,7 +159,7 @@ describe("validation of settings", () => {
     expect(unused, "read these settings with `settingValue`").toEqual([]);
   });
 
-  it("a name with up to two typos is rejected with a suggestion", () => {
+  it("a setting name with up to two typos is rejected with a suggested name", () => {
     const letter = fc.constantFrom("a", "e", "x", "_", ".");
     const edit = fc.record({
       at: fc.nat(),
@@ -209,7 +209,7 @@ function mistyped(
 }
 
 describe("docs/settings.md", () => {
-  it("documents exactly the settings of the settings table", () => {
+  it("documents exactly the settings that the source code declares", () => {
     const page = readFileSync(new URL("../../../docs/settings.md", import.meta.url), "utf8");
     const documented = page
       .split("\n")
@@ -287,7 +287,7 @@ it.each([
   expect(give("index", name, value)).toMatchObject({ refused: false, warned });
 });
 
-it("a dry-run plan rejects index.tiering.default_tier, and suggests _tier_preference", () => {
+it("an allocation dry run rejects index.tiering.default_tier in favor of _tier_preference", () => {
   const cluster = new StateFixture();
   cluster.ok(indexCreate("logs"));
   const plan = (key: string) => (): unknown =>

@@ -55,13 +55,13 @@ describe("a rollover", () => {
     expect(cluster.state.indices.has("a2")).toBe(false);
   });
 
-  it("changes nothing if the new index exists", () => {
+  it("is rejected without moving the alias if the new index already exists", () => {
     const cluster = clusterWith(indexCreate("a", {}, { aliases: { logs: "" } }), indexCreate("b"));
     cluster.rejects(rollover("b", "a"), "index_already_exists");
     expect(indexNamesOfAlias(cluster.state, "logs")).toEqual(["a"]);
   });
 
-  it("is rejected until the upgrade is finished", () => {
+  it("is rejected until the cluster has finished upgrading to a release that supports rollovers", () => {
     const older = { clusterUuid: "c", featureVersion: featureVersions.rollover - 1 };
     const why = featureGateProblem(older, rollover("a2", "a"));
     expect(why?.message).toContain("quidditch-admin upgrade finish");

@@ -64,7 +64,7 @@ const names = `
   warmer.enabled write.wait_for_active_shards
 `;
 
-describe("index setting names of OpenSearch", () => {
+describe("the check of OpenSearch index setting names", () => {
   it.each(names.trim().split(/\s+/))("accepts index.%s", (name) => {
     for (const spelling of [`index.${name}`, name]) {
       const judged = checkSetting("index", spelling, null);

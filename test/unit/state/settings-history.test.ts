@@ -38,8 +38,8 @@ function pass(cluster: StateFixture, ms: number): void {
   cluster.ok(expire);
 }
 
-describe("cluster settings before `upgrade finish`", () => {
-  it("changes are not recorded in the history, and cannot be temporary or reverted", () => {
+describe("a change of cluster settings before a rolling upgrade is finished", () => {
+  it("cannot use the settings history, an expiry or a revert", () => {
     const cluster = new StateFixture();
     cluster.ok({ kind: "cluster.init", clusterUuid: "c", clusterName: "c", featureVersion: 9 });
     cluster.ok({ kind: "cluster.settings", changes: { a: "1" } });
@@ -65,7 +65,7 @@ describe("a temporary cluster setting", () => {
     expect(cluster.state.settingsHistory.records.at(-1)).toMatchObject({ cause: "expiry" });
   });
 
-  it("returns to the original value after two temporary values in a row", () => {
+  it("returns to its original value when the second of two temporary values expires", () => {
     const cluster = upgraded();
     cluster.ok(set({ [enable]: "none" }, hourMs));
     cluster.ok(set({ [enable]: "primaries" }, 3 * hourMs));
@@ -83,7 +83,7 @@ describe("a temporary cluster setting", () => {
     expect(cluster.state.settings).toEqual({ [enable]: value });
   });
 
-  it("blocks a change of another watermark that would be invalid after the expiry", () => {
+  it("blocks raising the low disk watermark above the value to which the high one will revert", () => {
     const cluster = upgraded();
     cluster.ok(set({ [high]: "94%" }, hourMs));
     for (const command of [set({ [low]: "92%" }), set({ [low]: "92%" }, 2 * hourMs)]) {
@@ -111,8 +111,8 @@ describe("a temporary cluster setting", () => {
   });
 });
 
-describe("cluster.revertSettings", () => {
-  it("undoes one change, and leaves later changes of other settings", () => {
+describe("reverting a change of cluster settings", () => {
+  it("keeps later changes of other settings", () => {
     const cluster = upgraded();
     cluster.ok(set({ a: "1", b: "1" }));
     cluster.ok(set({ a: "2", b: null, c: "2" }));
@@ -123,7 +123,7 @@ describe("cluster.revertSettings", () => {
     cluster.unchanged(revert(version));
   });
 
-  it("is rejected if the setting was changed later, and names the later version", () => {
+  it("fails with the version of the later change if the same setting was changed again", () => {
     const cluster = upgraded();
     for (const a of ["1", "2", "3"]) cluster.ok(set({ a }));
     expect(cluster.rejects(revert(2), "version_conflict").message).toContain("again in version 3");
@@ -144,7 +144,7 @@ describe("cluster.revertSettings", () => {
     expect(cluster.state.settings).toEqual({});
   });
 
-  it("rejects reverting the automatic expiry of a temporary setting", () => {
+  it("is rejected if that change was the expiry of a temporary setting", () => {
     const cluster = upgraded();
     cluster.ok(set({ a: "1" }, hourMs));
     pass(cluster, hourMs);

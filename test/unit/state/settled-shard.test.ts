@@ -27,7 +27,7 @@ function shardOf(copies: readonly ShardCopy[], others: Partial<ShardRecord> = {}
   };
 }
 
-describe("parseSettledShard (fast path for decoding shards)", () => {
+describe("the fast-path decoder for stored shard records", () => {
   it("reads shards whose copies are all started and in-sync", () => {
     const one = shardOf([started(0, "primary", "a")]);
     const three = shardOf([
@@ -41,7 +41,7 @@ describe("parseSettledShard (fast path for decoding shards)", () => {
     expect(readAgain(three)).toEqual(three);
   });
 
-  it("returns undefined for a shard with moving, stale, superseded or no copies", () => {
+  it("skips a shard that has no copies, or a relocating, stale or to-be-deleted copy", () => {
     const [a, b] = [started(0, "primary", "a"), started(1, "replica", "b")];
     const others: readonly ShardRecord[] = [
       shardOf([a, b], { inSync: ["a"] }),

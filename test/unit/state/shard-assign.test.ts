@@ -42,8 +42,8 @@ function started(replicas = 1, nodes = 3): StateFixture {
   return cluster;
 }
 
-describe("shard.assign with the action assign", () => {
-  it("assigns an empty primary in a new term", () => {
+describe("assigning a shard copy to a node", () => {
+  it("initializes a new, empty primary in a new primary term", () => {
     const cluster = fresh();
     cluster.ok(cluster.assignCommand("logs", toNode(0, "n1", "empty")));
     expect(cluster.shard("logs")).toMatchObject({
@@ -65,7 +65,7 @@ describe("shard.assign with the action assign", () => {
     });
   });
 
-  it("starts a new term if a primary is reassigned, and marks the old copy for deletion", () => {
+  it("replaces an unstarted primary from an offline node, in a new primary term", () => {
     const cluster = fresh();
     const allocationId = cluster.assign("logs", 0, "n1");
     cluster.ok(nodeOffline("n1"));
@@ -77,7 +77,7 @@ describe("shard.assign with the action assign", () => {
     });
   });
 
-  it("limits the list of copies to delete if allocations on one node keep failing", () => {
+  it("caps the list of failed copies awaiting deletion if allocations keep failing", () => {
     const cluster = fresh();
     for (let n = 0; n < limits.supersededPerShardCountMax + 3; n += 1) {
       const id = cluster.assign("logs", 0, "n1");
@@ -101,7 +101,7 @@ describe("shard.assign with the action assign", () => {
     expect(cluster.shard("logs").primaryTerm).toBe(1);
   });
 
-  it("rejects a wrong recovery source, an unsuitable node, and an unknown or assigned copy", () => {
+  it("is rejected for a wrong recovery source, an unsuitable node, or an unknown or assigned copy", () => {
     const cluster = fresh();
     cluster.ok(nodeRegister("go", { capabilities: [] }));
     cluster.ok(nodeRegister("ingest", { nodeType: "ingest" }));
@@ -153,7 +153,7 @@ describe("shard.assign with the action assign", () => {
     cluster.rejects(cluster.assignCommand("logs", again), "wrong_state");
   });
 
-  it("accepts or rejects each assignment of a batch separately", () => {
+  it("succeeds or fails independently of the other assignments in the same batch", () => {
     const cluster = fresh();
     cluster.ok(indexCreate("books"));
     const item = (name: string, decision: PartialAssignment): Assignment =>
@@ -186,7 +186,7 @@ describe("shard.assign with the action assign", () => {
     expect(cluster.state.version).toBe(version + 1);
   });
 
-  it("rejects a wrong leader epoch, but accepts epoch 0, which operators use", () => {
+  it("is rejected if another term's leader decided it, but not if an operator did", () => {
     const cluster = fresh();
     cluster.epoch = 5;
     const command = cluster.assignCommand("logs", toNode(0, "n1", "empty"));
@@ -197,8 +197,8 @@ describe("shard.assign with the action assign", () => {
   });
 });
 
-describe("shard.assign with the action resume", () => {
-  it("starts the last in-sync copy in a new term after its node returns", () => {
+describe("restarting an unassigned shard copy from its node's disk", () => {
+  it("starts the last in-sync copy in a new primary term once the node returns", () => {
     const cluster = started(0);
     const { allocationId } = cluster.copy("logs", 0);
     cluster.ok(nodeOffline("n1"));
@@ -209,7 +209,7 @@ describe("shard.assign with the action resume", () => {
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("rejects a copy that is stale, is already assigned, or is on an unregistered node", () => {
+  it("is rejected if the copy is stale or assigned, or the node is unregistered", () => {
     const cluster = started();
     cluster.rejects(cluster.assignCommand("logs", { action: "resume", slot: 0 }), "wrong_state");
     cluster.rejects(
@@ -224,8 +224,8 @@ describe("shard.assign with the action resume", () => {
   });
 });
 
-describe("shard.assign with the action relocate", () => {
-  it("moves a replica to another node, and marks the source copy for deletion", () => {
+describe("relocating a shard copy", () => {
+  it("marks the source replica for deletion once the target has started", () => {
     const cluster = started();
     const source = cluster.copy("logs", 1);
     cluster.ok(cluster.assignCommand("logs", move(1, "n3")));
@@ -243,7 +243,7 @@ describe("shard.assign with the action relocate", () => {
     expect(primaryTerm).toBe(1);
   });
 
-  it("moves a primary to another node in a new term", () => {
+  it("increments the primary term if the copy is the primary", () => {
     const cluster = started(0);
     cluster.ok(cluster.assignCommand("logs", move(0, "n2")));
     expect(cluster.copies("logs")).toEqual([
@@ -255,7 +255,7 @@ describe("shard.assign with the action relocate", () => {
     expect(cluster.shard("logs")).toMatchObject({ primaryTerm: 2, inSync: ["moved-to-n2"] });
   });
 
-  it("rejects an unstarted copy, a target that has a copy, and nodes without peer recovery", () => {
+  it("is rejected if the copy is not started, the target holds the shard, or peer recovery is unsupported", () => {
     const cluster = started();
     cluster.ok(nodeRegister("go", { capabilities: ["fencing"] }));
     cluster.rejects(cluster.assignCommand("logs", move(7, "n3")), "shard_not_found");
@@ -272,8 +272,8 @@ describe("shard.assign with the action relocate", () => {
   });
 });
 
-describe("shard.assign with the action swapPrimary", () => {
-  it("swaps the roles of the primary and a replica in a new term", () => {
+describe("swapping a primary with its replica", () => {
+  it("exchanges their roles in a new primary term", () => {
     const cluster = started();
     const { inSync } = cluster.shard("logs");
     cluster.ok(cluster.assignCommand("logs", { action: "swapPrimary", slot: 1 }));
@@ -281,7 +281,7 @@ describe("shard.assign with the action swapPrimary", () => {
     expect(cluster.shard("logs")).toMatchObject({ primaryTerm: 2, inSync });
   });
 
-  it("is rejected unless the target is a started replica and the primary is not relocating", () => {
+  it("is rejected if the replica is not started or the primary is relocating", () => {
     const cluster = started(2, 4);
     const swap = (slot: number): Command =>
       cluster.assignCommand("logs", { action: "swapPrimary", slot });

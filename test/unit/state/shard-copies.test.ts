@@ -52,7 +52,7 @@ describe("the state transition table of a shard copy", () => {
     expect(rows.map(([event]) => event)).toEqual([...copyEvents]);
   });
 
-  it("equals the expected table", () => {
+  it("allows exactly the transitions that this test file lists", () => {
     const drawn = copyEvents.map((event) => [
       event,
       ...copyStages.map((stage) => copyTable[stage][event] ?? "-"),
@@ -60,7 +60,7 @@ describe("the state transition table of a shard copy", () => {
     expect(drawn).toEqual(rows);
   });
 
-  it("agrees with the functions that classify copies and check transitions", () => {
+  it("agrees with the function that checks whether an event is legal for a copy", () => {
     for (const stage of copyStages) {
       const copy = copies[stage];
       if (copy === undefined) continue;

@@ -41,7 +41,7 @@ function relocate(cluster: StateFixture, slot: number, nodeId: string): void {
   cluster.ok(cluster.assignCommand("logs", decision));
 }
 
-describe("shard.started", () => {
+describe("a node's shard-started report", () => {
   const report = (cluster: StateFixture, slot: number, primaryTerm: number): ShardStarted => {
     const { allocationId } = cluster.copy("logs", slot);
     const item = { ...cluster.ref("logs"), allocationId, primaryTerm };
@@ -91,7 +91,7 @@ describe("shard.started", () => {
     cluster.rejects(report(cluster, 1, 1), "wrong_state");
   });
 
-  it("refuses an unknown or unassigned copy", () => {
+  it("is rejected for an unknown or unassigned copy", () => {
     const cluster = started(1);
     const item = { ...cluster.ref("logs"), allocationId: "other", primaryTerm: 1 };
     cluster.rejects({ kind: "shard.started", items: [item] }, "shard_not_found");
@@ -100,8 +100,8 @@ describe("shard.started", () => {
   });
 });
 
-describe("shard.failed with the reason allocation_failed", () => {
-  it("counts the failed attempts, and stores the truncated reason", () => {
+describe("a report that a shard copy failed to initialize", () => {
+  it("is recorded as one more failed attempt, with a truncated error message", () => {
     const cluster = StateFixture.withNodes(1);
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "n1");
@@ -119,7 +119,7 @@ describe("shard.failed with the reason allocation_failed", () => {
     cluster.unchanged(failure(cluster, 0));
   });
 
-  it("cancels a relocation if the target fails, and keeps the source copy", () => {
+  it("cancels the relocation if that copy is a relocation target", () => {
     const cluster = started();
     relocate(cluster, 0, "n3");
     cluster.ok(failure(cluster, 2));
@@ -130,7 +130,7 @@ describe("shard.failed with the reason allocation_failed", () => {
     });
   });
 
-  it("is refused for a started copy, an unknown copy, and an old epoch", () => {
+  it("is rejected if the copy is started or unknown, or the leader has changed", () => {
     const cluster = started();
     cluster.rejects(failure(cluster, 0), "wrong_state");
     const item = failedItem(cluster.ref("logs"), "other");
@@ -139,8 +139,8 @@ describe("shard.failed with the reason allocation_failed", () => {
   });
 });
 
-describe("shard.failed with the reason copy_missing", () => {
-  it("promotes an in-sync copy at once when a primary is missing", () => {
+describe("a report that a shard copy is missing from its node", () => {
+  it("promotes an in-sync replica at once if the missing copy is the primary", () => {
     const cluster = started(2);
     const missing = cluster.copy("logs", 0).allocationId;
     cluster.ok(failure(cluster, 0, { reason: "copy_missing" }));
@@ -153,7 +153,7 @@ describe("shard.failed with the reason copy_missing", () => {
     expect(cluster.shard("logs").inSync).not.toContain(missing);
   });
 
-  it("keeps the last copy in the in-sync set, so that it can be resumed", () => {
+  it("keeps a shard's only copy in the in-sync set, so it can restart later", () => {
     const cluster = started(0);
     const { allocationId } = cluster.copy("logs", 0);
     cluster.ok(failure(cluster, 0, { reason: "copy_missing" }));
@@ -163,7 +163,7 @@ describe("shard.failed with the reason copy_missing", () => {
     expect(cluster.copies("logs")).toEqual(["0 primary STARTED n1"]);
   });
 
-  it("records that a node returned without its in-sync copy", () => {
+  it("updates the unassigned reason if the node rejoined without its in-sync copy", () => {
     const cluster = started(0);
     cluster.ok(nodeOffline("n1"));
     cluster.ok(nodeRegister("n1"));
@@ -172,7 +172,7 @@ describe("shard.failed with the reason copy_missing", () => {
     cluster.unchanged(failure(cluster, 0, { reason: "copy_missing" }));
   });
 
-  it("is ignored for a stale copy, and refused for an initializing copy", () => {
+  it("has no effect on a stale or initializing copy", () => {
     const cluster = started(1);
     cluster.ok(nodeOffline("n2"));
     cluster.unchanged(failure(cluster, 1, { reason: "copy_missing" }));
@@ -180,7 +180,7 @@ describe("shard.failed with the reason copy_missing", () => {
     cluster.rejects(failure(cluster, 1, { reason: "copy_missing" }), "wrong_state");
   });
 
-  it("turns a relocation target into a normal replica if the source copy is missing", () => {
+  it("turns that copy's relocation target into a normal replica", () => {
     const cluster = started();
     relocate(cluster, 1, "n3");
     cluster.ok(failure(cluster, 1, { reason: "copy_missing" }));
@@ -190,7 +190,7 @@ describe("shard.failed with the reason copy_missing", () => {
   });
 });
 
-describe("shard.failed, sent by a primary about a failed replica", () => {
+describe("a primary's report that a replica has failed", () => {
   it("unassigns the replica and removes it from the in-sync set", () => {
     const cluster = started();
     const { allocationId } = cluster.copy("logs", 1);
@@ -214,7 +214,7 @@ describe("shard.failed, sent by a primary about a failed replica", () => {
     cluster.ok(primaryFails(cluster, 2));
   });
 
-  it("is ignored for an unknown copy, but rejected if the sender is no longer primary", () => {
+  it("is rejected if the sender is no longer primary, even for an unknown replica", () => {
     const cluster = started();
     const gone = (): ReturnType<typeof failure> => {
       const { items, ...command } = primaryFails(cluster, 1);
@@ -262,7 +262,7 @@ describe("the loss of a data node", () => {
     expect(cluster.shard("logs")).toMatchObject({ primaryTerm: 1, inSync });
   });
 
-  it("keeps the last in-sync copy when nodes are lost one after another", () => {
+  it("keeps its shard copy in the in-sync set if all other copies were lost earlier", () => {
     const cluster = started(1);
     const survivor = cluster.copy("logs", 1).allocationId;
     cluster.ok(nodeOffline("n1"));
@@ -294,7 +294,7 @@ describe("the loss of a data node", () => {
     expect(cluster.shard("logs").superseded).toEqual([{ nodeId: "n2", allocationId: lost }]);
   });
 
-  it("cancels the relocation of the node's primary, and promotes a replica", () => {
+  it("promotes a replica instead of the relocation target if the node's primary was relocating", () => {
     const cluster = started();
     relocate(cluster, 0, "n3");
     cluster.ok(nodeOffline("n1"));
@@ -304,7 +304,7 @@ describe("the loss of a data node", () => {
     ]);
   });
 
-  it("cancels the relocation of a shard's only copy, and keeps that copy in-sync", () => {
+  it("cancels the relocation of a shard's only copy from that node", () => {
     const cluster = started(0);
     relocate(cluster, 0, "n3");
     const { inSync } = cluster.shard("logs");
@@ -327,7 +327,7 @@ describe("the loss of a data node", () => {
     expect(cluster.shard("logs").primaryTerm).toBe(3);
   });
 
-  it("does not decrease a copy's sinceMs timestamp if the clock has gone back", () => {
+  it("does not move a shard copy's state-change time backward if the clock has gone back", () => {
     const cluster = StateFixture.withNodes(2);
     cluster.ok(indexCreate("logs"));
     cluster.assign("logs", 0, "n1");
@@ -338,8 +338,8 @@ describe("the loss of a data node", () => {
   });
 });
 
-describe("shard.cleaned", () => {
-  it("keeps a copy on the deletion list until its node confirms the deletion", () => {
+describe("a node's confirmation that it has deleted shard files", () => {
+  it("removes only that node's copy from the list of copies to delete", () => {
     const cluster = started();
     const { allocationId } = cluster.copy("logs", 1);
     cluster.ok(nodeOffline("n2"));
@@ -353,7 +353,7 @@ describe("shard.cleaned", () => {
     cluster.unchanged({ ...cleaned, nodeId: "n2" });
   });
 
-  it("removes a tombstone after the last of its nodes confirms the deletion", () => {
+  it("removes a deleted index's tombstone if no other node still has its files", () => {
     const cluster = started();
     const { uuid } = cluster.index("logs");
     const superseded = [{ ...cluster.ref("logs"), allocationId: "gone" }];

@@ -232,12 +232,12 @@ shard_not_found: assign 2, start 2, cancel 2, resume 2, move 2, swap 2, fail 2, 
 };
 
 describe("shard state transitions", () => {
-  it("each initial shard state has a table of expected results", () => {
+  it("this test file lists expected results for every starting state of a shard", () => {
     expect(Object.keys(life)).toEqual(Object.keys(situations));
   });
 
   it.each(Object.entries(life))(
-    "a shard in the state %j handles every event as the transition table specifies",
+    "every event has the expected result on a shard in the state %j",
     (situation, expected) => {
       const lines = describeTransitions(situation).split("\n");
       expect(lines).toEqual(

@@ -44,7 +44,7 @@ describe("templates", () => {
     cluster.rejects(set("index", "logs", logs, true), "invalid_argument");
   });
 
-  it("a legacy template uses its order as the priority", () => {
+  it("a legacy template uses its `order` field as its priority", () => {
     const cluster = upgraded();
     cluster.ok(set("legacy", "old", { index_patterns: "a*", order: -3, composed_of: 1 }));
     const kept = cluster.state.templates.get("legacy/old");
@@ -52,7 +52,7 @@ describe("templates", () => {
     expect(kept && outlineOf(kept)).toEqual(outline);
   });
 
-  it("component templates must exist, and cannot be deleted while they are in use", () => {
+  it("an index template can never refer to a missing or deleted component template", () => {
     const cluster = upgraded();
     const early = cluster.rejects(set("index", "logs", logs), "invalid_argument");
     expect(early.message).toContain("component templates [base] that do not exist");
@@ -135,7 +135,7 @@ describe("templates", () => {
     expect(message).toContain(text);
   });
 
-  it("at the count or size limit, a new template is rejected but a replacement is accepted", () => {
+  it("at the limit on their number or total size, templates can be replaced but not added", () => {
     const filled = (count: number, length: number): StateFixture => {
       const body = `"${"x".repeat(length - 2)}"`;
       const all = Array.from({ length: count }, (_, at): [string, Template] => {

@@ -22,8 +22,8 @@ function token(cluster: StateFixture, name: string): AccessToken | undefined {
   return cluster.state.tokens.get(name);
 }
 
-describe("an access token", () => {
-  it("is stored by name, without its secret, until it is revoked", () => {
+describe("access tokens", () => {
+  it("a token is stored by name, without its secret, until it is revoked", () => {
     const cluster = upgraded();
     cluster.ok(tokenSet("ci", "a", { expiresAtMs: 90_000 }));
     const made = { name: "ci", role: "reader", hash: a, createdBy: "ann" };
@@ -36,12 +36,12 @@ describe("an access token", () => {
   });
 
   it.each<readonly [string, Partial<TokenSet>, number | undefined]>([
-    ["is valid for the requested overlap", { formerUntilMs: 5_000 }, 5_000],
-    ["keeps its original expiry if that is earlier", { formerUntilMs: 9_000 }, 8_000],
+    ["stays valid for the requested grace period", { formerUntilMs: 5_000 }, 5_000],
+    ["keeps its own expiry if the grace period ends later", { formerUntilMs: 9_000 }, 8_000],
     ["expires no later than the new secret", { formerUntilMs: 7_000, expiresAtMs: 6_000 }, 6_000],
-    ["is dropped if no overlap is requested", {}, undefined],
-    ["is dropped if the overlap is already over", { formerUntilMs: 1 }, undefined],
-  ])("after a rotation, the old secret %s", (_, overrides, expiresAtMs) => {
+    ["is dropped if no grace period is requested", {}, undefined],
+    ["is dropped if the grace period has already ended", { formerUntilMs: 1 }, undefined],
+  ])("after a token is rotated, its old secret %s", (_, overrides, expiresAtMs) => {
     const cluster = upgraded();
     cluster.ok(tokenSet("ci", "a", { expiresAtMs: 8_000 }));
     cluster.ok(tokenSet("ci", "b", overrides));
@@ -52,7 +52,7 @@ describe("an access token", () => {
     expect(token(cluster, "ci")).toMatchObject({ hash: c, former: { hash: b } });
   });
 
-  it("cannot change its role while the old secret stays valid", () => {
+  it("a rotation cannot change a token's role if the old secret stays valid", () => {
     const cluster = upgraded();
     cluster.ok(tokenSet("ci", "a"));
     const raised = tokenSet("ci", "b", { role: "admin", formerUntilMs: 60_000 });
@@ -61,7 +61,7 @@ describe("an access token", () => {
     expect(token(cluster, "ci")).toMatchObject({ role: "admin", hash: b });
   });
 
-  it("is rejected if its secret is the current or former secret of any token", () => {
+  it("a token is rejected if its secret is the current or former secret of any token", () => {
     const cluster = upgraded();
     cluster.ok(tokenSet("ci", "a"));
     cluster.ok(tokenSet("ci", "b", { formerUntilMs: 60_000 }));
@@ -69,7 +69,7 @@ describe("an access token", () => {
     cluster.rejects(tokenSet("ci", "b"), "invalid_argument");
   });
 
-  it("at the token limit, a new token replaces an expired token or else is rejected", () => {
+  it("at the maximum number of tokens, a new token is accepted only in place of an expired one", () => {
     const cluster = upgraded();
     const many = Array.from({ length: limits.tokensCountMax }, (_, at): [string, AccessToken] => {
       const name = `t${String(at)}`;
@@ -89,11 +89,11 @@ describe("an access token", () => {
     ["an empty name", { name: "" }, "empty"],
     ["a space in its name", { name: "a b" }, "must consist of"],
     ["an overlong name", { name: "x".repeat(256) }, "at most 255"],
-    ["a secret in place of the hash", { hash: "qm_secret" }, "must be a SHA-256"],
-    ["an uppercase hash", { hash: "A".repeat(64) }, "must be a SHA-256"],
+    ["a plain secret in place of the secret's hash", { hash: "qm_secret" }, "must be a SHA-256"],
+    ["uppercase letters in its secret's hash", { hash: "A".repeat(64) }, "must be a SHA-256"],
     ["an expiry in the past", { expiresAtMs: 3 }, "expiry of token [ci] is in the past"],
     ["an overlong creator name", { createdBy: "x".repeat(129) }, "creator"],
-  ])("is rejected if it has %s, and the error shows no secret", (_, overrides, text) => {
+  ])("a token with %s is rejected without revealing a secret", (_, overrides, text) => {
     const cluster = upgraded();
     const { message } = cluster.rejects(tokenSet("ci", "a", overrides), "invalid_argument");
     expect(message).toContain(text);

@@ -69,12 +69,12 @@ describe("transient and persistent settings", () => {
     expect(settingsInEffect(settings)).toEqual({ ...persistent, ...transient });
   });
 
-  it("no key stays stored after both values are removed", () => {
+  it("a setting leaves no stored key after both of its values are removed", () => {
     const both = { persistent: { a: "1" }, transient: { a: "2" } };
     expect(stored([both, { persistent: { a: null }, transient: { a: null } }])).toEqual({});
   });
 
-  it("overridingTransient sets the persistent value and removes the transient value", () => {
+  it("setting a persistent value can also remove the transient value that would hide it", () => {
     const settings = stored([{ persistent: { a: "1" }, transient: { a: "2" } }]);
     const after = patched(settings, overridingTransient(settings, { a: "3" }));
     expect(settingLayers(after)).toEqual({ persistent: { a: "3" }, transient: {} });

@@ -22,7 +22,7 @@ function withLogs(featureVersion = featureVersionMax): StateFixture {
 }
 
 describe("a deleted index", () => {
-  it("is restored unchanged by index.undelete, even after the state was reloaded", () => {
+  it("can be restored unchanged, even after the cluster state was reloaded from storage", () => {
     const first = withLogs();
     const { shards, version, ...metadata } = first.index("logs");
     first.ok(remove);
@@ -40,7 +40,7 @@ describe("a deleted index", () => {
     cluster.rejects(undelete(metadata.uuid), "index_not_found");
   });
 
-  it("cannot be restored after a purge, and its nodes must still delete the files", () => {
+  it("cannot be restored once it is purged, even while nodes still have its files", () => {
     const cluster = withLogs();
     const { indexUuid } = cluster.ok(remove);
     cluster.ok({ kind: "index.purge", uuids: [indexUuid, "unknown"] });
@@ -49,7 +49,7 @@ describe("a deleted index", () => {
     expect(cluster.state.tombstones.get(indexUuid)?.holders).toEqual({ n1: [0], n2: [0] });
   });
 
-  it("is not restorable before `upgrade finish`, or if keep_deleted_for is 0", () => {
+  it("is not kept for restoring during an unfinished upgrade, or if keep_deleted_for is 0", () => {
     const disabled = withLogs();
     disabled.ok({ kind: "cluster.settings", changes: { "cluster.indices.keep_deleted_for": "0" } });
     for (const cluster of [withLogs(9), disabled]) {
@@ -58,7 +58,7 @@ describe("a deleted index", () => {
     }
   });
 
-  it("can be restored if the alias action removeIndex deleted it", () => {
+  it("can be restored if it was deleted by a remove_index alias action", () => {
     const cluster = withLogs();
     const { uuid } = cluster.index("logs");
     cluster.ok(indexAliases({ action: "removeIndex", indexName: "logs" }));
@@ -77,12 +77,12 @@ describe("a deleted index", () => {
       ["0 primary STARTED n1", "1 replica UNASSIGNED n2 node_left"],
     ],
     [
-      "both nodes went offline, the replica's first",
+      "the replica's node and then the primary's node went offline",
       ["n2", "n1"],
       ["0 primary UNASSIGNED n1 node_left", "1 replica UNASSIGNED n2 node_left"],
     ],
     [
-      "both nodes went offline, the primary's first",
+      "the primary's node and then the replica's node went offline",
       ["n1", "n2"],
       ["0 replica UNASSIGNED n1 node_left", "1 primary UNASSIGNED n2 node_left"],
     ],
@@ -149,14 +149,14 @@ describe("a deleted index", () => {
   });
 });
 
-describe("index.blocks.delete", () => {
+describe("the setting index.blocks.delete", () => {
   const block = (value: string): Command => ({
     kind: "index.settings",
     name: "logs",
     patch: { custom: { "index.blocks.delete": value } },
   });
 
-  it("blocks both index.delete and the alias action removeIndex", () => {
+  it("blocks deleting the index, directly or by a remove_index alias action", () => {
     const cluster = withLogs();
     cluster.ok(block("true"));
     for (const command of [remove, indexAliases({ action: "removeIndex", indexName: "logs" })]) {
@@ -167,7 +167,7 @@ describe("index.blocks.delete", () => {
     cluster.ok(remove);
   });
 
-  it("has no effect before the upgrade is finished", () => {
+  it("has no effect until the cluster has finished upgrading to a release that supports it", () => {
     const cluster = withLogs(9);
     cluster.ok(block("true"));
     cluster.ok(remove);

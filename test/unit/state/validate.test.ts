@@ -83,13 +83,13 @@ describe("validation of index names", () => {
     expect(validateCommand(indexCreate(name))?.code).toBe("invalid_argument");
   });
 
-  it("accepts uppercase letters in aliases from feature version 6 on", () => {
+  it("accepts uppercase letters in an alias name only in an upgraded cluster (feature version 6)", () => {
     const withAlias = indexCreate("other", {}, { aliases: { Logs: "" } });
     expect(validateCommand(withAlias, 6)).toBeUndefined();
     expect(validateCommand(withAlias, 1)?.message).toContain("lowercase; use [logs]");
   });
 
-  it("checks only the length of the name in index.delete", () => {
+  it("checks only the length of the name when an index is deleted", () => {
     expect(problem({ kind: "index.delete", name: "Not A Name" })).toBeUndefined();
     expect(problem({ kind: "index.delete", name: "" })).toContain("empty");
     expect(problem({ kind: "index.delete", name: "x".repeat(2_000) })).toContain("2000");
@@ -106,7 +106,7 @@ describe("validation of index settings", () => {
     ["1024 shards with 32 replicas", { numberOfShards: 1_024, numberOfReplicas: 32 }],
     ["a delayed_timeout of 0", { delayedTimeoutMs: 0 }],
     ["an empty refresh_interval", { refreshInterval: "" }],
-    ["a newline in a value", { custom: { "index.routing.allocation.require.zone": "a\nb" } }],
+    ["a newline in a setting value", { custom: { "index.routing.allocation.require.zone": "a\nb" } }],
     ["an empty codec with compression level -1", { compression: { codec: "", level: -1 } }],
   ];
   it.each(good)("accepts %s", (_label, settings) => {
@@ -138,16 +138,16 @@ describe("validation of index settings", () => {
       "compression level",
     ],
     [
-      "an overlong default tier",
+      "an overlong name of the default storage tier",
       { tiering: { defaultTier: "x".repeat(256), tierRules: {} } },
       "default tier",
     ],
-    ["65 tier rules", { tiering: { defaultTier: "hot", tierRules: keys(65) } }, "tier rules"],
+    ["too many storage tier rules (65)", { tiering: { defaultTier: "hot", tierRules: keys(65) } }, "tier rules"],
     ["1001 custom settings", { custom: keys(1_001) }, "index settings"],
     ["an empty setting name", { custom: { "": "x" } }, "empty"],
     ["an overlong setting name", { custom: { ["x".repeat(256)]: "x" } }, "256 characters"],
     ["an overlong setting value", { custom: { a: "x".repeat(524_289) } }, "524289 characters"],
-    ["a lone surrogate in a value", { custom: { a: "\ud800" } }, "surrogate"],
+    ["an unpaired UTF-16 surrogate in a setting value", { custom: { a: "\ud800" } }, "surrogate"],
     [
       "the setting name __proto__",
       { custom: Object.fromEntries([["__proto__", "x"]]) },
@@ -161,7 +161,7 @@ describe("validation of index settings", () => {
     expect(problem({ kind: "index.settings", name: "logs", patch })).toContain(text);
   });
 
-  it("rejects a negative expected version and an overlong expected UUID", () => {
+  it("rejects an index deletion that expects a negative index version or an overlong index UUID", () => {
     const command = { kind: "index.delete", name: "logs" } as const;
     expect(problem({ ...command, expectedVersion: 3, expectedUuid: "u" })).toBeUndefined();
     expect(problem({ ...command, expectedVersion: -1 })).toContain("expected version");
@@ -254,11 +254,11 @@ describe("validation of node commands", () => {
       "storage_tier",
     ],
     [
-      "an overlong version",
+      "an overlong software version",
       ["n1", { attributes: { ...attributes, version: "v".repeat(256) } }],
       "version",
     ],
-    ["65 labels", ["n1", { attributes: { ...attributes, labels: keys(65) } }], "labels"],
+    ["too many node labels (65)", ["n1", { attributes: { ...attributes, labels: keys(65) } }], "labels"],
     [
       "an overlong label value",
       ["n1", { attributes: { ...attributes, labels: { a: "x".repeat(1_025) } } }],
@@ -269,14 +269,14 @@ describe("validation of node commands", () => {
     expect(problem(nodeRegister(id, overrides))).toContain(text);
   });
 
-  it("rejects a fractional epoch, a negative incarnation and an empty node ID", () => {
+  it("rejects a fractional leader term, a negative registration count and an empty node ID", () => {
     expect(problem(nodeOffline("n1"))).toBeUndefined();
     expect(problem(nodeOffline("n1", { epoch: 0.5 }))).toContain("epoch");
     expect(problem(nodeOffline("n1", { incarnation: -1 }))).toContain("incarnation");
     expect(problem({ kind: "node.unregister", nodeId: "" })).toContain("node id");
   });
 
-  it("accepts dangling shards with any index name of up to 1024 characters", () => {
+  it("accepts any index name of up to 1024 characters in a report of dangling shards", () => {
     const command = { kind: "node.dangling", epoch: 1, nodeId: "n1" } as const;
     const dangling = { indexName: "../X", indexUuid: "", shard: 3 };
     expect(problem({ ...command, dangling: [dangling] })).toBeUndefined();
@@ -302,8 +302,8 @@ describe("validation of cluster commands", () => {
   });
 });
 
-describe("validation of index.state", () => {
-  it("rejects an empty index name and a negative expected version", () => {
+describe("validation of a command that closes an index", () => {
+  it("rejects an empty index name and a negative expected index version", () => {
     const close = { kind: "index.state", name: "logs", state: "closed" } as const;
     expect(problem(close)).toBeUndefined();
     expect(problem({ ...close, name: "" })).toContain("index name");
@@ -330,7 +330,7 @@ describe("validation of shard commands", () => {
     assignments: [{ ...assign, ...overrides }],
   });
 
-  it("rejects invalid fields in shard.assign and shard.retry", () => {
+  it("rejects invalid fields in commands that assign a shard or retry its allocation", () => {
     expect(problem(command({}))).toBeUndefined();
     const bad: readonly (readonly [object, string])[] = [
       [{ indexName: "" }, "index name"],
@@ -353,7 +353,7 @@ describe("validation of shard commands", () => {
     expect(problem({ kind: "shard.retry", shards: [badShard] })).toContain("shard");
   });
 
-  it("rejects invalid terms, epochs and UUIDs in reports from nodes", () => {
+  it("rejects an invalid primary term, leader term or index UUID in a node's shard report", () => {
     const startedItem = { ...ref, allocationId: "a", primaryTerm: 0 };
     expect(problem({ kind: "shard.started", items: [startedItem] })).toBeUndefined();
     const badTerm = { ...startedItem, primaryTerm: -1 };
@@ -368,7 +368,7 @@ describe("validation of shard commands", () => {
     expect(problem({ ...cleaned, tombstones: [""] })).toContain("index uuid");
   });
 
-  it("rejects a batch with too many items", () => {
+  it("rejects a batch with too many shard-started reports", () => {
     const item = { ...ref, allocationId: "a", primaryTerm: 0 };
     const batch = (count: number): Command => ({
       kind: "shard.started",
@@ -380,8 +380,8 @@ describe("validation of shard commands", () => {
   });
 });
 
-describe("limits", () => {
-  it("are positive, and the largest index fits the limits for copies and batches", () => {
+describe("the size limits of the cluster state", () => {
+  it("leave room for an index with the maximum number of shards and replicas", () => {
     const copiesPerIndex = limits.shardsPerIndexCountMax * (1 + limits.replicasPerShardCountMax);
     expect(copiesPerIndex).toBeLessThanOrEqual(limits.shardCopiesCountMax);
     expect(limits.shardsPerIndexCountMax).toBeLessThanOrEqual(limits.batchItemsCountMax);

@@ -76,7 +76,7 @@ async function settle(): Promise<void> {
 }
 
 describe("the background WAL writer", () => {
-  it("combines everything that arrives during a write into one batch", async () => {
+  it("combines all appends that arrive during a disk write into one batch", async () => {
     const { wal, held, durable, release } = openSlow();
     held.add(".wal");
     for (const seq of [1, 2, 3, 4]) append(wal, seq);
@@ -89,7 +89,7 @@ describe("the background WAL writer", () => {
     await wal.close();
   });
 
-  it("does not block while the disk stalls, and the watchdog reports a fatal error", async () => {
+  it("keeps queueing appends on a stalled disk until a watchdog reports a fatal error", async () => {
     const { wal, clock, held, durable } = openSlow();
     const fatal: FatalError[] = [];
     const member = {
@@ -117,7 +117,7 @@ describe("the background WAL writer", () => {
     watchdog.close();
   });
 
-  it("acknowledges nothing after the first failed sync, and stops using the disk", async () => {
+  it("neither acknowledges nor writes anything after the first failed fsync", async () => {
     const { memory, wal, held, durable, errors, release } = openSlow();
     append(wal, 1);
     await settle();
@@ -159,7 +159,7 @@ describe("the background WAL writer", () => {
     expect(memory.openFileCount).toBe(0);
   });
 
-  it("deletes truncated segments even while a write is blocked", async () => {
+  it("deletes the segment files of a compacted log prefix even while a write is blocked", async () => {
     const { memory, wal, held, durable, release } = openSlow(8 * 512);
     for (let seq = 1; seq <= 20; seq += 1) {
       append(wal, seq, 1000);

@@ -85,7 +85,7 @@ function afterCrash(disk: MemoryDisk, seed: number, style: CrashStyle): MemoryDi
   return after;
 }
 
-describe("a storage workload", () => {
+describe("a Raft member's storage", () => {
   it("keeps its durable data if power fails at any disk call", { timeout: 300_000 }, async () => {
     const visited = new Map<string, number>();
     let pointCount = 0;
@@ -103,7 +103,7 @@ describe("a storage workload", () => {
     expect([...visited.keys()].sort()).toEqual(calls);
   });
 
-  it("keeps its data after a kill and then a power cut", { timeout: 300_000 }, async () => {
+  it("keeps its durable data if the process is killed and power fails after the restart", { timeout: 300_000 }, async () => {
     let pointCount = 0;
     for (const { mutation, disk, promised } of await pointsOfLife()) {
       const killed = disk.restart();
@@ -117,7 +117,7 @@ describe("a storage workload", () => {
     expect(pointCount).toBeGreaterThan(pointsFloors.killed);
   });
 
-  it("keeps its data if power fails again during recovery", { timeout: 300_000 }, async () => {
+  it("keeps its durable data if power fails during the recovery from an earlier power cut", { timeout: 300_000 }, async () => {
     let pointCount = 0;
     for (const { mutation, disk, promised } of await pointsOfLife()) {
       if (mutation % 16 !== 3) continue;
@@ -135,9 +135,9 @@ describe("a storage workload", () => {
   });
 });
 
-describe("storage on a failing disk", () => {
+describe("a Raft member on a failing disk", () => {
   it.each(["EIO", "ENOSPC"] as const)(
-    "exits with status 75 at any call that fails with %s, and acknowledges nothing more",
+    "exits with status 75 (temporary failure) if a disk call fails with %s",
     { timeout: 300_000 },
     async (code) => {
       const points = await pointsOfLife();
@@ -174,7 +174,7 @@ describe("storage on a failing disk", () => {
     },
   );
 
-  it("returns intact data or refuses to open if any sector is unreadable", async () => {
+  it("loads intact data or refuses to start if any sector is unreadable", async () => {
     const whole = bootedDisk();
     const workload = new StorageWorkload(whole, await peers);
     await workload.run();

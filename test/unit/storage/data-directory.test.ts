@@ -49,7 +49,7 @@ function refusal(work: () => unknown): FatalError {
 }
 
 describe("the data directory", () => {
-  it("has no identity when empty, and stores the identity and the bootstrap record", () => {
+  it("returns the member identity and the initial cluster membership only once they are written", () => {
     const disk = new MemoryDisk();
     prepareDataDirectory(disk, directory);
     expect(readIdentity(disk, directory)).toBeUndefined();
@@ -60,7 +60,7 @@ describe("the data directory", () => {
     expect(readBootstrapRecord(disk, directory)).toEqual(formation);
   });
 
-  it("refuses to write the identity or the bootstrap record twice", () => {
+  it("refuses a second write of the member identity or of the initial cluster membership", () => {
     const disk = formatted();
     expect(() => {
       writeIdentity(disk, directory, identity);
@@ -71,7 +71,7 @@ describe("the data directory", () => {
     }).toThrow(/recorded once/);
   });
 
-  it("refuses a file with any changed byte, and names the file and offset", () => {
+  it("is refused with the file name and offset if any byte of a metadata file is changed", () => {
     const disk = formatted();
     writeBootstrapRecord(disk, directory, formation);
     for (const path of [paths.identity, paths.formation]) {
@@ -90,7 +90,7 @@ describe("the data directory", () => {
     }
   });
 
-  it("refuses truncated and swapped files", () => {
+  it("is refused if a metadata file is truncated or has the content of another file", () => {
     const short = formatted();
     short.damage(paths.identity, (bytes) => bytes.slice(0, 10));
     expect(refusal(() => readIdentity(short, directory)).message).toContain("byte 10");
@@ -104,7 +104,7 @@ describe("the data directory", () => {
     );
   });
 
-  it("refuses data without an identity, and a log or snapshots without a bootstrap record", () => {
+  it("is refused if it has Raft data but lacks the member identity or the initial membership", () => {
     const orphan = new MemoryDisk();
     orphan.putFile(segment, Uint8Array.of(1));
     expect(refusal(() => readIdentity(orphan, directory)).message).toContain(
@@ -150,7 +150,7 @@ describe("the data directory", () => {
     },
   );
 
-  it("has a complete identity or none after a power cut at any call", () => {
+  it("has a complete member identity file or none after a power cut at any disk call", () => {
     const whole = formatted();
     for (let crashAt = 1; crashAt <= whole.mutations; crashAt += 1) {
       for (let seed = 0; seed < 10; seed += 1) {
@@ -186,7 +186,7 @@ describe("the data directory", () => {
     expect(disk.stat("lock")?.isDirectory).toBe(true);
   });
 
-  it.each(["ENOSPC", "EDQUOT", "EIO"])("treats %s at creation as a temporary failure", (code) => {
+  it.each(["ENOSPC", "EDQUOT", "EIO"])("causes a temporary failure if creating it fails with %s", (code) => {
     const disk = new MemoryDisk();
     disk.makeDirectory = () => {
       throw Object.assign(new Error(code), { code });
@@ -207,7 +207,7 @@ describe("the data directory", () => {
   });
 });
 
-describe("the process lock", () => {
+describe("the lock on the data directory", () => {
   const holder = `
     import { ClassicLevel } from "classic-level";
     const store = new ClassicLevel(process.argv[1]);
@@ -216,7 +216,7 @@ describe("the process lock", () => {
     setInterval(() => {}, 1000);
   `;
 
-  it("is exclusive, and is released when its process is killed", async () => {
+  it("excludes other processes until its holder is killed", async () => {
     const lock = join(scratchDirectory(), "lock");
     const child = spawn(process.execPath, ["--input-type=module", "-e", holder, lock], {
       stdio: ["ignore", "pipe", "inherit"],
@@ -248,7 +248,7 @@ describe("the process lock", () => {
     },
   );
 
-  it("is recreated if a power cut left its files empty, and still has only one holder", async () => {
+  it("is recreated as an exclusive lock if a power cut left its files empty", async () => {
     const lock = join(scratchDirectory(), "lock");
     await (await acquireProcessLock(lock, openLevel)).release();
     const empty = (): void => {
@@ -264,7 +264,7 @@ describe("the process lock", () => {
     await (await acquireProcessLock(lock, openLevel)).release();
   });
 
-  it("says what to do when its directory is damaged", async () => {
+  it("fails with repair advice if its lock files are damaged", async () => {
     const lock = join(scratchDirectory(), "lock");
     await (await acquireProcessLock(lock, openLevel)).release();
     const disk = createDisk();

@@ -32,13 +32,13 @@ const disks: { name: string; create: () => { disk: Disk; root: string } }[] = [
   },
 ];
 
-describe("writeFailure", () => {
+describe("a failed disk write", () => {
   it.each([
     ["ENOSPC", exitCode.temporary, /free space/],
     ["EMFILE", exitCode.temporary, /restart/],
     ["EACCES", exitCode.config, /chown/],
     ["ENOTDIR", exitCode.dataRefused, /replace this member/],
-  ])("maps %s to exit status %d and a message with advice", (code, exit, message) => {
+  ])("turns %s into exit status %d with advice for the operator", (code, exit, message) => {
     const thrown = Object.assign(new Error(`${code}: no`), { code });
     const failure = { exit, message: expect.stringMatching(message) as string };
     expect(writeFailure("the log", "/data/wal", thrown)).toMatchObject(failure);

@@ -38,8 +38,8 @@ function segmentPath(disk: MemoryDisk, order: number): string {
   return `${directory}/${names.at(order) ?? ""}`;
 }
 
-describe("inspecting a log", () => {
-  it("shows every batch with its positions, terms and votes, in order", () => {
+describe("inspecting a write-ahead log", () => {
+  it("shows every written batch in order, with its log positions, terms and votes", () => {
     const found = inspected(writtenDisk());
     expect(found).toMatchObject({ decision: "open", row: "clean", findings: [] });
     expect(found).toMatchObject({ floorLogIndex: 40, lastLogIndex: 45, lastTerm: 3 });
@@ -75,7 +75,7 @@ describe("inspecting a log", () => {
     expect(verifyWal(disk, directory)).toBeUndefined();
   });
 
-  it("gives the same verdict as opening the log for any changed byte, and names the file", () => {
+  it("diagnoses a changed byte in the same way as opening the log does", () => {
     const disk = writtenDisk();
     const random = createRandom(4);
     const rows = new Set<string>();
@@ -103,13 +103,13 @@ describe("inspecting a log", () => {
   });
 
   it.each([
-    ["member", 40],
-    ["sequence", 48],
-    ["batch", 64],
+    ["member ID", 40],
+    ["segment number", 48],
+    ["batch number", 64],
     ["term", 80],
     ["commit position", 96],
     ["truncation point", 120],
-  ])("reports damage if a header has a valid checksum but an impossible %s field", (_, at) => {
+  ])("reports a segment header with a valid checksum but an impossible %s", (_, at) => {
     const disk = writtenDisk();
     const path = segmentPath(disk, 0);
     disk.damage(path, (bytes) => {
@@ -122,7 +122,7 @@ describe("inspecting a log", () => {
     expect(() => openSmallLog(disk)).toThrow(/damaged segment header.*invalid values/);
   });
 
-  it("shows the intact batches after damage, and the log positions that were lost", () => {
+  it("shows which log positions a damaged batch held, and the intact batches after it", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     for (const first of [1, 4, 7]) {
@@ -174,7 +174,7 @@ describe("inspecting a log", () => {
     expect(files).toContainEqual([segmentPath(disk, 2), "sealedDamaged"]);
   });
 
-  it("reports no damage in intact segments of a newer release", () => {
+  it("reports segments written by a newer release as a newer format, not as damage", () => {
     const disk = writtenDisk();
     const files = inspected(disk).segments.map(({ file }) => file);
     expect(files.length).toBeGreaterThan(2);
@@ -183,7 +183,7 @@ describe("inspecting a log", () => {
     expect(found).toEqual(files.map((file) => [file, "newerFormat"]));
   });
 
-  it("reports missing applied entries, an unreadable sector and a missing segment", () => {
+  it("detects an unreadable sector, a missing segment, or the loss of entries that were applied", () => {
     const disk = writtenDisk();
     const witnesses = [{ source: "the state store", logIndex: 46 }];
     expect(verifyWal(disk, directory, { identity, witnesses })?.row).toBe("claimBeyondLast");
@@ -194,7 +194,7 @@ describe("inspecting a log", () => {
     expect(inspected(disk).row).toBe("sequenceBroken");
   });
 
-  it("reports a torn tail, and lists its saved copy after the log was opened", () => {
+  it("reports a partly written last batch, or its saved copy once the log is repaired", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 2) }]);
@@ -224,7 +224,7 @@ describe("inspecting a snapshot", () => {
     return { disk, file: `${place}/${id}.snap` };
   }
 
-  it("shows the header and sizes of an intact file, with no findings", async () => {
+  it("shows the header and sizes of an intact file without reporting a problem", async () => {
     const { disk, file } = await taken();
     expect(await inspectSnapshot(disk, file)).toEqual({
       file,
@@ -239,7 +239,7 @@ describe("inspecting a snapshot", () => {
     expect(disk.openFileCount).toBe(0);
   });
 
-  it("names the byte of any damage", async () => {
+  it("reports damage with a byte offset, whichever byte is changed", async () => {
     const { disk, file } = await taken();
     const { byteLength } = disk.bytesOf(file);
     for (let at = 0; at < byteLength; at += 1) {
@@ -270,7 +270,7 @@ describe("inspecting a snapshot", () => {
     expect(findings).toMatchObject([{ fact: "snapshotDamaged", offset: 16 }]);
   });
 
-  it("reports a file name with the wrong log position, but accepts a backup's name", async () => {
+  it("reports a wrong log position in the file name, but accepts a name without a position", async () => {
     const { disk, file } = await taken();
     const other = `${place}/${snapshotId({ term: 4, logIndex: 71 })}.snap`;
     disk.rename(file, other);

@@ -33,7 +33,7 @@ const engines: readonly (readonly [string, () => { open: OpenKeyValue; directory
 ];
 
 describe("LevelDB", () => {
-  it("yields to other work while a large batch is converted", async () => {
+  it("yields to the event loop while it prepares a large write batch", async () => {
     const store = await openLevel(join(scratchDirectory(), "pairs"), "create");
     let turns = 0;
     const turning = (): void => {
@@ -78,7 +78,7 @@ describe.each(engines)("the key-value store (%s)", (_name, engine) => {
     await again.close();
   });
 
-  it("is created only once, opened only if it exists, and locked while open", async () => {
+  it("refuses to create an existing database, or to open a missing or locked one", async () => {
     const { open, directory } = engine();
     await expect(open(directory, "existing")).rejects.toThrow();
     const store = await open(directory, "create");
@@ -140,7 +140,7 @@ describe("the in-memory key-value store", () => {
     expect(outcomes.size).toBeGreaterThan(5);
   });
 
-  it("continues after a crash and keeps later writes", async () => {
+  it("keeps a synced write that was made after recovery from a crash", async () => {
     const disk = (await written()).crash(createRandom(11));
     const store = await memoryKeyValue(disk)(directory, "existing");
     const before = await contentOf(store);

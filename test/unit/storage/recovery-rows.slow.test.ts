@@ -92,24 +92,24 @@ function strikeTail(disk: MemoryDisk, ordinal: number, fill: number): Opening {
 }
 
 const situations: readonly Situation[] = [
-  { name: "valid batches followed by zeros", row: "clean", arrange: () => asItIs },
+  { name: "accepts valid batches followed by zeros as an intact log", row: "clean", arrange: () => asItIs },
   {
-    name: "a last batch without its first sector",
+    name: "treats a last batch without its first sector as an interrupted write",
     row: "torn",
     arrange: (disk) => strikeTail(disk, 0, 0),
   },
   {
-    name: "a last batch without a later sector",
+    name: "treats a last batch without a middle sector as an interrupted write",
     row: "torn",
     arrange: (disk) => strikeTail(disk, 2, 0),
   },
   {
-    name: "garbage in the last batch",
+    name: "reports garbage in the last batch as a damaged end of the log",
     row: "foreignTail",
     arrange: (disk) => strikeTail(disk, 1, 0xa5),
   },
   {
-    name: "garbage after the last batch",
+    name: "reports garbage after the last batch as a damaged end of the log",
     row: "foreignTail",
     arrange: (disk) => {
       appendWideBatch(disk);
@@ -117,7 +117,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "an unreadable sector in the last batch",
+    name: "reports an unreadable sector in the last batch as a damaged end of the log",
     row: "foreignTail",
     arrange: (disk) => {
       const start = appendWideBatch(disk);
@@ -126,7 +126,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a valid batch after a missing batch",
+    name: "refuses a log in which a valid batch follows a missing batch",
     row: "laterWritten",
     arrange: (disk) => {
       const start = appendWideBatch(disk);
@@ -135,7 +135,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a valid batch after an unreadable batch",
+    name: "refuses a log in which a valid batch follows an unreadable batch",
     row: "laterWritten",
     arrange: (disk) => {
       const start = appendWideBatch(disk);
@@ -144,12 +144,12 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "damage in a completed segment",
+    name: "refuses a log with a changed byte in a segment before the last",
     row: "sealedDamaged",
     arrange: (disk) => flip(disk, middle(disk), sector + 100),
   },
   {
-    name: "an unreadable sector in a completed segment",
+    name: "refuses a log with an unreadable sector in a segment before the last",
     row: "sealedDamaged",
     arrange: (disk) => {
       disk.unreadable.set(middle(disk), new Set([sector]));
@@ -157,7 +157,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a completed segment without its batches",
+    name: "refuses a log in which a middle segment is zeroed after its header",
     row: "chainBroken",
     arrange: (disk) => {
       disk.damage(middle(disk), (bytes) => bytes.fill(0, sector));
@@ -165,7 +165,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a missing middle segment",
+    name: "refuses a log in which a middle segment is missing",
     row: "sequenceBroken",
     arrange: (disk) => {
       disk.deleteFile(middle(disk));
@@ -173,7 +173,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a missing first segment with entries that are still needed",
+    name: "refuses a log whose first segment is missing although its entries are needed",
     row: "sequenceBroken",
     arrange: (disk) => {
       const { writer, recovered } = openSmallLog(disk);
@@ -185,7 +185,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "two segments with the same sequence",
+    name: "refuses a log in which two segments have the same number",
     row: "sequenceBroken",
     arrange: (disk) => {
       const twin = middle(disk).replace(/-[0-9a-f]{16}\.wal$/, "-00000000000fffff.wal");
@@ -194,7 +194,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a log without segments",
+    name: "refuses a log without segments if a snapshot shows that it had entries",
     row: "sequenceBroken",
     arrange: (disk) => {
       for (const path of segmentPaths(disk)) disk.deleteFile(path);
@@ -202,22 +202,22 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "another member's log",
+    name: "refuses another member's log",
     row: "otherOwner",
     arrange: () => ({ identity: { ...identity, memberId: 5 } }),
   },
   {
-    name: "another cluster's log",
+    name: "refuses another cluster's log",
     row: "otherOwner",
     arrange: () => ({ identity: { ...identity, clusterUuid: "another" } }),
   },
   {
-    name: "a header with a wrong checksum",
+    name: "refuses a segment whose header has a wrong checksum",
     row: "headerDamaged",
     arrange: (disk) => flip(disk, middle(disk), 90),
   },
   {
-    name: "an unreadable header",
+    name: "refuses a segment whose header is unreadable",
     row: "headerDamaged",
     arrange: (disk) => {
       disk.unreadable.set(lastSegment(disk), new Set([0]));
@@ -225,7 +225,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a segment that is too short",
+    name: "refuses a segment file that is shorter than its header states",
     row: "headerDamaged",
     arrange: (disk) => {
       disk.damage(lastSegment(disk), (bytes) => bytes.slice(0, bytes.byteLength - sector));
@@ -233,12 +233,12 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "an applied position beyond the end of the log",
+    name: "refuses a log that ends before the last applied entry",
     row: "claimBeyondLast",
     arrange: () => ({ witnesses: [{ source: "the state store", logIndex: 1_000_000 }] }),
   },
   {
-    name: "an applied position in a torn batch",
+    name: "refuses a partly written last batch if its entries were already applied",
     row: "claimBeyondLast",
     arrange: (disk) => {
       const lastLogIndex = openSmallLog(disk).recovered.lastLogIndex + 3;
@@ -247,7 +247,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "an applied position in a damaged batch",
+    name: "reports lost entries if a damaged last batch was already applied",
     row: "claimBeyondLast",
     arrange: (disk) => {
       const lastLogIndex = openSmallLog(disk).recovered.lastLogIndex + 3;
@@ -256,7 +256,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a commit position beyond the end",
+    name: "refuses a log that ends before its own commit position",
     row: "claimBeyondLast",
     arrange: (disk) => {
       const { writer, recovered } = openSmallLog(disk);
@@ -267,7 +267,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a newer format of segments",
+    name: "reports an unknown segment format as written by a newer release",
     row: "newerFormat",
     arrange: (disk) => {
       raiseHeaderVersion(disk, middle(disk));
@@ -275,7 +275,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a newer kind of batch",
+    name: "reports an unknown kind of batch as written by a newer release",
     row: "newerFormat",
     arrange: (disk) => {
       appendUnknownKind(disk, "batch");
@@ -283,7 +283,7 @@ const situations: readonly Situation[] = [
     },
   },
   {
-    name: "a newer kind of record",
+    name: "reports an unknown kind of record as written by a newer release",
     row: "newerFormat",
     arrange: (disk) => {
       appendUnknownKind(disk, "record");
@@ -292,9 +292,9 @@ const situations: readonly Situation[] = [
   },
 ];
 
-describe("the diagnosis of a WAL at startup", () => {
+describe("the WAL check at startup", () => {
   const cases = situations.map(({ name, row, arrange }) => [name, row, arrange] as const);
-  it.each(cases)("classifies %s as '%s'", (_, row, arrange) => {
+  it.each(cases)("%s", (_, row, arrange) => {
     for (let seed = 0; seed < 12; seed += 1) {
       const disk = new MemoryDisk();
       writeRandomLog(disk, createRandom(seed));
@@ -303,7 +303,7 @@ describe("the diagnosis of a WAL at startup", () => {
     }
   });
 
-  it("has a test case for every possible diagnosis", () => {
+  it("has a test case for each of its possible results", () => {
     const meant = new Set(situations.map(({ row }) => row));
     expect([...meant].sort()).toEqual(recoveryTable.map(({ name }) => name).sort());
   });
@@ -311,7 +311,7 @@ describe("the diagnosis of a WAL at startup", () => {
 
 describe("opening a randomly damaged WAL", () => {
   it(
-    "produces every diagnosis, and never returns a state that the log never had",
+    "either fails or returns content that the log had at some time",
     { timeout: 120_000 },
     () => {
       const reached = new Map<string, number>(recoveryTable.map(({ name }) => [name, 0]));

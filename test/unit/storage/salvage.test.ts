@@ -65,27 +65,27 @@ interface Damaged {
 
 const covered = { terms: [1, 1, 1, 1], lost: 1, last: [4, 1] };
 
-describe("salvage of a log with a damaged batch", () => {
+describe("salvaging a damaged Raft log", () => {
   const cases: readonly Damaged[] = [
     {
       ...covered,
-      when: "keeps later entries if the saved state is beyond the damaged batch",
+      when: "keeps entries after the damage if the applied state extends beyond the damaged entry",
       base: [3, 1],
     },
     {
       ...covered,
-      when: "keeps later entries if the saved state ends at the damaged batch",
+      when: "keeps entries after the damage if the applied state ends with the damaged entry",
       base: [2, 1],
     },
     {
       ...covered,
-      when: "drops later entries if the saved state ends before the damaged batch",
+      when: "drops entries after the damage if the applied state lacks the damaged entry",
       base: [0, 0],
       last: [1, 1],
       leftOut: [4, 1],
     },
     {
-      when: "drops later entries if a new term begins after the damage",
+      when: "drops entries after the damage if a new term begins there",
       terms: [1, 1, 2, 2],
       lost: 1,
       base: [2, 1],
@@ -93,7 +93,7 @@ describe("salvage of a log with a damaged batch", () => {
       leftOut: [4, 2],
     },
     {
-      when: "drops later entries if their term is newer than that of the state",
+      when: "drops entries after the damage if their term is newer than the last applied term",
       terms: [1, 1, 3, 3],
       lost: 0,
       base: [2, 2],
@@ -102,7 +102,7 @@ describe("salvage of a log with a damaged batch", () => {
     },
     {
       ...covered,
-      when: "drops later entries if their term is older than that of the state",
+      when: "drops entries after the damage if their term is older than the last applied term",
       base: [3, 2],
       last: [3, 2],
       leftOut: [4, 1],
@@ -117,7 +117,7 @@ describe("salvage of a log with a damaged batch", () => {
     expect(found.leftOut).toEqual(leftOut && markerOf(leftOut));
   });
 
-  it("drops replaced entries, even if the damage separates them from their replacements", () => {
+  it("drops entries that a later leader overwrote, even if damage lies before the new entries", () => {
     const replacing = { seq: 5, entries: entriesOf(3, 3, { term: 3 }) };
     const disk = writtenDisk([...logOf(1, 1, 1, 1), { seq: 9, entries: [] }, replacing]);
     expect(salvaged(disk, nothing).last).toEqual({ logIndex: 5, term: 3 });
@@ -129,7 +129,7 @@ describe("salvage of a log with a damaged batch", () => {
     });
   });
 
-  it("uses the entry that was written last, even if its term is older", () => {
+  it("uses the later-written of two entries at one position, even if its term is older", () => {
     const at = (term: number, commit: number): WalBatch["hardState"] => ({ term, vote: 0, commit });
     // The leader of term 6 has entries of term 3 where this log had one of term 5.
     const disk = writtenDisk([
@@ -144,7 +144,7 @@ describe("salvage of a log with a damaged batch", () => {
     expect({ last, leftOut }).toEqual({ last: { logIndex: 6, term: 3 }, leftOut: undefined });
   });
 
-  it("uses the replacement if one batch has both an entry and its replacement", () => {
+  it("drops an entry that a later append in the same write batch overwrote", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     appendAll(writer, logOf(1, 1, 1));
@@ -167,14 +167,14 @@ describe("salvage of a log with a damaged batch", () => {
     expect(salvaged(disk, nothing).last).toEqual({ logIndex: 5, term: 2 });
   });
 
-  it("accepts a new term after the damage if the earlier entries are known as committed", () => {
+  it("keeps entries of a new term after the damage if the earlier entries are known to be committed", () => {
     const hardState = { term: 2, vote: 0, commit: 2 };
     const disk = writtenDisk([...logOf(1, 1, 2), { seq: 4, hardState, entries: [] }]);
     destroy(disk, 1);
     expect(salvaged(disk, { logIndex: 2, term: 1 }).last).toEqual({ logIndex: 3, term: 2 });
   });
 
-  it("uses entries after the compaction point even if its record is unreadable", () => {
+  it("keeps entries after the compaction point even if damage hides the record of that compaction", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     for (let n = 1; n <= 30; n += 1) {
@@ -215,8 +215,8 @@ function firstIn(path: string): number {
   return Number.parseInt(path.slice(-20, -4), 16);
 }
 
-describe("salvage of a log with a missing segment", () => {
-  it("stops at the gap, unless the state already contains the missing entries", () => {
+describe("salvaging a Raft log with a missing segment file", () => {
+  it("stops at the gap, unless the missing entries were already applied", () => {
     const disk = segmented();
     const [, second = "", third = ""] = segmentPaths(disk);
     disk.deleteFile(second);
@@ -227,7 +227,7 @@ describe("salvage of a log with a missing segment", () => {
     expect(salvaged(disk, base).last).toEqual({ logIndex: 30, term: 1 });
   });
 
-  it("returns only the position of the state if no segment exists", () => {
+  it("returns only the last applied position if all segments are missing", () => {
     expect(salvaged(new MemoryDisk(), { logIndex: 7, term: 2 })).toEqual({
       entries: [],
       last: { logIndex: 7, term: 2 },
@@ -237,11 +237,11 @@ describe("salvage of a log with a missing segment", () => {
   });
 });
 
-describe("salvage of a log with a foreign segment", () => {
+describe("salvaging a Raft log", () => {
   it.each([
     ["member", { ...identity, memberId: 5 }],
     ["cluster", { ...identity, clusterUuid: "c" }],
-  ])("does not read a segment of another %s", (_, owner) => {
+  ])("ignores a segment file that belongs to another %s", (_, owner) => {
     const disk = segmented();
     const [, second = "", third = ""] = segmentPaths(disk);
     const other = segmented(owner, 2);
@@ -254,23 +254,23 @@ describe("salvage of a log with a foreign segment", () => {
   });
 });
 
-describe("salvage of a log that is followed by stale entries", () => {
+describe("salvaging a Raft log whose file ends with leftover entries", () => {
   it.each([
     {
-      name: "keeps the stale entries if they continue the log's last term",
+      name: "keeps the leftovers if they continue the log's last term",
       older: [1, 1, 1, 1, 1],
       present: [1, 1],
       last: [5, 1],
     },
     {
-      name: "drops the stale entries if they start with an older term",
+      name: "drops the leftovers if their term is older than the log's last term",
       older: [1, 1, 1, 1, 1],
       present: [1, 2],
       last: [2, 2],
       leftOut: [5, 1],
     },
     {
-      name: "drops the stale entries after an older term, even if a newer term follows",
+      name: "drops all leftovers if the first has an outdated term, even those with newer terms",
       older: [1, 1, 1, 3, 3],
       present: [1, 2],
       last: [2, 2],
@@ -291,7 +291,7 @@ describe("salvage of a log that is followed by stale entries", () => {
   });
 });
 
-describe("salvage of a log from a newer release", () => {
+describe("salvaging a Raft log from a newer release", () => {
   it.each(["batch", "record", "segment"] as const)("refuses a %s in a newer format", (what) => {
     const disk = segmented();
     if (what === "segment") raiseHeaderVersion(disk, segmentPaths(disk)[1] ?? "");
@@ -319,7 +319,7 @@ function followedLeaders(random: Random): WalBatch[] {
   });
 }
 
-describe("salvage after random damage", () => {
+describe("salvaging a randomly damaged Raft log", () => {
   it("returns only a prefix of a log that existed at some time", () => {
     let joinedCount = 0;
     for (let seed = 1; seed <= 400; seed += 1) {

@@ -97,8 +97,8 @@ function expectAllOf(disk: MemoryDisk, base: string): void {
   expect(readSuspicion(disk, base)?.reason).toBe("suspect-tail");
 }
 
-describe("replacing a member's identity", () => {
-  it("moves all old data to set-aside, and leaves only the new identity", () => {
+describe("giving a Raft member a new identity", () => {
+  it("moves all of its old data into the folder set-aside/", () => {
     const disk = grown();
     expect(replaceIdentity(disk, directory, plan)).toBe(place);
     expectAllOf(disk, place);
@@ -108,7 +108,7 @@ describe("replacing a member's identity", () => {
     expect(readSuspicion(disk, directory)).toBeUndefined();
   });
 
-  it("leaves the old or the new identity after a power cut at any call, and loses nothing", () => {
+  it("loses no data and leaves exactly one identity if power fails at any disk call", () => {
     const whole = grown();
     const before = whole.mutations;
     replaceIdentity(whole, directory, plan);
@@ -168,7 +168,7 @@ describe("replacing a member's identity", () => {
     }
   });
 
-  it("adds a counter to folder names from the same second, up to a limit of folders", () => {
+  it("creates a uniquely named folder for the old data, up to a maximum number of folders", () => {
     const disk = grown();
     replaceIdentity(disk, directory, plan);
     for (let next = 2; next <= setAsideCountMax; next += 1) {
@@ -195,7 +195,7 @@ describe("replacing a member's identity", () => {
     expect(disk.mutations).toBe(before);
   });
 
-  it("is refused if any byte of the plan file is damaged", () => {
+  it("does not resume after a crash if the file that describes the change is damaged", () => {
     const disk = grown();
     disk.crashAt = disk.mutations + 6;
     expect(() => replaceIdentity(disk, directory, plan)).toThrow(DiskCrash);
@@ -215,7 +215,7 @@ describe("replacing a member's identity", () => {
     }
   });
 
-  it("reports a folder that cannot be moved, and resumes once it can be moved", () => {
+  it("fails while the old log folder cannot be moved, and resumes once it can", () => {
     const disk = grown();
     const unmountLog = mountLog(disk);
     const error = thrownBy(() => replaceIdentity(disk, directory, plan));
@@ -226,7 +226,7 @@ describe("replacing a member's identity", () => {
     expectAllOf(disk, place);
   });
 
-  it("resumes after the content of a mount point was moved by hand", () => {
+  it("resumes after an operator has moved the old log out of a mount point by hand", () => {
     const disk = grown();
     mountLog(disk);
     expect(() => replaceIdentity(disk, directory, plan)).toThrow(/move its content there manually/);
@@ -243,7 +243,7 @@ describe("replacing a member's identity", () => {
 });
 
 describe("the file that marks a data directory as untrusted", () => {
-  it("keeps the first reason, and is reported as damaged if any byte is changed", () => {
+  it("returns the first recorded reason for the distrust, or reports damage if any byte is changed", () => {
     const disk = new MemoryDisk();
     prepareDataDirectory(disk, directory);
     expect(readSuspicion(disk, directory)).toBeUndefined();
@@ -262,7 +262,7 @@ describe("the file that marks a data directory as untrusted", () => {
     }
   });
 
-  it("can be written again and read after a power cut at any call", () => {
+  it("can be rewritten after a power cut at any point of the first write", () => {
     const whole = new MemoryDisk();
     prepareDataDirectory(whole, directory);
     const before = whole.mutations;

@@ -127,7 +127,7 @@ describe("snapshots", () => {
     expect(disk.openFileCount).toBe(0);
   });
 
-  it("are reported as damaged if any byte is changed, and the previous one is used", async () => {
+  it("are skipped in favor of the previous snapshot if any byte is changed", async () => {
     const original = new MemoryDisk();
     const store = storeOn(original);
     await take(store, 10);
@@ -166,7 +166,7 @@ describe("snapshots", () => {
     }
   });
 
-  it("are damaged if they have an unreadable sector, a foreign UUID or a wrong name", async () => {
+  it("count as damaged if they have an unreadable sector, another cluster's UUID or a wrong file name", async () => {
     const disk = new MemoryDisk();
     const { id } = await take(storeOn(disk), 20, 2000);
     expect((await newestOf(storeOn(disk, "other"))).damaged[0]?.error.message).toContain("other");
@@ -203,7 +203,7 @@ describe("snapshots", () => {
     expect(store.list().map((file) => file.logIndex)).toEqual([40, 30]);
   });
 
-  it("are not deleted in favor of downloads that were never installed", async () => {
+  it("are not deleted to make room for snapshots that were downloaded but never installed", async () => {
     const source = storeOn(new MemoryDisk());
     const disk = new MemoryDisk();
     await take(storeOn(disk), 9);
@@ -286,7 +286,7 @@ describe("snapshots", () => {
     });
   });
 
-  it("are never damaged by a power cut at any call, and the old or new one is usable", async () => {
+  it("leave the old or the new snapshot usable if power fails at any point of a write", async () => {
     const whole = new MemoryDisk();
     await take(storeOn(whole), 10);
     const before = whole.mutations;

@@ -63,8 +63,8 @@ function generationDirectory(directory: string): string {
   return join(directory, generations(directory)[0] ?? "");
 }
 
-describe("the state store", () => {
-  it("starts empty with nothing applied", async () => {
+describe("the on-disk store of the cluster state", () => {
+  it("starts empty, with an applied log position of 0", async () => {
     const store = await open(join(scratchDirectory(), "state"));
     const loaded = await loadItems(store, hashItems);
     expect(loaded).toEqual({
@@ -75,7 +75,7 @@ describe("the state store", () => {
     await store.close();
   });
 
-  it("returns the latest items and the applied position after a reopening", async () => {
+  it("returns the latest key-value items and applied log position after it is reopened", async () => {
     const directory = join(scratchDirectory(), "state");
     const store = await open(directory);
     const first = new Map([
@@ -98,7 +98,7 @@ describe("the state store", () => {
     await again.close();
   });
 
-  it("rejects a write before the existing items were loaded", async () => {
+  it("rejects a write until its existing content has been loaded", async () => {
     const directory = join(scratchDirectory(), "state");
     await (await filled(directory, manyItems(3))).close();
     const store = await open(directory);
@@ -107,7 +107,7 @@ describe("the state store", () => {
     await store.close();
   });
 
-  it("requires a rebuild if the state hash does not match the items", async () => {
+  it("requires a rebuild if its stored hash does not match its content", async () => {
     const directory = join(scratchDirectory(), "state");
     await (await filled(directory, manyItems(3))).close();
     const store = await open(directory);
@@ -139,7 +139,7 @@ describe("the state store", () => {
     await clean.close();
   });
 
-  it("assumes a reboot after an unclean stop if the boot id is unknown", async () => {
+  it("requires a rebuild after an unclean shutdown if the kernel's boot ID is unknown", async () => {
     const directory = join(scratchDirectory(), "state");
     const store = await open(directory, "");
     const items = manyItems(3);
@@ -152,7 +152,7 @@ describe("the state store", () => {
     await store.close();
   });
 
-  it("replaces all items with replaceAll, and deletes the old database", async () => {
+  it("deletes the old database when its whole content is replaced", async () => {
     const directory = join(scratchDirectory(), "state");
     const store = await filled(directory, manyItems(30));
     const items = manyItems(5000, 20);
@@ -171,7 +171,7 @@ describe("the state store", () => {
     await again.close();
   });
 
-  it("deletes the unfinished database if replaceAll failed or was killed", async () => {
+  it("deletes the unfinished new database if replacing its whole content was interrupted", async () => {
     const directory = join(scratchDirectory(), "state");
     const store = await filled(directory, manyItems(4));
     const fullDisk = async function* (): AsyncGenerator<readonly [string, string]> {
@@ -190,7 +190,7 @@ describe("the state store", () => {
   });
 
   it(
-    "has the old or the new items if replaceAll stops at any call",
+    "has the old or the new content if a full replacement stops at any disk call",
     { timeout: 60_000 },
     async () => {
       const parent = scratchDirectory();
@@ -223,7 +223,7 @@ describe("the state store", () => {
   );
 
   it(
-    "never returns wrong data for flipped bytes in tables and logs",
+    "never returns wrong data after a bit flip in LevelDB's table or log files",
     { timeout: 60_000 },
     async () => {
       const parent = scratchDirectory();
@@ -250,7 +250,7 @@ describe("the state store", () => {
     },
   );
 
-  it("detects lost records by comparing the item count", async () => {
+  it("detects lost records by comparing their number with the stored count", async () => {
     const directory = join(scratchDirectory(), "state");
     const items = manyItems(400, 200);
     const store = await open(directory);
@@ -268,7 +268,7 @@ describe("the state store", () => {
     await damaged.close();
   });
 
-  it("requires a rebuild if its marker files or tables are missing or damaged", async () => {
+  it("requires a rebuild if its metadata files or its database are missing or damaged", async () => {
     const parent = scratchDirectory();
     const original = join(parent, "original");
     await (await filled(original, manyItems(10))).close();
@@ -302,7 +302,7 @@ describe("the state store", () => {
   });
 });
 
-describe("the boot id", () => {
+describe("the kernel's boot ID", () => {
   it("is the same on each reading", () => {
     expect(readBootId(disk)).toMatch(/^[0-9a-f-]{36}$/);
     expect(readBootId(disk)).toBe(readBootId(disk));
@@ -375,8 +375,8 @@ function flipByte(directory: string, ending: string, place: number): void {
   disk.close(file);
 }
 
-describe("a state store change that is written in parts", () => {
-  it("lets other work run between the pieces of a long value", async () => {
+describe("a cluster state change that is written to disk in parts", () => {
+  it("yields to the event loop between the pieces of a long value", async () => {
     const directory = join(scratchDirectory(), "state");
     const store = await filled(directory, manyItems(4));
     const after = manyItems(4, 90);

@@ -8,17 +8,17 @@ import { MemoryDisk } from "../../support/storage/memory-disk.js";
 const paths = dataPaths("/data");
 const parts = [paths.wal, paths.snapshots, paths.state];
 
-describe("the cleanup after an interrupted move from Kubernetes mode to Raft mode", () => {
+describe("the cleanup of an interrupted Kubernetes-to-Raft migration", () => {
   it.each([
-    ["the log, the snapshots and the state store", 0],
-    ["the snapshots and the state store", 1],
-    ["the log and the state store", 2],
-    ["only the state store", 3],
-    ["the log and the snapshots", 4],
-    ["only the snapshots", 5],
-    ["only the log", 6],
+    ["a log, snapshots and a state database", 0],
+    ["snapshots and a state database", 1],
+    ["a log and a state database", 2],
+    ["only a state database", 3],
+    ["a log and snapshots", 4],
+    ["only snapshots", 5],
+    ["only a log", 6],
     ["nothing but empty folders", 7],
-  ])("leaves no cluster data if the move had written %s", (_, mask) => {
+  ])("resets a data directory that holds %s", (_, mask) => {
     const disk = new MemoryDisk();
     for (const [at, part] of parts.entries()) {
       disk.makeDirectory(part);

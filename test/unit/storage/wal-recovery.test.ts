@@ -54,7 +54,7 @@ function refusalOf(disk: MemoryDisk, witnesses: readonly LogWitness[] = []): Fat
 }
 
 describe("the decision table of WAL recovery", () => {
-  it("has exactly one row for each combination of findings", () => {
+  it("has exactly one row for each combination of detected problems", () => {
     const combinations = 2 ** recoveryFacts.length;
     for (let bits = 0; bits < combinations; bits += 1) {
       const facts = Object.fromEntries(
@@ -64,7 +64,7 @@ describe("the decision table of WAL recovery", () => {
     }
   });
 
-  it("has no unreachable row, and agrees with a reference implementation", () => {
+  it("agrees with a reference implementation in every row", () => {
     const reached = new Set<string>();
     for (let bits = 0; bits < 2 ** recoveryFacts.length; bits += 1) {
       const holding = recoveryFacts.filter((_, n) => (bits & (1 << n)) !== 0);
@@ -88,8 +88,8 @@ function referenceDecision(holding: readonly RecoveryFact[]): RecoveryDecision {
   return isTailOnly ? "suspect" : "refuse";
 }
 
-describe("recovery of a log that was closed", () => {
-  it("creates an empty log at the first start, and reopens it at the next", () => {
+describe("a cleanly closed write-ahead log", () => {
+  it("reopens without damage even if nothing was ever appended", () => {
     const disk = new MemoryDisk();
     const { recovered, writer } = openSmallLog(disk);
     expect(recovered.finding).toEqual({ kind: "created" });
@@ -98,7 +98,7 @@ describe("recovery of a log that was closed", () => {
     expect(openSmallLog(disk).recovered.finding).toEqual({ kind: "clean" });
   });
 
-  it("returns the appended entries, however many batches were written", () => {
+  it("returns all appended entries when reopened, however many batches were written", () => {
     const batches = sampleBatches();
     const pictures = expectedContents(batches);
     for (const [count, picture] of pictures.entries()) {
@@ -112,7 +112,7 @@ describe("recovery of a log that was closed", () => {
     }
   });
 
-  it("continues appending after each reopening", () => {
+  it("accepts further appends after each reopening", () => {
     const disk = new MemoryDisk();
     const batches = sampleBatches();
     for (const batch of batches) {
@@ -124,7 +124,7 @@ describe("recovery of a log that was closed", () => {
     expect(disk.openFileCount).toBe(0);
   });
 
-  it("merges several appends into one atomic batch", () => {
+  it("keeps all of several appends that were written as one batch", () => {
     const disk = new MemoryDisk();
     const batches = sampleBatches().slice(0, 6);
     const { writer } = openSmallLog(disk);
@@ -134,7 +134,7 @@ describe("recovery of a log that was closed", () => {
     expect(contentOf(openSmallLog(disk).recovered)).toEqual(expectedContents(batches).at(-1));
   });
 
-  it("puts a batch larger than a segment into a longer segment", () => {
+  it("keeps a batch that exceeds the segment size, in an enlarged segment file", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     const batch = { seq: 1, entries: entriesOf(1, 3, { bytes: 5000 }) };
@@ -146,7 +146,7 @@ describe("recovery of a log that was closed", () => {
     expect(openSmallLog(disk).recovered.lastLogIndex).toBe(4);
   });
 
-  it("splits a very large append into records, and reports it durable after the last", () => {
+  it("keeps a very large append that was split into several records", () => {
     const records = encodeAppend({
       seq: 9,
       hardState: { term: 4, vote: 2, commit: 3 },
@@ -166,7 +166,7 @@ describe("recovery of a log that was closed", () => {
   });
 });
 
-describe("recovery after a crash within a multi-record append", () => {
+describe("WAL recovery after a crash in mid-append", () => {
   it.each([
     { name: "extends the log", first: 3, commit: 9, expected: [4, 6, 8, 9, 9] },
     {
@@ -175,10 +175,10 @@ describe("recovery after a crash within a multi-record append", () => {
       commit: 6,
       expected: [3, 5, 6, 6, 6, 6],
     },
-    { name: "commits nothing new", first: 3, commit: 2, expected: [2, 2, 2, 2, 2] },
+    { name: "carries a commit position below its entries", first: 3, commit: 2, expected: [2, 2, 2, 2, 2] },
     { name: "follows a snapshot", first: 41, snapshot: 40, commit: 44, expected: [42, 44, 44] },
   ])(
-    "caps the commit position at the last written entry if the append $name",
+    "commits no unwritten entry if the append $name",
     ({ first, snapshot, commit, expected }) => {
       const count = 2 * expected.length;
       const batch: WalBatch = {
@@ -203,7 +203,7 @@ describe("recovery after a crash within a multi-record append", () => {
 });
 
 describe("truncating a prefix of the log", () => {
-  it("deletes whole segments, oldest first, and keeps entries after the truncation point", () => {
+  it("deletes only the oldest segment files, which end before the truncation point", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     for (let n = 0; n < 40; n += 1) {
@@ -221,7 +221,7 @@ describe("truncating a prefix of the log", () => {
     expect(recovered.lastLogIndex).toBe(120);
   });
 
-  it("keeps the vote, commit position and snapshot marker when all older segments are gone", () => {
+  it("keeps the vote, commit position and snapshot position even if all old segments are deleted", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     appendAll(writer, sampleBatches());
@@ -239,7 +239,7 @@ describe("truncating a prefix of the log", () => {
     expect(recovered).toMatchObject({ floorLogIndex: 45, lastLogIndex: 45, entries: [] });
   });
 
-  it("does not hide the loss of a first segment that is still needed", () => {
+  it("is distinguished from the accidental loss of the first segment file", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     appendAll(writer, sampleBatches().slice(0, 8));
@@ -249,7 +249,7 @@ describe("truncating a prefix of the log", () => {
   });
 });
 
-describe("opening a log that has not recorded the latest snapshot", () => {
+describe("opening a log that predates the latest snapshot", () => {
   function diskUpTo(lastLogIndex: number): MemoryDisk {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
@@ -261,9 +261,9 @@ describe("opening a log that has not recorded the latest snapshot", () => {
   }
 
   it.each([
-    { name: "beyond the log", snapshot: { logIndex: 50, term: 2 } },
+    { name: "beyond the end of the log", snapshot: { logIndex: 50, term: 2 } },
     { name: "in conflict with a log entry", snapshot: { logIndex: 4, term: 2 } },
-  ])("resets the log if the snapshot is $name", ({ snapshot }) => {
+  ])("discards all entries if the snapshot is $name", ({ snapshot }) => {
     const disk = diskUpTo(6);
     const { recovered, writer } = openSmallLog(disk, [], snapshot);
     const { logIndex } = snapshot;
@@ -276,7 +276,7 @@ describe("opening a log that has not recorded the latest snapshot", () => {
     expect(again).toMatchObject({ floorLogIndex: logIndex, lastLogIndex: logIndex + 2 });
   });
 
-  it("keeps the log if it has the snapshot's last entry, or was truncated beyond it", () => {
+  it("keeps the entries if they include the snapshot's last entry or were compacted past it", () => {
     const disk = diskUpTo(6);
     const held = openSmallLog(disk, [], { logIndex: 4, term: 1 });
     expect(held.recovered).toMatchObject({ floorLogIndex: 0, lastLogIndex: 6 });
@@ -286,7 +286,7 @@ describe("opening a log that has not recorded the latest snapshot", () => {
     expect(cut.recovered).toMatchObject({ floorLogIndex: 5, lastLogIndex: 6 });
   });
 
-  it("fails despite the snapshot if the log is missing or is behind the state store", () => {
+  it("fails if the log is missing or ends before the last applied entry", () => {
     const disk = diskUpTo(6);
     const witness = { source: "the state store", logIndex: 50 };
     expect(() => openSmallLog(disk, [witness], { logIndex: 50, term: 2 })).toThrow(/according to/);
@@ -297,7 +297,7 @@ describe("opening a log that has not recorded the latest snapshot", () => {
 });
 
 describe("opening a damaged log", () => {
-  it("refuses a log with any changed byte, and modifies no file", { timeout: 60_000 }, () => {
+  it("fails without modifying a file, whichever byte was changed", { timeout: 60_000 }, () => {
     const disk = writtenDisk();
     const random = createRandom(11);
     for (const path of segmentPaths(disk)) {
@@ -315,7 +315,7 @@ describe("opening a damaged log", () => {
     expect(openSmallLog(disk).recovered.finding.kind).toBe("clean");
   });
 
-  it("names the file, byte, reason and remedies in one line", () => {
+  it("fails with a one-line error that names the file, offset, reason and remedies", () => {
     const disk = writtenDisk();
     const path = segmentPaths(disk)[0] ?? "";
     disk.damage(path, (bytes) => {
@@ -351,7 +351,7 @@ describe("opening a damaged log", () => {
     expect(refusalOf(swapped).details["row"]).toBe("headerDamaged");
   });
 
-  it("refuses a segment from a different log with the same sequence number", () => {
+  it("fails if a segment was replaced by the same-numbered segment of a different log", () => {
     const disk = writtenDisk();
     const other = new MemoryDisk();
     const { writer } = openSmallLog(other);
@@ -373,7 +373,7 @@ describe("opening a damaged log", () => {
     expect(refusalOf(disk).details["row"]).toBe("chainBroken");
   });
 
-  it("refuses a truncated segment, and a damaged segment that is not the last", () => {
+  it("fails if the last segment file is cut short or an earlier one has changed bytes", () => {
     const cut = writtenDisk();
     cut.damage(lastSegment(cut), (bytes) => bytes.slice(0, bytes.byteLength - 100));
     expect(refusalOf(cut).details["row"]).toBe("headerDamaged");
@@ -383,7 +383,7 @@ describe("opening a damaged log", () => {
     expect(refusalOf(damaged).details["row"]).toBe("sealedDamaged");
   });
 
-  it("refuses a completed segment whose last batch was zeroed", () => {
+  it("fails if the final batch of a segment before the last was zeroed", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 1) }]);
@@ -394,7 +394,7 @@ describe("opening a damaged log", () => {
     expect(refusalOf(disk).details["row"]).toBe("chainBroken");
   });
 
-  it("refuses another member's and another cluster's log", () => {
+  it("fails if the log's owner is another member or another cluster", () => {
     const disk = writtenDisk();
     const options = {
       disk,
@@ -422,7 +422,7 @@ describe("opening a damaged log", () => {
     expect(refusalOf(disk).details["row"]).toBe("claimBeyondLast");
   });
 
-  it("refuses a log without segments if the state store records a position", () => {
+  it("fails if all segments are missing although entries were applied", () => {
     const disk = writtenDisk();
     for (const path of segmentPaths(disk)) disk.deleteFile(path);
     const witness = { source: "the state store", logIndex: 3 };
@@ -431,7 +431,7 @@ describe("opening a damaged log", () => {
     );
   });
 
-  it("refuses a newer segment format and names it", () => {
+  it("fails with the format version in the error if a segment is from a newer release", () => {
     const disk = writtenDisk();
     expect(refusalOf(withHeaderVersion(disk, 2)).message).toMatch(/format 2.*start the newer/);
   });
@@ -448,7 +448,7 @@ describe("opening a damaged log", () => {
   });
 });
 
-describe("a start without disk space for the log", () => {
+describe("opening the log on a full disk", () => {
   /** Fails to open repeatedly, and returns the files and open handles that each attempt left. */
   function expectNothingLeft(disk: MemoryDisk, roomBytes: number): void {
     disk.capacityBytes = disk.capacityBytes - disk.freeBytes() + roomBytes;
@@ -464,11 +464,11 @@ describe("a start without disk space for the log", () => {
     expectNothingLeft(new MemoryDisk(), smallSegmentBytes - 1);
   });
 
-  it("leaves no partial file if renewing the last segment fails", () => {
+  it("leaves no partial file if rewriting the last segment fails", () => {
     expectNothingLeft(writtenDisk(), smallSegmentBytes - 1);
   });
 
-  it("leaves no partial file if copying a torn tail fails", () => {
+  it("leaves no partial file if saving a copy of a partly written last batch fails", () => {
     const disk = new MemoryDisk();
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 1, entries: entriesOf(1, 2, { bytes: 600 }) }]);
@@ -490,7 +490,7 @@ describe("a torn write at the end of the log", () => {
     return { disk, start, end: writtenEnd(disk.bytesOf(lastSegment(disk))) };
   }
 
-  it("is dropped and saved as a copy, whichever sectors of the last batch are missing", () => {
+  it("is moved from the log to a separate file, whichever of its sectors are missing", () => {
     const { disk, start, end } = diskWithWideTail();
     const sectors = (end - start) / sector;
     expect(sectors).toBeGreaterThanOrEqual(4);
@@ -518,7 +518,7 @@ describe("a torn write at the end of the log", () => {
     }
   });
 
-  it("is refused as suspect if one of its sectors contains garbage", () => {
+  it("prevents opening the log if one of its sectors contains garbage", () => {
     const { disk, start } = diskWithWideTail();
     disk.damage(lastSegment(disk), (bytes) => {
       bytes.fill(0, start, start + sector);
@@ -530,7 +530,7 @@ describe("a torn write at the end of the log", () => {
     expect(error.message).toContain("log positions up to 2 (term 1) are intact");
   });
 
-  it("is refused as suspect if it is damaged and the state store is ahead of the log", () => {
+  it("is reported as lost entries if it contains garbage and was already applied", () => {
     const { disk, start } = diskWithWideTail();
     disk.damage(lastSegment(disk), (bytes) =>
       bytes.fill(0x55, start + sector, start + sector + 10),
@@ -540,7 +540,7 @@ describe("a torn write at the end of the log", () => {
     expect(error.details).toMatchObject({ row: "claimBeyondLast", decision: "suspect" });
   });
 
-  it("is saved as a copy, and only the newest copies are kept", () => {
+  it("is saved in a separate file, of which only the newest few are kept", () => {
     const disk = new MemoryDisk();
     openSmallLog(disk).writer.close();
     const offsets: number[] = [];
@@ -565,7 +565,7 @@ describe("a torn write at the end of the log", () => {
     expect(found.sort((a, b) => a - b)).toEqual(newest.sort((a, b) => a - b));
   });
 
-  it("is refused when a later batch follows", () => {
+  it("counts as damage if a valid batch turns out to follow it", () => {
     const { disk, start } = diskWithWideTail();
     const { writer } = openSmallLog(disk);
     appendAll(writer, [{ seq: 3, entries: entriesOf(9, 1) }]);
@@ -574,7 +574,7 @@ describe("a torn write at the end of the log", () => {
     expect(refusalOf(disk).details["row"]).toBe("laterWritten");
   });
 
-  it("is refused if the state store has applied the missing batch", () => {
+  it("prevents opening the log if its entries were already applied", () => {
     const { disk, start } = diskWithWideTail();
     disk.damage(lastSegment(disk), (bytes) => bytes.fill(0, start, start + sector));
     const witness = { source: "the state store", logIndex: 8 };
@@ -619,7 +619,7 @@ describe("the log under power cuts", () => {
     return error instanceof FatalError && error.cause instanceof DiskCrash;
   }
 
-  it("keeps all acknowledged entries after a cut at any disk call", { timeout: 60_000 }, () => {
+  it("keeps all acknowledged entries, at whichever disk call the power fails", { timeout: 60_000 }, () => {
     const whole = new MemoryDisk();
     const pictures = expectedContents(sampleBatches());
     expect(runUntilCrash(whole)).toBe(10);
@@ -640,7 +640,7 @@ describe("the log under power cuts", () => {
     expect([...outcomes].sort()).toEqual(["clean", "created", "torn"]);
   });
 
-  it("loses no acknowledged entry after a cut during recovery", () => {
+  it("keeps all acknowledged entries if the power fails during recovery", () => {
     const pictures = expectedContents(sampleBatches());
     const { start, acknowledged } = tornDisk();
     const probe = start.restart();

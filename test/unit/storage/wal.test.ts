@@ -52,8 +52,8 @@ function durableOf(wal: Wal): number[] {
   return seqs;
 }
 
-describe("the log with manually scheduled disk writes", () => {
-  it("merges queued appends into one batch, and reports the highest sequence number", () => {
+describe("the write-ahead log", () => {
+  it("writes queued appends as one batch with a single acknowledgement", () => {
     const { wal, runDisk } = openManual(new MemoryDisk());
     const durable = durableOf(wal);
     for (const batch of sampleBatches().slice(0, 3)) wal.append(batch);
@@ -68,7 +68,7 @@ describe("the log with manually scheduled disk writes", () => {
     expect(stats.oldestQueuedMs).toBe(0);
   });
 
-  it("reports durable sequence numbers in order across batches", () => {
+  it("acknowledges appends in order across several batches", () => {
     const { wal, runDisk } = openManual(new MemoryDisk());
     const durable = durableOf(wal);
     for (const batch of sampleBatches()) {
@@ -79,7 +79,7 @@ describe("the log with manually scheduled disk writes", () => {
     expect(durable).toEqual([3, 6, 9, 10]);
   });
 
-  it("makes everything durable on close", async () => {
+  it("makes all queued appends durable when it is closed", async () => {
     const disk = new MemoryDisk();
     const { wal } = openManual(disk);
     const durable = durableOf(wal);
@@ -91,7 +91,7 @@ describe("the log with manually scheduled disk writes", () => {
     expect(contentOf(openSmallLog(disk).recovered)).toEqual(last);
   });
 
-  it("deletes truncated segments only after the truncation is durable", () => {
+  it("deletes the segment files of a compacted prefix only after the compaction is durable", () => {
     const disk = new MemoryDisk();
     const { wal, runDisk } = openManual(disk);
     for (let n = 1; n <= 20; n += 1) {
@@ -108,7 +108,7 @@ describe("the log with manually scheduled disk writes", () => {
     expect(disk.list(directory).filter((name) => name.endsWith(".wal"))).toHaveLength(1);
   });
 
-  it("prepares the next segment and deletes old ones under continuous writes", () => {
+  it("keeps preallocating and deleting segment files under continuous writes", () => {
     const disk = new MemoryDisk();
     const { wal, runDisk } = openManual(disk, 8 * walPrepareStepBytes);
     let seq = 0;
@@ -136,7 +136,7 @@ describe("the log with manually scheduled disk writes", () => {
     expect(wal.stats().segmentsCount).toBeLessThan(4);
   });
 
-  it("stops at the first failed sync, reports one error, and acknowledges nothing more", () => {
+  it("acknowledges nothing after its first failed fsync", () => {
     const disk = new MemoryDisk();
     const { wal, runDisk } = openManual(disk);
     const durable = durableOf(wal);
@@ -153,7 +153,7 @@ describe("the log with manually scheduled disk writes", () => {
     expect(errors[0]?.message).toContain("cannot be written");
   });
 
-  it("rejects an append whose log positions are not consecutive with the log or each other", () => {
+  it("rejects an append that would leave a gap in the log positions", () => {
     const { wal, runDisk } = openManual(new MemoryDisk());
     const errors: FatalError[] = [];
     wal.onError((error) => errors.push(error));
@@ -169,7 +169,7 @@ describe("the log with manually scheduled disk writes", () => {
   });
 });
 
-describe("the log returned by openWal()", () => {
+describe("the write-ahead log on a real disk", () => {
   const directories: string[] = [];
   afterEach(() => {
     for (const path of directories.splice(0)) rmSync(path, { recursive: true });
@@ -197,7 +197,7 @@ describe("the log returned by openWal()", () => {
     });
   }
 
-  it("keeps acknowledged entries across many appends, rotations and a reopening", async () => {
+  it("keeps acknowledged entries across many appends, segment rotations and a reopening", async () => {
     const options = optionsIn(temporaryDirectory());
     const { wal, recovered } = await openWal(options);
     expect(recovered.finding.kind).toBe("created");
@@ -234,7 +234,7 @@ describe("the log returned by openWal()", () => {
     await again.wal.close();
   });
 
-  it("fails with exit status 79 if a segment is damaged", async () => {
+  it("fails to open with exit status 79 (unusable data) if a segment is damaged", async () => {
     const options = optionsIn(temporaryDirectory());
     const { wal } = await openWal(options);
     wal.append({ seq: 1, entries: entriesOf(1, 5) });
@@ -250,7 +250,7 @@ describe("the log returned by openWal()", () => {
     await expect(refused).rejects.toThrow(/refused at byte 512/);
   });
 
-  it("reports an invalid append through onError()", async () => {
+  it("calls its error listener if an append would leave a gap in the log", async () => {
     const { wal } = await openWal(optionsIn(temporaryDirectory()));
     const failed = new Promise<FatalError>((resolve) => {
       wal.onError(resolve);

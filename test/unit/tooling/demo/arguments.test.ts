@@ -4,7 +4,7 @@ import { exitCode } from "../../../../src/base/errors.js";
 import { parseDemoArguments } from "../../../../src/tooling/demo/plan.js";
 
 describe("the demo's command line", () => {
-  it("has defaults for everything", () => {
+  it("has a default for every option", () => {
     expect(parseDemoArguments([], "/home/me")).toEqual({
       once: false,
       directory: "/home/me/.quidditch/demo",

@@ -60,13 +60,13 @@ describe("the demo's readiness check", () => {
     ["the cluster is YELLOW", { ...green, status: "YELLOW" }, "the cluster is YELLOW"],
     ["a shard is missing", { ...green, shards: green.shards.slice(1) }, "8 of 10 shard copies"],
     [
-      "a copy is not started",
+      "a shard copy is not started",
       replaceShard(
         shardWith(3, copy("primary", "n1", "STARTED"), copy("replica", "n2", "INITIALIZING")),
       ),
       "9 of 10 shard copies",
     ],
-    ["a copy is missing", replaceShard(shardWith(3, copy("primary", "n1", "STARTED"))), "9 of 10"],
+    ["a shard copy is missing", replaceShard(shardWith(3, copy("primary", "n1", "STARTED"))), "9 of 10"],
     ["no master responds", { ...green, status: "" }, "no master answers"],
     ["there is no leader", { ...green, leaderId: "", status: "RED" }, "there is no leader"],
     [
@@ -80,7 +80,7 @@ describe("the demo's readiness check", () => {
   });
 });
 
-describe("the screen", () => {
+describe("the demo's status screen", () => {
   it("shows the leader, the processes, and a row for each shard", () => {
     const view = replaceShard(
       shardWith(1, copy("primary", "n2", "INITIALIZING"), copy("replica", "n1", "UNASSIGNED")),
@@ -103,8 +103,8 @@ describe("the screen", () => {
   });
 });
 
-describe("renderChanges", () => {
-  it("reports the whole state on the first call, and nothing for an unchanged state", () => {
+describe("the demo's list of cluster changes", () => {
+  it("starts with the whole cluster state, and does not repeat it while it is unchanged", () => {
     const first = renderChanges(undefined, { ...green, shards: [started(0)] });
     expect(first).toEqual([
       "m1 leads in term 4",
@@ -117,7 +117,7 @@ describe("renderChanges", () => {
     expect(renderChanges(green, green)).toEqual([]);
   });
 
-  it("reports only the changed leader, copies and cluster status", () => {
+  it("shows only what changed in a failover: the leader, shard copies and cluster health", () => {
     const after: ClusterView = {
       ...replaceShard(
         shardWith(2, copy("primary", "n2", "STARTED"), copy("replica", "n1", "UNASSIGNED")),

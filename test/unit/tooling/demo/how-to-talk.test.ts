@@ -16,18 +16,18 @@ const plan: DemoPlan = {
   nodes: [{ id: "n1", grpcPort: 9303, httpPort: 9200 }],
 };
 
-describe("the list of example commands", () => {
-  it("starts with the dashboard, so that a short terminal also shows it", () => {
+describe("the demo's list of example commands", () => {
+  it("starts with the dashboard's URL, so that the URL is visible on a short terminal", () => {
     expect(exampleCommands(plan, "127.0.0.1")[0]).toContain("http://127.0.0.1:9400/");
   });
 
-  it("has commands for documents, unless the nodes run quidditch-devnode", () => {
+  it("includes a document search only if the data nodes have an HTTP port", () => {
     expect(exampleCommands(plan, "127.0.0.1")[1]).toContain("http://127.0.0.1:9200/demo/_search");
     const older = { ...plan, nodes: [{ id: "n1", grpcPort: 9303 }] };
     expect(exampleCommands(older, "127.0.0.1").join()).not.toMatch(/_search|documents/);
   });
 
-  it("fits a terminal of 80 columns, which cuts longer lines", () => {
+  it("has no line longer than 80 columns", () => {
     expect(exampleCommands(plan, "127.0.0.1").filter((line) => line.length > 80)).toEqual([]);
   });
 });

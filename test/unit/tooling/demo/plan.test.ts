@@ -26,7 +26,7 @@ const counts = { mode: "raft", masters: 3, nodes: 3 } as const;
 const wanted = { ...counts, once: false, tls: false, restartMs: 10_000, directory: "/d/demo" };
 
 describe("the ports of a demo", () => {
-  it("are the documented ones", async () => {
+  it("are the documented defaults if those are free", async () => {
     const plan = await makePlan(counts, portsWith([]));
     expect(plan.masters).toEqual([
       { id: "m1", raftPort: 9300, grpcPort: 9301, httpPort: 9400 },
@@ -47,7 +47,7 @@ describe("the ports of a demo", () => {
     expect(new Set(portsOf(plan)).size).toBe(15);
   });
 
-  it("never collide for the largest demo", async () => {
+  it("are all different even with 7 masters and 9 data nodes", async () => {
     const plan = await makePlan({ ...counts, masters: 7, nodes: 9 }, portsWith([]));
     expect(new Set(portsOf(plan)).size).toBe(7 * 3 + 9 * 2);
   });
@@ -62,17 +62,17 @@ describe("the folder of a demo", () => {
       Promise.resolve(folders[directory] ?? { kind: "nothing" }),
     );
 
-  it("is the preferred one if it is free", async () => {
+  it("is the requested directory if that is unused", async () => {
     expect(await place({})).toMatchObject({ directory: "/d/demo", reused: false });
   });
 
-  it("is reused if it has a plan with the same mode and counts", async () => {
+  it("is reused if an earlier demo there had the same mode and numbers of masters and nodes", async () => {
     const plan = await makePlan(counts, portsWith([9300]));
     const placed = await place({ "/d/demo": { kind: "plan", plan } });
     expect(placed).toEqual({ directory: "/d/demo", plan, reused: true });
   });
 
-  it("is not reused if it has a different plan, unrelated files or ports in use", async () => {
+  it("is not reused if it holds unrelated files, a differently configured demo, or a demo whose ports are busy", async () => {
     const plan = await makePlan(counts, portsWith([]));
     const smaller = await makePlan({ ...counts, masters: 1 }, portsWith([]));
     const other = await makePlan({ ...counts, mode: "kubernetes" }, portsWith([]));
@@ -84,7 +84,7 @@ describe("the folder of a demo", () => {
     expect(await place({ "/d/demo": { kind: "plan", plan } }, [9201])).toMatchObject(fresh);
   });
 
-  it("counts as another program's if it is unreadable or has files but no plan", async () => {
+  it("counts as another program's if it is unreadable or has files but no demo configuration", async () => {
     const directory = mkdtempSync(join(tmpdir(), "quidditch-demo-"));
     onTestFinished(() => {
       rmSync(directory, { recursive: true });
@@ -97,13 +97,13 @@ describe("the folder of a demo", () => {
       expect(await contentOf(path)).toEqual({ kind: "foreign" });
   });
 
-  it("is not found if all candidate folders are taken", async () => {
+  it("cannot be chosen if every candidate folder holds unrelated files", async () => {
     const foreign = (): Promise<FolderContent> => Promise.resolve({ kind: "foreign" });
     expect(await placeDemo(wanted, portsWith([]), foreign)).toBeUndefined();
   });
 });
 
-describe("the saved plan of a demo", () => {
+describe("the saved configuration of a demo cluster", () => {
   it("is parsed back unchanged", async () => {
     const plan = await makePlan(counts, portsWith([]));
     expect(parsePlan(JSON.parse(JSON.stringify(plan)))).toEqual(plan);

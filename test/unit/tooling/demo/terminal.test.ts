@@ -26,7 +26,7 @@ function capture(
 }
 
 describe("the demo's display on a terminal", () => {
-  it("redraws over its previous output, and never exceeds its width", () => {
+  it("overwrites its previous output with lines cut to the terminal's width", () => {
     const output = capture(true);
     const terminal = createTerminal(output);
     terminal.show(view, undefined);
@@ -48,7 +48,7 @@ describe("the demo's display on a short terminal", () => {
     return lines.map((line) => line.replace(/^\u001b\[\d+A/, ""));
   };
 
-  it("shows the whole view, and shortens the messages and the footer to fit", () => {
+  it("drops message and footer lines so that the whole cluster status fits", () => {
     const output = capture(true, 10);
     const terminal = createTerminal(output);
     terminal.show(view, undefined);
@@ -69,7 +69,7 @@ describe("the demo's display on a short terminal", () => {
 });
 
 describe("the demo's output to a pipe or file", () => {
-  it("has one line for each change, and none when nothing changes", () => {
+  it("has exactly one line for each change in the cluster", () => {
     const output = capture(false);
     const terminal = createTerminal(output);
     terminal.show(view, undefined);

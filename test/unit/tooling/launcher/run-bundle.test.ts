@@ -74,7 +74,7 @@ it.each(["quidditch-master", "quidditch-admin", "quidditch-devnode"])(
   },
 );
 
-it("a code cache is ignored if it is damaged or belongs to another bundle", () => {
+it("a V8 code cache is ignored if it is damaged or belongs to another JavaScript bundle", () => {
   const folder = mkdtempSync(join(tmpdir(), "quidditch-code-"));
   const path = join(folder, "any.js");
   const bundle = Buffer.from("(function () { return 1; })");
@@ -96,7 +96,7 @@ it("a code cache is ignored if it is damaged or belongs to another bundle", () =
 });
 
 it.each(["quidditch-admin", "quidditch-devnode", "quidditch-master"])(
-  "%s without Node.js prints the remedy and exits with status 78",
+  "%s exits with status 78 and setup advice if it cannot find Node.js",
   (program) => {
     const folder = mkdtempSync(join(tmpdir(), "quidditch-"));
     const launcher = join(folder, "opt/bin", program);
