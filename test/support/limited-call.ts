@@ -4,14 +4,14 @@ import { status } from "@grpc/grpc-js";
 import type { Clock } from "../../src/base/clock.js";
 import { CallError } from "../../src/node-library/call-error.js";
 
-/** Limits that end a call without a response. `deadlineMs` is a duration, or Infinity. */
+/** `deadlineMs` is a timeout from the start of the call, or Infinity. `signal` cancels the call. */
 export interface Limits {
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
 }
 
 /**
- * Runs `call`. The signal passed to `call` is aborted when one of the limits ends the wait.
+ * Runs `call`. On a timeout or cancellation, rejects and aborts the signal that `call` received.
  * @throws CallError DEADLINE_EXCEEDED or CANCELLED, or the error of the call.
  */
 export function limitedCall<T>(
@@ -20,20 +20,20 @@ export function limitedCall<T>(
   call: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   return new Promise<T>((resolve, reject) => {
-    const controller = new AbortController();
+    const callController = new AbortController();
     const cleanUp = (): void => {
-      timer?.cancel();
+      deadlineTimer?.cancel();
       limits.signal.removeEventListener("abort", cancel);
     };
     const abortWith = (code: status, text: string): void => {
       cleanUp();
       reject(new CallError(code, text));
-      controller.abort();
+      callController.abort();
     };
     const cancel = (): void => {
       abortWith(status.CANCELLED, "cancelled by the caller");
     };
-    const timer =
+    const deadlineTimer =
       limits.deadlineMs === Infinity
         ? undefined
         : clock.after(limits.deadlineMs, () => {
@@ -44,7 +44,7 @@ export function limitedCall<T>(
       return;
     }
     limits.signal.addEventListener("abort", cancel, { once: true });
-    call(controller.signal).then(
+    call(callController.signal).then(
       (value) => {
         cleanUp();
         resolve(value);

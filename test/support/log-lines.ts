@@ -1,20 +1,20 @@
 /**
- * Checks that log lines are machine-readable: one JSON object with a level, a time, a kebab-case
- * event and a text, and no duplicate key. Parsers keep the last of two equal keys, so a field
- * called `level` would hide the level of the line.
+ * Checks that each log line is one JSON object with the keys `level`, `time`, `event` (in
+ * kebab-case) and `msg`. No key may occur twice: parsers keep only the last value, so a caller's
+ * field named `level` would hide the level that the logger wrote.
  */
 
 import type { LogFields, Logger } from "../../src/base/log.js";
 
 const levels = ["debug", "info", "warn", "error", "fatal"];
 
-const eventName = /^[a-z0-9]+(-[a-z0-9]+)*$/;
+const kebabCase = /^[a-z0-9]+(-[a-z0-9]+)*$/;
 
-/** Checks a call to a fake logger. @throws if a real logger's line would be invalid */
+/** Throws if a real logger would write an invalid line for these arguments. For fake loggers. */
 export function assertValidLogCall(fields: LogFields, text: string): void {
-  const hidden = ["level", "time", "msg"].filter((key) => Object.hasOwn(fields, key));
-  if (hidden.length > 0) throw new Error(`${fields.event} has keys of the line: ${hidden.join()}`);
-  if (!eventName.test(fields.event)) throw new Error(`${fields.event} is no kebab-case name`);
+  const taken = ["level", "time", "msg"].filter((key) => Object.hasOwn(fields, key));
+  if (taken.length > 0) throw new Error(`${fields.event} has keys of the line: ${taken.join()}`);
+  if (!kebabCase.test(fields.event)) throw new Error(`${fields.event} is not in kebab-case`);
   if (text === "") throw new Error(`${fields.event} has no text`);
 }
 
@@ -29,7 +29,7 @@ export function recordingLogger(onLine: (fields: LogFields) => void): Logger {
   return logger;
 }
 
-/** Returns the defect of a line, or undefined if it is valid. */
+/** Returns the reason why a line is invalid, or undefined if it is valid. */
 export function lineFault(line: string): string | undefined {
   let parsed: unknown;
   try {
@@ -40,12 +40,12 @@ export function lineFault(line: string): string | undefined {
   if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed)) {
     return "it is not an object";
   }
-  // A line with a duplicate key is shorter when it is serialized again.
+  // Parsing drops a duplicate key, so serializing the result gives a shorter line.
   if (JSON.stringify(parsed).length !== line.length) return "a key stands twice in it";
   const { level, time, event, msg } = parsed as Record<string, unknown>;
   if (typeof level !== "string" || !levels.includes(level)) return "it has no level";
   if (typeof time !== "string" || new Date(time).toISOString() !== time) return "it has no time";
-  if (typeof event !== "string" || !eventName.test(event)) {
+  if (typeof event !== "string" || !kebabCase.test(event)) {
     return "its event is no kebab-case name";
   }
   return typeof msg === "string" && msg !== "" ? undefined : "it has no text";

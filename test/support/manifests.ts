@@ -78,35 +78,34 @@ export interface Manifest {
 /** Parses all objects in a YAML text. Throws if it is invalid. */
 export function manifestsOf(text: string): readonly Manifest[] {
   return parseAllDocuments(text).flatMap((document) => {
-    const [problem] = document.errors;
-    if (problem !== undefined) throw problem;
+    const [error] = document.errors;
+    if (error !== undefined) throw error;
     const value = document.toJS() as Manifest | null;
     return value === null ? [] : [value];
   });
 }
 
-/** Reads the objects of a rendered chart in the repository. */
+/** Reads checked-in Helm output, for masters that store their log in Kubernetes or use Raft. */
 export function renderedManifests(file: "kubernetes.yaml" | "raft.yaml"): readonly Manifest[] {
   return manifestsOf(readFileSync(`${chartFolder}/rendered/${file}`, "utf8"));
 }
 
-/** Returns the masters' workload and its pod template. Throws unless it is the only workload. */
+/** Returns the only object with a pod template, which runs the masters. Throws if not unique. */
 export function masterWorkloadOf(manifests: readonly Manifest[]): {
   readonly workload: Manifest;
   readonly labels: Labels;
   readonly pod: Pod;
   readonly container: Container;
 } {
-  const [workload, ...more] = manifests.filter(({ spec }) => spec?.template !== undefined);
+  const [workload, ...others] = manifests.filter(({ spec }) => spec?.template !== undefined);
   const template = workload?.spec?.template;
-  if (workload === undefined || template === undefined || more.length > 0) {
+  if (workload === undefined || template === undefined || others.length > 0) {
     throw new Error("expected exactly one workload");
   }
   const { labels } = template.metadata;
   return { workload, labels, pod: template.spec, container: template.spec.containers[0] };
 }
 
-/** Returns the labels of an object's pod selector, or undefined if it has no selector. */
 export function podSelectorOf(manifest: Manifest | undefined): Labels | undefined {
   const selector = manifest?.spec?.selector;
   if (selector === undefined) return undefined;

@@ -2,8 +2,8 @@
 import { format } from "prettier";
 
 /**
- * Keeps the page up to the heading `blocks[0]`, and replaces the rest with `blocks`.
- * @throws if the page does not have that heading
+ * Replaces the generated end of `page` with `blocks`, such as headings, paragraphs and tables. The
+ * first block is the heading at which the generated part starts. Throws if `page` lacks it.
  */
 export async function withGeneratedPart(page: string, blocks: readonly string[]): Promise<string> {
   const [heading = ""] = blocks;
@@ -12,13 +12,13 @@ export async function withGeneratedPart(page: string, blocks: readonly string[])
   return format(page.slice(0, start) + blocks.join("\n\n"), { parser: "markdown" });
 }
 
-export function tableOf(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  return [head, head.map(() => "---"), ...rows]
+export function tableOf(header: readonly string[], rows: readonly (readonly string[])[]): string {
+  return [header, header.map(() => "---"), ...rows]
     .map((cells) => `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`)
     .join("\n");
 }
 
-/** Formats quoted commands, flags and variables as code, and escapes the markup in other text. */
+/** Puts 'quoted text', --flags and $VARIABLES in backticks, and escapes other Markdown syntax. */
 export function markdownOf(text: string): string {
   const quotedText = /(?<!\w)['`]([^'`]+)['`](?!\w)/;
   const flagOrVariable = /(?<!\w)(--[a-z][a-z-]*|\$[A-Z_]+)/;
@@ -26,8 +26,8 @@ export function markdownOf(text: string): string {
   const pattern = [quotedText, flagOrVariable, markupCharacter]
     .map(({ source }) => source)
     .join("|");
-  return text.replace(new RegExp(pattern, "g"), (markup, quoted?: string, name?: string) => {
-    const code = quoted ?? name;
-    return code === undefined ? `\\${markup}` : `\`${code}\``;
+  return text.replace(new RegExp(pattern, "g"), (match, quoted?: string, flagOrVar?: string) => {
+    const code = quoted ?? flagOrVar;
+    return code === undefined ? `\\${match}` : `\`${code}\``;
   });
 }

@@ -1,4 +1,4 @@
-/** A client of the gRPC service MasterService of a real master, with a promise for each call. */
+/** A gRPC client for the MasterService of a master process. Its methods return promises. */
 import type { ChannelOptions, ServiceError } from "@grpc/grpc-js";
 
 import type { ClusterStateResponse__Output } from "../../src/generated/quidditch/master/ClusterStateResponse.js";
@@ -18,10 +18,10 @@ export const channelOptions: ChannelOptions = {
 
 export class MasterClient {
   readonly address: string;
-  /** The generated client, for all other methods. */
+  /** The generated callback client, for the methods that this class does not wrap. */
   readonly raw: MasterServiceClient;
 
-  /** Uses plain text if `security` is absent. */
+  /** Connects without TLS if `security` is absent. */
   constructor(address: string, security?: OutgoingSecurity) {
     this.address = address;
     this.raw = new wire.MasterService(address, credentialsOf(security), channelOptions);
@@ -32,7 +32,7 @@ export class MasterClient {
     options: {
       readonly shards?: number;
       readonly replicas?: number;
-      /** Number of active copies to wait for. Default: 0. */
+      /** Number of active shard copies to wait for (`wait_for_active_shards`). Default: 0. */
       readonly wait?: number;
       readonly timeoutMs?: number;
       /** Delay before the copies of a lost node are rebuilt elsewhere. */
@@ -60,7 +60,7 @@ export class MasterClient {
     });
   }
 
-  /** Returns the whole state, with all copies. */
+  /** Returns the cluster state with its nodes, indices, routing table and shard copies. */
   state(
     consistency?: "CONSISTENCY_LINEARIZABLE" | "CONSISTENCY_LOCAL",
     timeoutMs?: number,
@@ -77,17 +77,17 @@ export class MasterClient {
     }, timeoutMs);
   }
 
-  /** Returns the leader's node ID from a linearizable read that omits nodes and indices. */
+  /** Returns the leader's node ID, from a linearizable read. */
   async leaderId(timeoutMs: number): Promise<string | undefined> {
-    return (await this.#leader(timeoutMs))?.node_id;
+    return (await this.#readLeader(timeoutMs))?.node_id;
   }
 
-  /** Returns the Raft term of the leader. */
+  /** Returns the Raft term of the leader, or 0 if the response names no leader. */
   async term(): Promise<number> {
-    return (await this.#leader())?.term ?? 0;
+    return (await this.#readLeader())?.term ?? 0;
   }
 
-  async #leader(timeoutMs?: number): Promise<ClusterStateResponse__Output["master_node"]> {
+  async #readLeader(timeoutMs?: number): Promise<ClusterStateResponse__Output["master_node"]> {
     const request = { consistency: "CONSISTENCY_LINEARIZABLE" } as const;
     const state = await unary<ClusterStateResponse__Output>((deadline, callback) => {
       this.raw.GetClusterState(request, { deadline }, callback);
@@ -100,7 +100,7 @@ export class MasterClient {
   }
 }
 
-/** Calls a unary method with a deadline; rejects with the ServiceError. */
+/** Turns a unary gRPC call into a promise. `call` must pass both its arguments to the method. */
 export function unary<Response>(
   call: (
     deadline: number,

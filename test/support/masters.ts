@@ -1,6 +1,6 @@
 /**
- * The master processes of the current test, with a client for each. This module holds one cluster
- * at a time. For end-to-end tests that stop and restart masters.
+ * Master processes and a gRPC client for each, for end-to-end tests that stop and restart masters.
+ * Module variables hold the cluster of the current test, so only one cluster can exist at a time.
  */
 import { MasterClient } from "./master-client.js";
 import { memberStatus, type MemberStatus } from "./member-status.js";
@@ -35,7 +35,7 @@ export function client(i: number): MasterClient {
 
 /** Waits until master `i` knows a leader, and returns the number of that leader. */
 export async function waitForLeader(cluster: ProcessCluster, i = 0): Promise<number> {
-  return eventually("a leader is named", async () => {
+  return eventually("the master reports a leader", async () => {
     const state = await client(i).state("CONSISTENCY_LINEARIZABLE", 2000);
     const index = cluster.configs.findIndex(({ nodeId }) => nodeId === state.master_node?.node_id);
     return index === -1 ? undefined : index;
@@ -45,10 +45,10 @@ export async function waitForLeader(cluster: ProcessCluster, i = 0): Promise<num
 /** Waits until the masters with these numbers have the same state. Returns their statuses. */
 export function waitUntilConverged(
   cluster: ProcessCluster,
-  members: readonly number[],
+  masterNumbers: readonly number[],
 ): Promise<MemberStatus[]> {
-  return eventually("all members have applied the same", async () => {
-    const ports = members.map((i) => cluster.config(i).httpPort);
+  return eventually("the masters have the same cluster state", async () => {
+    const ports = masterNumbers.map((i) => cluster.config(i).httpPort);
     const statuses = await Promise.all(ports.map((port) => memberStatus(port)));
     const first = statuses[0];
     const areEqual = statuses.every(

@@ -1,6 +1,6 @@
-/** Reads a master's status over HTTP, for tests that compare members. */
+/** Reads a master's status over HTTP, so that tests can compare the cluster state of masters. */
 
-/** The part of `GET /_health` that tests compare. */
+/** Part of the response to `GET /_health`. `version` is the version of the cluster state. */
 export interface MemberStatus {
   readonly version: number;
   readonly stateHash: string;

@@ -12,7 +12,7 @@ import type { TestContext } from "vitest";
 import { skipOptional } from "./optional-skips.js";
 
 const run = promisify(execFile);
-const folder = fileURLToPath(new URL("../opensearch/clients", import.meta.url));
+const sourceFolder = fileURLToPath(new URL("../opensearch/clients", import.meta.url));
 const { XDG_CACHE_HOME: cacheHome = join(homedir(), ".cache") } = globalThis.process.env;
 const cache = join(cacheHome, "quidditch-clients");
 const jars = join(cache, "java/*");
@@ -27,23 +27,23 @@ const downloads = {
   elasticdump: ["elasticdump/package-lock.json", "npm"],
 } as const;
 
-/** A client method and its arguments. All clients use the same method names. */
+/** A method name, such as `indices.get_template`, and its parameters. */
 export type Call = readonly [name: string, parameters?: Readonly<Record<string, unknown>>];
 
-/** Returns the calls that both the JavaScript and the Python client make. */
+/** Returns the API calls that the tests make with both the JavaScript and the Python client. */
 export function sharedCalls(): readonly Call[] {
-  return JSON.parse(readFileSync(join(folder, "calls.json"), "utf8")) as readonly Call[];
+  return JSON.parse(readFileSync(join(sourceFolder, "calls.json"), "utf8")) as readonly Call[];
 }
 
 /** Skips a test if the clients of the language, or the tool, are not installed. */
 export function skipWithoutClients(context: TestContext, name: keyof typeof downloads): void {
   const [manifest, prerequisites] = downloads[name];
   // install.sh copies the manifest into the cache. If the copy differs, the clients are outdated.
-  const copy = join(cache, name, basename(manifest));
-  const expected = readFileSync(join(folder, manifest), "utf8");
-  if (!existsSync(copy) || readFileSync(copy, "utf8") !== expected) {
+  const cached = join(cache, name, basename(manifest));
+  const expected = readFileSync(join(sourceFolder, manifest), "utf8");
+  if (!existsSync(cached) || readFileSync(cached, "utf8") !== expected) {
     const reason = `needs ${prerequisites}; then run: test/opensearch/clients/install.sh`;
-    // CI may skip only the Go client, because `.ci/run` installs everything else.
+    // CI does not install Go, so it accepts that skip. Skipping another client fails CI.
     if (name === "go") skipOptional(context, reason);
     context.skip(reason);
   }
@@ -55,24 +55,23 @@ export function startPython(
   args: readonly string[],
 ): ChildProcessWithoutNullStreams {
   const env = { ...globalThis.process.env, ...pythonVariables };
-  return spawn("python3", ["-W", "ignore", script, ...args], { cwd: folder, env });
+  return spawn("python3", ["-W", "ignore", script, ...args], { cwd: sourceFolder, env });
 }
 
-/** The output of one Java client. */
-interface JavaLines {
+interface JavaOutput {
   /** Name of the main class. */
   readonly main: string;
   readonly lines: readonly string[];
 }
 
-/** Test programs by language. Each prints one line per API call: its name, and status or error. */
+/** Each function runs a program, and returns a line per API call: name, then status or error. */
 export const clientPrograms = {
   python: (urls: readonly string[]): Promise<readonly string[]> =>
     runForLines("python3", ["-W", "ignore", "calls.py", ...urls], pythonVariables),
   go: (urls: readonly string[]): Promise<readonly string[]> =>
     runForLines("go", ["run", ".", ...urls]),
-  /** Runs both clients for Java. Writes compiled classes to the folder `classes`. */
-  java: async (urls: readonly string[], classes: string): Promise<readonly JavaLines[]> => {
+  /** Runs the Java client and the high-level REST client. Compiles into the folder `classes`. */
+  java: async (urls: readonly string[], classes: string): Promise<readonly JavaOutput[]> => {
     const mainClasses = ["JavaClient", "HighLevelClient"];
     const sources = ["Calls", ...mainClasses].map((name) => `${name}.java`);
     // For short programs, the optimizing JIT compiler costs more than it saves.
@@ -80,7 +79,7 @@ export const clientPrograms = {
     const javacFlags = [...jvmFlags.map((flag) => `-J${flag}`), "-nowarn", "-proc:none"];
     await runForLines("javac", [...javacFlags, "-cp", jars, "-d", classes, ...sources]);
     const flags = [...jvmFlags, "-cp", `${jars}:${classes}`];
-    const outputs: JavaLines[] = [];
+    const outputs: JavaOutput[] = [];
     // One after the other, because they create indices with the same names.
     for (const main of mainClasses)
       outputs.push({ main, lines: await runForLines("java", [...flags, main, ...urls]) });
@@ -98,7 +97,7 @@ export const tools = {
     runForLines(
       globalThis.process.execPath,
       [join(cache, "elasticdump/project/node_modules/elasticdump/bin/elasticdump"), ...args],
-      // The program loads the SDK of AWS, which must not search for credentials.
+      // elasticdump loads the AWS SDK, which must not query the EC2 metadata service.
       { AWS_EC2_METADATA_DISABLED: "true" },
     ),
 };
@@ -108,7 +107,7 @@ async function runForLines(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
 ): Promise<readonly string[]> {
-  const options = { cwd: folder, env: { ...globalThis.process.env, ...env } };
+  const options = { cwd: sourceFolder, env: { ...globalThis.process.env, ...env } };
   const { stdout } = await run(program, args, options);
   return stdout.split("\n").filter((line) => line !== "");
 }

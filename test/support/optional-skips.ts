@@ -1,11 +1,11 @@
-/** Marks the skips that CI accepts. Any other skip fails `.ci/run`: see skip-reporter.mjs. */
+/** A skipped test fails CI unless its reason has the prefix below: see skip-reporter.mjs. */
 import type { TestContext } from "vitest";
 
 export const optionalPrefix = "optional: ";
 
 /**
- * Skips a test that needs something that `.ci/run` does not install, such as root privileges or Go.
- * For a program that `.ci/run` installs, call `context.skip`.
+ * Skips a test without failing CI. Use it if CI may lack a prerequisite, such as root or Go. For a
+ * program that CI (`.ci/run`) installs, call `context.skip`, so that CI fails if it is missing.
  */
 export function skipOptional(context: TestContext, reason: string): never {
   return context.skip(`${optionalPrefix}${reason}`);

@@ -3,7 +3,7 @@
  * no other block of the page contains. The commands run verbatim, except for the replacements that
  * the caller lists, such as host names, ports and folders.
  *
- * test/unit/docs/commands.test.ts fails if a block is run by no test. It searches the source for
+ * test/unit/docs/commands.test.ts checks that a test runs each block. It searches the source for
  * calls of this file's functions, so their `page` and `part` arguments must be literals. Shell
  * scripts use run-block.mjs instead, for example to run a block in a container.
  */
@@ -17,20 +17,20 @@ const root = fileURLToPath(new URL("../..", import.meta.url));
 export interface Block {
   /** Path in the repository, such as `docs/members.md`. */
   readonly page: string;
-  /** Line of the first command. */
+  /** Line number of the first command in the page. */
   readonly line: number;
   readonly text: string;
 }
 
 export interface BlockOptions {
-  /** Maps texts in the commands to their replacements. Each text must occur. */
+  /** Maps texts in the commands to their replacements. A text that does not occur is an error. */
   readonly replaced?: Readonly<Record<string, string>>;
   /** Shell code that runs first, to define functions that imitate programs. */
   readonly before?: string;
   /** Environment variables in addition to PATH, which includes dist/. */
   readonly variables?: Readonly<Record<string, string>>;
   readonly directory?: string;
-  /** Command that wraps the shell, such as `unshare` with flags. Must forward stdin. */
+  /** Command prefix that starts the shell, such as `unshare` with flags. Must forward stdin. */
   readonly within?: readonly string[];
   readonly timeoutMs?: number;
 }
@@ -76,7 +76,7 @@ export function blocksOf(page: string): readonly Block[] {
   });
 }
 
-/** Returns the only block that contains `part`. */
+/** Returns the block that contains `part`. Throws unless there is exactly one. */
 export function blockOf(page: string, part: string): Block {
   const found = blocksOf(page).filter(({ text }) => text.includes(part));
   const [block] = found;
@@ -85,14 +85,14 @@ export function blockOf(page: string, part: string): Block {
 }
 
 async function runShell(blocks: readonly Block[], options: BlockOptions): Promise<BlockOutput> {
-  const [first] = blocks;
-  if (first === undefined) throw new Error("the page has no commands");
-  const commands = replacedIn(blocks.map(({ text }) => text).join("\n"), options.replaced ?? {});
+  const [firstBlock] = blocks;
+  if (firstBlock === undefined) throw new Error("the page has no commands");
+  const commands = replaceEach(blocks.map(({ text }) => text).join("\n"), options.replaced ?? {});
   const [program, ...args] = [...(options.within ?? []), ...shell];
   const child = spawn(program ?? "bash", args, {
     cwd: options.directory ?? root,
     env: { PATH: searchPath, ...options.variables },
-    // A separate process group, so that no child process outlives the commands.
+    // Creates a process group, so that `killGroup` also ends the shell's child processes.
     detached: true,
   });
   let stdout = "";
@@ -121,14 +121,14 @@ async function runShell(blocks: readonly Block[], options: BlockOptions): Promis
     });
     if (code === 0) return { stdout, stderr };
     const outcome = code === null ? "did not end in time" : `ended with ${String(code)}`;
-    const location = `${first.page}:${String(first.line)}`;
+    const location = `${firstBlock.page}:${String(firstBlock.line)}`;
     throw new Error(`the commands at ${location} ${outcome}\n${stdout}${stderr}`);
   } finally {
     clearTimeout(timer);
   }
 }
 
-function replacedIn(text: string, replaced: Readonly<Record<string, string>>): string {
+function replaceEach(text: string, replaced: Readonly<Record<string, string>>): string {
   const missing = Object.keys(replaced).find((from) => !text.includes(from));
   if (missing !== undefined) throw new Error(`the commands do not say ${JSON.stringify(missing)}`);
   return Object.entries(replaced).reduce((result, [from, to]) => result.replaceAll(from, to), text);

@@ -32,11 +32,11 @@ export class ProcessCluster {
   ) {
     this.directory = directory;
     this.configs = configs;
-    const peers = ["--peers", configs.length === 1 ? "" : this.#peerAddresses()];
-    this.masters = configs.map((config) => this.#createMaster(config, discoveryFlags ?? peers));
+    const peerFlags = ["--peers", configs.length === 1 ? "" : this.#peerAddresses()];
+    this.masters = configs.map((config) => this.#createMaster(config, discoveryFlags ?? peerFlags));
   }
 
-  /** Prepares a master with `--join`, without starting it. It is not added to `masters`. */
+  /** Prepares a master that joins the existing cluster. It is not started or put in `masters`. */
   async prepareJoiningMaster(
     nodeId: string,
   ): Promise<{ readonly config: MasterProcessConfig; readonly master: ManagedProcess }> {
@@ -64,8 +64,8 @@ export class ProcessCluster {
   }
 
   /**
-   * Prepares a cluster without starting it. The data directories are in `dataRoot`, by default the
-   * temporary folder. If given, `discoveryFlags` replace `--peers`, as Kubernetes mode requires.
+   * Prepares `size` masters without starting them. `dataRoot` replaces the temporary folder for
+   * their data. `discoveryFlags` replace `--peers`, for masters that keep their log in Kubernetes.
    */
   static async create(
     size = 3,
@@ -102,7 +102,7 @@ export class ProcessCluster {
     return `127.0.0.1:${String(this.config(i).grpcPort)}`;
   }
 
-  /** Starts a data node, by default a quidditch-devnode. */
+  /** Starts a data node. The default program is the reference data node, quidditch-devnode. */
   addNode(nodeId: string, grpcPort: number, extraArgs: readonly string[] = []): ManagedProcess {
     const addresses = this.configs.map((_, i) => this.grpcAddress(i)).join(",");
     const args = [
@@ -119,11 +119,11 @@ export class ProcessCluster {
   /** Kills every process and removes the folder. @throws if a master's log is malformed */
   async close(): Promise<void> {
     const all = [...this.masters, ...this.#addedProcesses];
-    for (const child of all) child.signal("SIGCONT");
+    for (const child of all) child.signal("SIGCONT"); // A test may have paused the process.
     await Promise.all(all.map((child) => child.kill()));
     for (const child of all) child.close();
-    const faults = all.flatMap((child) => child.malformedLogLines());
+    const invalid = all.flatMap((child) => child.malformedLogLines());
     rmSync(this.directory, { recursive: true, force: true });
-    if (faults.length > 0) throw new Error(`lines of a log are malformed:\n${faults.join("\n")}`);
+    if (invalid.length > 0) throw new Error(`lines of a log are malformed:\n${invalid.join("\n")}`);
   }
 }

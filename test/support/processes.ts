@@ -20,7 +20,7 @@ export interface Exit {
   readonly signal: NodeJS.Signals | null;
 }
 
-/** One program, started and restarted with the same arguments. */
+/** A child process that a test can start, stop and start again. Its output goes to `logFile`. */
 export class ManagedProcess {
   readonly name: string;
   readonly logFile: string;
@@ -28,7 +28,7 @@ export class ManagedProcess {
   program: string;
   readonly #args: readonly string[];
   readonly #log: WriteStream;
-  /** Paths of all executables that were started, and thus have written to `logFile`. */
+  /** Each value that `program` had at a start. All of them have written to `logFile`. */
   readonly #startedPrograms = new Set<string>();
   #child: ChildProcess | undefined;
   #exit: Promise<Exit> = Promise.resolve({ code: null, signal: null });
@@ -103,7 +103,7 @@ export class ManagedProcess {
     return readFileSync(this.logFile, "utf8");
   }
 
-  /** Returns the malformed log lines. Empty if any program but `masterProgram` was started. */
+  /** Returns the malformed log lines. Checks only a log that `masterProgram` alone has written. */
   malformedLogLines(): readonly string[] {
     const ranOnlyMaster = [...this.#startedPrograms].every((program) => program === masterProgram);
     return ranOnlyMaster && this.#startedPrograms.size > 0 ? logFaults(this.log()) : [];
@@ -115,7 +115,7 @@ export class ManagedProcess {
   }
 }
 
-/** Each test worker has a range of ports below the kernel's ephemeral ports. */
+/** Each Vitest worker has its own range of ports, below the kernel's ephemeral ports. */
 const firstPort = 11_000;
 const portsPerWorkerCount = 1_300;
 const workersCountMax = 16;
@@ -141,7 +141,7 @@ export async function freePortRange(count: number): Promise<number> {
   for (;;) {
     const ports = await freePorts(count);
     const [first = 0] = ports;
-    if (ports.every((port, at) => port === first + at)) return first;
+    if (ports.every((port, offset) => port === first + offset)) return first;
   }
 }
 
@@ -156,7 +156,7 @@ async function isFree(port: number): Promise<boolean> {
   return true;
 }
 
-/** Polls `probe` until it returns a value; fails with `description` after `timeoutMs`. */
+/** Retries `probe` while it throws or returns undefined. Throws after `timeoutMs`. */
 export async function eventually<T>(
   description: string,
   probe: () => Promise<T | undefined> | T | undefined,

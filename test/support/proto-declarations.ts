@@ -39,12 +39,12 @@ const oneofPattern = /^oneof (\w+) \{$/;
 const methodPattern = /^rpc (\w+)\((\w+)\) returns \((stream )?(\w+)\);$/;
 const fieldPattern = /^(?:(.+) )?(\w+) = (\d+);$/;
 
-/** @throws if a line has an unsupported form, so that no declaration is omitted silently */
+/** Returns all services, messages and enums, even nested ones. Throws for an unsupported line. */
 export function protoDeclarations(source: string): ProtoDeclaration[] {
   const declarations: ProtoDeclaration[] = [];
   const openBlocks: ProtoDeclaration[] = [];
   let oneof = "";
-  for (const { line, comment } of statementsOf(source)) {
+  for (const { line, comment } of commentedLinesOf(source)) {
     const parent = openBlocks.at(-1);
     const [, kind, name = "", closingBrace] = blockPattern.exec(line) ?? [];
     if (kind === "service" || kind === "message" || kind === "enum") {
@@ -53,7 +53,7 @@ export function protoDeclarations(source: string): ProtoDeclaration[] {
       declarations.push(declaration);
       if (closingBrace === undefined) openBlocks.push(declaration);
     } else if (line === "}") {
-      if (oneof === "") openBlocks.pop();
+      if (oneof === "") openBlocks.pop(); // A `oneof` block is not in `openBlocks`.
       oneof = "";
     } else if (oneofPattern.test(line)) {
       oneof = line.replace(oneofPattern, "$1");
@@ -67,8 +67,8 @@ export function protoDeclarations(source: string): ProtoDeclaration[] {
   return declarations;
 }
 
-/** Returns each line of code with the comment directly above it. Omits the header of the file. */
-function statementsOf(source: string): { readonly line: string; readonly comment: string }[] {
+/** Returns each line of code with the comment above it. Omits lines such as `import`. */
+function commentedLinesOf(source: string): { readonly line: string; readonly comment: string }[] {
   return [...source.matchAll(commentedLinePattern)]
     .map(([, comment = "", line = ""]) => ({
       line,

@@ -18,25 +18,25 @@ export const pythonPrograms: string = fileURLToPath(new URL("../e2e/python", imp
 
 export async function skipWithoutPythonGrpc(context: TestContext): Promise<void> {
   const hasCompiler = existsSync(protoc) && existsSync(grpcPlugin);
-  const hasModules = run(python, ["-c", "import grpc, google.protobuf"]).then(
+  const canImportGrpc = run(python, ["-c", "import grpc, google.protobuf"]).then(
     () => true,
     () => false,
   );
-  if (!hasCompiler || !(await hasModules)) {
+  if (!hasCompiler || !(await canImportGrpc)) {
     context.skip("needs Debian's python3-grpcio, protobuf-compiler and protobuf-compiler-grpc");
   }
 }
 
-/** Generates stubs for the .proto `files` in a new subfolder of `directory`. Returns its path. */
+/** Compiles the .proto `files` into the new folder `<directory>/stubs`, and returns that path. */
 export async function makePythonStubs(
   directory: string,
   files: readonly string[],
 ): Promise<string> {
-  const stubs = join(directory, "stubs");
-  mkdirSync(stubs);
-  const outputFlags = [`--python_out=${stubs}`, `--grpc_out=${stubs}`];
+  const stubFolder = join(directory, "stubs");
+  mkdirSync(stubFolder);
+  const outputFlags = [`--python_out=${stubFolder}`, `--grpc_out=${stubFolder}`];
   const includeFlags = [`-I${protoFolder}`, `-I${pythonPrograms}`, "-I/usr/include"];
   const pluginFlag = `--plugin=protoc-gen-grpc=${grpcPlugin}`;
   await run(protoc, [pluginFlag, ...outputFlags, ...includeFlags, ...files]);
-  return stubs;
+  return stubFolder;
 }

@@ -16,13 +16,13 @@ import type { KubeAccess } from "../../../src/kubernetes/client/credentials.js";
 import { systemClock } from "../../../src/host/system-clock.js";
 import { crdTexts } from "./resources.js";
 
-const script = fileURLToPath(new URL("apiserver.sh", import.meta.url));
+const scriptPath = fileURLToPath(new URL("apiserver.sh", import.meta.url));
 const run = promisify(execFile);
-const { QUIDDITCH_API_SERVER: program = "" } = globalThis.process.env;
+const { QUIDDITCH_API_SERVER: serverExecutable = "" } = globalThis.process.env;
 
-/** Reason why the server cannot start, or undefined. */
+/** Reason to skip the tests that need the server, or undefined if they can run. */
 export const apiServerSkipReason: string | undefined =
-  program === "" ? "skipped: no API server (QUIDDITCH_API_SERVER names none)" : undefined;
+  serverExecutable === "" ? "skipped: no API server (QUIDDITCH_API_SERVER names none)" : undefined;
 
 export type ServerProcess = "etcd" | "api";
 
@@ -46,7 +46,7 @@ export class RealServer {
     return server;
   }
 
-  /** Address and credentials of an administrator. */
+  /** Address of the API server, and the credentials of an administrator. */
   get access(): KubeAccess {
     const file = (name: string): string => join(this.#folder, name);
     const port = readFileSync(file("port"), "utf8").trim();
@@ -72,14 +72,14 @@ export class RealServer {
           timeoutMs,
         });
         if (status !== 201 && status !== 409) throw new Error(response.message);
-        await this.#untilServed(api, body.metadata.name);
+        await this.#waitUntilServed(api, body.metadata.name);
       }
     } finally {
       api.close();
     }
   }
 
-  async #untilServed(api: KubeClient, name: string): Promise<void> {
+  async #waitUntilServed(api: KubeClient, name: string): Promise<void> {
     const [plural = "", ...group] = name.split(".");
     const path = `/apis/${group.join(".")}/v1/namespaces/default/${plural}?limit=1`;
     for (let tries = 0; tries < 200; tries += 1) {
@@ -87,14 +87,14 @@ export class RealServer {
       if (status === 200) return;
       await sleep(pollMs);
     }
-    throw new Error(`${name} is never served`);
+    throw new Error(`timed out waiting for the API server to serve ${name}`);
   }
 
   async kill(target: ServerProcess): Promise<void> {
     await this.#runScript("kill", target);
   }
 
-  /** Restarts a process on its old port. Resolves when it responds. */
+  /** Starts a process again after {@link kill}, on its old port. Resolves when it responds. */
   async restart(target: ServerProcess, flags: readonly string[] = []): Promise<void> {
     await this.#runScript("start", target, flags);
   }
@@ -133,7 +133,7 @@ export class RealServer {
   async exceedQuota(): Promise<void> {
     await this.kill("etcd");
     await this.restart("etcd", ["--quota-backend-bytes=1"]);
-    // The first write raises etcd's NOSPACE alarm.
+    // This write is expected to fail. It raises etcd's NOSPACE alarm.
     const entry = { key: Buffer.from("none").toString("base64"), value: "" };
     await this.#callEtcd("kv/put", entry).catch(() => undefined);
   }
@@ -169,7 +169,6 @@ export class RealServer {
     cpSync(join(this.#folder, from), join(this.#folder, to), { recursive: true });
   }
 
-  /** Returns the process ID from the most recent start of etcd or the API server. */
   pid(target: ServerProcess): number {
     return Number(readFileSync(join(this.#folder, `${target}.pid`), "utf8"));
   }
@@ -188,10 +187,11 @@ export class RealServer {
     flags: readonly string[] = [],
   ): Promise<void> {
     const flagsVariable = target === "etcd" ? "ETCD_FLAGS" : "API_FLAGS";
-    await run(script, [verb, this.#folder, ...(target === undefined ? [] : [target])], {
+    await run(scriptPath, [verb, this.#folder, ...(target === undefined ? [] : [target])], {
       env: {
         PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
-        QUIDDITCH_API_SERVER: program,
+        QUIDDITCH_API_SERVER: serverExecutable,
+        // When this test process exits, apiserver.sh kills etcd and the API server.
         OWNER: String(process.pid),
         HOME: this.#folder,
         [flagsVariable]: flags.join(" "),

@@ -1,10 +1,10 @@
-/** Waits in real time, for tests against a real API server. */
+/** Waits in real time, for tests against a real API server. Other tests use a virtual clock. */
 
-/** Polls every few milliseconds until `probe` is true. Fails after 30 s. */
-export async function realUntil(description: string, probe: () => boolean): Promise<void> {
-  const endMs = performance.now() + 30_000;
-  while (!probe()) {
-    if (performance.now() > endMs) throw new Error(`never: ${description}`);
+/** Polls until `condition` is true. After 30 s, throws an error that contains `description`. */
+export async function realUntil(description: string, condition: () => boolean): Promise<void> {
+  const deadlineMs = performance.now() + 30_000;
+  while (!condition()) {
+    if (performance.now() > deadlineMs) throw new Error(`never: ${description}`);
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
 }

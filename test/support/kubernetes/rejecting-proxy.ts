@@ -1,4 +1,4 @@
-/** A proxy in front of a real API server. It records all requests and can reject some of them. */
+/** A proxy for a real Kubernetes API server. It records all requests and can reject some. */
 import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { Agent, request as sendRequest } from "node:https";
@@ -8,7 +8,7 @@ import { KubeClient } from "../../../src/kubernetes/client/client.js";
 import type { KubeAccess } from "../../../src/kubernetes/client/credentials.js";
 
 export interface RecordedRequest {
-  /** Method and collection, for example `PUT leases`. The method of a watch is `WATCH`. */
+  /** Method and resource, such as `PUT leases`. A watch has `WATCH` instead of `GET`. */
   readonly kind: string;
   readonly path: string;
   readonly atMs: number;
@@ -43,7 +43,7 @@ export class RejectingProxy {
     return `http://127.0.0.1:${String(port)}`;
   }
 
-  /** Returns a client that sends its requests through this proxy. */
+  /** Returns a client of this proxy. It needs no credentials, because the proxy adds them. */
   connect(clock: Clock): KubeClient {
     return new KubeClient({ server: this.url, caFile: "", tokenFile: "" }, clock);
   }
@@ -56,7 +56,7 @@ export class RejectingProxy {
 
   #onRequest(request: IncomingMessage, response: ServerResponse): void {
     const { method = "", url = "" } = request;
-    const recorded = record(method, url);
+    const recorded = toRecordedRequest(method, url);
     this.requests.push(recorded);
     if (!this.isRejected(recorded)) {
       this.#forward(request, response);
@@ -87,7 +87,7 @@ export class RejectingProxy {
   }
 }
 
-function record(method: string, url: string): RecordedRequest {
+function toRecordedRequest(method: string, url: string): RecordedRequest {
   const [path = "", query = ""] = url.split("?", 2);
   const plural = /\/namespaces\/[^/]+\/(\w+)/.exec(path)?.[1] ?? "";
   const isWatch = query.includes("watch=1");

@@ -1,23 +1,23 @@
 /**
- * The resource types that `ModelServer` serves: the CustomResourceDefinitions in
- * config/kubernetes/crds, and the built-in types that masters use.
+ * The resource types of the fake Kubernetes API server (model-server.ts): the project's
+ * CustomResourceDefinitions (CRDs), and the built-in types that masters use.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { parse } from "yaml";
 import type { Schema } from "./schema.js";
 
 export interface Resource {
-  /** Path prefix, such as `apis/quidditch.io/v1`. */
+  /** API group and version as a URL path, such as `apis/quidditch.io/v1`. */
   readonly group: string;
   readonly plural: string;
   readonly kind: string;
   /** Undefined for built-in kinds, which are stored without validation. */
   readonly schema: Schema | undefined;
-  /** True if the status is a subresource. */
+  /** True if the resource has the subresource `/status`. */
   readonly hasStatus: boolean;
 }
 
-interface Definition {
+interface CustomResourceDefinition {
   readonly spec: {
     readonly group: string;
     readonly names: { readonly kind: string; readonly plural: string };
@@ -38,7 +38,7 @@ export function crdTexts(): readonly string[] {
 }
 
 function customResources(text: string): Resource[] {
-  const { group, names, versions } = (parse(text) as Definition).spec;
+  const { group, names, versions } = (parse(text) as CustomResourceDefinition).spec;
   return versions.map(({ name, subresources, schema }) => ({
     group: `apis/${group}/${name}`,
     plural: names.plural,

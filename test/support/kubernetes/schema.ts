@@ -1,12 +1,11 @@
 /**
- * Applies the schema of a custom resource for `ModelServer`: drops unknown fields, fills in
- * defaults, and rejects invalid values. An unknown keyword is an error, so that a schema cannot use
- * features that the model lacks.
+ * Applies the OpenAPI schema of a custom resource as Kubernetes does: drops unknown fields, fills
+ * in defaults, and rejects invalid values. The model (fake) of the API server in model-server.ts
+ * uses it. An unknown keyword throws, so that a schema cannot use a feature that the model lacks.
  */
 import { isDeepStrictEqual } from "node:util";
 import { isJsonObject, type JsonObject } from "../../../src/base/canonical-json.js";
 
-/** A schema in a CustomResourceDefinition. */
 export interface Schema {
   readonly type?: string;
   readonly properties?: Readonly<Record<string, Schema>>;
@@ -20,8 +19,8 @@ export interface Schema {
 
 type Check = (limit: unknown, value: unknown) => boolean;
 
-/** Checks of a value against a limit, by keyword. */
-const limitChecks: Readonly<Record<string, Check>> = {
+/** Each check returns true if `value` is valid. `limit` is the keyword's value in the schema. */
+const checksByKeyword: Readonly<Record<string, Check>> = {
   minimum: (limit, value) => (value as number) >= (limit as number),
   maximum: (limit, value) => (value as number) <= (limit as number),
   minLength: (limit, value) => (value as string).length >= (limit as number),
@@ -33,7 +32,7 @@ const limitChecks: Readonly<Record<string, Check>> = {
   pattern: (limit, value) => new RegExp(limit as string, "u").test(value as string),
 };
 
-/** TypeScript versions of the CEL transition rules in the project's CRDs, by the rule's text. */
+/** Maps each CEL rule in the project's CRDs to a TypeScript function that does the same check. */
 const transitionRules: Readonly<Record<string, (self: JsonObject, old: JsonObject) => boolean>> = {
   "self == oldSelf || self.position > oldSelf.position || (self.position == oldSelf.position && self.data == '')":
     (self, old) =>
@@ -49,7 +48,7 @@ const transitionRules: Readonly<Record<string, (self: JsonObject, old: JsonObjec
   ) => self["index"] === old["index"],
 };
 
-/** Keywords without an entry in `limitChecks`. They are handled separately, or have no effect. */
+/** Known keywords that are not in `checksByKeyword`. They are handled separately or ignored. */
 const otherKeywords: ReadonlySet<string> = new Set([
   "type",
   "properties",
@@ -89,7 +88,7 @@ export function prune(schema: Schema, value: unknown): unknown {
   return kept;
 }
 
-/** Returns the validation error of a value, or undefined. `old` is the previous value. */
+/** Returns the first error in `value`, or undefined. `old` is the value before an update. */
 export function validationError(
   schema: Schema,
   value: unknown,
@@ -101,7 +100,7 @@ export function validationError(
   }
   for (const [keyword, limit] of Object.entries(schema)) {
     if (otherKeywords.has(keyword)) continue;
-    const check = limitChecks[keyword];
+    const check = checksByKeyword[keyword];
     if (check === undefined)
       throw new Error(`the model of the API server does not know ${keyword}`);
     if (!check(limit, value)) return `${path}: Invalid value: ${path} in body: ${keyword}`;
@@ -135,8 +134,8 @@ function errorInFields(
   if (missing !== undefined) return `${prefix}${missing}: Required value`;
   for (const [name, fieldSchema] of Object.entries(properties)) {
     if (value[name] === undefined) continue;
-    const before = isJsonObject(old) ? old[name] : undefined;
-    const problem = validationError(fieldSchema, value[name], before, prefix + name);
+    const oldField = isJsonObject(old) ? old[name] : undefined;
+    const problem = validationError(fieldSchema, value[name], oldField, prefix + name);
     if (problem !== undefined) return problem;
   }
   return undefined;
@@ -153,9 +152,9 @@ function transitionRuleError(
     readonly message?: string;
   }[];
   for (const { rule, message = `failed rule: ${rule}` } of rules) {
-    const holds = transitionRules[rule];
-    if (holds === undefined) throw new Error(`the model of the API server does not know ${rule}`);
-    if (!isJsonObject(value) || !isJsonObject(old) || holds(value, old)) continue;
+    const check = transitionRules[rule];
+    if (check === undefined) throw new Error(`the model of the API server does not know ${rule}`);
+    if (!isJsonObject(value) || !isJsonObject(old) || check(value, old)) continue;
     return `${path}: Invalid value: ${message}`;
   }
   return undefined;

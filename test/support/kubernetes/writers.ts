@@ -1,17 +1,17 @@
 /**
  * Clients that create and delete indices on every master while a test injects faults. `finish`
- * checks that acknowledged writes took effect and rejected ones did not. If a creation was written
- * to the log twice, a deleted index reappears, so `finish` detects that too.
+ * checks that acknowledged writes took effect and rejected ones did not. It also detects a creation
+ * that the masters applied a second time, because the deleted index then reappears.
  */
 import { MasterError, type ErrorCode } from "../../../src/base/errors.js";
 import { pause } from "../../../src/host/pause.js";
 import { indexCreate } from "../state/commands.js";
 import type { KubernetesCluster } from "./kubernetes-cluster.js";
 
-/** State of an index, as far as the clients know. */
+/** Expected state of an index. It is `unknown` if the last write may or may not be applied. */
 type IndexPresence = "present" | "absent" | "unknown";
 
-/** Errors with an unknown outcome. All others guarantee that nothing was proposed. */
+/** After these errors, a write may have taken effect. After all others, it has not. */
 const unknownOutcomeCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>(["leader_lost", "deadline"]);
 const readTimeoutMs = 8000;
 const pauseBetweenWritesMs = 250;
@@ -31,8 +31,9 @@ export class Writers {
   private constructor(cluster: KubernetesCluster) {
     this.#cluster = cluster;
     this.#lastAcknowledgedMs = cluster.environment.clock.monotonicMs();
-    this.#clients = cluster.indexes.flatMap((at) =>
-      Array.from({ length: clientsPerMasterCount }, (_, client) => this.#runClient(at, client)),
+    // `cluster.indexes` are the numbers of the masters, not OpenSearch indices.
+    this.#clients = cluster.indexes.flatMap((master) =>
+      Array.from({ length: clientsPerMasterCount }, (_, client) => this.#runClient(master, client)),
     );
   }
 
@@ -47,8 +48,8 @@ export class Writers {
     await this.stop();
     const cluster = this.#cluster;
     await cluster.untilAgreed();
-    const first = cluster.indexes.find((at) => cluster.isRunning(at)) ?? 0;
-    const read = cluster.plane(first).read("linearizable", { budgetMs: readTimeoutMs });
+    const runningMaster = cluster.indexes.find((master) => cluster.isRunning(master)) ?? 0;
+    const read = cluster.plane(runningMaster).read("linearizable", { budgetMs: readTimeoutMs });
     const { indices } = (await cluster.settle(read)).state;
     const wrong = [...this.#expected].filter(([name, expected]) => {
       const actual = indices.has(name) ? "present" : "absent";
@@ -59,7 +60,7 @@ export class Writers {
     throw new Error(`${String(wrong.length)} writes went wrong: ${texts.join(", ")}`);
   }
 
-  /** Stops the writes, and waits for their responses. */
+  /** Starts no further writes, and waits for the responses to those in progress. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#cluster.settle(Promise.all(this.#clients));
@@ -69,25 +70,25 @@ export class Writers {
     return this.counts.get("done") ?? 0;
   }
 
-  async #runClient(at: number, client: number): Promise<void> {
+  async #runClient(master: number, client: number): Promise<void> {
     for (let sequence = 0; !this.#isStopped; sequence += 1) {
-      const name = `i-${String(at)}-${String(client)}-${String(sequence)}`;
-      const created = await this.#propose(at, name, "present");
-      if (created && sequence % 3 === 0) await this.#propose(at, name, "absent");
+      const name = `i-${String(master)}-${String(client)}-${String(sequence)}`;
+      const isCreated = await this.#write(master, name, "present");
+      if (isCreated && sequence % 3 === 0) await this.#write(master, name, "absent");
       await pause(this.#cluster.environment.clock, pauseBetweenWritesMs);
     }
   }
 
-  /** Returns true if the proposal was acknowledged. */
-  async #propose(at: number, name: string, goal: "present" | "absent"): Promise<boolean> {
-    if (!this.#cluster.isRunning(at)) return false;
+  /** Creates or deletes the index. Returns true if the master acknowledged the write. */
+  async #write(master: number, name: string, goal: "present" | "absent"): Promise<boolean> {
+    if (!this.#cluster.isRunning(master)) return false;
     const before = this.#expected.get(name) ?? "absent";
     this.#expected.set(name, "unknown");
     const command =
       goal === "present" ? indexCreate(name) : ({ kind: "index.delete", name } as const);
     try {
-      const proposed = await this.#cluster.propose(at, command);
-      if (proposed === undefined) return false;
+      const proposed = await this.#cluster.propose(master, command);
+      if (proposed === undefined) return false; // The master was killed before it responded.
       const { result } = proposed;
       if (!result.ok) throw new Error(`${command.kind} ${name}: ${result.code}`);
     } catch (thrown) {

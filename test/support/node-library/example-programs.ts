@@ -5,19 +5,20 @@ import { join } from "node:path";
 
 import { assertDefined } from "../../../src/base/assert.js";
 
-const root = join(import.meta.dirname, "../../..");
+const repositoryRoot = join(import.meta.dirname, "../../..");
 
+/** Returns the page's first two `js` blocks: a storage engine, and a data node that uses it. */
 export function examplePrograms(): { readonly engine: string; readonly node: string } {
-  const page = readFileSync(join(root, "docs/data-node-library.md"), "utf8");
+  const page = readFileSync(join(repositoryRoot, "docs/data-node-library.md"), "utf8");
   const [engine, node] = [...page.matchAll(/^```js\n(.*?)^```$/gms)].map(([, text]) => text);
   return { engine: assertDefined(engine, "an engine"), node: assertDefined(node, "a node") };
 }
 
-/** Returns a new folder with `engine.mjs`, `node.mjs`, and this package in `node_modules`. */
+/** Returns a new folder with `engine.mjs`, `node.mjs`, and a link to this repository's package. */
 export function createExampleProject(): string {
   const folder = mkdtempSync(join(tmpdir(), "library-"));
   mkdirSync(join(folder, "node_modules"));
-  symlinkSync(root, join(folder, "node_modules/quidditch-master"));
+  symlinkSync(repositoryRoot, join(folder, "node_modules/quidditch-master"));
   for (const [name, text] of Object.entries(examplePrograms())) {
     writeFileSync(join(folder, `${name}.mjs`), text);
   }

@@ -1,6 +1,6 @@
 /**
- * A data node in a {@link DevNodeCluster} that runs the real src/node-library with a storage engine
- * in memory. Tests can crash it, fill its disk, and inspect its copies.
+ * A simulated data node that runs the real src/node-library with a storage engine in memory. It
+ * joins a {@link DevNodeCluster}. Tests can crash it, fill its disk, and inspect its shard copies.
  */
 import { join } from "node:path";
 
@@ -55,7 +55,7 @@ export interface LibraryNodeOptions {
   /** Maximum duration of a disk operation. */
   readonly diskMsMax: number;
   readonly logger?: Logger;
-  /** Receives each call to which the node has responded. */
+  /** Called after the node has handled a request successfully. */
   readonly onResponse?: (
     node: LibraryNode,
     method: string,
@@ -71,7 +71,7 @@ export class LibraryNode {
   readonly stores: MemoryStore[] = [];
   isDiskFull = false;
   diskMsMax: number;
-  /** Called once, when the engine has stored the next batch of writes but not yet confirmed it. */
+  /** Called after the engine has stored a batch of writes, before it confirms. Then cleared. */
   onApplied: (() => void) | undefined;
   readonly #cluster: DevNodeCluster;
   readonly #options: LibraryNodeOptions;
@@ -84,15 +84,15 @@ export class LibraryNode {
 
   constructor(cluster: DevNodeCluster, options: LibraryNodeOptions) {
     // `push` connects the node to the network. It returns the new length, so numbers start at 1.
-    const number = cluster.otherNodes.push(this);
+    const nodeNumber = cluster.otherNodes.push(this);
     this.#cluster = cluster;
     this.#options = options;
     this.diskMsMax = options.diskMsMax;
-    this.nodeId = options.nodeId ?? `n${number}`;
-    this.#host = `10.0.2.${number}`;
+    this.nodeId = options.nodeId ?? `n${nodeNumber}`;
+    this.#host = `10.0.2.${nodeNumber}`;
     this.address = `${this.#host}:9303`;
     this.#random = createRandom(cluster.random.uint32());
-    const syncMs = (): number => this.#diskMs();
+    const syncMs = (): number => this.#randomDiskMs();
     this.files = new MemoryFiles({ clock: cluster.clock, random: this.#random, syncMs });
   }
 
@@ -142,7 +142,7 @@ export class LibraryNode {
     await files.makeDirectory(dataDirectory);
     const wait = (step: string): Promise<void> => this.#waitForDisk(lifetime, step);
     const extraBytes = (storeFolder: string): number => {
-      const copy = this.copies.find((held) => storeFolder === `${held.folder}/store`);
+      const copy = this.copies.find((each) => storeFolder === `${each.folder}/store`);
       return (copy && hardware?.extraBytes(copy)) ?? 0;
     };
     const options = { nodeId, dataDir: dataDirectory, maxShards: 0 };
@@ -200,6 +200,7 @@ export class LibraryNode {
     this.files.crash(kind);
   }
 
+  /** Handles a gRPC call from the simulated network. */
   async handle(method: string, request: object): Promise<object> {
     const lifetime = this.#lifetime;
     const node = this.#node;
@@ -225,17 +226,16 @@ export class LibraryNode {
       this.onApplied = undefined;
       onApplied();
     }
-    await pause(lifetime.clock, step === "read" ? this.#diskMs() / 8 : this.#diskMs());
+    await pause(lifetime.clock, step === "read" ? this.#randomDiskMs() / 8 : this.#randomDiskMs());
     if (step === "apply" && this.isDiskFull) throw fullDiskError();
   }
 
-  /** Returns a random duration of a disk operation, below `diskMsMax`. */
-  #diskMs(): number {
+  #randomDiskMs(): number {
     return (this.#random.below(1000) * this.diskMsMax) / 1000;
   }
 }
 
-/** As in some databases, the error has a numeric `code` that looks like a gRPC status. */
+/** Some databases use numeric error codes. The library must not mistake one for a gRPC status. */
 function fullDiskError(): Error {
   return Object.assign(new Error("no space left on device"), { code: 10 });
 }

@@ -21,16 +21,16 @@ import { compareIds } from "../../../src/node-library/replication/shard-log.js";
 export interface MemoryStore {
   readonly documents: Map<string, StoredDocument>;
   log: LogRecord[];
-  /** Opaque text that the library stores with each batch, to record its position. */
+  /** Text from the last batch, in which src/node-library records its replication progress. */
   progress: string;
   isDamaged: boolean;
 }
 
 export interface MemoryEngineDeps {
   readonly files: NodeFiles;
-  /** All stores that the machine has ever had. */
+  /** All stores that the simulated machine has ever had. The index is the number of the store. */
   readonly stores: MemoryStore[];
-  /** Awaited before and after each read or write of a store. May throw, or never resolve. */
+  /** Disk delay or error: before and after a read, before a write (`apply`), and after it. */
   readonly wait?: (step: "read" | "apply" | "applied") => Promise<void>;
   /** Simulated size of the store in this folder, in addition to its documents. */
   readonly extraBytes?: (folder: string) => number;
@@ -53,16 +53,16 @@ export function createMemoryEngine(deps: MemoryEngineDeps): Engine {
       const path = join(folder, storeFile);
       const storeNumber = Number(await readJsonFile(files, path));
       const existing = stores[storeNumber];
-      if (existing !== undefined) return storeOf(existing, folder, deps);
+      if (existing !== undefined) return asShardStore(existing, folder, deps);
       const created = { documents: new Map(), log: [], progress: "", isDamaged: false };
       const createdNumber = stores.push(created) - 1;
       await writeJsonFile(files, path, createdNumber);
-      return storeOf(created, folder, deps);
+      return asShardStore(created, folder, deps);
     },
   };
 }
 
-/** Returns one line for each document that is not deleted, sorted by ID. */
+/** Formats each document as a line, sorted by ID. Omits tombstones, which have no body. */
 export function contentOf(documents: Iterable<StoredDocument>): string[] {
   const lines = [...documents].flatMap(({ id, term, sequence, version, body }) => {
     if (body === undefined) return [];
@@ -71,7 +71,7 @@ export function contentOf(documents: Iterable<StoredDocument>): string[] {
   return lines.sort();
 }
 
-function storeOf(state: MemoryStore, folder: string, deps: MemoryEngineDeps): ShardStore {
+function asShardStore(state: MemoryStore, folder: string, deps: MemoryEngineDeps): ShardStore {
   const { wait, extraBytes } = deps;
   let isApplying = false;
   const read = async <Result>(compute: () => Result): Promise<Result> => {
@@ -97,7 +97,7 @@ function storeOf(state: MemoryStore, folder: string, deps: MemoryEngineDeps): Sh
       isApplying = true;
       await wait?.("apply");
       if (state.isDamaged) throw new DamagedStoreError("a checksum is wrong");
-      apply(state, batch);
+      applyBatch(state, batch);
       await wait?.("applied");
       isApplying = false;
     },
@@ -129,7 +129,7 @@ function storeOf(state: MemoryStore, folder: string, deps: MemoryEngineDeps): Sh
   };
 }
 
-function apply(state: MemoryStore, batch: StoreBatch): void {
+function applyBatch(state: MemoryStore, batch: StoreBatch): void {
   const { dropLogAfter = Infinity, dropLogThrough = -1, dropMarkersThrough = -1 } = batch;
   state.log = state.log.filter(
     ({ position }) => position <= dropLogAfter && position > dropLogThrough,

@@ -1,6 +1,6 @@
 /**
  * One shard with a copy on each of several {@link LibraryNode}s, and a client that writes to it.
- * For tests of src/node-library that cause an exact sequence of events.
+ * It runs in virtual time, so a test of src/node-library can control the exact order of events.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import type { Documents, Operation, Outcome } from "../../../src/node-library/documents.js";
@@ -47,8 +47,8 @@ export class ScriptedShard {
 
   /** Starts a cluster with the index `books`, and waits until each node has a started copy. */
   static async open(nodesCount: number, tuning: Partial<Tuning> = {}): Promise<ScriptedShard> {
-    const [seed, referenceNodesCount] = [1, 0];
-    const cluster = await DevNodeCluster.withNodes(seed, referenceNodesCount);
+    const [seed, devNodesCount] = [1, 0]; // The constructor adds `LibraryNode`s instead.
+    const cluster = await DevNodeCluster.withNodes(seed, devNodesCount);
     const upgrade = { kind: "cluster.upgrade", featureVersion: featureVersionMax } as const;
     await cluster.plane.propose(upgrade, { deadlineMs: undefined, origin: "test" });
     const shard = new ScriptedShard(cluster, nodesCount, { ...defaultTuning, ...tuning });
@@ -70,7 +70,7 @@ export class ScriptedShard {
     return assertDefined(replica, "there is a replica");
   }
 
-  /** Starts a node in the background. A failure becomes an unhandled rejection. */
+  /** Starts a node in the background. An error fails the test run as an unhandled rejection. */
   start(node: LibraryNode): void {
     node.start().catch((error: unknown) => {
       throw error;
@@ -79,7 +79,7 @@ export class ScriptedShard {
 
   async until(condition: () => boolean): Promise<void> {
     const isInTime = await this.cluster.clock.advanceUntil(condition, 300_000);
-    assert(isInTime, `in time: ${String(condition)}`);
+    assert(isInTime, `the condition holds within 300 s: ${String(condition)}`);
   }
 
   /** Advances the virtual time until all copies are started. */

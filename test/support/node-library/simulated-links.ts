@@ -7,6 +7,7 @@ import { addressOf } from "../../../src/state/nodes/node-attributes.js";
 import type { NodeNetwork } from "../devnode/node-network.js";
 import { limitedCall } from "../limited-call.js";
 
+/** Returns the client with which a node or router calls data nodes over `network`. */
 export function linksOver(network: NodeNetwork, clock: Clock): ReplicationLinks {
   return {
     call: (to, method, request, limits) => {
@@ -18,12 +19,12 @@ export function linksOver(network: NodeNetwork, clock: Clock): ReplicationLinks 
   };
 }
 
-/** Finds primaries in the current state. With `onlyUuid`, other indices count as missing. */
-export function routingIn(stateOf: () => ClusterState, onlyUuid?: string): Routing {
+/** Looks up primaries in `getState()`. With `onlyUuid`, finds only the index with that UUID. */
+export function routingIn(getState: () => ClusterState, onlyUuid?: string): Routing {
   return {
     isKnown: true,
     find: (name) => {
-      const { indices, nodes } = stateOf();
+      const { indices, nodes } = getState();
       const index = indices.get(name);
       if (index === undefined) return undefined;
       if (onlyUuid !== undefined && index.uuid !== onlyUuid) return undefined;
@@ -31,8 +32,8 @@ export function routingIn(stateOf: () => ClusterState, onlyUuid?: string): Routi
         uuid: index.uuid,
         shardsCount: index.shards.length,
         isClosed: index.state === "closed",
-        primaryOf: (number) => {
-          const shard = index.shards[number];
+        primaryOf: (shardNumber) => {
+          const shard = index.shards[shardNumber];
           const primary = shard && primaryOf(shard);
           const node = primary && isActive(primary) ? nodes.get(primary.nodeId) : undefined;
           return node && { nodeId: node.nodeId, address: addressOf(node) };

@@ -1,4 +1,4 @@
-/** Bulk-indexes and searches documents with OpenSearch's clients, with their default retries. */
+/** Bulk-indexes and searches with OpenSearch's own clients, which keep their default retries. */
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
@@ -21,7 +21,7 @@ export interface LoadPlan {
 /** A bulk load in progress. */
 export interface Load {
   acknowledgedCount(): number;
-  /** IDs of the hits of the final search. Rejects if the client failed to write a document. */
+  /** IDs of the documents that match `word`. Rejects if the client failed to write a document. */
   readonly found: Promise<readonly string[]>;
 }
 
@@ -29,7 +29,7 @@ export function loadWithPython({ urls, index, documents, word }: LoadPlan): Load
   const child = startPython("load.py", [index, word, ...urls]);
   let acknowledgedCount = 0;
   let hits: readonly string[] = [];
-  // The script prints one line for each acknowledged document, and then one with the hits.
+  // load.py prints one JSON line per acknowledged document. Only its last line has `found`.
   createInterface({ input: child.stdout }).on("line", (line) => {
     const { found } = JSON.parse(line) as { readonly found?: readonly string[] };
     if (found === undefined) acknowledgedCount += 1;
@@ -38,8 +38,8 @@ export function loadWithPython({ urls, index, documents, word }: LoadPlan): Load
   const lines = Readable.from(documents).map((document) => `${JSON.stringify(document)}\n`);
   // A broken pipe is ignored, because the script's exit status reports the failure.
   pipeline(lines, child.stdin).catch(() => undefined);
-  const found = Promise.all([text(child.stderr), once(child, "close")]).then(([errors]) => {
-    if (child.exitCode !== 0) throw new Error(`load.py failed: ${errors.slice(0, 4000)}`);
+  const found = Promise.all([text(child.stderr), once(child, "close")]).then(([stderr]) => {
+    if (child.exitCode !== 0) throw new Error(`load.py failed: ${stderr.slice(0, 4000)}`);
     return hits;
   });
   return { acknowledgedCount: () => acknowledgedCount, found };
@@ -57,7 +57,7 @@ export function loadWithJavaScript({ urls, index, documents, word }: LoadPlan): 
   });
   const search = async (): Promise<readonly string[]> => {
     await bulk;
-    if (dropped.length > 0) throw new Error(`the helper dropped ${JSON.stringify(dropped[0])}`);
+    if (dropped.length > 0) throw new Error(`failed to index ${JSON.stringify(dropped[0])}`);
     const query = { match: { description: word } };
     const { body } = await client.search({ index, body: { query, size: 10_000 } });
     return body.hits.hits.map((hit) => hit._id ?? "");

@@ -1,4 +1,4 @@
-/** Helpers that find copies, write documents and read metrics in a {@link NodeCluster}. */
+/** Helpers that find shard copies, write documents and read metrics in a {@link NodeCluster}. */
 import { readFileSync } from "node:fs";
 
 import { eventually } from "../processes.js";
@@ -16,7 +16,7 @@ export async function copiesOf(cluster: NodeCluster, index: string): Promise<Cop
   return (await send<CopyRow[]>(cluster.master(), `GET /_cat/shards/${index}?format=json`)).body;
 }
 
-/** Returns the node with the first primary ("p") or replica ("r") of the index. */
+/** Returns the node of the first primary ("p") or replica ("r") that `_cat/shards` lists. */
 export async function holderOf(
   cluster: NodeCluster,
   index: string,
@@ -26,18 +26,17 @@ export async function holderOf(
   return cluster.node(cluster.nodes.findIndex(({ nodeId }) => nodeId === row?.node));
 }
 
-/** Waits until all copies are started. */
 export async function untilGreen(
   cluster: NodeCluster,
   index: string,
   timeoutMs = 60_000,
 ): Promise<void> {
-  const probe = async (): Promise<true> => {
+  const checkStarted = async (): Promise<true> => {
     const rows = await copiesOf(cluster, index);
     if (rows.length > 0 && rows.every(({ state }) => state === "STARTED")) return true;
     throw new Error(JSON.stringify(rows));
   };
-  await eventually(`all copies of ${index} are started`, probe, timeoutMs);
+  await eventually(`all copies of ${index} are started`, checkStarted, timeoutMs);
 }
 
 /** Sends one bulk request. An undefined source deletes the document. Throws if an item fails. */
@@ -53,9 +52,9 @@ export async function bulk(
   if (body.errors !== false) throw new Error(JSON.stringify(body).slice(0, 1000));
 }
 
-/** Returns consecutive document IDs that sort in numeric order. */
+/** Returns consecutive document IDs, such as `d0000007`. The zeros make them sort numerically. */
 export function idsFrom(first: number, count: number): string[] {
-  return Array.from({ length: count }, (_, at) => `d${String(first + at).padStart(7, "0")}`);
+  return Array.from({ length: count }, (_, i) => `d${String(first + i).padStart(7, "0")}`);
 }
 
 /** Returns the bytes that the process has read ("rchar") or written ("wchar") in system calls. */

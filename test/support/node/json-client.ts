@@ -1,4 +1,4 @@
-/** An HTTP client with persistent connections that never repeats a request. */
+/** An HTTP client for JSON APIs. It keeps connections alive, and never retries a request. */
 import { Agent, request } from "node:http";
 import { text } from "node:stream/consumers";
 
@@ -14,11 +14,10 @@ export class JsonClient {
 
   /**
    * Sends a request. Returns undefined if the connection was refused, and thus nothing was sent.
-   *
-   * @param line Method and path, such as `GET /books/_count`.
+   * @param route Method and path, such as `GET /books/_count`.
    */
-  send<Body>(url: string, line: string, body?: object): Promise<JsonResponse<Body> | undefined> {
-    const [method, path = ""] = line.split(" ");
+  send<Body>(url: string, route: string, body?: object): Promise<JsonResponse<Body> | undefined> {
+    const [method, path = ""] = route.split(" ");
     const headers = body === undefined ? {} : { "content-type": "application/json" };
     const signal = AbortSignal.timeout(this.#timeoutMs);
     return new Promise((resolve, reject) => {

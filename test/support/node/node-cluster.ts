@@ -22,7 +22,6 @@ export interface StartedNode {
 
 /**
  * Sends an HTTP request, and parses the response if it is JSON.
- *
  * @param line Method and path, such as `GET /books/_count`.
  * @param body A string or bytes are sent as they are, and other values as JSON.
  */
@@ -44,7 +43,7 @@ export async function send<Body = unknown>(
   return { status: response.status, body: (isJson ? JSON.parse(text) : text) as Body };
 }
 
-/** Returns the body of a bulk request. */
+/** Formats values as newline-delimited JSON, as in the body of a bulk request. */
 export function jsonLines(lines: readonly unknown[]): string {
   return lines.map((line) => `${JSON.stringify(line)}\n`).join("");
 }
@@ -58,11 +57,11 @@ export class NodeCluster {
     const cluster = new NodeCluster(await ProcessCluster.create(mastersCount));
     try {
       cluster.masters.startAll();
-      const names = Array.from({ length: nodesCount }, (_, position) => `n${position + 1}`);
-      for (const nodeId of names) await cluster.launch(nodeId);
-      // The disk usage of the test machine must not affect the placement.
+      const nodeIds = Array.from({ length: nodesCount }, (_, position) => `n${position + 1}`);
+      for (const nodeId of nodeIds) await cluster.launch(nodeId);
+      // A full disk on the test machine must not block allocation. The update needs a leader.
       const persistent = { "cluster.routing.allocation.disk.threshold_enabled": false };
-      await eventually("the cluster has a leader", async () => {
+      await eventually("the leader accepts the settings", async () => {
         const { status } = await send(cluster.master(), "PUT /_cluster/settings", { persistent });
         return status === 200 || undefined;
       });
@@ -89,7 +88,7 @@ export class NodeCluster {
     return node;
   }
 
-  /** Starts a node without waiting until it is ready. */
+  /** Starts a data node and adds it to `nodes`, without waiting until it is ready. */
   async launch(nodeId: string, flags: readonly string[] = []): Promise<StartedNode> {
     const [grpcPort = 0, httpPort = 0] = await freePorts(2);
     const node = {
@@ -115,7 +114,7 @@ export class NodeCluster {
 }
 
 export async function untilReady(node: StartedNode): Promise<void> {
-  const probe = async (): Promise<true | undefined> =>
+  const checkReady = async (): Promise<true | undefined> =>
     (await send(node, "GET /ready")).status === 200 || undefined;
-  await eventually(`${node.nodeId} is ready`, probe, 60_000);
+  await eventually(`${node.nodeId} is ready`, checkReady, 60_000);
 }

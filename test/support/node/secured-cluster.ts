@@ -1,7 +1,7 @@
-/** A master and nodes with TLS, and clients with a certificate or a token of each role. */
+/** Runs a master and data nodes with TLS. Creates clients that have a certificate or a token. */
 import { readFileSync, writeFileSync } from "node:fs";
-import { type IncomingMessage, request as plainRequest } from "node:http";
-import { Agent, request as securedRequest } from "node:https";
+import { type IncomingMessage, request as httpRequest } from "node:http";
+import { Agent, request as httpsRequest } from "node:https";
 import { once } from "node:events";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -33,7 +33,7 @@ export type TlsMode = "off" | "optional" | "required";
 export class SecuredCluster {
   readonly cluster: NodeCluster;
   readonly auditFile: string;
-  readonly #folder: string;
+  readonly #caFolder: string;
   readonly #tokenSecrets = new Map<Role, string>();
 
   /** Starts one master, with `settings` added to its configuration. Creates a token per role. */
@@ -53,7 +53,7 @@ export class SecuredCluster {
         ({ code, stdout }) => (code === 0 ? stdout : undefined),
       );
     const setting = "cluster.routing.allocation.disk.threshold_enabled=false";
-    await eventually("the master has a cluster", () => runAsAdmin("settings", "set", setting));
+    await eventually("the master is ready", () => runAsAdmin("settings", "set", setting));
     const creations = accessRoles.map(async (role) => {
       const output = await runAsAdmin("token", "create", `${role}-token`, "--role", role);
       secured.#tokenSecrets.set(role, /qm_\S+/.exec(output ?? "")?.[0] ?? "");
@@ -65,26 +65,26 @@ export class SecuredCluster {
   private constructor(masters: ProcessCluster) {
     this.cluster = new NodeCluster(masters);
     this.auditFile = join(masters.directory, "audit.log");
-    this.#folder = join(masters.directory, "tls");
-    CertificateAuthority.create(this.#folder, "quidditch-cluster", Date.now);
+    this.#caFolder = join(masters.directory, "tls");
+    CertificateAuthority.create(this.#caFolder, "quidditch-cluster", Date.now);
   }
 
-  /** Issues a certificate, and returns the paths of its files. */
+  /** Issues a certificate, and returns file paths. `revoked` is the CA's revocation list. */
   issue(role: Role, name: string): Record<"ca" | "cert" | "key" | "revoked", string> {
     const request = { role, name, hosts: ["127.0.0.1", "localhost"], days: 40 };
-    CertificateAuthority.open(this.#folder, Date.now).issue(request);
-    const pathOf = (file: string): string => join(this.#folder, name, file);
+    CertificateAuthority.open(this.#caFolder, Date.now).issue(request);
+    const pathOf = (file: string): string => join(this.#caFolder, name, file);
     const { authority, certificate, key, revoked } = fileNames;
     return {
       ca: pathOf(authority),
       cert: pathOf(certificate),
       key: pathOf(key),
-      revoked: join(this.#folder, revoked),
+      revoked: join(this.#caFolder, revoked),
     };
   }
 
   revoke(name: string): void {
-    CertificateAuthority.open(this.#folder, Date.now).revoke(name);
+    CertificateAuthority.open(this.#caFolder, Date.now).revoke(name);
   }
 
   async addNode(
@@ -106,7 +106,7 @@ export class SecuredCluster {
   client(name: string, hasTls: boolean, role?: Role): TestClient {
     const common = { name, role, hasCertificate: role !== undefined, headers: {} };
     if (!hasTls) return { ...common, agent: undefined, channel: credentials.createInsecure() };
-    // A client without a role uses only the CA file, so the role here does not matter.
+    // Without a role, only the CA file is used, so "metrics" is an arbitrary choice.
     const paths = this.issue(role ?? "metrics", name);
     const ca = readFileSync(paths.ca);
     const identity = role && { cert: readFileSync(paths.cert), key: readFileSync(paths.key) };
@@ -137,7 +137,7 @@ export async function sendAs(
   const { agent } = client;
   const headers = { ...client.headers, ...(body && { "content-type": "application/json" }) };
   const options = { host: "127.0.0.1", port: new URL(url).port, method, path, headers, agent };
-  const request = agent ? securedRequest(options) : plainRequest(options);
+  const request = agent ? httpsRequest(options) : httpRequest(options);
   request.end(body && JSON.stringify(body));
   const [response] = (await once(request, "response")) as [IncomingMessage];
   return { status: response.statusCode ?? 0, text: await text(response) };

@@ -1,4 +1,4 @@
-/** Reads the shard copies on the disk of a stopped quidditch-node, for comparison in tests. */
+/** Reads the shard copies on the disk of a stopped data node, so that tests can compare them. */
 import { createHash } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -18,7 +18,7 @@ export interface StoredContent {
   readonly hash: string;
 }
 
-/** Lists the copies in a data directory: the folders `shards/i-*` with valid metadata. */
+/** Lists the copies that have valid metadata. Each is in `shards/i-<index UUID>.<shard>`. */
 export async function copiesIn(
   dataDir: string,
 ): Promise<Pick<StoredContent, "dataDir" | "folder" | "index" | "shard">[]> {
@@ -48,7 +48,7 @@ export async function storedContents(
       try {
         await store.check();
         const { documentsCount } = store.sizes;
-        contents.push({ ...copy, documentsCount, hash: await hashOf(store) });
+        contents.push({ ...copy, documentsCount, hash: await hashDocuments(store) });
       } finally {
         await store.close();
       }
@@ -59,7 +59,7 @@ export async function storedContents(
   return contents;
 }
 
-async function hashOf(store: ShardStore): Promise<string> {
+async function hashDocuments(store: ShardStore): Promise<string> {
   const hash = createHash("sha256");
   for (let afterId: string | undefined = ""; afterId !== undefined;) {
     const page = await store.scan(afterId, 2 ** 20);

@@ -1,4 +1,4 @@
-/** One shard copy in the SQLite engine, without a node. Tests write and search JSON documents. */
+/** One shard copy in the SQLite storage engine, without a data node, for write and search tests. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import { createSqliteEngine } from "../../../src/sqlite-node/sqlite/engine.js";
 import type { SqliteEngine, SqliteEngineOptions } from "../../../src/sqlite-node/sqlite/engine.js";
 import type { SqliteStore } from "../../../src/sqlite-node/sqlite/store.js";
 
-/** Returns an index's mapping. {@link TestShard.search} passes it as JSON in the index UUID. */
+/** Tests have no cluster state, so {@link TestShard.search} puts the mapping's JSON in `uuid`. */
 function mappingOf({ uuid }: IndexIdentity): Promise<JsonObject> {
   return Promise.resolve(uuid.startsWith("{") ? (parseJson(uuid) as JsonObject) : {});
 }
@@ -32,13 +32,13 @@ export function testFolder(): string {
   return folder;
 }
 
-/** Number of operations for which the marker (tombstone) of a deleted document is kept. */
-const markerAgeMax = 100;
+/** Number of operations for which a deleted document's tombstone ("marker") is kept. */
+const tombstoneAgeMax = 100;
 
 export class TestShard {
   readonly store: SqliteStore;
   mapping: JsonObject = {};
-  #sequence = 0;
+  #nextSequence = 0;
 
   /** Opens a store in `folder`, and closes it after the test. */
   static async open(engine: SqliteEngine, folder: string = testFolder()): Promise<TestShard> {
@@ -64,19 +64,19 @@ export class TestShard {
     await this.putBodies(bodies);
   }
 
-  /** Writes bodies in the format of the engine, and drops old markers of deleted documents. */
+  /** Like {@link put}, for documents already in the engine's format. Drops old tombstones. */
   async putBodies(bodies: readonly Pick<StoredDocument, "id" | "body">[]): Promise<void> {
-    const markerCleanup = this.#sequence >= markerAgeMax && {
-      dropMarkersThrough: this.#sequence - markerAgeMax,
+    const cleanup = this.#nextSequence >= tombstoneAgeMax && {
+      dropMarkersThrough: this.#nextSequence - tombstoneAgeMax,
     };
     const documents = bodies.map((document) => ({
       ...document,
-      sequence: this.#sequence++,
+      sequence: this.#nextSequence++,
       term: 1,
       version: 1,
     }));
-    const progress = String(this.#sequence);
-    await this.store.apply({ ...markerCleanup, log: [], removedIds: [], documents, progress });
+    const progress = String(this.#nextSequence);
+    await this.store.apply({ ...cleanup, log: [], removedIds: [], documents, progress });
   }
 
   async search(request: Partial<ShardRequest>): Promise<ShardResult> {
@@ -85,7 +85,7 @@ export class TestShard {
     return decodeResult(await this.store.search(query, index));
   }
 
-  /** Returns the IDs of the hits in their order, or the error. */
+  /** Returns the IDs of the hits in order, or `type: reason` if the engine rejects the search. */
   async find(query: unknown, sort?: unknown): Promise<string[] | string> {
     const result = await this.search({ query, sort });
     if (result.kind === "rejected") return `${result.type}: ${result.reason}`;

@@ -1,6 +1,6 @@
 /**
- * A cluster whose disks fill up with the shard sizes that a test sets. `unassignedAfterLoss` shows
- * the real effect of a node loss, so that tests can check the leader's forecast.
+ * A simulated cluster whose disk usage follows from the shard sizes that a test sets. The leader
+ * forecasts the effect of losing a node. Tests compare that forecast with `unassignedAfterLoss`.
  */
 import { type ClusterView, shardKey } from "../../../src/placement/view/cluster-view.js";
 import type { DiskStats } from "../../../src/placement/view/leader-stats.js";
@@ -13,9 +13,9 @@ export const gib: number = 2 ** 30;
 const dayMs = 86_400_000;
 
 export class FillingCluster {
-  /** Bytes by shard key (`index/shard`). */
+  /** Size of one copy of each shard in bytes, by shard key (`index/shard`). */
   readonly sizes: Map<string, number> = new Map<string, number>();
-  readonly allocator: AllocationDriver = this.#allocatorOf(new StateFixture());
+  readonly allocator: AllocationDriver = this.#newAllocator(new StateFixture());
   /** Size of the files on each disk that belong to no shard. */
   otherBytes = 0;
   readonly #diskBytes = new Map<string, number>();
@@ -45,20 +45,20 @@ export class FillingCluster {
     return Array.from({ length: numberOfShards }, (_, shard) => shardKey(name, shard));
   }
 
-  /** Simulates the loss of these nodes, and counts the shards that lack a copy a day later. */
+  /** Takes nodes offline in a clone of the cluster. Counts shards that lack a copy a day later. */
   unassignedAfterLoss(nodeIds: readonly string[]): number {
-    const allocator = this.#allocatorOf(StateFixture.from(this.allocator.view.state));
+    const allocator = this.#newAllocator(StateFixture.from(this.allocator.view.state));
     // New allocation IDs must differ from those in the copied state.
-    let count = 0;
-    allocator.cluster.freshId = () => `new${String((count += 1))}`.padEnd(22, "-");
+    let idsCount = 0;
+    allocator.cluster.freshId = () => `new${String((idsCount += 1))}`.padEnd(22, "-");
     for (const nodeId of nodeIds) allocator.apply(nodeOffline(nodeId));
     allocator.nowMs += dayMs;
     allocator.settle();
     return allocator.view.unassigned.size;
   }
 
-  #allocatorOf(cluster: StateFixture): AllocationDriver {
-    cluster.isThorough = false;
+  #newAllocator(cluster: StateFixture): AllocationDriver {
+    cluster.isThorough = false; // Skips the slow consistency checks after each command.
     const allocator = new AllocationDriver(cluster);
     allocator.setLeaderStats({
       shardBytes: (key) => this.sizes.get(key) ?? 0,

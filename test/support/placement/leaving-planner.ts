@@ -1,6 +1,6 @@
 /**
- * A simple planner for tests of placement dry runs. If the rules forbid a copy to stay on its node,
- * the planner moves the copy to the permitted node with the fewest copies. It never rebalances.
+ * A fake planner for tests of allocation dry runs. It moves only the shard copies that the rules
+ * force to leave their node, each to the permitted node with the fewest copies.
  */
 import { bestOf } from "../../../src/placement/assignment/placement.js";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
@@ -15,16 +15,16 @@ import type {
 import type { MovePlanner } from "../../../src/placement/explain/what-if-types.js";
 import { type ClusterState, initialState } from "../../../src/state/model/model.js";
 
-/** Creates the planner. It builds its cluster state from the items passed to `feed`. */
+/** `feed` updates the planner's own cluster state. `begin` computes the whole plan at once. */
 export function leavingPlanner(): MovePlanner {
   let state = initialState();
   let moves: DesiredMove[] = [];
   return {
     feed(items: readonly FeedItem[]): void {
-      for (const item of items) state = withItem(state, item);
+      for (const item of items) state = applyChange(state, item);
     },
     begin(): void {
-      moves = leavingMoves(state);
+      moves = requiredMoves(state);
     },
     step: () => "done",
     result: (): PlanResult => ({
@@ -39,7 +39,7 @@ export function leavingPlanner(): MovePlanner {
   };
 }
 
-function withItem(state: ClusterState, item: FeedItem): ClusterState {
+function applyChange(state: ClusterState, item: FeedItem): ClusterState {
   switch (item.kind) {
     case "version":
       return { ...state, version: item.version };
@@ -62,7 +62,7 @@ function withItem(state: ClusterState, item: FeedItem): ClusterState {
   }
 }
 
-function leavingMoves(state: ClusterState): DesiredMove[] {
+function requiredMoves(state: ClusterState): DesiredMove[] {
   const view = new ClusterView(state, 0);
   const leaderStats = noLeaderStats;
   const loads = new Loads(view, leaderStats);
@@ -75,14 +75,14 @@ function leavingMoves(state: ClusterState): DesiredMove[] {
         const key = `${index.name}/${String(shard.number)}`;
         const ruleInput = { view, loads, leaderStats, key, index, shard, copy };
         if (decideRemain({ ...ruleInput, node }).verdict !== "no") continue;
-        const best = bestOf(ruleInput);
-        if (best.kind !== "place") continue;
+        const target = bestOf(ruleInput);
+        if (target.kind !== "place") continue;
         moves.push({
           indexName: index.name,
           shard: shard.number,
           slot: copy.slot,
           fromNode: copy.nodeId,
-          toNode: best.node.nodeId,
+          toNode: target.node.nodeId,
           kind: "relocate",
           cause: "must_leave",
         });

@@ -1,4 +1,4 @@
-/** Runs a leader's hourly check of whether the cluster survives node losses, in virtual time. */
+/** Runs, in virtual time, the leader's hourly simulation of losing each data node and zone. */
 import { LossChecks, lossFindings } from "../../../src/api/findings/loss-risks.js";
 import type { WhatIfRunner } from "../../../src/api/deps.js";
 import type { Finding } from "../../../src/base/finding.js";
@@ -14,9 +14,10 @@ export class LossCheckFixture {
   readonly clock: VirtualClock = VirtualClock.repeatable(1_000_000);
   readonly plane: FakeControlPlane = FakeControlPlane.withInvariantChecks();
   readonly checks: LossChecks;
+  /** Errors that `checks` has logged, or has thrown in its first `tick`. */
   readonly errors: unknown[] = [];
   checksCount = 0;
-  /** Performs one check. Tests replace this function to inject failures. */
+  /** Performs one check in this thread. Tests replace this function to inject failures. */
   run: WhatIfRunner["losses"] = (input, signal) => inlineWhatIf.losses(input, signal);
 
   constructor(leaderQueries: Pick<LeaderQueries, "view" | "leaderStats">) {
@@ -31,7 +32,7 @@ export class LossCheckFixture {
     this.checks.tick().catch((error: unknown) => this.errors.push(error));
   }
 
-  /** Advances the clock, runs a check if one is due, and returns the findings. */
+  /** Advances the clock, runs a check if one is due, and returns the warnings for operators. */
   async findingsAfter(elapsedMs: number): Promise<Finding[]> {
     this.clock.stall(elapsedMs);
     await this.checks.tick();

@@ -1,6 +1,6 @@
 /**
- * A cluster for tests of the allocator and its advice. `fixture` holds the state, `view` is the
- * allocator's index of that state, and `leaderStats` has the leader's statistics about the nodes.
+ * A simulated cluster for tests of the shard allocator and its advice to operators. `fixture` holds
+ * the cluster state, and `view` holds the allocator's lookup tables for that state.
  */
 import { type Change, commandOf, freeNodeId } from "../../../src/placement/explain/changes.js";
 import {
@@ -16,7 +16,7 @@ import { engineKindField } from "../../../src/state/nodes/engine-kind.js";
 import { nodeRegister } from "../state/commands.js";
 import { StateFixture } from "../state/state-fixture.js";
 
-/** Longer than every delay and back-off. */
+/** Longer than every allocation delay and retry back-off. */
 const longWaitMs = 10_000_000;
 
 export class PlacementCluster {
@@ -32,7 +32,7 @@ export class PlacementCluster {
   readonly unreportedNodes: Set<string> = new Set<string>();
   nowMs = 0;
 
-  /** `holds` is true for the node of a copy, unless that node has reported the files missing. */
+  /** Fakes the nodes' reports. A node `holds` each of its copies unless the files are missing. */
   get leaderStats(): LeaderStats {
     return {
       ...noLeaderStats,
@@ -61,12 +61,12 @@ export class PlacementCluster {
     return result.ok && result.items.every((item) => item.ok);
   }
 
-  /** Applies a command that must be accepted. */
+  /** Applies a command, and throws if it is rejected. */
   ok(command: Command): void {
     if (!this.apply(command)) throw new Error(`refused: ${JSON.stringify(command)}`);
   }
 
-  /** Starts every initializing copy. A copy recovered from a peer adds to the disk usage. */
+  /** Starts every initializing copy. A peer recovery adds the shard's size to the node's disk. */
   startAll(): void {
     for (const index of this.fixture.state.indices.sortedValues()) {
       for (const { number } of index.shards) {
@@ -112,16 +112,16 @@ export class PlacementCluster {
   applyAdvice(change: Change, ref: { readonly indexName: string; readonly shard: number }): void {
     switch (change.kind) {
       case "raise_max_shards":
-        this.#register(change.nodeId, { maxShards: change.to });
+        this.#registerAgain(change.nodeId, { maxShards: change.to });
         return;
       case "return_node":
-        this.#register(change.nodeId);
+        this.#registerAgain(change.nodeId);
         return;
       case "add_node":
         for (let number = 1; number <= change.count; number += 1) {
           const { tier: storageTier, labels, version } = change;
           const nodeId = freeNodeId(this.fixture.state);
-          // The new IDs are "+1", "+2", …, so each node gets a separate host.
+          // `freeNodeId` returns "+1", "+2", …. Its number gives each node a separate address.
           const base = nodeRegister(nodeId, { bindAddr: `10.9.9.${nodeId.slice(1)}` });
           const attributes = { ...base.attributes, storageTier, labels, version };
           this.ok({ ...base, attributes, ...engineKindField(change) });
@@ -131,7 +131,7 @@ export class PlacementCluster {
         const disk = this.disks.get(change.nodeId);
         if (disk === undefined) throw new Error("the node has no disk statistics");
         this.disks.set(change.nodeId, { ...disk, usedBytes: disk.usedBytes - change.bytes });
-        this.view.touchAllUnassigned();
+        this.view.touchAllUnassigned(); // Makes the allocator retry the unassigned copies.
         return;
       }
       default: {
@@ -143,8 +143,7 @@ export class PlacementCluster {
     }
   }
 
-  /** Registers a known node again. */
-  #register(nodeId: string, changes: Partial<NodeRegister["attributes"]> = {}): void {
+  #registerAgain(nodeId: string, changes: Partial<NodeRegister["attributes"]> = {}): void {
     const node = this.fixture.state.nodes.get(nodeId);
     if (node === undefined) throw new Error(`no node ${nodeId}`);
     const { nodeType, bindAddr, grpcPort, attributes, capabilities } = node;

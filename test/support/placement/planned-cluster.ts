@@ -1,7 +1,7 @@
 /**
- * A cluster for planner tests. It writes state records directly, without commands, which is fast
- * for large clusters. Moves take effect immediately and are not validated. The planner has its own
- * copy of the state, so methods return their changes as `FeedItem`s for `Planner.feed`.
+ * A simulated cluster for tests of the planner, which computes shard moves. For speed, it edits the
+ * state directly, and moves complete at once, unchecked by the placement rules. The planner has its
+ * own copy of the state, so methods return their changes as `FeedItem`s for `Planner.feed`.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Random } from "../../../src/base/random.js";
@@ -186,7 +186,7 @@ export class PlannedCluster {
     return items;
   }
 
-  /** Places or relocates a copy, or swaps the primary. Returns undefined for an obsolete move. */
+  /** Assigns, relocates or promotes a copy. Returns undefined if the move is no longer possible. */
   execute(move: DesiredMove): FeedItem[] | undefined {
     const shard = this.shard(move.indexName, move.shard);
     const copy = shard.copies.find((other) => other.slot === move.slot);
@@ -206,14 +206,14 @@ export class PlannedCluster {
 
   /** Places all copies almost evenly: each on the emptiest of a few random nodes. */
   placeAll(random: Random, nodeIds: readonly string[] = [...this.nodes.keys()]): void {
-    // Nodes are identified by their position in `nodeIds`.
+    // Number of copies on each node, by its position in `nodeIds`.
     const counts = new Int32Array(nodeIds.length);
-    const drawNode = (taken: readonly number[]): number => {
+    const drawPosition = (taken: readonly number[]): number => {
       let best = -1;
-      for (let i = 0; i < candidatesCount || best < 0; i += 1) {
-        const node = random.below(nodeIds.length);
-        if (taken.includes(node)) continue;
-        if (best < 0 || (counts[node] ?? 0) < (counts[best] ?? 0)) best = node;
+      for (let i = 0; i < nodesDrawnPerCopy || best < 0; i += 1) {
+        const position = random.below(nodeIds.length);
+        if (taken.includes(position)) continue;
+        if (best < 0 || (counts[position] ?? 0) < (counts[best] ?? 0)) best = position;
       }
       counts[best] = (counts[best] ?? 0) + 1;
       return best;
@@ -222,7 +222,7 @@ export class PlannedCluster {
       const shards = index.shards.map((shard) => {
         const taken: number[] = [];
         const copies = shard.copies.map(({ slot, role }): ShardCopy => {
-          const position = drawNode(taken);
+          const position = drawPosition(taken);
           taken.push(position);
           const nodeId = assertDefined(nodeIds[position], "a node was drawn");
           return { slot, role, nodeId, allocationId: this.#freshId(), state: "STARTED" };
@@ -291,7 +291,7 @@ export class PlannedCluster {
     };
   }
 
-  /** Yields the items for the whole cluster, which a new leader sends to its planner. */
+  /** Yields items that describe the whole cluster, as a new leader sends them to its planner. */
   *feed(): Generator<FeedItem, undefined> {
     yield* feedOfState(this.state, this.nowMs);
     for (const nodeId of this.nodes.keys()) yield* this.statsItems(nodeId);
@@ -379,8 +379,7 @@ export class PlannedCluster {
   }
 }
 
-/** Number of random nodes among which `placeAll` chooses. */
-const candidatesCount = 8;
+const nodesDrawnPerCopy = 8;
 
 function bytesItem(key: string, bytes: number): FeedItem {
   const slash = key.lastIndexOf("/");

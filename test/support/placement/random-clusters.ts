@@ -1,6 +1,6 @@
 /**
- * Seeded random clusters for property tests of the planner. Some are uniform, so that bounds on the
- * number of moves are exact. Others mix all placement rules.
+ * Seeded random clusters for property tests of the planner, which computes shard moves. Uniform
+ * clusters let a test predict the number of moves. Mixed clusters use all placement rules.
  */
 import type { Random } from "../../../src/base/random.js";
 import type { ShardCopy, ShardRecord } from "../../../src/state/model/model.js";
@@ -30,7 +30,7 @@ export function carryOut(
   }
 }
 
-/** Plans and carries out moves until none is left. Returns only the moves of kind `relocate`. */
+/** Plans and carries out moves until none is left. Returns the relocations among them. */
 export function settle(cluster: PlannedCluster, planner: Planner): DesiredMove[] {
   const relocations: DesiredMove[] = [];
   for (let round = 0; round < roundsMax; round += 1) {
@@ -59,30 +59,30 @@ type EngineKinds = readonly (string | undefined)[];
 
 /**
  * A cluster that uses all placement rules. Some copies are unassigned, and some violate the rules.
- * `kinds` are names of storage engines, which nodes and indices get round-robin.
+ * Nodes and indices get the storage `engines` round-robin. Undefined means no engine.
  */
-export function mixedCluster(random: Random, kinds: EngineKinds = [undefined]): PlannedCluster {
+export function mixedCluster(random: Random, engines: EngineKinds = [undefined]): PlannedCluster {
   const cluster = new PlannedCluster();
   const withZones = random.below(3) > 0;
   const withTiers = random.below(3) === 0;
   const withDisks = random.below(2) === 0;
-  cluster.addNodes(3 * kinds.length + random.below(10), (i) => ({
+  cluster.addNodes(3 * engines.length + random.below(10), (i) => ({
     ...nodeTraits(random, i, { withTiers }),
-    engineKind: kinds[i % kinds.length],
+    engineKind: engines[i % engines.length],
   }));
   cluster.settings = clusterSettings(random, withZones);
   const indicesCount = 1 + random.below(8);
   for (let i = 0; i < indicesCount; i += 1) {
     const name = `i${String(i)}`;
     const shards = 1 + random.below(10);
-    const engineKind = kinds[i % kinds.length];
+    const engineKind = engines[i % engines.length];
     cluster.addIndex(name, shards, { ...indexTraits(random, { withTiers }), engineKind });
     if (!withDisks) continue;
     for (let shard = 0; shard < shards; shard += 1) {
       cluster.setSize(name, shard, random.below(20) * 1_000);
     }
   }
-  placeRandomly(cluster, random, { mustBind: kinds.length > 1 });
+  placeRandomly(cluster, random, { mustBind: engines.length > 1 });
   const nodeIds = [...cluster.nodes.keys()];
   if (withDisks) addRandomDisks(cluster, random);
   for (const nodeId of nodeIds) {
@@ -149,8 +149,8 @@ function indexTraits(random: Random, { withTiers }: { withTiers: boolean }): Ind
 
 /**
  * Assigns most copies to nodes regardless of the rules, but never two of a shard to one node. With
- * `mustBind`, shard 0 of each index is always assigned, which binds the index to its storage
- * engine. If no healthy node has that engine, the index is removed.
+ * `mustBind`, shard 0 of each index is always assigned, because an index without an assigned copy
+ * could still change its storage engine. An index whose engine no healthy node has is then removed.
  */
 function placeRandomly(
   cluster: PlannedCluster,
@@ -186,9 +186,9 @@ function withRandomNodes(
   const copies = shard.copies.map((copy): ShardCopy => {
     const nodeId = pick(random, nodeIds);
     const { slot, role } = copy;
-    // A replica stays unassigned if its primary does, and otherwise in one of five cases.
-    const isMissing = role === "replica" && (taken.size === 0 || random.below(5) === 0);
-    if (nodeIds.length === 0 || taken.has(nodeId) || isMissing) return copy;
+    // A replica stays unassigned if its primary does, and otherwise with a probability of 1/5.
+    const staysUnassigned = role === "replica" && (taken.size === 0 || random.below(5) === 0);
+    if (nodeIds.length === 0 || taken.has(nodeId) || staysUnassigned) return copy;
     taken.add(nodeId);
     const allocationId = `s${String(shard.number)}-${String(slot)}-${nodeId}`;
     return { slot, role, nodeId, allocationId, state: "STARTED" };
@@ -197,7 +197,7 @@ function withRandomNodes(
   return { ...shard, copies, everStarted: inSync.length > 0, inSync };
 }
 
-/** Makes one started copy relocate, or makes a replica initialize again on its node. */
+/** Picks a random copy. If it is started, makes it relocate or, as a replica, initialize again. */
 function withRecovery(shard: ShardRecord, nodeIds: readonly string[], random: Random): ShardRecord {
   const position = random.below(shard.copies.length);
   const copy = shard.copies[position];

@@ -1,4 +1,4 @@
-/** Helpers for tests of placement rules: they build a rule's input and format its decision. */
+/** Builds the input of a placement rule (an allocation decider), and formats its decision. */
 import { expect } from "vitest";
 import { ClusterView } from "../../../src/placement/view/cluster-view.js";
 import type {
@@ -13,7 +13,7 @@ import type { NodeIntentKind } from "../../../src/state/model/model.js";
 import { intentSet, nodeRegister } from "../state/commands.js";
 import type { StateFixture } from "../state/state-fixture.js";
 
-/** A rule's input is called a question. These options select its copy and the statistics. */
+/** Options for a rule's input ("question"): the shard copy to place, and the node statistics. */
 export interface QuestionOptions {
   /** Name of the index. */
   readonly name?: string;
@@ -21,7 +21,7 @@ export interface QuestionOptions {
   /** Number of the copy within its shard. */
   readonly slot?: number;
   readonly leaderStats?: Partial<LeaderStats>;
-  /** Adds the load of copies that the current plan has already placed. */
+  /** Callback that adds copies to the nodes' `loads`, as if the allocator had just placed them. */
   readonly planned?: (loads: Loads) => void;
 }
 
@@ -54,7 +54,7 @@ export function nodeQuestion(
   return { ...copyQuestion(cluster, options), node };
 }
 
-/** Formats all visible fields of a decision: `verdict code: text (setting) @atMs`. */
+/** Returns `yes`, or `verdict code: text (setting) @atMs`. At `atMs`, the decision may change. */
 export function decisionText({ verdict, code, text, setting, atMs }: Decision): string {
   if (verdict === "yes") {
     expect({ code, text, setting, atMs }).toEqual({ code: "ok", text: "" });
@@ -75,7 +75,7 @@ export interface RegistrationOptions {
   readonly maxShards?: number;
 }
 
-/** Builds the registration of a data node with all capabilities, by default on a separate host. */
+/** Builds the command that registers a data node. By default, each node has its own host. */
 export function register(nodeId: string, options: RegistrationOptions = {}): NodeRegister {
   const { tier = "hot", labels = {}, version = "1.0.0", host = nodeId, maxShards = 0 } = options;
   return nodeRegister(nodeId, {
@@ -92,7 +92,7 @@ export function configure(
   cluster.ok({ kind: "cluster.settings", changes });
 }
 
-/** Sets an operator's intent for a node, such as a drain. The intent does not expire. */
+/** Records an operator's request ("intent") for a node, such as a drain. It does not expire. */
 export function setIntent(
   cluster: StateFixture,
   nodeId: string,

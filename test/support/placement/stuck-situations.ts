@@ -1,6 +1,6 @@
 /**
- * Seeded random clusters for tests of allocation explanations and advice. Their copies often cannot
- * be placed, because of conflicting settings, draining nodes, lost nodes and files, or full disks.
+ * Seeded random clusters for tests of allocation explanations and advice. Shard copies are often
+ * stuck unassigned, because of conflicting settings, draining or lost nodes, or disk problems.
  */
 import { createRandom, type Random } from "../../../src/base/random.js";
 import { isRelocationTarget, type NodeIntentKind } from "../../../src/state/model/model.js";
@@ -29,11 +29,11 @@ export function stuckCluster(seed: number): PlacementCluster {
   const random = createRandom(seed);
   const cluster = new PlacementCluster();
   addNodes(cluster, random);
-  addOtherIndex(cluster, random);
-  const restrictsFirst = random.below(3) === 0;
-  if (restrictsFirst) addRestrictions(cluster, random);
+  addIndexThatUsesCapacity(cluster, random);
+  const restrictsBeforeCreation = random.below(3) === 0;
+  if (restrictsBeforeCreation) addRestrictions(cluster, random);
   addStuckIndex(cluster, random);
-  if (!restrictsFirst) {
+  if (!restrictsBeforeCreation) {
     cluster.settle();
     addRestrictions(cluster, random);
   }
@@ -71,8 +71,7 @@ function addNodes(cluster: PlacementCluster, random: Random): void {
   }
 }
 
-/** Adds another index, whose copies use capacity. */
-function addOtherIndex(cluster: PlacementCluster, random: Random): void {
+function addIndexThatUsesCapacity(cluster: PlacementCluster, random: Random): void {
   const tiering = { defaultTier: "", tierRules: {} };
   const numberOfShards = 1 + random.below(4);
   cluster.ok(indexCreate("fill", { numberOfShards, tiering }));
@@ -142,7 +141,7 @@ function addRestriction(cluster: PlacementCluster, random: Random): void {
       setClusterSetting(`${clusterPrefix}.node_concurrent_recoveries`, "0");
       return;
     default:
-      addIntent(cluster, random);
+      addOperatorIntent(cluster, random);
   }
 }
 
@@ -151,11 +150,12 @@ function setIndexSetting(cluster: PlacementCluster, key: string, value: string):
   cluster.ok({ kind: "index.settings", name: stuckIndex, patch: { custom: { [key]: value } } });
 }
 
-function addIntent(cluster: PlacementCluster, random: Random): void {
+function addOperatorIntent(cluster: PlacementCluster, random: Random): void {
   const intent = pick<NodeIntentKind>(random, ["drain", "exclude", "restart", "replace"]);
   const nodeId = `n${String(1 + random.below(nodesCountMax))}`;
   const other = nodeId === "n1" ? "n2" : "n1";
   const replacementId = intent === "replace" ? other : "";
+  // Unlike `ok`, `apply` ignores a rejection. The random node may not exist.
   cluster.apply(intentSet(nodeId, { intent, replacementId, owner: "ops", reason: "" }));
 }
 
@@ -179,7 +179,7 @@ function injectFault(cluster: PlacementCluster, random: Random): void {
       cluster.ok({ kind: "node.unregister", nodeId });
       return;
     case 3:
-      loseFiles(cluster, random);
+      reportCopyMissing(cluster, random);
       return;
     case 4:
       exhaustRetries(cluster);
@@ -196,8 +196,7 @@ function injectFault(cluster: PlacementCluster, random: Random): void {
   }
 }
 
-/** Makes a node report its copy as missing. */
-function loseFiles(cluster: PlacementCluster, random: Random): void {
+function reportCopyMissing(cluster: PlacementCluster, random: Random): void {
   const { copies } = cluster.fixture.shard(stuckIndex);
   const copy = pick(random, copies);
   if (copy.allocationId === "" || copy.state === "INITIALIZING") return;

@@ -1,4 +1,4 @@
-/** Synchronous versions of the placement queries, which a leader runs in small steps. */
+/** The leader runs placement queries as generators, in steps. These wrappers run all steps. */
 import { type Advice, adviseInSteps } from "../../../src/placement/explain/advice.js";
 import {
   type ShardExplanation,
@@ -19,7 +19,7 @@ import type { LeaderStats } from "../../../src/placement/view/leader-stats.js";
 import { sortedBy } from "../../../src/base/sorted.js";
 import { runToEnd } from "../../../src/base/steps.js";
 
-/** Explains the allocation of a shard, with the result for every node, sorted by node ID. */
+/** Explains a shard's allocation for every node, sorted by node ID. `plan` has pending moves. */
 export function explainShard(
   view: ClusterView,
   leaderStats: LeaderStats,

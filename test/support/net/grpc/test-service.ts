@@ -26,7 +26,7 @@ import { testLimits } from "../http2/echo-server.js";
 
 export type ServerKind = "native" | "grpc-js";
 
-const identity = (bytes: Buffer): Buffer => bytes;
+const asIs = (bytes: Buffer): Buffer => bytes;
 
 const echo: handleUnaryCall<Buffer, Buffer> = (call, respond) => {
   respond(null, call.request);
@@ -37,28 +37,27 @@ function unaryMethod(name: string): MethodDefinition<Buffer, Buffer> {
     path: `/test.Bytes/${name}`,
     requestStream: false,
     responseStream: false,
-    requestSerialize: identity,
-    requestDeserialize: identity,
-    responseSerialize: identity,
-    responseDeserialize: identity,
+    requestSerialize: asIs,
+    requestDeserialize: asIs,
+    responseSerialize: asIs,
+    responseDeserialize: asIs,
   };
 }
 
 /** `One` is unary, `Many` streams responses, and `Both` streams in both directions. */
-const definition = {
+const serviceDefinition = {
   One: unaryMethod("One"),
   Many: { ...unaryMethod("Many"), responseStream: true },
   Both: { ...unaryMethod("Both"), requestStream: true, responseStream: true },
-  /** Has no handler. */
+  /** Has no handler, for tests of calls to an unimplemented method. */
   Missing: unaryMethod("Missing"),
   /** Unary. On the native server, identical calls can share one run of the handler. */
   Alike: { ...unaryMethod("Alike"), isShared: true },
 };
 
-/** The handlers of the service. A test can replace each of them. */
+/** Handlers of `One`, `Alike`, `Many` and `Both`, in this order. A test can replace each one. */
 export interface TestHandlers {
   unary: handleUnaryCall<Buffer, Buffer>;
-  /** Handler of the method `Alike`. */
   sharedUnary: handleUnaryCall<Buffer, Buffer>;
   serverStream: (call: ServerWritableStream<Buffer, Buffer>) => void;
   bidiStream: (call: ServerDuplexStream<Buffer, Buffer>) => void;
@@ -89,7 +88,7 @@ export class TestService {
       });
     },
   };
-  /** Protocol violations of clients that the native server has reported. */
+  /** The native server's reports of protocol violations by clients. */
   readonly misbehaviours: string[] = [];
   port = 0;
   /** Client of the service. Until `start`, this is an unused placeholder. */
@@ -101,7 +100,7 @@ export class TestService {
 
   constructor(kind: ServerKind, clock: Clock = systemClock) {
     this.server = kind === "native" ? this.#createNativeServer(clock) : new Server(grpcJsOptions);
-    this.server.addService(definition, {
+    this.server.addService(serviceDefinition, {
       One: (call: ServerUnaryCall<Buffer, Buffer>, respond: sendUnaryData<Buffer>) => {
         this.handlers.unary(call, respond);
       },
@@ -136,7 +135,7 @@ export class TestService {
     this.#injector.drain(graceMs);
   }
 
-  /** Resolves when all connections are closed. */
+  /** Starts a graceful shutdown, and resolves when all connections are closed. */
   closed(): Promise<void> {
     return new Promise((resolve) => {
       this.server.tryShutdown(() => {
@@ -151,7 +150,7 @@ export class TestService {
     await once(this.#listener.close(), "close");
   }
 
-  /** Calls a unary method; never rejects. */
+  /** Calls the unary method `name`, by default `One`. A failure resolves with its status code. */
   unary(
     message: Buffer,
     options: { metadata?: Metadata; name?: string; deadline?: number } = {},
@@ -166,8 +165,8 @@ export class TestService {
       const path = `/test.Bytes/${name}`;
       const call = this.client.makeUnaryRequest(
         path,
-        identity,
-        identity,
+        asIs,
+        asIs,
         message,
         metadata,
         { deadline },
@@ -185,11 +184,11 @@ export class TestService {
   }
 
   serverStream(message: Buffer): ClientReadableStream<Buffer> {
-    return this.client.makeServerStreamRequest("/test.Bytes/Many", identity, identity, message);
+    return this.client.makeServerStreamRequest("/test.Bytes/Many", asIs, asIs, message);
   }
 
   bidiStream(): ClientDuplexStream<Buffer, Buffer> {
-    return this.client.makeBidiStreamRequest("/test.Bytes/Both", identity, identity);
+    return this.client.makeBidiStreamRequest("/test.Bytes/Both", asIs, asIs);
   }
 
   #createNativeServer(clock: Clock): Server {
@@ -204,6 +203,7 @@ export class TestService {
       },
       onThrown: () => undefined,
     });
+    // GrpcServer has the methods of grpc-js's `Server` that this class calls.
     return server as unknown as Server;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * This project's HTTP/2 server on loopback. It echoes the body of each request, or the path if the
- * body is empty. It never responds to `/silent`.
+ * Runs this project's HTTP/2 server (src/net/http2) on loopback, with a virtual clock. It echoes
+ * each request's body, or its path if the body is empty. It never responds to the path `/silent`.
  */
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
@@ -37,7 +37,7 @@ const trailers = encodeHeaders([["x-end", "1"]]);
 export class EchoServer {
   readonly clock: VirtualClock = new VirtualClock();
   readonly http2: Http2Server;
-  /** Errors that made the server disconnect a client. */
+  /** Each error for which the server closed a client's connection. */
   readonly failures: unknown[] = [];
   /** Number of open streams. */
   openCount = 0;
@@ -87,14 +87,14 @@ export class EchoServer {
   #serve(stream: Http2Stream, request: RequestHead): StreamListener {
     const { path } = request;
     this.onHead(request);
-    const parts: Buffer[] = [];
+    const chunks: Buffer[] = [];
     this.openCount += 1;
     return {
       onData: (bytes, isLast) => {
         if (path === "/silent") return;
-        parts.push(bytes);
+        chunks.push(bytes);
         if (!isLast) return;
-        const body = Buffer.concat(parts);
+        const body = Buffer.concat(chunks);
         const echo = body.length > 0 ? body : Buffer.from(path);
         stream.respond({ head: okHeaders, body: [echo], tail: trailers });
       },

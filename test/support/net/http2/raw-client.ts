@@ -49,14 +49,14 @@ export const requestHeaders: readonly Header[] = [
   [":authority", "test"],
 ];
 
-/** Builds a request of one HEADERS frame. If `isLast` is true, it has no body. */
+/** Builds the HEADERS frame of a POST request. `headers` are added to {@link requestHeaders}. */
 export function request(
   streamId: number,
-  isLast: boolean,
+  hasNoBody: boolean,
   headers: readonly Header[] = [],
   path: Header = [":path", "/echo"],
 ): Buffer {
-  const flags = frameFlag.endHeaders | (isLast ? frameFlag.endStream : frameFlag.none);
+  const flags = frameFlag.endHeaders | (hasNoBody ? frameFlag.endStream : frameFlag.none);
   const all = [...requestHeaders.filter(([name]) => name !== ":path"), path, ...headers];
   return frame(frameType.headers, flags, streamId, encodeHeaders(all));
 }
@@ -66,23 +66,22 @@ export class RawClient {
   readonly socket: Socket;
   isClosed = false;
   readonly #decoder = new HeaderDecoder();
-  #wakeWaiter: () => void = () => undefined;
+  #wakeFind: () => void = () => undefined;
 
   constructor(port: number) {
     this.socket = connect({ port, host: "127.0.0.1", noDelay: true });
     const reader = copyingFrameReader((received) => this.frames.push(received));
     this.socket.on("data", (chunk) => {
       reader.read(chunk, 0);
-      this.#wakeWaiter();
+      this.#wakeFind();
     });
     this.socket.on("error", () => undefined);
     this.socket.on("close", () => {
       this.isClosed = true;
-      this.#wakeWaiter();
+      this.#wakeFind();
     });
   }
 
-  /** Connects, and sends the connection preface. */
   static withPreface(
     port: number,
     settings: readonly (readonly [number, number])[] = [],
@@ -102,24 +101,24 @@ export class RawClient {
       const found = this.frames.find(matches);
       if (found !== undefined || this.isClosed) return found;
       await new Promise<void>((resolve) => {
-        this.#wakeWaiter = resolve;
+        this.#wakeFind = resolve;
       });
     }
   }
 
   /**
    * Waits until flow control permits `bytesCount` bytes in total on a stream. Assumes that no other
-   * stream sends data. Returns false if the stream or the connection has ended.
+   * stream sends data. Returns false if the server has ended the stream or the connection.
    */
   async waitForWindow(streamId: number, bytesCount: number): Promise<boolean> {
-    const isFinal = (received: ReceivedFrame): boolean =>
+    const endsResponse = (received: ReceivedFrame): boolean =>
       received.type === frameType.reset ||
       (received.type === frameType.headers && endsStream(received));
     const hasEnded = (): boolean =>
-      this.frames.some((received) => received.streamId === streamId && isFinal(received));
+      this.frames.some((received) => received.streamId === streamId && endsResponse(received));
     const fitsWindow = (): boolean =>
       Math.min(this.#windowOf(0), this.#windowOf(streamId)) >= bytesCount;
-    // The server's SETTINGS frame must have arrived, because it can change the window.
+    // Also waits for the server's SETTINGS frame, because it can change the initial window.
     await this.find(({ type }) => type === frameType.settings && (hasEnded() || fitsWindow()));
     return !this.isClosed && !hasEnded();
   }
@@ -131,9 +130,9 @@ export class RawClient {
       if (type === frameType.windowUpdate && id === streamId) bytes += payload.readUInt32BE(0);
       if (type !== frameType.settings || streamId === 0) continue;
       // A setting has an ID of 2 bytes and a value of 4 bytes.
-      for (let at = 0; at < payload.length; at += 6) {
-        const isWindow = payload.readUInt16BE(at) === settingId.initialWindowBytes;
-        if (isWindow) bytes += payload.readUInt32BE(at + 2) - windowBytesDefault;
+      for (let offset = 0; offset < payload.length; offset += 6) {
+        const isInitialWindow = payload.readUInt16BE(offset) === settingId.initialWindowBytes;
+        if (isInitialWindow) bytes += payload.readUInt32BE(offset + 2) - windowBytesDefault;
       }
     }
     return bytes;
@@ -145,7 +144,7 @@ export class RawClient {
     return goAway?.payload.readUInt32BE(4); // The code follows the 4 bytes of the last stream ID.
   }
 
-  /** The last stream ID in each GOAWAY frame of the server. */
+  /** The field Last-Stream-ID of each GOAWAY frame that the server has sent. */
   get goAwayStreamIds(): readonly number[] {
     const frames = this.frames.filter(({ type }) => type === frameType.goAway);
     return frames.map(({ payload }) => payload.readUInt32BE(0));
@@ -174,7 +173,7 @@ export class RawClient {
     return Buffer.concat(parts.map(({ payload }) => payload)).toString("latin1");
   }
 
-  /** Decodes a header block. Blocks must be decoded in order. */
+  /** Decodes the payload of a HEADERS frame. HPACK has state, so decode the frames in order. */
   fields(payload: Buffer): Record<string, string> {
     const fields = this.#decoder.decode(payload, 0, payload.length) ?? [];
     return Object.fromEntries(fields.map(({ name, value }) => [name, value]));

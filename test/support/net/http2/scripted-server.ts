@@ -1,6 +1,6 @@
 /**
- * The server side of HTTP/2 connections in memory. It records the frames of a client, and sends the
- * frames that a test chooses. For tests of the gRPC client.
+ * A fake HTTP/2 server in memory, for tests of this project's gRPC client. It records the frames
+ * that the client sends, and responds with the frames that the test chooses.
  */
 import { Duplex } from "node:stream";
 import { setImmediate } from "node:timers/promises";
@@ -38,12 +38,13 @@ export function grpcResponse(streamId: number, message: Buffer | string): Buffer
 }
 
 export class ScriptedConnection {
+  /** Frames that the client has sent. */
   readonly frames: ReceivedFrame[] = [];
+  /** The client's end of the connection. */
   readonly socket: Duplex;
   #prefaceBytesRead = 0;
   readonly #decoder = new HeaderDecoder();
 
-  /** `onFrame` is called with each frame of the client. */
   constructor(onFrame: (frame: ReceivedFrame, connection: ScriptedConnection) => void) {
     const reader = copyingFrameReader((received) => {
       this.frames.push(received);
@@ -115,7 +116,7 @@ export class ScriptedServer {
     return connection.socket;
   };
 
-  /** Accepts a real socket. */
+  /** Serves a client that has connected through a real socket instead of {@link dial}. */
   accept(socket: Duplex): void {
     const connection = this.#addConnection();
     socket.pipe(connection.socket).pipe(socket);
@@ -144,7 +145,7 @@ export class ScriptedServer {
   }
 }
 
-/** Resolves when all data in flight has arrived. */
+/** Waits until the data in flight on in-memory connections has arrived. */
 export async function settled(): Promise<void> {
   // Four iterations of the event loop are enough for a request and its response.
   for (let iteration = 0; iteration < 4; iteration += 1) await setImmediate();

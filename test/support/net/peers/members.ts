@@ -20,24 +20,23 @@ export interface Peer {
   readonly received: Message[];
   /** IDs of the members whose connection was lost. */
   readonly lost: number[];
-  /** Rejections by other members, each as `memberId code`. */
+  /** Connections that other members refused, each as the text `<their ID> <refusal code>`. */
   readonly refused: string[];
-  /** Reports of other members, each as `memberId stateHash`. */
+  /** Periodic state reports from other members, each as the text `<their ID> <state hash>`. */
   readonly reports: string[];
-  /** Event names of the member's log lines. */
+  /** Event names of the member's log lines, including debug lines. */
   readonly logged: string[];
 }
 
 export interface PeerOptions {
-  /** Number of starts of the member. Peers reject the value 13, as if the disk were rolled back. */
+  /** Number of starts of the member. The fake handlers treat 13 as a rolled-back disk. */
   readonly bootCount?: number;
-  /** If false, the member neither opens nor accepts direct (binary, not gRPC) connections. */
+  /** If false, the member uses only gRPC. By default, it also uses the binary "direct" protocol. */
   readonly direct?: boolean;
   /** Advertised address. Default: the listening address. */
   readonly peerAddress?: string;
-  /** Newest feature version that the member supports. Peers reject the value 13 as outdated. */
+  /** Newest version of the cluster's rules that the member supports. Fake handlers reject 13. */
   readonly featureVersion?: number;
-  /** Overrides for the fake handlers. */
   readonly handlers?: Partial<PeerHandlers>;
   /** Default: plain text. */
   readonly security?: ConnectionSecurity | undefined;
@@ -79,9 +78,9 @@ export async function listen(
     direct,
     featureVersion,
   };
-  const handlers = { ...handlersOf(memberId, events), ...overrides.handlers };
-  const recorder = recordingLogger((fields) => events.logged.push(fields.event));
-  const log: Logger = { ...recorder, debug: recorder.info.bind(recorder), child: () => log };
+  const handlers = { ...fakeHandlers(memberId, events), ...overrides.handlers };
+  const baseLog = recordingLogger((fields) => events.logged.push(fields.event));
+  const log: Logger = { ...baseLog, debug: baseLog.info.bind(baseLog), child: () => log };
   const transport = new GrpcTransport(options, { handlers, clock, log, security });
   await transport.listen();
   openTransports.push(transport);
@@ -90,8 +89,8 @@ export async function listen(
 
 type RecordedEvents = Pick<Peer, "received" | "lost" | "refused" | "reports" | "logged">;
 
-/** These handlers accept forwarded proposals only in epoch 7, and have a snapshot at index 9. */
-function handlersOf(
+/** Accepts forwarded proposals only for leader epoch 7. The only snapshot is at log index 9. */
+function fakeHandlers(
   memberId: number,
   { received, lost, refused, reports }: RecordedEvents,
 ): PeerHandlers {
@@ -178,13 +177,13 @@ export function untilConnected(peer: Peer, isDirect = true): Promise<true> {
   });
 }
 
-/** Awaits a call whose confirmation `receiver` delays, and advances the receiver's clock. */
+/** Advances the receiver's clock until `call` settles, because a timer batches its responses. */
 export async function awaitConfirmation<T>(call: Promise<T>, receiver: Peer): Promise<T> {
   let isSettled = false;
   const result = call.finally(() => {
     isSettled = true;
   });
-  await eventually("an answer", () => {
+  await eventually("the call settles", () => {
     receiver.clock.advanceSync(confirmationDelayMs);
     return isSettled ? true : undefined;
   });

@@ -3,17 +3,17 @@ import fc from "fast-check";
 
 import type { Entry, Membership, Message } from "../../../../src/raft/types.js";
 
-const id = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
-/** A term, log index or request ID: either small or of any safe size. */
+const positiveId = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
+/** A term, log index or request ID: either from 0 to 9, or any non-negative safe integer. */
 const counter = fc.oneof(fc.nat(9), fc.maxSafeNat());
-const envelope = { from: id, to: id, term: counter };
+const envelope = { from: positiveId, to: positiveId, term: counter };
 const bytes = fc.uint8Array({ maxLength: 30 });
-const ids = fc.array(id, { maxLength: 5 });
+const memberIds = fc.array(positiveId, { maxLength: 5 });
 const membership: fc.Arbitrary<Membership> = fc.record({
-  voters: ids,
-  votersOutgoing: ids,
-  learners: ids,
-  learnersNext: ids,
+  voters: memberIds,
+  votersOutgoing: memberIds,
+  learners: memberIds,
+  learnersNext: memberIds,
   autoLeave: fc.boolean(),
 });
 /** Log entries without a log index. */
@@ -28,7 +28,7 @@ const payloads = fc.array(
 
 const voteResponseKind = fc.constantFrom("voteResponse" as const, "preVoteResponse" as const);
 
-const kinds: readonly fc.Arbitrary<Message>[] = [
+const generators: readonly fc.Arbitrary<Message>[] = [
   fc
     .record({
       ...envelope,
@@ -37,8 +37,8 @@ const kinds: readonly fc.Arbitrary<Message>[] = [
       commit: counter,
       payloads,
     })
-    .map(({ payloads: list, ...rest }): Message => {
-      const entries = list.map((payload, i): Entry => ({
+    .map(({ payloads: drawn, ...rest }): Message => {
+      const entries = drawn.map((payload, i): Entry => ({
         ...payload,
         logIndex: rest.prevLogIndex + 1 + i,
       }));
@@ -64,7 +64,8 @@ const kinds: readonly fc.Arbitrary<Message>[] = [
     ...envelope,
     kind: voteResponseKind,
     reject: fc.constant(true),
-    commit: id,
+    // A rejection can carry the voter's commit index. Not 0, which the decoders treat as absent.
+    commit: positiveId,
     commitTerm: counter,
   }),
   fc.record({
@@ -92,9 +93,9 @@ const kinds: readonly fc.Arbitrary<Message>[] = [
   }),
 ];
 
-export const anyMessage: fc.Arbitrary<Message> = fc.oneof(...kinds);
+export const anyMessage: fc.Arbitrary<Message> = fc.oneof(...generators);
 
-/** Converts the data of entries to arrays, so that a Buffer equals a Uint8Array. */
+/** Converts the data of log entries to plain arrays, so that a Buffer can equal a Uint8Array. */
 export function comparable(messages: readonly Message[]): unknown {
   return messages.map((message) => {
     if (message.kind !== "append") return message;
