@@ -30,33 +30,39 @@ describe("a search request to a master", () => {
   it.each([
     ["GET", "/logs/_search", {}],
     ["POST", "/_search", { body: '{"query":{"match_all":{}}}' }],
-  ])("%s %s gets status 501 with the URL of the nodes that serve searches", async (method, path, init) => {
-    const headers = { "content-type": "application/json" };
-    const response = await fetch(urlOf(path), { method, headers, ...init });
-    expect(response.status).toBe(501);
-    expect(await response.json()).toMatchObject({
-      error: {
-        coordination_url: coordinationUrl,
-        reason: expect.stringContaining(coordinationUrl) as string,
-      },
-    });
-  });
+  ])(
+    "%s %s gets status 501 with the URL of the nodes that serve searches",
+    async (method, path, init) => {
+      const headers = { "content-type": "application/json" };
+      const response = await fetch(urlOf(path), { method, headers, ...init });
+      expect(response.status).toBe(501);
+      expect(await response.json()).toMatchObject({
+        error: {
+          coordination_url: coordinationUrl,
+          reason: expect.stringContaining(coordinationUrl) as string,
+        },
+      });
+    },
+  );
 });
 
 describe("the HTTP server", () => {
   it.each([
     ["follow a valid request", "GET /_cluster/health HTTP/1.1\r\nhost: a\r\n\r\n{}", "200 OK"],
     ["arrive instead of a request", "{}\r\n\r\n", "400 Bad Request"],
-  ])("closes the connection after one response if invalid bytes %s", async (_case, sent, status) => {
-    const socket = connect(port, "127.0.0.1");
-    socket.end(sent);
-    const text = (await socket.toArray()).join("");
-    expect(text).toMatch(new RegExp(`^HTTP/1.1 ${status}\r\n`));
-    expect(text.toLowerCase().match(/^(?:http|connection: ).*/gm)).toEqual([
-      `http/1.1 ${status.toLowerCase()}`,
-      "connection: close",
-    ]);
-  });
+  ])(
+    "closes the connection after one response if invalid bytes %s",
+    async (_case, sent, status) => {
+      const socket = connect(port, "127.0.0.1");
+      socket.end(sent);
+      const text = (await socket.toArray()).join("");
+      expect(text).toMatch(new RegExp(`^HTTP/1.1 ${status}\r\n`));
+      expect(text.toLowerCase().match(/^(?:http|connection: ).*/gm)).toEqual([
+        `http/1.1 ${status.toLowerCase()}`,
+        "connection: close",
+      ]);
+    },
+  );
 });
 
 describe("content negotiation", () => {

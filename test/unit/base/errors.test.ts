@@ -45,10 +45,13 @@ describe("the table of error codes", () => {
     expect(Object.keys(errorTable)).toEqual(rows.map(([code]) => code));
   });
 
-  it.each(rows)("maps the error '%s' to the gRPC status %s and the HTTP status %i", (code, grpc, http, retryable) => {
-    expect(errorTable[code]).toMatchObject({ grpc: grpcStatus[grpc], http, retryable });
-    expect(errorTable[code].type).toMatch(/^[a-z_]+$/);
-  });
+  it.each(rows)(
+    "maps the error '%s' to the gRPC status %s and the HTTP status %i",
+    (code, grpc, http, retryable) => {
+      expect(errorTable[code]).toMatchObject({ grpc: grpcStatus[grpc], http, retryable });
+      expect(errorTable[code].type).toMatch(/^[a-z_]+$/);
+    },
+  );
 
   it("uses the gRPC status FAILED_PRECONDITION only for errors that occur before a write is proposed", () => {
     const repeated = rows.filter(([, grpc]) => grpc === "failedPrecondition").map(([code]) => code);

@@ -12,12 +12,15 @@ describe("the sanitizer for gRPC status messages", () => {
     expect(statusText(text)).toBe(text);
   });
 
-  it.each(["x", " ", "%", "é", "索", "🙂"])("truncates an overlong message that repeats the character %j", (character) => {
-    const text = statusText(character.repeat(2 * statusTextBytesMax));
-    expect(encodeURI(text).length).toBeLessThanOrEqual(statusTextBytesMax);
-    expect(encodeURI(text + character).length).toBeGreaterThan(statusTextBytesMax);
-    expect(text.length % character.length).toBe(0);
-  });
+  it.each(["x", " ", "%", "é", "索", "🙂"])(
+    "truncates an overlong message that repeats the character %j",
+    (character) => {
+      const text = statusText(character.repeat(2 * statusTextBytesMax));
+      expect(encodeURI(text).length).toBeLessThanOrEqual(statusTextBytesMax);
+      expect(encodeURI(text + character).length).toBeGreaterThan(statusTextBytesMax);
+      expect(text.length % character.length).toBe(0);
+    },
+  );
 
   it("replaces lone surrogates with U+FFFD", () => {
     expect(statusText("a\ud800b")).toBe("a\ufffdb");

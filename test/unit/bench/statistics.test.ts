@@ -13,8 +13,18 @@ const oneToHundred = Array.from({ length: 100 }, (_, i) => 100 - i);
 
 describe("percentile", () => {
   it.each([
-    { name: "the value of a one-item list as the 1st percentile", values: [7], percent: 1, expected: 7 },
-    { name: "the value of a one-item list as the 100th percentile", values: [7], percent: 100, expected: 7 },
+    {
+      name: "the value of a one-item list as the 1st percentile",
+      values: [7],
+      percent: 1,
+      expected: 7,
+    },
+    {
+      name: "the value of a one-item list as the 100th percentile",
+      values: [7],
+      percent: 100,
+      expected: 7,
+    },
     { name: "the middle of three values as p50", values: [3, 1, 2], percent: 50, expected: 2 },
     {
       name: "the second lowest of four values as p50",

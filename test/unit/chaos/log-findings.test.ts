@@ -14,13 +14,10 @@ describe("the chaos test's check of master logs", () => {
     ["error", "peer-state-differs"],
     ["error", "states-differ"],
     ["error", "grpc-call-failed"],
-  ])(
-    "reports the %s-level event '%s', which no injected fault should cause",
-    (level, event) => {
-      const bad = line(level, event);
-      expect(logFindings([line("info", "starting"), bad, ""].join("\n"))).toEqual([bad]);
-    },
-  );
+  ])("reports the %s-level event '%s', which no injected fault should cause", (level, event) => {
+    const bad = line(level, event);
+    expect(logFindings([line("info", "starting"), bad, ""].join("\n"))).toEqual([bad]);
+  });
 
   it.each([
     ["error", "disk-low"],

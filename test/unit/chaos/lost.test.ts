@@ -32,7 +32,11 @@ describe("the check for lost acknowledged writes", () => {
     ["an index exists after its acknowledged creation", [created], index(5, "c")],
     ["an index has the value of its latest acknowledged update", [updated, created], index(7, "d")],
     ["an index is missing after its acknowledged deletion", [created, updated, deleted], {}],
-    ["an index has the value of a later, unacknowledged update", [created, lostUpdate], index(6, "x")],
+    [
+      "an index has the value of a later, unacknowledged update",
+      [created, lostUpdate],
+      index(6, "x"),
+    ],
     ["an index is missing after an unacknowledged deletion", [created, lostDelete], {}],
     [
       "a deleted index exists again because of an unacknowledged write",
@@ -48,7 +52,11 @@ describe("the check for lost acknowledged writes", () => {
     ["an index creation", [created], {}],
     ["an index update", [created, updated], index(5, "c")],
     ["an index deletion", [created, deleted], index(5, "c")],
-    ["an update if the index has an older version from an unacknowledged update", [created, updated, lostUpdate], index(6, "x")],
+    [
+      "an update if the index has an older version from an unacknowledged update",
+      [created, updated, lostUpdate],
+      index(6, "x"),
+    ],
     ["an index creation even if an unacknowledged update followed it", [created, lostUpdate], {}],
     ["a write if the index has a value that no client wrote", [created, lostUpdate], index(8, "y")],
   ])("reports the loss of %s", (_, operations, catalogue) => {

@@ -32,7 +32,11 @@ describe("the chaos test's command line", () => {
       ["--minutes", "1", "--without", "rain"],
       "--without rain: the kinds are kill,",
     ],
-    ["0 as the number of leader kills for --failover", ["--failover", "0"], "--failover is a whole number"],
+    [
+      "0 as the number of leader kills for --failover",
+      ["--failover", "0"],
+      "--failover is a whole number",
+    ],
     [
       "--failover together with --minutes",
       ["--failover", "2", "--minutes", "1"],

@@ -8,11 +8,27 @@ const ms = (value: number): number => value * 1_000_000;
 describe("the chaos test's search for the longest write outage", () => {
   it.each([
     ["the gap between two acknowledged writes", [10, 20, 70, 80], { startMs: 20, lengthMs: 50 }],
-    ["the time before the first write if that is the longest gap", [60, 70, 80, 90], { startMs: 0, lengthMs: 60 }],
-    ["the time after the last write if that is the longest gap", [10, 20, 30], { startMs: 30, lengthMs: 70 }],
-    ["the longest gap even if the write times are unsorted", [80, 10, 70, 20], { startMs: 20, lengthMs: 50 }],
+    [
+      "the time before the first write if that is the longest gap",
+      [60, 70, 80, 90],
+      { startMs: 0, lengthMs: 60 },
+    ],
+    [
+      "the time after the last write if that is the longest gap",
+      [10, 20, 30],
+      { startMs: 30, lengthMs: 70 },
+    ],
+    [
+      "the longest gap even if the write times are unsorted",
+      [80, 10, 70, 20],
+      { startMs: 20, lengthMs: 50 },
+    ],
     ["the whole test duration if no write was acknowledged", [], { startMs: 0, lengthMs: 100 }],
-    ["the whole test duration if all writes precede or follow the test", [-50, 150], { startMs: 0, lengthMs: 100 }],
+    [
+      "the whole test duration if all writes precede or follow the test",
+      [-50, 150],
+      { startMs: 0, lengthMs: 100 },
+    ],
   ])("returns %s", (_, moments, gap) => {
     expect(longestGap(moments.map(ms), 0, ms(100))).toEqual(gap);
   });

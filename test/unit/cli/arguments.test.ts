@@ -112,10 +112,13 @@ describe("parsing of wal and snapshot commands", () => {
     ["wal verify .", { subject: "wal", verb: "verify", path: "." }],
     ["snapshot inspect a.snap", { subject: "snapshot", verb: "inspect", path: "a.snap" }],
     ["snapshot verify a.snap", { subject: "snapshot", verb: "verify", path: "a.snap" }],
-  ] as const)("parses '%s' as a command that reads local files without a master", (line, options) => {
-    expect(parse(line)).toMatchObject({ isOnline: false, options, json: false });
-    expect(parse(`${line} --json`)).toMatchObject({ isOnline: false, options, json: true });
-  });
+  ] as const)(
+    "parses '%s' as a command that reads local files without a master",
+    (line, options) => {
+      expect(parse(line)).toMatchObject({ isOnline: false, options, json: false });
+      expect(parse(`${line} --json`)).toMatchObject({ isOnline: false, options, json: true });
+    },
+  );
 
   it("treats an argument after '--' as a path, even if it looks like a flag", () => {
     const options = { subject: "wal", verb: "verify", path: "-x" };

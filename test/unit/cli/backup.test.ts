@@ -71,16 +71,23 @@ describe("backup create", () => {
 
   it.each<readonly [string, RegExp, MasterError | undefined]>([
     ["if an upgrade is unfinished", /needs feature version 7, .*upgrade finish/, undefined],
-    ["if there is no leader", /no leader now$/, new MasterError("no_leader", "there is no leader now")],
-  ])("warns that the cluster did not record the completed backup %s", async (_case, reason, failure) => {
-    const master = await startMaster();
-    if (failure !== undefined) master.controlPlane.failures.push(failure);
-    const { stdout, stderr } = await create(master);
-    expect(stdout).toHaveLength(1);
-    expect(stderr).toEqual([expect.stringMatching(reason)]);
-    expect(stderr[0]).toMatch(/^warning: the cluster did not record this backup: [^\n]*$/);
-    expect(master.controlPlane.state.backups).toEqual([]);
-  });
+    [
+      "if there is no leader",
+      /no leader now$/,
+      new MasterError("no_leader", "there is no leader now"),
+    ],
+  ])(
+    "warns that the cluster did not record the completed backup %s",
+    async (_case, reason, failure) => {
+      const master = await startMaster();
+      if (failure !== undefined) master.controlPlane.failures.push(failure);
+      const { stdout, stderr } = await create(master);
+      expect(stdout).toHaveLength(1);
+      expect(stderr).toEqual([expect.stringMatching(reason)]);
+      expect(stderr[0]).toMatch(/^warning: the cluster did not record this backup: [^\n]*$/);
+      expect(master.controlPlane.state.backups).toEqual([]);
+    },
+  );
 
   it("says so if the master's release is too old to record completed backups", async () => {
     const older = await startOlder();

@@ -89,21 +89,27 @@ describe("irreversible commands", () => {
     await run("tls issue node n1 --dir {directory}/tls");
   });
 
-  it.each(finalCommands)("'%s' asks for confirmation in a terminal before it changes anything", async (line, question) => {
-    if (line.startsWith("shard ")) scene.loseNode("n1");
-    const { version } = harness.controlPlane.state;
-    expect(await run(line, false)).toMatchObject(declined);
-    expect(questions).toEqual([expect.stringMatching(question)]);
-    expect(members.operations).toEqual([]);
-    expect(harness.controlPlane.state.version).toBe(version);
-  });
+  it.each(finalCommands)(
+    "'%s' asks for confirmation in a terminal before it changes anything",
+    async (line, question) => {
+      if (line.startsWith("shard ")) scene.loseNode("n1");
+      const { version } = harness.controlPlane.state;
+      expect(await run(line, false)).toMatchObject(declined);
+      expect(questions).toEqual([expect.stringMatching(question)]);
+      expect(members.operations).toEqual([]);
+      expect(harness.controlPlane.state.version).toBe(version);
+    },
+  );
 
-  it.each(finalCommands)("'%s' skips its confirmation prompt if --yes is given or there is no terminal", async (line) => {
-    const withoutTerminal = await run(line);
-    expect(withoutTerminal).not.toMatchObject(declined);
-    expect(await run(`${line} --yes`, false)).not.toMatchObject(declined);
-    expect(questions).toEqual([]);
-  });
+  it.each(finalCommands)(
+    "'%s' skips its confirmation prompt if --yes is given or there is no terminal",
+    async (line) => {
+      const withoutTerminal = await run(line);
+      expect(withoutTerminal).not.toMatchObject(declined);
+      expect(await run(`${line} --yes`, false)).not.toMatchObject(declined);
+      expect(questions).toEqual([]);
+    },
+  );
 
   it("this file tests every command that has a confirmation prompt, except 'cluster revive'", () => {
     const tested = finalCommands.map(([line]) => line.split(" ").slice(0, 2).join(" "));
@@ -150,22 +156,25 @@ describe("the prompt before allocating an empty or stale primary", () => {
       scene.commit({ kind: "node.unregister", nodeId: "n1", incarnation });
     },
   };
-  it.each(Object.entries(ways))("warns if a complete copy is on a node that %s", async (_, leave) => {
-    scene.registerNodes("n1", "n2");
-    scene.createStartedIndex("logs", ["n1"]);
-    leave();
-    const lost = scene.copy("logs", 0);
-    if (lost.state !== "UNASSIGNED") throw new Error("the primary is not lost");
-    harness.controlPlane.nowMs = () => lost.sinceMs + 8_000;
-    const returning = "node [n1] has a complete copy and can return: it has been gone for 8 s";
-    for (const kind of ["empty", "stale"]) {
-      const line = `shard allocate-${kind}-primary logs 0 n2 --accept-data-loss`;
-      await run(line, false);
-      expect(questions.pop()).toContain(returning);
-      const terminal = new RecordedTerminal();
-      const endpoint = `127.0.0.1:${String(harness.port)}`;
-      await runCommandLine([...line.split(" "), "--dry-run", "--endpoint", endpoint], terminal);
-      expect(terminal.stdout.join("\n")).toContain(returning);
-    }
-  });
+  it.each(Object.entries(ways))(
+    "warns if a complete copy is on a node that %s",
+    async (_, leave) => {
+      scene.registerNodes("n1", "n2");
+      scene.createStartedIndex("logs", ["n1"]);
+      leave();
+      const lost = scene.copy("logs", 0);
+      if (lost.state !== "UNASSIGNED") throw new Error("the primary is not lost");
+      harness.controlPlane.nowMs = () => lost.sinceMs + 8_000;
+      const returning = "node [n1] has a complete copy and can return: it has been gone for 8 s";
+      for (const kind of ["empty", "stale"]) {
+        const line = `shard allocate-${kind}-primary logs 0 n2 --accept-data-loss`;
+        await run(line, false);
+        expect(questions.pop()).toContain(returning);
+        const terminal = new RecordedTerminal();
+        const endpoint = `127.0.0.1:${String(harness.port)}`;
+        await runCommandLine([...line.split(" "), "--dry-run", "--endpoint", endpoint], terminal);
+        expect(terminal.stdout.join("\n")).toContain(returning);
+      }
+    },
+  );
 });

@@ -85,33 +85,39 @@ async function said(call: string, port: Port, withTls: boolean): Promise<string[
 
 const raw = /SSL|error:|EPROTO|ECONN|Resolution|established|\d{2}[0-9A-F]{6}/;
 
-describe.each(["member list", "index create logs", "api get /_cluster/health"])("the command '%s'", (call) => {
-  const isHttp = call.startsWith("api");
-  const cases: readonly (readonly [Port, withTls: boolean, says: RegExp])[] = [
-    ["plain gRPC", true, /does not use TLS: omit --ca, --cert and --key/],
-    ["plain HTTP", true, /does not use TLS: omit --ca, --cert and --key/],
-    ["plain Raft", true, /does not use TLS: omit --ca, --cert and --key/],
-    ["TLS gRPC", false, /log in with --ca, --cert and --key/],
-    ["TLS HTTP", false, /log in with --ca, --cert and --key/],
-    ...(isHttp
-      ? ([
-          ["plain gRPC", false, /use the HTTP port of the master \(9400/],
-          ["plain Raft", false, /use the HTTP port of the master \(9400/],
-        ] as const)
-      : ([
-          ["plain HTTP", false, /use the gRPC port of the master \(9301/],
-          ["plain Raft", false, /use the gRPC port of the master \(9301/],
-          ["TLS HTTP", true, /use the gRPC port of the master \(9301/],
-        ] as const)),
-  ];
-  const rows = cases.map((row) => [row[1] ? "with" : "without", ...row] as const);
+describe.each(["member list", "index create logs", "api get /_cluster/health"])(
+  "the command '%s'",
+  (call) => {
+    const isHttp = call.startsWith("api");
+    const cases: readonly (readonly [Port, withTls: boolean, says: RegExp])[] = [
+      ["plain gRPC", true, /does not use TLS: omit --ca, --cert and --key/],
+      ["plain HTTP", true, /does not use TLS: omit --ca, --cert and --key/],
+      ["plain Raft", true, /does not use TLS: omit --ca, --cert and --key/],
+      ["TLS gRPC", false, /log in with --ca, --cert and --key/],
+      ["TLS HTTP", false, /log in with --ca, --cert and --key/],
+      ...(isHttp
+        ? ([
+            ["plain gRPC", false, /use the HTTP port of the master \(9400/],
+            ["plain Raft", false, /use the HTTP port of the master \(9400/],
+          ] as const)
+        : ([
+            ["plain HTTP", false, /use the gRPC port of the master \(9301/],
+            ["plain Raft", false, /use the gRPC port of the master \(9301/],
+            ["TLS HTTP", true, /use the gRPC port of the master \(9301/],
+          ] as const)),
+    ];
+    const rows = cases.map((row) => [row[1] ? "with" : "without", ...row] as const);
 
-  it.each(rows)("explains the mismatch if it connects %s TLS to a %s port", async (_, port, withTls, says) => {
-    const lines = await said(call, port, withTls);
-    expect(lines).toEqual([expect.stringMatching(says)]);
-    expect(lines.join()).not.toMatch(raw);
-  });
-});
+    it.each(rows)(
+      "explains the mismatch if it connects %s TLS to a %s port",
+      async (_, port, withTls, says) => {
+        const lines = await said(call, port, withTls);
+        expect(lines).toEqual([expect.stringMatching(says)]);
+        expect(lines.join()).not.toMatch(raw);
+      },
+    );
+  },
+);
 
 it("the CLI shortens an unrecognized gRPC or OpenSSL connection error to its reason", () => {
   const openssl =

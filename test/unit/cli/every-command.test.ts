@@ -149,22 +149,25 @@ const withForms = commands
   .filter(({ flags }) => flags.includes("json"))
   .map((spec) => [`${spec.group} ${spec.name}`.trimEnd(), spec] as const);
 
-it.each(withForms)("the command '%s' accepts exactly the output formats (-o) that it declares", async (_, spec) => {
-  const { forms } = spec;
-  const timeout = spec.flags.includes("timeout") ? ["--timeout", "300ms"] : [];
-  const { stdout, failure } = await run(spec, harness.port, ["-o", "json", ...timeout]);
-  if (failure !== undefined) expect(failure).toBeInstanceOf(FatalError);
-  expect(failure).not.toMatchObject({ exit: exitCode.usage });
-  for (const form of outputForms) {
-    if (forms.includes(form)) {
-      if (form !== "table") requireForm(printed(stdout, form), form);
-      continue;
+it.each(withForms)(
+  "the command '%s' accepts exactly the output formats (-o) that it declares",
+  async (_, spec) => {
+    const { forms } = spec;
+    const timeout = spec.flags.includes("timeout") ? ["--timeout", "300ms"] : [];
+    const { stdout, failure } = await run(spec, harness.port, ["-o", "json", ...timeout]);
+    if (failure !== undefined) expect(failure).toBeInstanceOf(FatalError);
+    expect(failure).not.toMatchObject({ exit: exitCode.usage });
+    for (const form of outputForms) {
+      if (forms.includes(form)) {
+        if (form !== "table") requireForm(printed(stdout, form), form);
+        continue;
+      }
+      const message = expect.stringContaining(`formats ${forms.join(", ")}, not ${form}`) as string;
+      const rejected = await run(spec, harness.port, ["-o", form]);
+      expect(rejected.failure).toMatchObject({ exit: exitCode.usage, message });
     }
-    const message = expect.stringContaining(`formats ${forms.join(", ")}, not ${form}`) as string;
-    const rejected = await run(spec, harness.port, ["-o", form]);
-    expect(rejected.failure).toMatchObject({ exit: exitCode.usage, message });
-  }
-});
+  },
+);
 
 /** JSON documents in another format. */
 function printed(documents: readonly string[], form: OutputForm): readonly string[] {

@@ -76,7 +76,12 @@ describe("importing an index from the legacy master (written in Go)", () => {
     ],
     ["the index name is invalid", indexOf("Logs", ["a"]), { a }, /rename the directory Logs/],
     ["the index has no shards", indexOf("logs", []), { a }, /has no shards/],
-    ["a shard was never assigned to a node", indexOf("logs", [""]), { a }, /was never assigned to a node/],
+    [
+      "a shard was never assigned to a node",
+      indexOf("logs", [""]),
+      { a },
+      /was never assigned to a node/,
+    ],
     ["a shard is assigned to an unknown node", indexOf("logs", ["b"]), { a }, /--node b=HOST:PORT/],
     [
       "a shard is missing from its assigned node",
@@ -84,8 +89,18 @@ describe("importing an index from the legacy master (written in Go)", () => {
       { a },
       /Restore the directory logs\/shard_1/,
     ],
-    ["a node that may have a replica does not respond", indexOf("logs", ["a"], 1), { a, b: undefined }, /these nodes: b/],
-    ["two copies of one shard both contain documents", indexOf("logs", ["a"], 1), { a, b: a }, /several nodes \(a, b\)/],
+    [
+      "a node that may have a replica does not respond",
+      indexOf("logs", ["a"], 1),
+      { a, b: undefined },
+      /these nodes: b/,
+    ],
+    [
+      "two copies of one shard both contain documents",
+      indexOf("logs", ["a"], 1),
+      { a, b: a },
+      /several nodes \(a, b\)/,
+    ],
     [
       "one copy of a shard is missing and the others are empty",
       indexOf("logs", ["a"], 1),

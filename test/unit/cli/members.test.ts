@@ -274,13 +274,16 @@ describe("a membership command", () => {
       { kind: "add", peerAddress: "m4:9300", suffrage: "learner", spare: true },
     ],
     ["member replace m3 m4 --no-wait", { kind: "replace", memberId: 103, peerAddress: "m4:9300" }],
-  ] as const)("'%s' sends exactly one membership change to the cluster", async (line, operation) => {
-    await run(line);
-    expect(admin.operations).toEqual([operation]);
-    expect(admin.listedCount).toBe(1);
-    expect(terminal.stdout[0]).toMatch(/m\d \(id \d+\)/);
-    expect(terminal.stdout[1]).toMatch(/^cluster cluster-uuid/);
-  });
+  ] as const)(
+    "'%s' sends exactly one membership change to the cluster",
+    async (line, operation) => {
+      await run(line);
+      expect(admin.operations).toEqual([operation]);
+      expect(admin.listedCount).toBe(1);
+      expect(terminal.stdout[0]).toMatch(/m\d \(id \d+\)/);
+      expect(terminal.stdout[1]).toMatch(/^cluster cluster-uuid/);
+    },
+  );
 
   it("confirms a member's removal or a leadership transfer in its output", async () => {
     await run("member remove m3");
@@ -315,15 +318,18 @@ describe("a membership command", () => {
       exitCode.temporary,
       "may have been made. Before you repeat it, run: quidditch-admin member list",
     ],
-  ] as const)("that receives the error '%s' exits with status %i, without a retry", async (code, exit, text) => {
-    admin.onList = () => admin.failures.push(new MasterError(code, "the figures"));
-    const failed = await failure("member remove m3");
-    expect(failed.exit).toBe(exit);
-    expect(failed.message).toContain(text);
-    expect(failed.message).toContain("the figures");
-    expect(admin.operations).toHaveLength(1);
-    expect(terminal.stdout).toEqual([]);
-  });
+  ] as const)(
+    "that receives the error '%s' exits with status %i, without a retry",
+    async (code, exit, text) => {
+      admin.onList = () => admin.failures.push(new MasterError(code, "the figures"));
+      const failed = await failure("member remove m3");
+      expect(failed.exit).toBe(exit);
+      expect(failed.message).toContain(text);
+      expect(failed.message).toContain("the figures");
+      expect(admin.operations).toHaveLength(1);
+      expect(terminal.stdout).toEqual([]);
+    },
+  );
 
   it.each([
     ["is shutting down", "stopping"],

@@ -266,7 +266,11 @@ describe("wal verify on a data directory", () => {
 
   it.each([
     ["succeeds if the log ends at the last entry that the state store applied", 60, exitCode.clean],
-    ["fails if the log lacks an entry that the state store already applied", 61, exitCode.dataRefused],
+    [
+      "fails if the log lacks an entry that the state store already applied",
+      61,
+      exitCode.dataRefused,
+    ],
   ])("%s", async (_title, logIndex, code) => {
     belongTo(memberId, clusterUuid);
     writeLog();

@@ -24,19 +24,22 @@ async function startRefusingServer(): Promise<number> {
 it.each([
   ["small", ""],
   ["large", "x".repeat(100_000)],
-])("the CLI sends a %s write request to the next master if the first refuses the HTTP/2 stream", async (_, padding) => {
-  const master = new GrpcHarness();
-  await master.start();
-  onTestFinished(() => master.stop());
-  const ports = [await startRefusingServer(), master.port];
-  const client = new MasterClient(
-    ports.map((port) => `127.0.0.1:${String(port)}`),
-    systemClock,
-  );
-  onTestFinished(() => {
-    client.close();
-  });
-  const request = { index_name: `missing${padding}` };
-  const call = { budgetMs: 20_000, checkCommand: "index list" };
-  await expect(client.changeNow("DeleteIndex", request, call)).rejects.toThrow(/^refused: /);
-});
+])(
+  "the CLI sends a %s write request to the next master if the first refuses the HTTP/2 stream",
+  async (_, padding) => {
+    const master = new GrpcHarness();
+    await master.start();
+    onTestFinished(() => master.stop());
+    const ports = [await startRefusingServer(), master.port];
+    const client = new MasterClient(
+      ports.map((port) => `127.0.0.1:${String(port)}`),
+      systemClock,
+    );
+    onTestFinished(() => {
+      client.close();
+    });
+    const request = { index_name: `missing${padding}` };
+    const call = { budgetMs: 20_000, checkCommand: "index list" };
+    await expect(client.changeNow("DeleteIndex", request, call)).rejects.toThrow(/^refused: /);
+  },
+);

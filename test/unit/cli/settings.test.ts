@@ -143,14 +143,17 @@ describe("an allocation filter by address", () => {
     expect(text).toContain("quidditch-admin upgrade finish");
   });
 
-  it.each(["_ip", "_host_ip", "_publish_ip", "_host"])("matches nodes by the attribute %s", async (attribute) => {
-    scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
-    const prefix = "index.routing.allocation.require";
-    const text = await run(`index settings logs ${prefix}.${attribute}=10.0.0.*`);
-    expect(text).not.toContain("warning");
-    const other = await run(`index settings logs ${prefix}.${attribute}=10.9.9.9`);
-    expect(other).toContain("no data node can take copies");
-  });
+  it.each(["_ip", "_host_ip", "_publish_ip", "_host"])(
+    "matches nodes by the attribute %s",
+    async (attribute) => {
+      scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+      const prefix = "index.routing.allocation.require";
+      const text = await run(`index settings logs ${prefix}.${attribute}=10.0.0.*`);
+      expect(text).not.toContain("warning");
+      const other = await run(`index settings logs ${prefix}.${attribute}=10.9.9.9`);
+      expect(other).toContain("no data node can take copies");
+    },
+  );
 });
 
 describe("the 'plan' command, which previews shard moves", () => {

@@ -43,7 +43,11 @@ describe("the restart order of masters in an upgrade", () => {
   const upgrade = { feature_version: 4, newest_feature_version: 5, can_finish: false };
   it.each([
     ["the followers first and the leader last", sight(), "m2 m3 m1"],
-    ["only the masters that still run the older release", sight([{}, { release: "1.10.0" }]), "m3 m1"],
+    [
+      "only the masters that still run the older release",
+      sight([{}, { release: "1.10.0" }]),
+      "m3 m1",
+    ],
     ["only the leader if the others are upgraded", sight([{ release: "1.8.0" }]), "m1"],
     ["a master too old to report its release", sight([{}, {}, { release: "" }]), "m3"],
     [
@@ -51,7 +55,11 @@ describe("the restart order of masters in an upgrade", () => {
       sight([], { upgrade: { ...upgrade, waits_for: [{ node_id: "m3", feature_version: 4 }] } }),
       "m3",
     ],
-    ["all masters if none is known to run an older release", sight([{}, { release: undefined }]), "m2 m3 m1"],
+    [
+      "all masters if none is known to run an older release",
+      sight([{}, { release: undefined }]),
+      "m2 m3 m1",
+    ],
     [
       "an unreachable master along with those on the older release",
       sight([{}, { release: undefined }, { release: "2.0.0" }]),
@@ -68,11 +76,27 @@ describe("stopping a master for an upgrade", () => {
   });
 
   it.each([
-    ["another master does not respond to the leader", sight([{}, {}, { isSilent: true }]), "m3 does not answer the leader"],
-    ["another master is behind in applying the log", sight([{ behindCount: 1 }]), "m1 is 1 entry behind"],
-    ["another master's disk is nearly full", sight([{}, {}, { troubles: ["no room"] }]), "m3: no room"],
+    [
+      "another master does not respond to the leader",
+      sight([{}, {}, { isSilent: true }]),
+      "m3 does not answer the leader",
+    ],
+    [
+      "another master is behind in applying the log",
+      sight([{ behindCount: 1 }]),
+      "m1 is 1 entry behind",
+    ],
+    [
+      "another master's disk is nearly full",
+      sight([{}, {}, { troubles: ["no room"] }]),
+      "m3: no room",
+    ],
     ["that master's own disk is full", sight([{}, { troubles: ["no room"] }]), "m2: no room"],
-    ["the CLI cannot reach another master", sight([], { unchecked: "m3 says nothing" }), "m3 says nothing"],
+    [
+      "the CLI cannot reach another master",
+      sight([], { unchecked: "m3 says nothing" }),
+      "m3 says nothing",
+    ],
     [
       "membership is changing",
       sight([], { changes: ["m4 is about to vote"] }),

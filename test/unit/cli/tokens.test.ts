@@ -82,12 +82,15 @@ it.each([
     /use admin, operator, coordination, node, reader, metrics/,
   ],
   ["the token to revoke does not exist", "token revoke ci", 6, /there is no token \[ci\]/],
-] as const)("an access token command fails with an explanation if %s", async (_label, line, featureVersion, text) => {
-  const { run } = await start(featureVersion);
-  const refused: unknown = await run(line).catch((thrown: unknown) => thrown);
-  expect(refused).toBeInstanceOf(FatalError);
-  expect((refused as FatalError).message).toMatch(text);
-});
+] as const)(
+  "an access token command fails with an explanation if %s",
+  async (_label, line, featureVersion, text) => {
+    const { run } = await start(featureVersion);
+    const refused: unknown = await run(line).catch((thrown: unknown) => thrown);
+    expect(refused).toBeInstanceOf(FatalError);
+    expect((refused as FatalError).message).toMatch(text);
+  },
+);
 
 it("'token create' rejects a missing --role, or an --expires value without a unit", () => {
   const parse = (line: string) => (): unknown => parseAdminArguments(line.split(" "));

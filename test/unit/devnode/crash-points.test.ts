@@ -98,29 +98,32 @@ const crashes = (["process", "power"] as const).flatMap((kind) =>
   ]),
 );
 
-it.each(crashes)("a data node loses no acknowledged write if its %s fails %s any disk operation", async (kind, _when, isAfter) => {
-  let hasCrashed = true;
-  let at = 0;
-  for (; hasCrashed; at += 1) {
-    expect(at).toBeLessThan(callsMax);
-    for (let seed = 1; seed <= (kind === "power" ? 6 : 1); seed += 1) {
-      const random = createRandom(seed);
-      const disk = new MemoryFiles({ clock: VirtualClock.repeatable(), random, syncMs: () => 0 });
-      const done = new Acknowledged();
-      const run = (files: NodeFiles): Promise<void> => work(files, done);
-      ({ hasCrashed } = await crashAtCall(disk, { at: at + 1, kind, isAfter }, run));
-      await disk.mount().makeDirectory(dataDir);
-      const where = `call ${String(at + 1)}, seed ${String(seed)}`;
-      expect(await differences(disk.mount(), done), where).toEqual([]);
-      // The next process continues on the same disk.
-      if (!hasCrashed) continue;
-      done.deleted.clear();
-      done.doomed.clear();
-      await work(disk.mount(), done);
-      expect(await differences(disk.mount(), done), `${where}, next process`).toEqual([]);
-      disk.crash("power");
-      expect(await differences(disk.mount(), done), `${where}, power failure`).toEqual([]);
+it.each(crashes)(
+  "a data node loses no acknowledged write if its %s fails %s any disk operation",
+  async (kind, _when, isAfter) => {
+    let hasCrashed = true;
+    let at = 0;
+    for (; hasCrashed; at += 1) {
+      expect(at).toBeLessThan(callsMax);
+      for (let seed = 1; seed <= (kind === "power" ? 6 : 1); seed += 1) {
+        const random = createRandom(seed);
+        const disk = new MemoryFiles({ clock: VirtualClock.repeatable(), random, syncMs: () => 0 });
+        const done = new Acknowledged();
+        const run = (files: NodeFiles): Promise<void> => work(files, done);
+        ({ hasCrashed } = await crashAtCall(disk, { at: at + 1, kind, isAfter }, run));
+        await disk.mount().makeDirectory(dataDir);
+        const where = `call ${String(at + 1)}, seed ${String(seed)}`;
+        expect(await differences(disk.mount(), done), where).toEqual([]);
+        // The next process continues on the same disk.
+        if (!hasCrashed) continue;
+        done.deleted.clear();
+        done.doomed.clear();
+        await work(disk.mount(), done);
+        expect(await differences(disk.mount(), done), `${where}, next process`).toEqual([]);
+        disk.crash("power");
+        expect(await differences(disk.mount(), done), `${where}, power failure`).toEqual([]);
+      }
     }
-  }
-  expect(at).toBeGreaterThan(30);
-});
+    expect(at).toBeGreaterThan(30);
+  },
+);

@@ -39,10 +39,13 @@ it("a data node cannot start in the data directory of a running master", async (
   await lock.release();
 });
 
-it.each(["stop", "kill"] as const)("a data node can reopen its data directory after a process %s", async (end) => {
-  const before = await harness.node("n1");
-  await harness.client(before).create(emptyPrimaryRequest("a"));
-  await before[end]();
-  const after = await harness.node("n1");
-  expect(await harness.client(after).shard()).toMatchObject({ allocation_id: "a" });
-});
+it.each(["stop", "kill"] as const)(
+  "a data node can reopen its data directory after a process %s",
+  async (end) => {
+    const before = await harness.node("n1");
+    await harness.client(before).create(emptyPrimaryRequest("a"));
+    await before[end]();
+    const after = await harness.node("n1");
+    expect(await harness.client(after).shard()).toMatchObject({ allocation_id: "a" });
+  },
+);

@@ -112,7 +112,10 @@ describe("CreateShard for an empty copy", () => {
   });
 
   it.each([
-    ["the field with the leader epoch and allocation ID is missing", { ...emptyPrimaryRequest("a1"), order: null }],
+    [
+      "the field with the leader epoch and allocation ID is missing",
+      { ...emptyPrimaryRequest("a1"), order: null },
+    ],
     [
       "the recovery source is missing",
       { ...emptyPrimaryRequest("a1"), source: "RECOVERY_SOURCE_UNSPECIFIED" as const },

@@ -68,14 +68,19 @@ describe("the simulated disk of a data node", () => {
     expect((await client.info("books")).size_bytes).toBe(5_008 + grown);
   });
 
-  it.each(["constructor", "toString", "__proto__"])("reports the right size for an index named '%s' (a JavaScript property)", async (name) => {
-    const node = await harness.node("n1", { equipment: { diskBytes: 100_000, copyBytes: 5_000 } });
-    const client = harness.client(node);
-    await client.create({ ...emptyPrimaryRequest("a1"), index_name: name });
-    const { shards, disk_used_bytes } = await client.stats();
-    expect(shards[0]).toMatchObject({ index_name: name, size_bytes: 5_008 });
-    expect(disk_used_bytes).toBe(5_008);
-  });
+  it.each(["constructor", "toString", "__proto__"])(
+    "reports the right size for an index named '%s' (a JavaScript property)",
+    async (name) => {
+      const node = await harness.node("n1", {
+        equipment: { diskBytes: 100_000, copyBytes: 5_000 },
+      });
+      const client = harness.client(node);
+      await client.create({ ...emptyPrimaryRequest("a1"), index_name: name });
+      const { shards, disk_used_bytes } = await client.stats();
+      expect(shards[0]).toMatchObject({ index_name: name, size_bytes: 5_008 });
+      expect(disk_used_bytes).toBe(5_008);
+    },
+  );
 
   it("rejects writes while it is full, and accepts them once space is free", async () => {
     const { client } = await withPrimary({ equipment: { diskBytes: 100_000 } });

@@ -270,13 +270,16 @@ describe("a delayed CreateShard for a copy that was already replaced", () => {
     return other;
   }
 
-  it.each(Object.entries(lateOrders))("is rejected, whatever its recovery source (here '%s')", async (_, late) => {
-    const other = await nodeWithSecondCopy();
-    await expect(other.create({ ...late(), shard_version: 6 })).rejects.toMatchObject({
-      code: status.ABORTED,
-    });
-    expect(await other.shard()).toMatchObject({ allocation_id: "b2" });
-  });
+  it.each(Object.entries(lateOrders))(
+    "is rejected, whatever its recovery source (here '%s')",
+    async (_, late) => {
+      const other = await nodeWithSecondCopy();
+      await expect(other.create({ ...late(), shard_version: 6 })).rejects.toMatchObject({
+        code: status.ABORTED,
+      });
+      expect(await other.shard()).toMatchObject({ allocation_id: "b2" });
+    },
+  );
 
   it("is rejected if the leader that sent it has since deleted the copy", async () => {
     const other = await nodeWithSecondCopy();

@@ -81,7 +81,8 @@ describe("config/node.yml", () => {
       "1.0.0",
     );
 
-  it("matches the definition of the data node's settings in the code", () => compare(nodeFilePath, nodeSampleFile));
+  it("matches the definition of the data node's settings in the code", () =>
+    compare(nodeFilePath, nodeSampleFile));
 
   it("has a valid line for each setting", () => {
     const taken = readFileSync(nodeFilePath, "utf8").replace(/^#(?=\w)/gm, "");

@@ -16,7 +16,11 @@ it.each([
     good.replace('"node"', '"event":"one-two","node"'),
     "a key stands twice in it",
   ],
-  ["a duplicate 'level' key", good.replace('"node":"m1"', '"level":"low"'), "a key stands twice in it"],
+  [
+    "a duplicate 'level' key",
+    good.replace('"node":"m1"', '"level":"low"'),
+    "a key stands twice in it",
+  ],
   [
     "a duplicate nested key",
     good.replace('"node":"m1"', '"disk":{"a":1,"a":2}'),

@@ -10,15 +10,18 @@ import {
 } from "../../../src/host/signals.js";
 
 describe("shutdown signals", () => {
-  it.each(["SIGTERM", "SIGINT", "SIGQUIT"])("start only one shutdown if %s arrives twice", (signal) => {
-    const source = new EventEmitter();
-    const stops: string[] = [];
-    listenForStop((received) => stops.push(received), source);
-    source.emit(signal, signal);
-    source.emit(signal, signal);
-    source.emit("SIGTERM", "SIGTERM");
-    expect(stops).toEqual([signal]);
-  });
+  it.each(["SIGTERM", "SIGINT", "SIGQUIT"])(
+    "start only one shutdown if %s arrives twice",
+    (signal) => {
+      const source = new EventEmitter();
+      const stops: string[] = [];
+      listenForStop((received) => stops.push(received), source);
+      source.emit(signal, signal);
+      source.emit(signal, signal);
+      source.emit("SIGTERM", "SIGTERM");
+      expect(stops).toEqual([signal]);
+    },
+  );
 
   it("have no listeners after the returned cleanup function is called", () => {
     const source = new EventEmitter();
@@ -40,13 +43,16 @@ describe("a signal that must not stop the process", () => {
     expect(heard).toEqual(["reload", "reload"]);
   });
 
-  it.each(["SIGUSR1", "SIGUSR2", "SIGALRM"])("is only reported to a callback if it is %s", (signal) => {
-    const source = new EventEmitter();
-    const heard: string[] = [];
-    ignoreSignals((received) => heard.push(received), source);
-    source.emit(signal, signal);
-    expect(heard).toEqual([signal]);
-  });
+  it.each(["SIGUSR1", "SIGUSR2", "SIGALRM"])(
+    "is only reported to a callback if it is %s",
+    (signal) => {
+      const source = new EventEmitter();
+      const heard: string[] = [];
+      ignoreSignals((received) => heard.push(received), source);
+      source.emit(signal, signal);
+      expect(heard).toEqual([signal]);
+    },
+  );
 });
 
 describe("Node.js process warnings", () => {

@@ -101,13 +101,16 @@ describe("a membership change", () => {
     ["demoting a voter", "l3", { voters: [1, 2], learners: [3] }],
     ["updating a voter's metadata", "u3", { voters: [1, 2, 3], learners: [] }],
     ["removing a non-member", "r9", { voters: [1, 2, 3], learners: [] }],
-  ])("leaves the leader replicating to exactly the configured members after %s", (_, words, expected) => {
-    const solo = settledLeader();
-    carryOut(solo, words);
-    expect(solo.view.membership).toMatchObject(expected);
-    const followed = solo.view.progress.map(({ member }) => member);
-    expect(followed).toEqual([...expected.voters, ...expected.learners].sort((a, b) => a - b));
-  });
+  ])(
+    "leaves the leader replicating to exactly the configured members after %s",
+    (_, words, expected) => {
+      const solo = settledLeader();
+      carryOut(solo, words);
+      expect(solo.view.membership).toMatchObject(expected);
+      const followed = solo.view.progress.map(({ member }) => member);
+      expect(followed).toEqual([...expected.voters, ...expected.learners].sort((a, b) => a - b));
+    },
+  );
 
   it.each([
     ["adding an existing voter", "v2", { voters: [1, 2, 3], learners: [4] }],

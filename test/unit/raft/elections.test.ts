@@ -396,7 +396,10 @@ describe("a vote (Raft paper 5.2, 5.4.1)", () => {
 
   it.each([
     ["a learner", { voters: [2, 3], learners: [1] }],
-    ["a member that has not yet learned of its promotion to voter", { voters: [2], learners: [1, 3] }],
+    [
+      "a member that has not yet learned of its promotion to voter",
+      { voters: [2], learners: [1, 3] },
+    ],
   ])("can be granted by %s", (_, options) => {
     const solo = new ScriptedMember(options);
     const request = { term: 2, lastLogIndex: 4, lastLogTerm: 1, transfer: false };
@@ -592,12 +595,15 @@ describe("a member in contact with a leader (Raft thesis 4.2.3)", () => {
     expect(solo.role).toBe("candidate");
   });
 
-  it.each(["leader", "candidate"] as const)("ignores an order to forget the leader if it is itself a %s", (role) => {
-    const solo = inRole(role);
-    const { leader, term } = solo.view;
-    solo.node.stepLocal({ kind: "forgetLeader" });
-    expect(solo.view).toMatchObject({ role, leader, term });
-  });
+  it.each(["leader", "candidate"] as const)(
+    "ignores an order to forget the leader if it is itself a %s",
+    (role) => {
+      const solo = inRole(role);
+      const { leader, term } = solo.view;
+      solo.node.stepLocal({ kind: "forgetLeader" });
+      expect(solo.view).toMatchObject({ role, leader, term });
+    },
+  );
 });
 
 describe("a message from the leader of an old term", () => {

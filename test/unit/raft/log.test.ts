@@ -176,7 +176,13 @@ describe("the backward log search for an entry of at most a given term", () => {
 
 describe("reading a range of log entries", () => {
   it.each([
-    { name: "stops at the requested number of entries", from: 1, count: 2, bytes: 100, expected: [1, 2] },
+    {
+      name: "stops at the requested number of entries",
+      from: 1,
+      count: 2,
+      bytes: 100,
+      expected: [1, 2],
+    },
     { name: "stops at the end of the log", from: 2, count: 9, bytes: 100, expected: [2, 3, 4] },
     { name: "stops at the byte limit", from: 1, count: 9, bytes: 25, expected: [1, 2] },
     {

@@ -59,8 +59,18 @@ describe("a joint membership change", () => {
   it.each([
     ["may be empty", three, "", "(1 2 3)&&(1 2 3)"],
     ["changes several voters at once", three, "r1 v4 v5", "(2 3 4 5)&&(1 2 3)"],
-    ["demotes a voter to learner only when joint consensus ends", three, "l1 v4", "(2 3 4)&&(1 2 3) next=(1)"],
-    ["adds a learner without waiting for joint consensus to end", three, "l4", "(1 2 3)&&(1 2 3) learners=(4)"],
+    [
+      "demotes a voter to learner only when joint consensus ends",
+      three,
+      "l1 v4",
+      "(2 3 4)&&(1 2 3) next=(1)",
+    ],
+    [
+      "adds a learner without waiting for joint consensus to end",
+      three,
+      "l4",
+      "(1 2 3)&&(1 2 3) learners=(4)",
+    ],
     ["refuses to remove all voters", three, "r1 r2 r3", "allVotersRemoved"],
     [
       "keeps a voter that is demoted and promoted in the same change",
@@ -87,8 +97,18 @@ describe("applying a membership change", () => {
   it.each([
     ["adds one voter without joint consensus", "auto", "v4", "(1 2 3 4)"],
     ["adds two voters through joint consensus", "auto", "v4 v5", "(1 2 3 4 5)&&(1 2 3) auto"],
-    ["enters a joint consensus that ends automatically", "jointImplicit", "v4", "(1 2 3 4)&&(1 2 3) auto"],
-    ["enters a joint consensus that ends only on request", "jointExplicit", "v4", "(1 2 3 4)&&(1 2 3)"],
+    [
+      "enters a joint consensus that ends automatically",
+      "jointImplicit",
+      "v4",
+      "(1 2 3 4)&&(1 2 3) auto",
+    ],
+    [
+      "enters a joint consensus that ends only on request",
+      "jointExplicit",
+      "v4",
+      "(1 2 3 4)&&(1 2 3)",
+    ],
     ["refuses an empty change outside joint consensus", "auto", "", "notJoint"],
   ] as const)("%s (transition mode '%s')", (_, transition, steps, expected) => {
     const change = { transition, steps: stepsOf(steps), context };

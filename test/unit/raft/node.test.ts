@@ -146,13 +146,16 @@ describe("a proposal", () => {
   it.each([
     { knows: "no leader", leader: 0, reason: "noLeader" },
     { knows: "the leader", leader: 2, reason: "notLeader" },
-  ])("is refused with the error '$reason' by a follower that knows $knows", ({ leader, reason }) => {
-    const node = nodeOf([1, 2, 3]);
-    if (leader > 0) {
-      node.step({ kind: "heartbeat", from: leader, to: 1, term: 1, commit: 0, readRound: 0 });
-    }
-    expect(node.propose([payload(1)])).toEqual({ ok: false, reason });
-  });
+  ])(
+    "is refused with the error '$reason' by a follower that knows $knows",
+    ({ leader, reason }) => {
+      const node = nodeOf([1, 2, 3]);
+      if (leader > 0) {
+        node.step({ kind: "heartbeat", from: leader, to: 1, term: 1, commit: 0, readRound: 0 });
+      }
+      expect(node.propose([payload(1)])).toEqual({ ok: false, reason });
+    },
+  );
 
   it("gets consecutive log indexes if it has several entries", () => {
     const node = leaderOfThree();

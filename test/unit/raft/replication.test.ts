@@ -136,8 +136,16 @@ describe("a new leader (Raft paper 5.4.2)", () => {
       logIndex: 2,
       commit: 0,
     },
-    { name: "commits up to the first entry of its term once a quorum has that entry", logIndex: 3, commit: 3 },
-    { name: "commits up to the second entry of its term once a quorum has that entry", logIndex: 4, commit: 4 },
+    {
+      name: "commits up to the first entry of its term once a quorum has that entry",
+      logIndex: 3,
+      commit: 3,
+    },
+    {
+      name: "commits up to the second entry of its term once a quorum has that entry",
+      logIndex: 4,
+      commit: 4,
+    },
   ])("$name", (row) => {
     const solo = ScriptedMember.leader({ terms: [1, 2], term: 2 });
     solo.propose(1);

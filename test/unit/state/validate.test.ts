@@ -106,7 +106,10 @@ describe("validation of index settings", () => {
     ["1024 shards with 32 replicas", { numberOfShards: 1_024, numberOfReplicas: 32 }],
     ["a delayed_timeout of 0", { delayedTimeoutMs: 0 }],
     ["an empty refresh_interval", { refreshInterval: "" }],
-    ["a newline in a setting value", { custom: { "index.routing.allocation.require.zone": "a\nb" } }],
+    [
+      "a newline in a setting value",
+      { custom: { "index.routing.allocation.require.zone": "a\nb" } },
+    ],
     ["an empty codec with compression level -1", { compression: { codec: "", level: -1 } }],
   ];
   it.each(good)("accepts %s", (_label, settings) => {
@@ -142,7 +145,11 @@ describe("validation of index settings", () => {
       { tiering: { defaultTier: "x".repeat(256), tierRules: {} } },
       "default tier",
     ],
-    ["too many storage tier rules (65)", { tiering: { defaultTier: "hot", tierRules: keys(65) } }, "tier rules"],
+    [
+      "too many storage tier rules (65)",
+      { tiering: { defaultTier: "hot", tierRules: keys(65) } },
+      "tier rules",
+    ],
     ["1001 custom settings", { custom: keys(1_001) }, "index settings"],
     ["an empty setting name", { custom: { "": "x" } }, "empty"],
     ["an overlong setting name", { custom: { ["x".repeat(256)]: "x" } }, "256 characters"],
@@ -258,7 +265,11 @@ describe("validation of node commands", () => {
       ["n1", { attributes: { ...attributes, version: "v".repeat(256) } }],
       "version",
     ],
-    ["too many node labels (65)", ["n1", { attributes: { ...attributes, labels: keys(65) } }], "labels"],
+    [
+      "too many node labels (65)",
+      ["n1", { attributes: { ...attributes, labels: keys(65) } }],
+      "labels",
+    ],
     [
       "an overlong label value",
       ["n1", { attributes: { ...attributes, labels: { a: "x".repeat(1_025) } } }],

@@ -103,36 +103,44 @@ describe("a Raft member's storage", () => {
     expect([...visited.keys()].sort()).toEqual(calls);
   });
 
-  it("keeps its durable data if the process is killed and power fails after the restart", { timeout: 300_000 }, async () => {
-    let pointCount = 0;
-    for (const { mutation, disk, promised } of await pointsOfLife()) {
-      const killed = disk.restart();
-      const member = await openMember(killed);
-      expectHeld(member, promised, { mutation });
-      const style = crashStyles[mutation % crashStyles.length] ?? "any";
-      await expectKept(afterCrash(killed, mutation, style), promised, { mutation, style });
-      pointCount += 1;
-    }
-    process.stdout.write(`kill points visited: ${pointCount}\n`);
-    expect(pointCount).toBeGreaterThan(pointsFloors.killed);
-  });
-
-  it("keeps its durable data if power fails during the recovery from an earlier power cut", { timeout: 300_000 }, async () => {
-    let pointCount = 0;
-    for (const { mutation, disk, promised } of await pointsOfLife()) {
-      if (mutation % 16 !== 3) continue;
-      const recovering = afterCrash(disk, mutation, "any");
-      const images: MemoryDisk[] = [];
-      recovering.onMutation = () => images.push(recovering.restart());
-      await (await openMember(recovering)).close();
-      for (const [second, image] of images.entries()) {
-        await expectKept(afterCrash(image, second, "any"), promised, { mutation, second });
+  it(
+    "keeps its durable data if the process is killed and power fails after the restart",
+    { timeout: 300_000 },
+    async () => {
+      let pointCount = 0;
+      for (const { mutation, disk, promised } of await pointsOfLife()) {
+        const killed = disk.restart();
+        const member = await openMember(killed);
+        expectHeld(member, promised, { mutation });
+        const style = crashStyles[mutation % crashStyles.length] ?? "any";
+        await expectKept(afterCrash(killed, mutation, style), promised, { mutation, style });
         pointCount += 1;
       }
-    }
-    process.stdout.write(`crash points visited in recoveries: ${pointCount}\n`);
-    expect(pointCount).toBeGreaterThan(pointsFloors.recovering);
-  });
+      process.stdout.write(`kill points visited: ${pointCount}\n`);
+      expect(pointCount).toBeGreaterThan(pointsFloors.killed);
+    },
+  );
+
+  it(
+    "keeps its durable data if power fails during the recovery from an earlier power cut",
+    { timeout: 300_000 },
+    async () => {
+      let pointCount = 0;
+      for (const { mutation, disk, promised } of await pointsOfLife()) {
+        if (mutation % 16 !== 3) continue;
+        const recovering = afterCrash(disk, mutation, "any");
+        const images: MemoryDisk[] = [];
+        recovering.onMutation = () => images.push(recovering.restart());
+        await (await openMember(recovering)).close();
+        for (const [second, image] of images.entries()) {
+          await expectKept(afterCrash(image, second, "any"), promised, { mutation, second });
+          pointCount += 1;
+        }
+      }
+      process.stdout.write(`crash points visited in recoveries: ${pointCount}\n`);
+      expect(pointCount).toBeGreaterThan(pointsFloors.recovering);
+    },
+  );
 });
 
 describe("a Raft member on a failing disk", () => {

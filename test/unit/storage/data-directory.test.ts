@@ -186,16 +186,19 @@ describe("the data directory", () => {
     expect(disk.stat("lock")?.isDirectory).toBe(true);
   });
 
-  it.each(["ENOSPC", "EDQUOT", "EIO"])("causes a temporary failure if creating it fails with %s", (code) => {
-    const disk = new MemoryDisk();
-    disk.makeDirectory = () => {
-      throw Object.assign(new Error(code), { code });
-    };
-    const error = refusal(() => {
-      prepareDataDirectory(disk, directory);
-    });
-    expect(error.exit).toBe(exitCode.temporary);
-  });
+  it.each(["ENOSPC", "EDQUOT", "EIO"])(
+    "causes a temporary failure if creating it fails with %s",
+    (code) => {
+      const disk = new MemoryDisk();
+      disk.makeDirectory = () => {
+        throw Object.assign(new Error(code), { code });
+      };
+      const error = refusal(() => {
+        prepareDataDirectory(disk, directory);
+      });
+      expect(error.exit).toBe(exitCode.temporary);
+    },
+  );
 
   it("causes a configuration error if its path cannot be used", () => {
     const file = "/proc/version";

@@ -92,7 +92,11 @@ function strikeTail(disk: MemoryDisk, ordinal: number, fill: number): Opening {
 }
 
 const situations: readonly Situation[] = [
-  { name: "accepts valid batches followed by zeros as an intact log", row: "clean", arrange: () => asItIs },
+  {
+    name: "accepts valid batches followed by zeros as an intact log",
+    row: "clean",
+    arrange: () => asItIs,
+  },
   {
     name: "treats a last batch without its first sector as an interrupted write",
     row: "torn",
@@ -310,48 +314,41 @@ describe("the WAL check at startup", () => {
 });
 
 describe("opening a randomly damaged WAL", () => {
-  it(
-    "either fails or returns content that the log had at some time",
-    { timeout: 120_000 },
-    () => {
-      const reached = new Map<string, number>(recoveryTable.map(({ name }) => [name, 0]));
-      const kinds = Object.entries(damages);
-      for (let seed = 0; seed < 1500; seed += 1) {
-        const random = createRandom(seed);
-        const disk = new MemoryDisk();
-        const pictures = expectedContents(writeRandomLog(disk, random));
-        const last = pictures.at(-1)?.entries.length ?? 0;
-        const names: string[] = [];
-        for (let strikes = 1 + random.below(2); strikes > 0; strikes -= 1) {
-          const [name, strike] = kinds[random.below(kinds.length)] ?? [
-            "none",
-            (): void => undefined,
-          ];
-          names.push(name);
-          if (segmentPaths(disk).length > 0) strike(disk, random);
-        }
-        const memberId = random.below(20) === 0 ? 5 : identity.memberId;
-        const seen = random.below(6) === 0 ? random.below(last + 4) : 0;
-        const opening = {
-          identity: { ...identity, memberId },
-          witnesses: [{ source: "the state store", logIndex: seen }],
-        };
-        const { row, picture } = outcomeOf(disk, opening);
-        reached.set(row, (reached.get(row) ?? 0) + 1);
-        if (picture === undefined) continue;
-        expect([seed, names, pictures.some((one) => isSame(one, picture))]).toEqual([
-          seed,
-          names,
-          true,
-        ]);
-        expect(picture.entries.length).toBeGreaterThanOrEqual(seen);
-        const again = outcomeOf(disk, opening);
-        expect(again).toEqual({ row: "clean", picture });
+  it("either fails or returns content that the log had at some time", { timeout: 120_000 }, () => {
+    const reached = new Map<string, number>(recoveryTable.map(({ name }) => [name, 0]));
+    const kinds = Object.entries(damages);
+    for (let seed = 0; seed < 1500; seed += 1) {
+      const random = createRandom(seed);
+      const disk = new MemoryDisk();
+      const pictures = expectedContents(writeRandomLog(disk, random));
+      const last = pictures.at(-1)?.entries.length ?? 0;
+      const names: string[] = [];
+      for (let strikes = 1 + random.below(2); strikes > 0; strikes -= 1) {
+        const [name, strike] = kinds[random.below(kinds.length)] ?? ["none", (): void => undefined];
+        names.push(name);
+        if (segmentPaths(disk).length > 0) strike(disk, random);
       }
-      const never = [...reached].filter(([, count]) => count === 0).map(([name]) => name);
-      expect(never).toEqual([]);
-    },
-  );
+      const memberId = random.below(20) === 0 ? 5 : identity.memberId;
+      const seen = random.below(6) === 0 ? random.below(last + 4) : 0;
+      const opening = {
+        identity: { ...identity, memberId },
+        witnesses: [{ source: "the state store", logIndex: seen }],
+      };
+      const { row, picture } = outcomeOf(disk, opening);
+      reached.set(row, (reached.get(row) ?? 0) + 1);
+      if (picture === undefined) continue;
+      expect([seed, names, pictures.some((one) => isSame(one, picture))]).toEqual([
+        seed,
+        names,
+        true,
+      ]);
+      expect(picture.entries.length).toBeGreaterThanOrEqual(seen);
+      const again = outcomeOf(disk, opening);
+      expect(again).toEqual({ row: "clean", picture });
+    }
+    const never = [...reached].filter(([, count]) => count === 0).map(([name]) => name);
+    expect(never).toEqual([]);
+  });
 });
 
 function isSame(a: LogContent, b: LogContent): boolean {

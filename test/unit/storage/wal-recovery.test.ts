@@ -175,31 +175,33 @@ describe("WAL recovery after a crash in mid-append", () => {
       commit: 6,
       expected: [3, 5, 6, 6, 6, 6],
     },
-    { name: "carries a commit position below its entries", first: 3, commit: 2, expected: [2, 2, 2, 2, 2] },
-    { name: "follows a snapshot", first: 41, snapshot: 40, commit: 44, expected: [42, 44, 44] },
-  ])(
-    "commits no unwritten entry if the append $name",
-    ({ first, snapshot, commit, expected }) => {
-      const count = 2 * expected.length;
-      const batch: WalBatch = {
-        seq: 2,
-        hardState: { term: 2, vote: 0, commit },
-        entries: entriesOf(first, count, { term: 2, bytes: 100 }),
-        snapshot: snapshot === undefined ? undefined : { logIndex: snapshot, term: 1 },
-      };
-      const records = encodeAppend(batch, 400);
-      const commits = records.map((_, at) => {
-        const disk = new MemoryDisk();
-        const { writer } = openSmallLog(disk);
-        appendAll(writer, [
-          { seq: 1, hardState: { term: 1, vote: 0, commit: 1 }, entries: entriesOf(1, 2) },
-        ]);
-        for (const record of records.slice(0, at + 1)) writer.append([record]);
-        return openSmallLog(disk.crash(createRandom(1), "lost")).recovered.hardState.commit;
-      });
-      expect(commits).toEqual(expected);
+    {
+      name: "carries a commit position below its entries",
+      first: 3,
+      commit: 2,
+      expected: [2, 2, 2, 2, 2],
     },
-  );
+    { name: "follows a snapshot", first: 41, snapshot: 40, commit: 44, expected: [42, 44, 44] },
+  ])("commits no unwritten entry if the append $name", ({ first, snapshot, commit, expected }) => {
+    const count = 2 * expected.length;
+    const batch: WalBatch = {
+      seq: 2,
+      hardState: { term: 2, vote: 0, commit },
+      entries: entriesOf(first, count, { term: 2, bytes: 100 }),
+      snapshot: snapshot === undefined ? undefined : { logIndex: snapshot, term: 1 },
+    };
+    const records = encodeAppend(batch, 400);
+    const commits = records.map((_, at) => {
+      const disk = new MemoryDisk();
+      const { writer } = openSmallLog(disk);
+      appendAll(writer, [
+        { seq: 1, hardState: { term: 1, vote: 0, commit: 1 }, entries: entriesOf(1, 2) },
+      ]);
+      for (const record of records.slice(0, at + 1)) writer.append([record]);
+      return openSmallLog(disk.crash(createRandom(1), "lost")).recovered.hardState.commit;
+    });
+    expect(commits).toEqual(expected);
+  });
 });
 
 describe("truncating a prefix of the log", () => {
@@ -619,26 +621,30 @@ describe("the log under power cuts", () => {
     return error instanceof FatalError && error.cause instanceof DiskCrash;
   }
 
-  it("keeps all acknowledged entries, at whichever disk call the power fails", { timeout: 60_000 }, () => {
-    const whole = new MemoryDisk();
-    const pictures = expectedContents(sampleBatches());
-    expect(runUntilCrash(whole)).toBe(10);
-    const outcomes = new Set<string>();
-    for (let crashAt = 1; crashAt <= whole.mutations + 1; crashAt += 1) {
-      for (let seed = 0; seed < 6; seed += 1) {
-        const disk = new MemoryDisk();
-        disk.crashAt = crashAt;
-        const acknowledged = runUntilCrash(disk);
-        const { recovered } = openSmallLog(disk.crash(createRandom(crashAt * 100 + seed)));
-        outcomes.add(recovered.finding.kind);
-        const allowed = pictures.slice(acknowledged, acknowledged + 2);
-        const found = { ...contentOf(recovered) };
-        if (found.floor !== 42) expect(allowed).toContainEqual(found);
-        else expect(found.entries).toEqual(pictures.at(-1)?.entries.slice(2));
+  it(
+    "keeps all acknowledged entries, at whichever disk call the power fails",
+    { timeout: 60_000 },
+    () => {
+      const whole = new MemoryDisk();
+      const pictures = expectedContents(sampleBatches());
+      expect(runUntilCrash(whole)).toBe(10);
+      const outcomes = new Set<string>();
+      for (let crashAt = 1; crashAt <= whole.mutations + 1; crashAt += 1) {
+        for (let seed = 0; seed < 6; seed += 1) {
+          const disk = new MemoryDisk();
+          disk.crashAt = crashAt;
+          const acknowledged = runUntilCrash(disk);
+          const { recovered } = openSmallLog(disk.crash(createRandom(crashAt * 100 + seed)));
+          outcomes.add(recovered.finding.kind);
+          const allowed = pictures.slice(acknowledged, acknowledged + 2);
+          const found = { ...contentOf(recovered) };
+          if (found.floor !== 42) expect(allowed).toContainEqual(found);
+          else expect(found.entries).toEqual(pictures.at(-1)?.entries.slice(2));
+        }
       }
-    }
-    expect([...outcomes].sort()).toEqual(["clean", "created", "torn"]);
-  });
+      expect([...outcomes].sort()).toEqual(["clean", "created", "torn"]);
+    },
+  );
 
   it("keeps all acknowledged entries if the power fails during recovery", () => {
     const pictures = expectedContents(sampleBatches());

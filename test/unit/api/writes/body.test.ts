@@ -65,7 +65,12 @@ describe("request body parsing", () => {
       "application/x-www-form-urlencoded",
       /^406 .*\[application\/json\]/,
     ],
-    ["text/plain, which any web page can send cross-origin", "{}", "text/plain", /^406 .*text\/plain/],
+    [
+      "text/plain, which any web page can send cross-origin",
+      "{}",
+      "text/plain",
+      /^406 .*text\/plain/,
+    ],
     ["a missing Content-Type", "{}", undefined, /^406 Content-Type header \[\] is not/],
     ["a Content-Type without a slash", "{}", "json", /^400 .*\[json\]/],
     ["truncated JSON", '{"settings":', json, /^400 the request body is not JSON: /],
@@ -77,9 +82,19 @@ describe("request body parsing", () => {
       "application/yaml",
       /^400 .* not YAML: line 2, column 1: the key \[a\]/,
     ],
-    ["YAML that refers to an anchor (*a)", "a: &a [1]\nb: *a", "application/yaml", /^400 .* not YAML: /],
+    [
+      "YAML that refers to an anchor (*a)",
+      "a: &a [1]\nb: *a",
+      "application/yaml",
+      /^400 .* not YAML: /,
+    ],
     ["deeply nested JSON", `${"[".repeat(5_000)}${"]".repeat(5_000)}`, json, /^400 .*100 levels/],
-    ["a 70 kB YAML body as too large", `a: ${"x".repeat(70_000)}`, "application/yaml", /^400 .*send JSON/],
+    [
+      "a 70 kB YAML body as too large",
+      `a: ${"x".repeat(70_000)}`,
+      "application/yaml",
+      /^400 .*send JSON/,
+    ],
   ])("rejects %s", (_what, text, type, reason) => {
     expect(refusal(text, type)).toMatch(reason);
   });
@@ -100,12 +115,12 @@ describe("comments in JSON", () => {
 
   it.each([
     ["an unterminated comment", '{"a":1/*', "line 1, column 7: a comment has no end"],
-    ["a single slash instead of //", '{"a":1/2}', "line 1, column 7: unexpected `/`; start a comment with"],
     [
-      "a #-style comment",
-      '{"a":1 # x\n}',
-      "line 1, column 8: unexpected `#`; remove the comment",
+      "a single slash instead of //",
+      '{"a":1/2}',
+      "line 1, column 7: unexpected `/`; start a comment with",
     ],
+    ["a #-style comment", '{"a":1 # x\n}', "line 1, column 8: unexpected `#`; remove the comment"],
     [
       "a trailing comma before a comment",
       '{"a":1, /*\n*/ }',
@@ -177,15 +192,21 @@ describe("the YAML parser", () => {
     );
   });
 
-  it.each([1, 62, 63, 64, 65, 128])("detects a syntax error that follows %i valid list item(s)", (count) => {
-    const start = `v: [${"1,".repeat(count)}`;
-    expect(parse(`${start}]`, yaml)).toEqual({ v: Array.from({ length: count }, () => 1) });
-    for (const end of [",1]", '"a" "b"]', "1", ".inf]", "{[a]: 1}]", "]]", "]\n---\nb: 1"]) {
-      expect([end, refusal(start + end, yaml)]).toEqual([end, expect.stringMatching(/YAML: line/)]);
-    }
-    const keys = Array.from({ length: count }, (_, at) => `k${String(at)}: 1\n`).join("");
-    expect(refusal(`${keys}k0: 2`, yaml)).toContain("the key [k0] appears twice");
-  });
+  it.each([1, 62, 63, 64, 65, 128])(
+    "detects a syntax error that follows %i valid list item(s)",
+    (count) => {
+      const start = `v: [${"1,".repeat(count)}`;
+      expect(parse(`${start}]`, yaml)).toEqual({ v: Array.from({ length: count }, () => 1) });
+      for (const end of [",1]", '"a" "b"]', "1", ".inf]", "{[a]: 1}]", "]]", "]\n---\nb: 1"]) {
+        expect([end, refusal(start + end, yaml)]).toEqual([
+          end,
+          expect.stringMatching(/YAML: line/),
+        ]);
+      }
+      const keys = Array.from({ length: count }, (_, at) => `k${String(at)}: 1\n`).join("");
+      expect(refusal(`${keys}k0: 2`, yaml)).toContain("the key [k0] appears twice");
+    },
+  );
 
   it.each([
     ["lists in brackets", (count: number) => `${"[".repeat(count)}1${"]".repeat(count)}`],

@@ -32,7 +32,12 @@ describe("the check that an HTTP request comes from localhost", () => {
       false,
     ],
     ["a loopback client with Host: evil.example:9400", "127.0.0.1", "evil.example:9400", false],
-    ["a loopback client with Host: localhost.evil.example", "127.0.0.1", "localhost.evil.example", false],
+    [
+      "a loopback client with Host: localhost.evil.example",
+      "127.0.0.1",
+      "localhost.evil.example",
+      false,
+    ],
     [
       "a loopback client with Host: 127.0.0.1.evil.example:9400",
       "127.0.0.1",

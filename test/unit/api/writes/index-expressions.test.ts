@@ -172,10 +172,13 @@ describe("alias requests", () => {
   it.each([
     ["remove_index", { remove_index: { index: "gone", must_exist: false } }],
     ["add", { add: { index: "a", alias: "x", must_exist: true } }],
-  ])("POST /_aliases rejects must_exist in the %s action, as OpenSearch does", async (_case, action) => {
-    http.controlPlane.accept(indexCreate("a"));
-    const { status, json } = await http.sendJson("POST /_aliases", { actions: [action] });
-    expect(status).toBe(400);
-    expect(JSON.stringify(json)).toContain("unknown field [must_exist]");
-  });
+  ])(
+    "POST /_aliases rejects must_exist in the %s action, as OpenSearch does",
+    async (_case, action) => {
+      http.controlPlane.accept(indexCreate("a"));
+      const { status, json } = await http.sendJson("POST /_aliases", { actions: [action] });
+      expect(status).toBe(400);
+      expect(JSON.stringify(json)).toContain("unknown field [must_exist]");
+    },
+  );
 });

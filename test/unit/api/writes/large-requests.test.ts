@@ -146,11 +146,14 @@ it.each([
   ["PUT /_template/t", { template: longList }, "[template] has 20001 items"],
   ["POST /_index_template/_simulate", { composed_of: longList }, "[composed_of] has 20001 items"],
   ["PUT /logs", { settings: record(settingGroupsCountMax, {}) }, "more than 20000 objects"],
-])("%s rejects a body with more than 20000 list items or objects before it validates them", async (request, body, text) => {
-  const { status, json } = await http.sendJson(request, body);
-  expect(status).toBe(400);
-  expect(JSON.stringify(json)).toContain(text);
-});
+])(
+  "%s rejects a body with more than 20000 list items or objects before it validates them",
+  async (request, body, text) => {
+    const { status, json } = await http.sendJson(request, body);
+    expect(status).toBe(400);
+    expect(JSON.stringify(json)).toContain(text);
+  },
+);
 
 it.each([
   ["POST /_aliases", { actions: [{ add: { index: "x".repeat(900_000), alias: "a" } }] }],

@@ -205,9 +205,24 @@ describe("a request body", () => {
   });
 
   it.each([
-    ["too large after decompression", "gzip", gzipSync(Buffer.alloc(200 * httpBodyBytesMax)), /^413 .*1048576 bytes/],
-    ["truncated gzip", "gzip", gzipSync(body).subarray(0, -9), /^400 .*not valid gzip: unexpected end/],
-    ["labeled as gzip but not compressed", "gzip", Buffer.from(body), /^400 .*not valid gzip: incorrect header/],
+    [
+      "too large after decompression",
+      "gzip",
+      gzipSync(Buffer.alloc(200 * httpBodyBytesMax)),
+      /^413 .*1048576 bytes/,
+    ],
+    [
+      "truncated gzip",
+      "gzip",
+      gzipSync(body).subarray(0, -9),
+      /^400 .*not valid gzip: unexpected end/,
+    ],
+    [
+      "labeled as gzip but not compressed",
+      "gzip",
+      Buffer.from(body),
+      /^400 .*not valid gzip: incorrect header/,
+    ],
     ["in an unsupported Content-Encoding", "br", Buffer.from(body), /^415 .*\[br\].*use \[gzip\]/],
     ["compressed twice", "gzip, gzip", gzipSync(gzipSync(body)), /^415 .*use \[gzip\]/],
   ])("is rejected if it is %s", async (_what, encoding, bytes, reason) => {

@@ -164,7 +164,10 @@ it.each<[string, Command]>([
       patch: { tiering: { defaultTier: "", tierRules: long(8000) } },
     },
   ],
-  ["long index setting values", { kind: "index.settings", name: "a", patch: { custom: long(8000) } }],
+  [
+    "long index setting values",
+    { kind: "index.settings", name: "a", patch: { custom: long(8000) } },
+  ],
   [
     "the mapping of an imported dangling index",
     indexAdopt("b", ["n1"], { mappings: `{"_meta":{"pad":"${pad}"}}` }),
@@ -239,10 +242,13 @@ it.each([
   { heap: 1048, cgroup: 2048, capacity: 693, container: "a 2048 MiB cgroup" },
   { heap: 280, cgroup: 256, capacity: 16, container: "a 256 MiB cgroup" },
   { heap: 4120, cgroup: 0, capacity: 2844, container: "no cgroup limit" },
-])("the cluster state may use $capacity MiB on a master with a $heap MiB heap and $container", (one) => {
-  const limits = { heapBytes: one.heap * mebibyte, cgroupBytes: one.cgroup * mebibyte };
-  expect(Math.abs(stateCapacityBytes(limits) / mebibyte - one.capacity)).toBeLessThan(1);
-});
+])(
+  "the cluster state may use $capacity MiB on a master with a $heap MiB heap and $container",
+  (one) => {
+    const limits = { heapBytes: one.heap * mebibyte, cgroupBytes: one.cgroup * mebibyte };
+    expect(Math.abs(stateCapacityBytes(limits) / mebibyte - one.capacity)).toBeLessThan(1);
+  },
+);
 
 it("the memory estimate of a mapping is two bytes per character if its text is not Latin-1", async () => {
   await http.sendJson("PUT /a?wait_for_active_shards=0", {

@@ -44,19 +44,22 @@ it.each([
   { name: "read_only", layer: "persistent", deletion: blocked },
   { name: "read_only", layer: "transient", deletion: blocked },
   { name: "read_only_allow_delete", layer: "persistent", deletion: "200" },
-])("the $layer setting cluster.blocks.$name blocks metadata changes", async ({ name, layer, deletion }) => {
-  await start();
-  const key = `cluster.blocks.${name}`;
-  await set({ [key]: true }, layer);
-  for (const [request, body] of changes)
-    expect([request, await outcome(request, body)]).toEqual([request, blocked]);
-  expect(protectionFindings(http.controlPlane.state)).toMatchObject([
-    { kind: "cluster_read_only", commands: [`settings unset ${key}`] },
-  ]);
-  expect(await outcome("DELETE /logs")).toBe(deletion);
-  expect(await set({ [key]: null }, layer)).toBe("200");
-  expect(await create("books")).toBe("200");
-});
+])(
+  "the $layer setting cluster.blocks.$name blocks metadata changes",
+  async ({ name, layer, deletion }) => {
+    await start();
+    const key = `cluster.blocks.${name}`;
+    await set({ [key]: true }, layer);
+    for (const [request, body] of changes)
+      expect([request, await outcome(request, body)]).toEqual([request, blocked]);
+    expect(protectionFindings(http.controlPlane.state)).toMatchObject([
+      { kind: "cluster_read_only", commands: [`settings unset ${key}`] },
+    ]);
+    expect(await outcome("DELETE /logs")).toBe(deletion);
+    expect(await set({ [key]: null }, layer)).toBe("200");
+    expect(await create("books")).toBe("200");
+  },
+);
 
 it("cluster.blocks.create_index blocks index creation but no other metadata change", async () => {
   await start();
@@ -83,22 +86,25 @@ it.each([
   ["cluster.blocks.read_only_allow_delete", "true"],
   ["cluster.blocks.create_index", "true"],
   ["cluster.max_shards_per_node", "1"],
-])("%s, if set during a rolling upgrade, has no effect until it is set again afterwards", async (key, value) => {
-  await start(featureVersions.protections - 1);
-  const { headers } = await http.sendJson("PUT /_cluster/settings", {
-    persistent: { [key]: value },
-  });
-  expect(headers.get("warning")).toContain("upgrade finish");
-  http.controlPlane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
-  expect(await create("books", { number_of_shards: 3 })).toBe("200");
-  expect(protectionFindings(http.controlPlane.state)).toMatchObject([
-    { kind: "setting_without_effect", commands: [`settings set ${key}=${value}`] },
-  ]);
-  await set({ [key]: value });
-  expect(await create("films")).not.toBe("200");
-  const kinds = protectionFindings(http.controlPlane.state).map(({ kind }) => kind);
-  expect(kinds).not.toContain("setting_without_effect");
-});
+])(
+  "%s, if set during a rolling upgrade, has no effect until it is set again afterwards",
+  async (key, value) => {
+    await start(featureVersions.protections - 1);
+    const { headers } = await http.sendJson("PUT /_cluster/settings", {
+      persistent: { [key]: value },
+    });
+    expect(headers.get("warning")).toContain("upgrade finish");
+    http.controlPlane.accept({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    expect(await create("books", { number_of_shards: 3 })).toBe("200");
+    expect(protectionFindings(http.controlPlane.state)).toMatchObject([
+      { kind: "setting_without_effect", commands: [`settings set ${key}=${value}`] },
+    ]);
+    await set({ [key]: value });
+    expect(await create("films")).not.toBe("200");
+    const kinds = protectionFindings(http.controlPlane.state).map(({ kind }) => kind);
+    expect(kinds).not.toContain("setting_without_effect");
+  },
+);
 
 it("very long setting values and alias filters are rejected until a rolling upgrade is finished", async () => {
   await start(featureVersions.longValues - 1);
@@ -120,7 +126,10 @@ it.each([
   ["an oversized setting", { settings: { "index.query.default_field": "x".repeat(524_289) } }],
   ["too many aliases", { aliases: Object.fromEntries(manyAliases) }],
   ["too many replicas", { settings: { number_of_replicas: 40 } }],
-  ["an oversized alias filter", { aliases: { a: { filter: { term: { a: "x".repeat(262_145) } } } } }],
+  [
+    "an oversized alias filter",
+    { aliases: { a: { filter: { term: { a: "x".repeat(262_145) } } } } },
+  ],
   ["an overlong field name", { mappings: { properties: { ["x".repeat(513)]: { type: "long" } } } }],
 ])("legacy, component and index templates with %s are rejected", async (_what, template) => {
   await start();

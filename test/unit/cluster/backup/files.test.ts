@@ -277,12 +277,15 @@ describe("backup restore", () => {
     ["a directory", { directory: "/copy" }, true, " /copy"],
     ["--new-uuid", { directory: "/copy", isCopy: true }, true, " /copy --new-uuid"],
     ["--endpoint", {}, false, " --endpoint m1:9301 --endpoint m2:9301"],
-  ])("called with %s by the wrong OS user prints the same command with 'runuser'", async (_, options, isLocal, rest) => {
-    const done = restore(emptyFolder(), options, { owner: "q", connection: { isLocal } });
-    await expect(done).rejects.toThrow(
-      new RegExp(`runuser -u q -- quidditch-admin backup restore ${path}${rest}$`),
-    );
-  });
+  ])(
+    "called with %s by the wrong OS user prints the same command with 'runuser'",
+    async (_, options, isLocal, rest) => {
+      const done = restore(emptyFolder(), options, { owner: "q", connection: { isLocal } });
+      await expect(done).rejects.toThrow(
+        new RegExp(`runuser -u q -- quidditch-admin backup restore ${path}${rest}$`),
+      );
+    },
+  );
 
   it.each([false, true])(
     "can be repeated after any failed disk write (option --new-uuid=%s)",

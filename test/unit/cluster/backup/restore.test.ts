@@ -257,24 +257,27 @@ describe("a cluster that was restored from a backup", { timeout }, () => {
     await members.leader([5]);
   }
 
-  it.each([1, 3])("makes the masters of the original %i-master cluster exit if they return", async (size) => {
-    const members = await formed(size);
-    await backUp(members, 0);
-    for (const at of members.members) await members.stop(at);
-    await restoreElsewhere(members);
-    for (const at of members.members) await members.restart(at);
-    await members.until("all have exited", () => members.fatal.length === size);
-    for (const error of members.takeFatal()) {
-      expect(error).toMatchObject({ exit: 79 });
-      expect(String(error)).toMatch(/restored from a backup.*Nothing was deleted/);
-    }
-    const reported = members.status(5).selfCheck.oldMasters ?? [];
-    expect(reported.map(({ address }) => address).sort()).toEqual(
-      members.members.map((at) => members.addressOf(at)),
-    );
-    expect(reported.filter(({ rejoins }) => rejoins)).toEqual([]);
-    await createIndexAt(members, 5, "third");
-  });
+  it.each([1, 3])(
+    "makes the masters of the original %i-master cluster exit if they return",
+    async (size) => {
+      const members = await formed(size);
+      await backUp(members, 0);
+      for (const at of members.members) await members.stop(at);
+      await restoreElsewhere(members);
+      for (const at of members.members) await members.restart(at);
+      await members.until("all have exited", () => members.fatal.length === size);
+      for (const error of members.takeFatal()) {
+        expect(error).toMatchObject({ exit: 79 });
+        expect(String(error)).toMatch(/restored from a backup.*Nothing was deleted/);
+      }
+      const reported = members.status(5).selfCheck.oldMasters ?? [];
+      expect(reported.map(({ address }) => address).sort()).toEqual(
+        members.members.map((at) => members.addressOf(at)),
+      );
+      expect(reported.filter(({ rejoins }) => rejoins)).toEqual([]);
+      await createIndexAt(members, 5, "third");
+    },
+  );
 
   it("reports a returning master of the original cluster, even one on an old release", async () => {
     const members = await formed(3);

@@ -112,18 +112,21 @@ describe("the state machine", () => {
     ["an accepted command", indexCreate("b")],
     ["a rejected command", indexCreate("a")],
     ["a node registration", nodeRegister("n1")],
-  ])("gives the same outcome for %s whether or not it is computed before the commit", (_, prepared) => {
-    const [machine, other] = [machineWith(indexCreate("a")), machineWith(indexCreate("a"))];
-    const next = entry(2, command(prepared));
-    const before = machine.state;
-    machine.prepare(next);
-    expect(machine.state).toBe(before);
-    const applied = machine.applyEntry(next);
-    expect(applied).toEqual(other.applyEntry(next));
-    expect(applied.delta?.before ?? before.cluster).toBe(before.cluster);
-    expect(machine.state).toEqual(other.state);
-    expect(machine.state.hash).toBe(hashState(machine.state.cluster, hashText));
-  });
+  ])(
+    "gives the same outcome for %s whether or not it is computed before the commit",
+    (_, prepared) => {
+      const [machine, other] = [machineWith(indexCreate("a")), machineWith(indexCreate("a"))];
+      const next = entry(2, command(prepared));
+      const before = machine.state;
+      machine.prepare(next);
+      expect(machine.state).toBe(before);
+      const applied = machine.applyEntry(next);
+      expect(applied).toEqual(other.applyEntry(next));
+      expect(applied.delta?.before ?? before.cluster).toBe(before.cluster);
+      expect(machine.state).toEqual(other.state);
+      expect(machine.state.hash).toBe(hashState(machine.state.cluster, hashText));
+    },
+  );
 
   const names = ["a", "b", "c"];
   const existing: readonly Command[] = [

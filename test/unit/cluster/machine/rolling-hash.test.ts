@@ -105,30 +105,33 @@ describe("the incremental hash of the cluster state", () => {
     scene.checkStored();
   });
 
-  it.each([1, 2, 3, 4])("equals a hash computed from scratch even if computed in small steps (seed %i)", (seed) => {
-    const random = createRandom(seed);
-    const slices: (() => void)[] = [];
-    const scene = new StoredMachine({ soon: (slice) => slices.push(slice), sliceLength: 500 });
-    const states: MachineState[] = [];
-    let [askedCount, usedCount] = [0, 0];
-    for (let n = 0; n < 300; n += 1) {
-      const state = scene.apply(anyCommand(random));
-      states.push(state);
-      for (let count = random.below(6); count > 0; count -= 1) slices.shift()?.();
-      const earlier = states[random.below(20 * states.length)];
-      if (earlier !== undefined) expect(earlier.hash).toBe(wholeHash(earlier));
-      if (random.below(5) > 0) continue;
-      askedCount += 1;
-      afterHashing(state, () => {
-        usedCount += 1;
-        expect(state.hash).toBe(wholeHash(state));
-        expect([...scene.stored].sort()).toEqual([...itemsOf(state.cluster)].sort());
-      });
-    }
-    while (slices.length > 0) slices.shift()?.();
-    expect(usedCount).toBe(askedCount);
-    expect(scene.machine.state.hash).toBe(wholeHash(scene.machine.state));
-  });
+  it.each([1, 2, 3, 4])(
+    "equals a hash computed from scratch even if computed in small steps (seed %i)",
+    (seed) => {
+      const random = createRandom(seed);
+      const slices: (() => void)[] = [];
+      const scene = new StoredMachine({ soon: (slice) => slices.push(slice), sliceLength: 500 });
+      const states: MachineState[] = [];
+      let [askedCount, usedCount] = [0, 0];
+      for (let n = 0; n < 300; n += 1) {
+        const state = scene.apply(anyCommand(random));
+        states.push(state);
+        for (let count = random.below(6); count > 0; count -= 1) slices.shift()?.();
+        const earlier = states[random.below(20 * states.length)];
+        if (earlier !== undefined) expect(earlier.hash).toBe(wholeHash(earlier));
+        if (random.below(5) > 0) continue;
+        askedCount += 1;
+        afterHashing(state, () => {
+          usedCount += 1;
+          expect(state.hash).toBe(wholeHash(state));
+          expect([...scene.stored].sort()).toEqual([...itemsOf(state.cluster)].sort());
+        });
+      }
+      while (slices.length > 0) slices.shift()?.();
+      expect(usedCount).toBe(askedCount);
+      expect(scene.machine.state.hash).toBe(wholeHash(scene.machine.state));
+    },
+  );
 
   it("hashes a change of many indices in steps of bounded size", () => {
     const slices: (() => void)[] = [];

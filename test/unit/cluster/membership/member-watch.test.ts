@@ -34,7 +34,11 @@ function steadyAt(
 
 describe("promotion of a learner", () => {
   it.each<[string, (check: number) => State, number]>([
-    ["is allowed once it has kept up with the log for enough consecutive checks", () => ({}), steadyChecksMin],
+    [
+      "is allowed once it has kept up with the log for enough consecutive checks",
+      () => ({}),
+      steadyChecksMin,
+    ],
     [
       "is allowed if it lags by exactly the maximum number of entries",
       () => ({ lagEntriesCount: promoteLagEntriesMax }),
@@ -87,9 +91,21 @@ describe("the leader's periodic health check of members", () => {
   });
 
   it.each([
-    ["caps a member's counted absence at the replacement timeout if it returns after a day", 86_400, [9, 8, 7]],
-    ["counts a member's absence down if it returns exactly at the replacement timeout", 10, [9, 8, 7]],
-    ["reduces a member's counted absence only gradually if it returns before the replacement timeout", 9, [8, 7, 6]],
+    [
+      "caps a member's counted absence at the replacement timeout if it returns after a day",
+      86_400,
+      [9, 8, 7],
+    ],
+    [
+      "counts a member's absence down if it returns exactly at the replacement timeout",
+      10,
+      [9, 8, 7],
+    ],
+    [
+      "reduces a member's counted absence only gradually if it returns before the replacement timeout",
+      9,
+      [8, 7, 6],
+    ],
   ])("%s", (_, absentChecks, expected) => {
     const watch = new MemberWatch();
     watch.check([observe(4)], leader);

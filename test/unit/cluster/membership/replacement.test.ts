@@ -327,23 +327,26 @@ describe("automatic membership changes", () => {
   it.each([
     ["one member's data", revivedDirectory],
     ["a backup", restoredDirectory],
-  ])("promote standby masters in place of lost voters after the cluster is restored from %s", (_, restart) => {
-    const model = prepared([1, 2, 3], [4, 5]);
-    const own = { formerId: 1, memberId: 6, nodeId: "m1", address: "h1:1" };
-    model.directory = restart(model.directory, own);
-    const former = model.directory.members.filter(({ promotes }) => promotes);
-    expect(former.map(({ nodeId }) => nodeId)).toEqual(["m2", "m3"]);
-    model.stop(...former.map(({ memberId }) => memberId));
-    model.pass(settling);
-    const { members, membership } = model.directory;
-    const voters = members.filter(({ memberId }) => membership.voters.includes(memberId));
-    expect(voters.map(({ nodeId }) => nodeId).sort()).toEqual(["m1", "m4", "m5"]);
-    const others = members.filter((one) => !voters.includes(one));
-    expect(others).toMatchObject([
-      { nodeId: "m2", spare: true, promotes: false },
-      { nodeId: "m3", spare: true, promotes: false },
-    ]);
-  });
+  ])(
+    "promote standby masters in place of lost voters after the cluster is restored from %s",
+    (_, restart) => {
+      const model = prepared([1, 2, 3], [4, 5]);
+      const own = { formerId: 1, memberId: 6, nodeId: "m1", address: "h1:1" };
+      model.directory = restart(model.directory, own);
+      const former = model.directory.members.filter(({ promotes }) => promotes);
+      expect(former.map(({ nodeId }) => nodeId)).toEqual(["m2", "m3"]);
+      model.stop(...former.map(({ memberId }) => memberId));
+      model.pass(settling);
+      const { members, membership } = model.directory;
+      const voters = members.filter(({ memberId }) => membership.voters.includes(memberId));
+      expect(voters.map(({ nodeId }) => nodeId).sort()).toEqual(["m1", "m4", "m5"]);
+      const others = members.filter((one) => !voters.includes(one));
+      expect(others).toMatchObject([
+        { nodeId: "m2", spare: true, promotes: false },
+        { nodeId: "m3", spare: true, promotes: false },
+      ]);
+    },
+  );
 });
 
 describe("automatic replacement of lost voters", () => {

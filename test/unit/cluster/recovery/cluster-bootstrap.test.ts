@@ -77,18 +77,8 @@ describe("a master that starts in order to join a cluster", () => {
   const other = { ...current("voter", 7), nodeId: "m7", address: "b:1" };
 
   it.each([
-    [
-      "joins if added by an unconfigured peer with a newer term",
-      "theirs",
-      9,
-      "adopt",
-    ],
-    [
-      "waits if added by an unconfigured peer with an older term",
-      "theirs",
-      2,
-      "wait",
-    ],
+    ["joins if added by an unconfigured peer with a newer term", "theirs", 9, "adopt"],
+    ["waits if added by an unconfigured peer with an older term", "theirs", 2, "wait"],
     ["waits if it was added by a master of another cluster", "another", 9, "wait"],
   ])("%s", (_, clusterUuid, logTerm, kind) => {
     const lineage = { incarnationId: 0, firstTerm: 0, logTerm: 5 };

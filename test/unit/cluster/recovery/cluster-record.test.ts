@@ -30,9 +30,12 @@ describe("two members with the same node ID", () => {
     }).toThrow("the member at h3:1 already has node ID m3");
   });
 
-  it.each([3, 4])("may both start while member 4 replaces member 3 (starting member %i)", (memberId) => {
-    expect(() => {
-      start(memberId, [1, 2, 3]);
-    }).not.toThrow();
-  });
+  it.each([3, 4])(
+    "may both start while member 4 replaces member 3 (starting member %i)",
+    (memberId) => {
+      expect(() => {
+        start(memberId, [1, 2, 3]);
+      }).not.toThrow();
+    },
+  );
 });

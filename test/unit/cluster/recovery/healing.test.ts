@@ -69,10 +69,7 @@ describe("a member with possibly damaged data", () => {
     ],
     ["has an unknown member ID", [leader, at("m3:1", { memberId: 9 })]],
     ["is really this member itself", [leader, at("m1:1")]],
-    [
-      "is the leader's second address",
-      [leader, { ...leader, address: "master-2:1" }],
-    ],
+    ["is the leader's second address", [leader, { ...leader, address: "master-2:1" }]],
     ["is a learner", [at("m2:1", { leaderEpoch: 4, members: withLearner }), at("m3:1")]],
   ])("postpones recovering from the leader if the only other peer %s", (_, probed) => {
     const step = decideHealing(probed, old);

@@ -56,9 +56,21 @@ describe("ordering masters by their last disaster recovery", () => {
   const first = nowMs * 1000;
 
   it.each([
-    ["the original cluster before a recovered cluster", lineageOf(undefined, 7), recorded(5, first)],
-    ["the recovery with the lower first Raft term first", recorded(9, first, first + 50), recorded(5, first + 1)],
-    ["the recovery with the lower ID first if the Raft terms are equal", recorded(5, first), recorded(9, first)],
+    [
+      "the original cluster before a recovered cluster",
+      lineageOf(undefined, 7),
+      recorded(5, first),
+    ],
+    [
+      "the recovery with the lower first Raft term first",
+      recorded(9, first, first + 50),
+      recorded(5, first + 1),
+    ],
+    [
+      "the recovery with the lower ID first if the Raft terms are equal",
+      recorded(5, first),
+      recorded(9, first),
+    ],
     [
       "the original cluster before one that an older release recovered",
       lineageOf(undefined, 7),
@@ -74,8 +86,16 @@ describe("ordering masters by their last disaster recovery", () => {
   });
 
   it.each([
-    ["never-recovered members in different Raft terms", lineageOf(undefined, 1), lineageOf(undefined, 5000)],
-    ["members of the same recovered cluster", recorded(5, first, 0), recorded(5, first, first + 1e9)],
+    [
+      "never-recovered members in different Raft terms",
+      lineageOf(undefined, 1),
+      lineageOf(undefined, 5000),
+    ],
+    [
+      "members of the same recovered cluster",
+      recorded(5, first, 0),
+      recorded(5, first, first + 1e9),
+    ],
     [
       "a recovered cluster and its member on an older release",
       recorded(5, first),

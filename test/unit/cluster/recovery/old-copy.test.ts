@@ -45,8 +45,18 @@ describe("the check for data loss on peers", () => {
   }
 
   it.each<[string, Message | DurablePosition, DurablePosition | undefined, boolean]>([
-    ["admits a restarted peer that has all entries it had reported as durable", at(4, 9), at(4, 9), true],
-    ["rejects a restarted peer that lacks an entry it had reported as durable", at(4, 9), at(4, 8), false],
+    [
+      "admits a restarted peer that has all entries it had reported as durable",
+      at(4, 9),
+      at(4, 9),
+      true,
+    ],
+    [
+      "rejects a restarted peer that lacks an entry it had reported as durable",
+      at(4, 9),
+      at(4, 8),
+      false,
+    ],
     ["rejects a restarted peer that lacks an acknowledged entry", acknowledged, at(4, 8), false],
     ["rejects a restarted peer whose Raft term has decreased", acknowledged, at(3, 20), false],
     ["rejects a restarted peer that has forgotten its vote", voted, at(4, 9), false],
@@ -87,7 +97,12 @@ describe("the check for data loss on peers", () => {
       at(3, 2),
       true,
     ],
-    ["admits a restarted peer whose older release reports no log position", at(4, 9), undefined, true],
+    [
+      "admits a restarted peer whose older release reports no log position",
+      at(4, 9),
+      undefined,
+      true,
+    ],
   ])("%s", async (_, proof, start, isAdmitted) => {
     const disk = new MemoryDisk();
     const clock = new VirtualClock();

@@ -281,18 +281,21 @@ describe("a cluster whose member addresses are host names", { timeout }, () => {
 });
 
 describe("`cluster revive` without --accept-data-loss", { timeout }, () => {
-  it.each(["healthy", "damaged"])("changes no file in a data directory with a %s state database", async (how) => {
-    const members = await formed();
-    await members.waitForAgreement();
-    for (const at of members.members) await members.stop(at);
-    const { directory, state } = members.paths(0);
-    if (how === "damaged") flipBit(join(state, "current"), 20);
-    const dataFiles = (): string[] => filesBelow(directory).filter((one) => !/^lock/.test(one));
-    const before = dataFiles();
-    const { said } = await revive(members, 0, false);
-    expect(said).toMatch(/can be recovered up to term \d+, position \d+/);
-    expect(dataFiles()).toEqual(before);
-  });
+  it.each(["healthy", "damaged"])(
+    "changes no file in a data directory with a %s state database",
+    async (how) => {
+      const members = await formed();
+      await members.waitForAgreement();
+      for (const at of members.members) await members.stop(at);
+      const { directory, state } = members.paths(0);
+      if (how === "damaged") flipBit(join(state, "current"), 20);
+      const dataFiles = (): string[] => filesBelow(directory).filter((one) => !/^lock/.test(one));
+      const before = dataFiles();
+      const { said } = await revive(members, 0, false);
+      expect(said).toMatch(/can be recovered up to term \d+, position \d+/);
+      expect(dataFiles()).toEqual(before);
+    },
+  );
 });
 
 describe("a dry run of the `cluster revive` command", { timeout }, () => {

@@ -72,9 +72,17 @@ describe("a follower in a three-voter cluster", () => {
   it.each([
     ["accepts new log entries if its own disk has free space", view("room", [2, 3]), false],
     ["discards new log entries if only its own disk is nearly full", view("low", []), true],
-    ["accepts new log entries if both its disk and one peer's are nearly full", view("low", [2]), false],
+    [
+      "accepts new log entries if both its disk and one peer's are nearly full",
+      view("low", [2]),
+      false,
+    ],
     ["accepts new log entries if all members' disks are nearly full", view("low", [2, 3]), false],
-    ["discards new log entries on a critically full disk, even if a peer's is nearly full", view("critical", [2]), true],
+    [
+      "discards new log entries on a critically full disk, even if a peer's is nearly full",
+      view("critical", [2]),
+      true,
+    ],
     [
       "accepts new log entries on a nearly full disk if a peer is down",
       { ...view("low", []), peersWithSpace: new Set([2]) },

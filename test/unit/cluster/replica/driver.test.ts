@@ -374,26 +374,29 @@ describe("the commit of a membership change", () => {
     expect(fatal).toEqual([]);
   });
 
-  it.each([0, 3])("is sent to the followers at once by a new leader (%i large entries precede it)", (count) => {
-    const { driver, hear, sent, fatal } = follower();
-    const { committedBytesMax } = defaultRaftConfig(1, createRandom(1));
-    const changes = { "cluster.large": "x".repeat(committedBytesMax) };
-    const large = Array.from({ length: count }, (_, at) =>
-      entryOf(at + 1, { kind: "cluster.settings", changes }),
-    );
-    const entries = [...large, newLearner(count + 1, 4)];
-    hear({ kind: "append", prevLogIndex: 0, prevLogTerm: 0, commit: 0, entries });
-    hear({ kind: "timeoutNow" });
-    hear({ kind: "voteResponse", term: 2, reject: false });
-    const logIndex = count + 2;
-    const answer = { kind: "appendResponse", to: 1, term: 2, logIndex, reject: false } as const;
-    driver.onMessages([2, 3].map((from) => ({ ...answer, hintLogIndex: 0, hintTerm: 0, from })));
-    expect(sent.filter(({ to }) => to !== 4)).toMatchObject([
-      { kind: "append", to: 2, entries: [], commit: logIndex },
-      { kind: "append", to: 3, entries: [], commit: logIndex },
-    ]);
-    expect(fatal).toEqual([]);
-  });
+  it.each([0, 3])(
+    "is sent to the followers at once by a new leader (%i large entries precede it)",
+    (count) => {
+      const { driver, hear, sent, fatal } = follower();
+      const { committedBytesMax } = defaultRaftConfig(1, createRandom(1));
+      const changes = { "cluster.large": "x".repeat(committedBytesMax) };
+      const large = Array.from({ length: count }, (_, at) =>
+        entryOf(at + 1, { kind: "cluster.settings", changes }),
+      );
+      const entries = [...large, newLearner(count + 1, 4)];
+      hear({ kind: "append", prevLogIndex: 0, prevLogTerm: 0, commit: 0, entries });
+      hear({ kind: "timeoutNow" });
+      hear({ kind: "voteResponse", term: 2, reject: false });
+      const logIndex = count + 2;
+      const answer = { kind: "appendResponse", to: 1, term: 2, logIndex, reject: false } as const;
+      driver.onMessages([2, 3].map((from) => ({ ...answer, hintLogIndex: 0, hintTerm: 0, from })));
+      expect(sent.filter(({ to }) => to !== 4)).toMatchObject([
+        { kind: "append", to: 2, entries: [], commit: logIndex },
+        { kind: "append", to: 3, entries: [], commit: logIndex },
+      ]);
+      expect(fatal).toEqual([]);
+    },
+  );
 });
 
 describe("an exception in the Raft algorithm", () => {

@@ -52,17 +52,22 @@ it("the webhook denies the eviction of a ready pod whose data node is not regist
 it.each([
   ["cancels", "keeps running after an allowed eviction", [], 0],
   ["keeps", "is still terminating", ["n1"], 1],
-])("the admission webhook %s its announcement of a node restart if the pod %s", async (_verb, _why, terminating, count) => {
-  const operated = await startPair();
-  const webhook = webhookOf(operated, new Set(terminating));
-  await operated.finish(webhook.reviewEviction(podOf("n1"), false));
-  await operated.finish(webhook.endAnnouncements());
-  expect(await operated.finish(webhook.reviewEviction(podOf("n2"), false))).toContain("[books][0]");
-  await operated.cluster.clock.advance(61_000);
-  await operated.finish(webhook.endAnnouncements());
-  await operated.cluster.clock.advance(2000);
-  expect(operated.state.intents.size).toBe(count);
-});
+])(
+  "the admission webhook %s its announcement of a node restart if the pod %s",
+  async (_verb, _why, terminating, count) => {
+    const operated = await startPair();
+    const webhook = webhookOf(operated, new Set(terminating));
+    await operated.finish(webhook.reviewEviction(podOf("n1"), false));
+    await operated.finish(webhook.endAnnouncements());
+    expect(await operated.finish(webhook.reviewEviction(podOf("n2"), false))).toContain(
+      "[books][0]",
+    );
+    await operated.cluster.clock.advance(61_000);
+    await operated.finish(webhook.endAnnouncements());
+    await operated.cluster.clock.advance(2000);
+    expect(operated.state.intents.size).toBe(count);
+  },
+);
 
 it("the admission webhook lets a manual deletion, but no rolling update, stop a shard's last live copy", async () => {
   const operated = await startPair();

@@ -193,30 +193,27 @@ describe("a cluster whose newest log entries vanished from etcd", () => {
     ["paused", 4000],
     ["cut off", 1600],
     ["paused", 1600],
-  ])(
-    "rejects writes from a master %s during an etcd restore of %i ms",
-    async (fault, downMs) => {
-      const [leader, other] = await start();
-      const { server } = masters.environment;
-      masters.cut(other);
-      if (fault === "paused") masters.pause(other);
-      const backup = server.backup();
-      await write(leader, "precious");
-      server.stop();
-      await masters.environment.pass(downMs);
-      masters.pause(leader);
-      server.restore(backup);
-      server.start();
-      masters.heal();
-      if (fault === "paused") masters.resume(other);
-      masters.environment.clock.after(1000, () => {
-        masters.resume(leader);
-      });
-      expect(await write(other, "fork")).toBe(false);
-      expect(await rewrite(leader)).toBe("done");
-      expect(await storedIndices()).toEqual(["first", "precious"]);
-    },
-  );
+  ])("rejects writes from a master %s during an etcd restore of %i ms", async (fault, downMs) => {
+    const [leader, other] = await start();
+    const { server } = masters.environment;
+    masters.cut(other);
+    if (fault === "paused") masters.pause(other);
+    const backup = server.backup();
+    await write(leader, "precious");
+    server.stop();
+    await masters.environment.pass(downMs);
+    masters.pause(leader);
+    server.restore(backup);
+    server.start();
+    masters.heal();
+    if (fault === "paused") masters.resume(other);
+    masters.environment.clock.after(1000, () => {
+      masters.resume(leader);
+    });
+    expect(await write(other, "fork")).toBe(false);
+    expect(await rewrite(leader)).toBe("done");
+    expect(await storedIndices()).toEqual(["first", "precious"]);
+  });
 
   it("accepts no write from a restarted master if the up-to-date master was cut off", async () => {
     for (let downMs = 20_000; downMs < 23_000; downMs += 300) {
@@ -391,7 +388,11 @@ describe("empty custom resources reserved for future log entries", () => {
   });
 
   it.each([
-    ["are not created before the cluster is upgraded to feature version 12", featureVersions.reservedObjects - 1, 0],
+    [
+      "are not created before the cluster is upgraded to feature version 12",
+      featureVersions.reservedObjects - 1,
+      0,
+    ],
     ["are created once the cluster is at feature version 12", featureVersions.reservedObjects, 2],
   ])("%s", async (_, featureVersion, count) => {
     const [leader] = await start(featureVersion);
@@ -484,12 +485,9 @@ describe("a new cluster that finds an earlier cluster's empty log entry", () => 
     expect(await write(0, "a")).toBe(true);
   });
 
-  it.each([2, 3])(
-    "starts normally if that entry is at position %i",
-    async (position) => {
-      await startWithPlaceholder(position);
-      expect(await masters.leader()).toBe(0);
-      for (const name of ["a", "b", "c"]) expect(await write(0, name)).toBe(true);
-    },
-  );
+  it.each([2, 3])("starts normally if that entry is at position %i", async (position) => {
+    await startWithPlaceholder(position);
+    expect(await masters.leader()).toBe(0);
+    for (const name of ["a", "b", "c"]) expect(await write(0, name)).toBe(true);
+  });
 });

@@ -316,15 +316,12 @@ describe.each(["restored", "deleted"])("after Kubernetes storage is %s, old mast
   it.each([
     ["without", false],
     ["with", true],
-  ])(
-    "cannot displace the current Raft masters %s --accept-data-loss",
-    async (_, loses) => {
-      expect(await cancel(loses)).toContain("first remove their mark");
-      await homes.pass(30_000);
-      expect(await acknowledges(homes, homes.raft.plane(0), "fork")).toBe(false);
-      expect(await acknowledges(homes, homes.raft.plane(4), "open")).toBe(true);
-    },
-  );
+  ])("cannot displace the current Raft masters %s --accept-data-loss", async (_, loses) => {
+    expect(await cancel(loses)).toContain("first remove their mark");
+    await homes.pass(30_000);
+    expect(await acknowledges(homes, homes.raft.plane(0), "fork")).toBe(false);
+    expect(await acknowledges(homes, homes.raft.plane(4), "open")).toBe(true);
+  });
 
   it("can take over once their successors' Lease annotation is removed", async () => {
     await stopRaft([4]);

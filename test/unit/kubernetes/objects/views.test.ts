@@ -325,46 +325,43 @@ describe("the leader's cache of custom resources", () => {
     ["a later version", "2", ["3"]],
     ["the object's later deletion", "2", []],
     ["the deletion that was written", deleted, []],
-  ])(
-    "does not await a write's watch event if a relist returned %s",
-    async (_, written, listed) => {
-      let versions = ["1"];
-      let sink: KubeWatchSink | undefined;
-      const kube: KubeApi = {
-        call: () => {
-          const items = versions.map((one) => ({
-            metadata: { name: "logs", resourceVersion: one },
-          }));
-          return Promise.resolve({ status: 200, body: { items }, retryAfterMs: 0, dateMs: 0 });
-        },
-        watch: (_path, _from, given) => {
-          sink = given;
-          return () => undefined;
-        },
-        close: () => undefined,
-      };
-      const clock = new VirtualClock();
-      const { signal } = new AbortController();
-      const listeners = { onChange: () => undefined, onReady: () => undefined };
-      const mirror = new ObjectMirror("/", {
-        kube,
-        clock,
-        log: silentLogger,
-        signal,
-        ...listeners,
-      });
-      mirror.start();
-      await new Promise(setImmediate);
-      mirror.beginWrite();
-      versions = listed;
-      sink?.onEnd(410);
-      clock.advanceSync(0);
-      await new Promise(setImmediate);
-      mirror.expect("logs", written);
-      expect(mirror.isCurrent("logs")).toBe(true);
-      mirror.beginWrite();
-      mirror.expect("logs", "4");
-      expect(mirror.isCurrent("logs")).toBe(false);
-    },
-  );
+  ])("does not await a write's watch event if a relist returned %s", async (_, written, listed) => {
+    let versions = ["1"];
+    let sink: KubeWatchSink | undefined;
+    const kube: KubeApi = {
+      call: () => {
+        const items = versions.map((one) => ({
+          metadata: { name: "logs", resourceVersion: one },
+        }));
+        return Promise.resolve({ status: 200, body: { items }, retryAfterMs: 0, dateMs: 0 });
+      },
+      watch: (_path, _from, given) => {
+        sink = given;
+        return () => undefined;
+      },
+      close: () => undefined,
+    };
+    const clock = new VirtualClock();
+    const { signal } = new AbortController();
+    const listeners = { onChange: () => undefined, onReady: () => undefined };
+    const mirror = new ObjectMirror("/", {
+      kube,
+      clock,
+      log: silentLogger,
+      signal,
+      ...listeners,
+    });
+    mirror.start();
+    await new Promise(setImmediate);
+    mirror.beginWrite();
+    versions = listed;
+    sink?.onEnd(410);
+    clock.advanceSync(0);
+    await new Promise(setImmediate);
+    mirror.expect("logs", written);
+    expect(mirror.isCurrent("logs")).toBe(true);
+    mirror.beginWrite();
+    mirror.expect("logs", "4");
+    expect(mirror.isCurrent("logs")).toBe(false);
+  });
 });

@@ -38,17 +38,21 @@ const seedsCount = casesCount({ all: allSeedsCount, fast: 40 });
 const patient = { timeout: 120_000 };
 const threeKinds = [undefined, "sqlite-1", "other-1"];
 
-it("the generated test clusters exercise every placement rule that the planner checks", patient, () => {
-  const checked = Object.entries(rules).filter(([, { planner }]) => planner === "checks");
-  const missing = new Set(checked.map(([name]) => name));
-  // The comparison of plans and rules below uses the same clusters in CI.
-  for (let seed = 1; seed <= 2 * allSeedsCount && missing.size > 0; seed += 1) {
-    const cluster = mixedCluster(createRandom(seed), threeKinds);
-    for (const name of new Judge(cluster).decisiveRules()) missing.delete(name);
-  }
-  const advice = "make `mixedCluster` (random-clusters.ts) create a case for these rules";
-  expect([...missing], advice).toEqual([]);
-});
+it(
+  "the generated test clusters exercise every placement rule that the planner checks",
+  patient,
+  () => {
+    const checked = Object.entries(rules).filter(([, { planner }]) => planner === "checks");
+    const missing = new Set(checked.map(([name]) => name));
+    // The comparison of plans and rules below uses the same clusters in CI.
+    for (let seed = 1; seed <= 2 * allSeedsCount && missing.size > 0; seed += 1) {
+      const cluster = mixedCluster(createRandom(seed), threeKinds);
+      for (const name of new Judge(cluster).decisiveRules()) missing.delete(name);
+    }
+    const advice = "make `mixedCluster` (random-clusters.ts) create a case for these rules";
+    expect([...missing], advice).toEqual([]);
+  },
+);
 
 describe.each([
   ["one kind of node", [undefined]],

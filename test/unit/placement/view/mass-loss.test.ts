@@ -75,7 +75,14 @@ describe("the longer reallocation delay for mass node loss", () => {
     { effect: "does not apply", name: "3 of 16 nodes", nodes: 16, lost: [2, 3, 4], waiting: 0 },
     { effect: "does not apply", name: "1 of 5 nodes", nodes: 5, lost: [2], waiting: 0 },
     { effect: "applies", name: "2 of 5 nodes", nodes: 5, lost: [2, 3], waiting: 2 },
-    { effect: "applies", name: "a whole zone with 2 of 16 nodes", nodes: 16, zone: [2, 3], lost: [2, 3], waiting: 2 },
+    {
+      effect: "applies",
+      name: "a whole zone with 2 of 16 nodes",
+      nodes: 16,
+      zone: [2, 3],
+      lost: [2, 3],
+      waiting: 2,
+    },
     {
       effect: "does not apply",
       name: "only part of a zone (2 of 16 nodes)",

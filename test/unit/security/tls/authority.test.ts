@@ -20,7 +20,10 @@ it.each(["prod:eu", "prod:1a", "a:b:1", "prod.", "prod..eu"])(
   },
 );
 
-it.each(["prod", "Prod_1.eu-west", "prod:1"])("a CA can be created for the cluster name '%s'", (name) => {
-  CertificateAuthority.create(join(folder, name), name, () => 0);
-  expect(existsSync(join(folder, name, "ca.crt"))).toBe(true);
-});
+it.each(["prod", "Prod_1.eu-west", "prod:1"])(
+  "a CA can be created for the cluster name '%s'",
+  (name) => {
+    CertificateAuthority.create(join(folder, name), name, () => 0);
+    expect(existsSync(join(folder, name, "ca.crt"))).toBe(true);
+  },
+);

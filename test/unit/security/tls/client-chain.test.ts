@@ -53,6 +53,9 @@ const invalid: Readonly<Record<string, readonly IssuedCertificate[]>> = {
   "a certificate for server authentication only": [client({ extendedUsages: ["serverAuth"] })],
 };
 
-it.each(Object.entries(invalid))("when a data node forwards a client's credentials, the master rejects %s", (_, chain) => {
-  expect(callerOf(chain)).toBeUndefined();
-});
+it.each(Object.entries(invalid))(
+  "when a data node forwards a client's credentials, the master rejects %s",
+  (_, chain) => {
+    expect(callerOf(chain)).toBeUndefined();
+  },
+);

@@ -71,24 +71,27 @@ const placements: readonly (readonly [string, ca: string, chain: string])[] = [
   ["appended to each certificate", rootCa.cert, intermediateCa.cert],
 ];
 
-it.each(placements)("masters, data nodes and clients connect over TLS if the intermediate CA is %s", async (_, ca, chain) => {
-  const tls = await openMaster(filesWith(ca, master, chain));
-  const ann = await openClient(filesWith(ca, person, chain));
-  const paths = filesWith(ca, node, chain).paths();
-  const ofNode: NodeSecurity = await openNodeSecurity(paths, "n1", new FakeLog());
-  const connections = {
-    "master to master": greeting(tls.of("raft"), tls.of("raft")),
-    "follower to leader": greeting(tls.of("grpc"), tls.toLeader()),
-    "admin program to master": greeting(tls.of("grpc"), ann),
-    "admin program to HTTP port": greeting(tls.of("http"), ann, "http/1.1"),
-    "data node to master": greeting(tls.of("grpc"), ofNode.masters),
-    "master to data node": greeting(ofNode.own?.server, tls.toNode("n1")),
-    "data node to data node": greeting(ofNode.own?.server, ofNode.own?.peers),
-  };
-  for (const [name, connection] of Object.entries(connections)) {
-    expect([name, await connection]).toEqual([name, "welcome"]);
-  }
-});
+it.each(placements)(
+  "masters, data nodes and clients connect over TLS if the intermediate CA is %s",
+  async (_, ca, chain) => {
+    const tls = await openMaster(filesWith(ca, master, chain));
+    const ann = await openClient(filesWith(ca, person, chain));
+    const paths = filesWith(ca, node, chain).paths();
+    const ofNode: NodeSecurity = await openNodeSecurity(paths, "n1", new FakeLog());
+    const connections = {
+      "master to master": greeting(tls.of("raft"), tls.of("raft")),
+      "follower to leader": greeting(tls.of("grpc"), tls.toLeader()),
+      "admin program to master": greeting(tls.of("grpc"), ann),
+      "admin program to HTTP port": greeting(tls.of("http"), ann, "http/1.1"),
+      "data node to master": greeting(tls.of("grpc"), ofNode.masters),
+      "master to data node": greeting(ofNode.own?.server, tls.toNode("n1")),
+      "data node to data node": greeting(ofNode.own?.server, ofNode.own?.peers),
+    };
+    for (const [name, connection] of Object.entries(connections)) {
+      expect([name, await connection]).toEqual([name, "welcome"]);
+    }
+  },
+);
 
 const masters: readonly (readonly [string, IssuedCertificate, chain: string, reason: RegExp])[] = [
   [

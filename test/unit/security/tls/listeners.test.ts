@@ -208,31 +208,34 @@ describe("a connection between two Raft members", () => {
     ["required", "another CA"],
     ["required", "no TLS"],
     ["optional", "no TLS"],
-  ] as const)("in TLS mode '%s' logs nothing if it reaches a peer's former address that now uses %s", async (mode, other) => {
-    const strangers = new Certificates();
-    ends.push(() => {
-      strangers.remove();
-    });
-    const log = new FakeLog();
-    const tls = await daemon(mode, log);
-    const deps = { clock: systemClock, log: new FakeLog() };
-    const otherTls = await strangers.openDaemonTls(
-      other === "no TLS" ? "off" : "required",
-      deps,
-      "m2",
-    );
-    const formation = await members.clusterPeersOf(2);
-    const [own, former] = [members.addressOf(formation, 0), members.addressOf(formation, 1)];
-    const { transport } = await members.listen(1, own, { security: tls.of("raft") });
-    await members.listen(2, former, { security: otherTls.of("raft") });
-    const linesCount = log.lines.length;
-    const [probed] = await Promise.allSettled([
-      transport.probe(former, 5_000, { isFormerAddress: true }),
-    ]);
-    expect(probed.status).toBe(mode === "optional" ? "fulfilled" : "rejected");
-    expect(log.lines.slice(linesCount)).toEqual([]);
-    expect(tls.distrustedPeers).toEqual([]);
-  });
+  ] as const)(
+    "in TLS mode '%s' logs nothing if it reaches a peer's former address that now uses %s",
+    async (mode, other) => {
+      const strangers = new Certificates();
+      ends.push(() => {
+        strangers.remove();
+      });
+      const log = new FakeLog();
+      const tls = await daemon(mode, log);
+      const deps = { clock: systemClock, log: new FakeLog() };
+      const otherTls = await strangers.openDaemonTls(
+        other === "no TLS" ? "off" : "required",
+        deps,
+        "m2",
+      );
+      const formation = await members.clusterPeersOf(2);
+      const [own, former] = [members.addressOf(formation, 0), members.addressOf(formation, 1)];
+      const { transport } = await members.listen(1, own, { security: tls.of("raft") });
+      await members.listen(2, former, { security: otherTls.of("raft") });
+      const linesCount = log.lines.length;
+      const [probed] = await Promise.allSettled([
+        transport.probe(former, 5_000, { isFormerAddress: true }),
+      ]);
+      expect(probed.status).toBe(mode === "optional" ? "fulfilled" : "rejected");
+      expect(log.lines.slice(linesCount)).toEqual([]);
+      expect(tls.distrustedPeers).toEqual([]);
+    },
+  );
 
   it("does not fall back to plain text if the peer's certificate is revoked", async () => {
     const log = new FakeLog();

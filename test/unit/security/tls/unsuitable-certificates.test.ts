@@ -361,24 +361,21 @@ describe("a master's TLS setup", () => {
     expect(mistakes).toEqual([message]);
   });
 
-  it.each(unusable)(
-    "stays unchanged if a reload finds %s",
-    async (_, changed, reason, help) => {
-      const tls = await renewed(changed);
-      expect(usesGoodFiles(tls)).toBe(true);
-      const [finding, ...others] = tls.findings();
-      expect(others).toEqual([]);
-      expect(finding).toMatchObject({ kind: "certificate_rejected", severity: "warning" });
-      const { path = "", text = "" } =
-        /(?<text>.*) \((?<path>.*)\)$/.exec(finding?.text ?? "")?.groups ?? {};
-      expect(`${path}: ${text.replace(/.*not accepted: /, "")}`).toMatch(reason);
-      expect(finding && helpOf(finding)).toMatch(new RegExp(help, "i"));
-      expect(log.lines.at(-1)?.fields.event).toBe("tls-files-refused");
-      write({});
-      await tls.reload();
-      expect(tls.findings()).toEqual([]);
-    },
-  );
+  it.each(unusable)("stays unchanged if a reload finds %s", async (_, changed, reason, help) => {
+    const tls = await renewed(changed);
+    expect(usesGoodFiles(tls)).toBe(true);
+    const [finding, ...others] = tls.findings();
+    expect(others).toEqual([]);
+    expect(finding).toMatchObject({ kind: "certificate_rejected", severity: "warning" });
+    const { path = "", text = "" } =
+      /(?<text>.*) \((?<path>.*)\)$/.exec(finding?.text ?? "")?.groups ?? {};
+    expect(`${path}: ${text.replace(/.*not accepted: /, "")}`).toMatch(reason);
+    expect(finding && helpOf(finding)).toMatch(new RegExp(help, "i"));
+    expect(log.lines.at(-1)?.fields.event).toBe("tls-files-refused");
+    write({});
+    await tls.reload();
+    expect(tls.findings()).toEqual([]);
+  });
 });
 
 describe("a master that checks certificate validity periods", () => {

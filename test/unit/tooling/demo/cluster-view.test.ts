@@ -66,7 +66,11 @@ describe("the demo's readiness check", () => {
       ),
       "9 of 10 shard copies",
     ],
-    ["a shard copy is missing", replaceShard(shardWith(3, copy("primary", "n1", "STARTED"))), "9 of 10"],
+    [
+      "a shard copy is missing",
+      replaceShard(shardWith(3, copy("primary", "n1", "STARTED"))),
+      "9 of 10",
+    ],
     ["no master responds", { ...green, status: "" }, "no master answers"],
     ["there is no leader", { ...green, leaderId: "", status: "RED" }, "there is no leader"],
     [
