@@ -1,4 +1,4 @@
-/** Runs the demo cluster of `npm start` in a temporary directory and on free ports. */
+/** Runs the demo that `npm start` starts: a local cluster of masters and data nodes. */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -12,14 +12,14 @@ import { eventually, freePorts } from "./processes.js";
 
 const program = join(import.meta.dirname, "../../dist/tooling/demo/main.js");
 
-/** Plans a demo that avoids the default ports, which the demo of another test could be using. */
+/** Chooses the ports of a demo. Avoids the default ports, which another test could be using. */
 export function planWithFreePorts(masters: number, nodes: number): Promise<DemoPlan> {
-  const isFree = (): Promise<boolean> => Promise.resolve(false);
+  const isFree = (): Promise<boolean> => Promise.resolve(false); // Rejects each default port.
   const anyFree = async (): Promise<number> => (await freePorts(1))[0] ?? 0;
   return makePlan({ mode: "raft", masters, nodes }, { isFree, anyFree });
 }
 
-/** The demo runs from the construction of this object until the current test ends. */
+/** The constructor starts the demo in a temporary directory. It stops when the test ends. */
 export class RunningDemo {
   readonly directory: string = mkdtempSync(join(tmpdir(), "quidditch-demo-"));
   readonly exitStatus: Promise<number | null>;
@@ -51,12 +51,12 @@ export class RunningDemo {
     await eventually(`the demo prints "${part}"`, check, 60_000);
   }
 
-  /** Kills a data node, and erases its directory. */
+  /** Kills a data node and erases its directory. The demo then restarts the node without data. */
   async loseNode(id: string): Promise<void> {
     const pattern = `^quidditch-node --node-id ${id} `;
     const pid = execFileSync("pgrep", ["-P", String(this.#child.pid), "-f", pattern]);
     process.kill(Number(pid), "SIGKILL");
-    // Must finish before the demo restarts the node. Retries if the dying process creates a file.
+    // Synchronous, to finish before the restart. Retries if the dying process creates a file.
     rmSync(join(this.directory, id), { recursive: true, maxRetries: 5 });
     await this.untilOutput(`${id} exited with SIGKILL`);
   }

@@ -1,6 +1,6 @@
 /**
  * Background load for tests that restart masters: reads the state, and creates and deletes indices
- * until `stop`. There is one client for each member. A failed call is retried on the next member.
+ * until `stop`. There is one client for each master. A failed call is retried on the next master.
  */
 import { setTimeout as pause } from "node:timers/promises";
 
@@ -13,7 +13,7 @@ type Call = (client: MasterClient, round: number) => Promise<unknown>;
 
 /** The constructor starts the load. `stop` also closes the clients. */
 export class SteadyLoad {
-  /** Errors of the calls that were denied, or that failed on every member. */
+  /** Errors of the calls that got PERMISSION_DENIED, or that failed on every master. */
   readonly failures: string[] = [];
   /** Number of successful calls. */
   callsCount = 0;
@@ -40,15 +40,15 @@ export class SteadyLoad {
   async #repeat(call: Call): Promise<void> {
     for (let round = 0; !this.#isStopped; round += 1) {
       const errors: string[] = [];
-      // Tries each member twice.
+      // Tries each master twice.
       for (const client of [...this.#clients, ...this.#clients]) {
         try {
           await call(client, round);
           this.callsCount += 1;
-          errors.length = 0;
+          errors.length = 0; // The earlier attempts do not count as a failure.
           break;
         } catch (thrown) {
-          // A denied call is a failure, even if another member accepts it.
+          // A denied call is a failure, even if another master accepts it.
           const isDenied = (thrown as ServiceError).code === status.PERMISSION_DENIED;
           if (isDenied) this.failures.push(String(thrown));
           else errors.push(String(thrown));
@@ -61,7 +61,7 @@ export class SteadyLoad {
   }
 }
 
-/** Uses a new name for each index, because the data node written in Go rejects reused names. */
+/** Even rounds create an index, odd ones delete it. Go data nodes reject a name that is reused. */
 async function createOrDeleteIndex(client: MasterClient, round: number): Promise<void> {
   try {
     if (round % 2 === 0) await client.createIndex(`short-${String(round)}`, { timeoutMs: 3_000 });

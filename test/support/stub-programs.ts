@@ -1,6 +1,6 @@
 /**
- * Stub programs that only record their arguments. They replace commands in the documentation that
- * need another machine, several hours, or an external cluster.
+ * Stub programs that only record their arguments. Tests that run the commands in the documentation
+ * use them for programs that would be too slow, or need another machine or a cluster.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -9,7 +9,7 @@ import { join } from "node:path";
 /**
  * The stub appends its name and arguments to the file `$CALLS`, separated by tabs. It reads its
  * input, so that the previous command of a pipeline does not die of SIGPIPE. It prints a resource
- * name, because some pages pass the output of `kubectl get -o name` to another command.
+ * name, because some documented commands use the output of `kubectl get -o name`.
  */
 const stubScript = `#!/bin/sh
 cat > /dev/null
@@ -17,7 +17,7 @@ cat > /dev/null
 echo quidditchindex/books
 `;
 
-/** Passes `run` an environment in which `programs` are stubs. Returns the argv of each call. */
+/** Calls `run` with a PATH in which `programs` are stubs. Returns the argv of each stub call. */
 export async function recordCalls(
   programs: readonly string[],
   run: (variables: Readonly<Record<string, string>>) => Promise<unknown>,

@@ -1,6 +1,6 @@
 /**
- * Creates a self-signed certificate for 127.0.0.1 by encoding the X.509 fields in DER. So tests
- * need neither openssl nor a checked-in certificate that could expire.
+ * Creates a self-signed certificate for 127.0.0.1. It encodes the X.509 fields in DER itself, so
+ * that tests need neither openssl nor a checked-in private key.
  */
 import { generateKeyPairSync, sign } from "node:crypto";
 import {
@@ -17,25 +17,24 @@ export interface TestCertificate {
   readonly cert: string;
 }
 
-/** DER tags of ASN.1. The time is a UTCTime. */
 const bitStringTag = 0x03;
-const timeTag = 0x17;
+const timeTag = 0x17; // UTCTime: YYMMDDhhmmssZ.
 const extensionsTag = 0xa3;
 
 /** Parts that are already encoded in DER. */
 const ecdsaWithSha256Oid = Buffer.from("06082a8648ce3d040302", "hex");
-const isCaConstraint = Buffer.from("30030101ff", "hex");
+const caTrue = Buffer.from("30030101ff", "hex");
 const loopbackAddress = Buffer.from("87047f000001", "hex");
 const version3 = Buffer.from("a003020102", "hex");
 const serialNumber1 = Buffer.from("020101", "hex");
-const noUnusedBits = Buffer.from("00", "hex");
+const noUnusedBits = Buffer.from("00", "hex"); // A bit string begins with its count of unused bits.
 
 export function makeTestCertificate(): TestCertificate {
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const algorithm = sequence(ecdsaWithSha256Oid);
   const name = distinguishedName("test");
   const dates = ["200101000000Z", "491231235959Z"].map((date) => der(timeTag, Buffer.from(date)));
-  const constraints = extension("0603551d13", isCaConstraint); // basicConstraints
+  const constraints = extension("0603551d13", caTrue); // basicConstraints
   const altNames = extension("0603551d11", sequence(loopbackAddress)); // subjectAltName
   const body = sequence(
     version3,

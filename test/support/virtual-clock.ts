@@ -7,17 +7,16 @@ interface Timer {
 }
 
 export class VirtualClock implements Clock {
-  /** Monotonic time. */
-  nowMs = 0;
+  nowMs = 0; // Monotonic time.
   /** Added to the wall clock only, to imitate a system time that was set wrongly. */
   wallOffsetMs = 0;
-  /** If true, each read of the monotonic time takes 1 ms, so that time-sliced work yields. */
+  /** If true, each `monotonicMs` call advances the clock by 1 ms, so that time budgets run out. */
   ticksOnRead = false;
   /** Wall time at `nowMs` 0. Real by default, so that certificates and gRPC deadlines are valid. */
   #wallStartMs = Date.now();
   #skipsWaits = false;
   #pausedUntilMs = 0;
-  /** Latest first, so the last element fires next. Equal times fire in creation order. */
+  /** Sorted by descending due time, so the last one fires next. Ties fire in creation order. */
   readonly #timers: Timer[] = [];
   readonly #deferred: (() => void)[] = [];
 
@@ -74,7 +73,7 @@ export class VirtualClock implements Clock {
     this.#deferred.push(callback);
   };
 
-  /** Runs deferred callbacks and resolved promises until none is left. No time passes. */
+  /** Runs deferred callbacks and promise callbacks until none is left. No time passes. */
   async settle(): Promise<void> {
     do {
       for (const callback of this.#deferred.splice(0)) callback();
@@ -84,7 +83,7 @@ export class VirtualClock implements Clock {
     } while (this.#deferred.length > 0);
   }
 
-  /** Fires the timers that are due within `byMs`, and settles after each one. */
+  /** Advances the time by `byMs`. Fires the due timers, and calls `settle` after each one. */
   async advance(byMs: number): Promise<void> {
     await this.advanceUntil(() => false, byMs);
   }
@@ -99,7 +98,7 @@ export class VirtualClock implements Clock {
     return false;
   }
 
-  /** Fires the timers that are due within `byMs`. No promise callback runs between them. */
+  /** Like `advance`, but no promise callback runs between the timers. */
   advanceSync(byMs: number): void {
     const endMs = this.nowMs + byMs;
     while (this.#fireNextTimer(endMs));
@@ -132,12 +131,12 @@ export class VirtualClock implements Clock {
     return this.nowMs < this.#pausedUntilMs;
   }
 
-  /** Delays only the timers of {@link pausable}. */
+  /** Simulates SIGSTOP for `durationMs`. Delays only the timers of {@link pausable}. */
   pause(durationMs: number): void {
     this.#pausedUntilMs = Math.max(this.#pausedUntilMs, this.nowMs + durationMs);
   }
 
-  /** Resolves just after the pause, so that the delayed timers run first, as in a real process. */
+  /** Resolves 0.01 ms after the pause, so that the delayed timers run first, as in real Node.js. */
   untilResumed(): Promise<void> {
     return new Promise((resolve) => {
       this.pausable.after(this.#pausedUntilMs - this.nowMs + 0.01, resolve);

@@ -3,6 +3,7 @@ import fc from "fast-check";
 
 const wireType = { varint: 0, fixed64: 1, bytes: 2 } as const;
 
+/** Encodes 7 bits per byte, lowest first. The top bit of a byte means that another follows. */
 function varint(value: bigint): Buffer {
   const bytes: number[] = [];
   let rest = BigInt.asUintN(64, value);
@@ -16,7 +17,7 @@ const numbers = fc.oneof(
 );
 const texts = fc.oneof(fc.constantFrom("", "logs", "n1", "*"), fc.string({ maxLength: 12 }));
 
-/** Mostly 1 to 12, as in real messages. Up to 120, because some field numbers start at 100. */
+/** Mostly 1 to 12, as in the API. Sometimes up to 120, because the API also uses 100 and above. */
 const fieldNumber = fc.oneof(
   { weight: 4, arbitrary: fc.integer({ min: 1, max: 12 }) },
   fc.nat(120),
@@ -35,7 +36,7 @@ function field(nested: fc.Arbitrary<Buffer>): fc.Arbitrary<Buffer> {
   );
 }
 
-/** Prepends the tag of a field: its number, which cannot be 0, and 3 bits for the wire type. */
+/** Encodes a field. Its tag is `number << 3 | type`. The invalid field number 0 becomes 1. */
 function tagged(number: number, type: number, ...parts: readonly Uint8Array[]): Buffer {
   const tag = Math.max(1, number) * 8 + type;
   return Buffer.concat([varint(BigInt(tag)), ...parts]);

@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes a protobuf message as a gRPC connection does. Unset fields therefore get
- * their default values or stay absent, and the result shares no objects with the original.
+ * Encodes a protobuf message and decodes it again, for tests that have no gRPC connection. The
+ * result is a deep copy, with the default values that a real receiver would see in unset fields.
  */
 import type { MethodDefinition, ServiceDefinition } from "@grpc/grpc-js";
 
@@ -16,7 +16,7 @@ export function receivedRequest(
   return requestDeserialize(requestSerialize(request));
 }
 
-/** Returns a response as the client receives it. A Buffer counts as already encoded. */
+/** Returns a response as the client receives it. If `response` is a Buffer, only decodes it. */
 export function receivedResponse(
   service: ServiceDefinition,
   method: string,

@@ -16,7 +16,7 @@ import type {
 import { RaftCoreCluster } from "./raft-core-cluster.js";
 import type { SimMember } from "./sim-member.js";
 
-/** Number of events of each kind in a run. Tests check that every kind occurred. */
+/** Number of faults, requests and Raft events in a run, by name. Tests check that each occurred. */
 export type ChaosCounts = Record<string, number>;
 
 /** Relative frequency and name of each action. An action is a method of {@link Chaos}. */
@@ -53,19 +53,19 @@ const weightFactors = [0, 1, 1, 1, 4] as const;
 const essential: ReadonlySet<string> = new Set(["deliver", "tick", "persist", "apply", "restart"]);
 const essentialFactors = [0.2, 1, 1, 1, 3] as const;
 
-/** Chooses random options, so that runs also cover small limits and disabled features. */
-function drawConfig(random: Random): Partial<RaftConfig> {
-  const rare = (): boolean => random.below(4) === 0;
-  const appendBytesMax = rare() ? 20 : 1_000_000;
+/** Chooses a random configuration, so that runs also cover small limits and disabled features. */
+function pickConfig(random: Random): Partial<RaftConfig> {
+  const oneInFour = (): boolean => random.below(4) === 0;
+  const appendBytesMax = oneInFour() ? 20 : 1_000_000;
   return {
-    preVote: !rare(),
-    checkQuorum: !rare(),
+    preVote: !oneInFour(),
+    checkQuorum: !oneInFour(),
     appendEntriesCountMax: 1 + random.below(5),
     appendBytesMax,
     inflightCountMax: 1 + random.below(4),
     inflightBytesMax: appendBytesMax,
-    uncommittedBytesMax: rare() ? 200 : 0,
-    committedBytesMax: rare() ? 10 : 1_000_000,
+    uncommittedBytesMax: oneInFour() ? 200 : 0,
+    committedBytesMax: oneInFour() ? 10 : 1_000_000,
   };
 }
 
@@ -89,7 +89,7 @@ export class Chaos {
       return Math.ceil(weight * (this.#pick(factors) ?? 1));
     });
     this.#ids = [...voters, ...joiners];
-    this.cluster = new RaftCoreCluster({ voters, joiners, seed, config: drawConfig(this.#random) });
+    this.cluster = new RaftCoreCluster({ voters, joiners, seed, config: pickConfig(this.#random) });
   }
 
   run(stepCount: number): void {
@@ -97,10 +97,9 @@ export class Chaos {
       this[this.#randomAction()]();
       if (this.#random.below(3) > 0) for (const member of this.cluster.live) member.processReadys();
     }
-    for (const { event } of this.cluster.events) this.#count(event.event);
+    for (const { event: raftEvent } of this.cluster.events) this.#count(raftEvent.event);
   }
 
-  /** Ends all network faults. */
   heal(): void {
     this.cluster.healAll();
   }
@@ -113,8 +112,8 @@ export class Chaos {
     const leader = this.#waitForStableLeader();
     const payload = this.#nextPayload();
     const proposed = leader.node.propose([payload]);
-    assert(proposed.ok, "a settled leader takes proposals");
-    assert(this.cluster.read(leader.id) > 0, "a settled leader takes reads");
+    assert(proposed.ok, "a stable leader accepts proposals");
+    assert(this.cluster.read(leader.id) > 0, "a stable leader accepts reads");
     const readsBefore = this.cluster.completedReads.length;
     for (let tick = 0; tick < 100; tick += 1) {
       this.cluster.tickAll();
@@ -125,7 +124,7 @@ export class Chaos {
     this.#assertTransferSucceeds();
   }
 
-  /** Delivers more messages when more are in flight, so that the queue stays short. */
+  /** Delivers up to about a quarter of the messages in flight, so that the queue stays short. */
   deliver(): void {
     const count = 1 + this.#random.below(1 + Math.ceil(this.cluster.inFlight.length / 4));
     for (let at = 0; at < count && this.cluster.inFlight.length > 0; at += 1)
@@ -194,11 +193,11 @@ export class Chaos {
   /** Cuts the links from one member to some others, usually in both directions. */
   cut(): void {
     const from = this.#randomId();
-    const oneWay = this.#random.below(3) === 0;
+    const isOneWay = this.#random.below(3) === 0;
     for (const id of this.#ids) {
       if (id === from || this.#random.below(2) === 0) continue;
       this.cluster.setLink(from, id, "cut");
-      if (!oneWay) this.cluster.setLink(id, from, "cut");
+      if (!isOneWay) this.cluster.setLink(id, from, "cut");
     }
   }
 
@@ -230,14 +229,14 @@ export class Chaos {
     for (let at = 0; at < count; at += 1) this.#stepRandomMember("hup");
   }
 
-  /** Simulates a power loss with an immediate restart. Only pending writes can be lost. */
+  /** Simulates a power loss and an immediate restart. Loses only the writes that are pending. */
   crashAndRestart(): void {
     const member = this.#randomLiveMember();
     if (member === undefined) return;
     member.processReadys();
     member.crash(this.#random.below(member.pendingBatches.length + 1));
     member.restart(0);
-    this.#count("bounce");
+    this.#count("bounce"); // The name of this action in `counts`.
   }
 
   forgetLeader(): void {
@@ -270,7 +269,7 @@ export class Chaos {
     if (newLeader !== undefined && newLeader !== leader) this.#proposeSeveral(newLeader);
     this.cluster.settle();
     for (const each of [leader, newLeader]) this.#runOn(each, ({ id }) => this.cluster.read(id));
-    this.#count("deposed");
+    this.#count("deposed"); // The name of this action in `counts`.
   }
 
   /** Lets two members campaign, while a third repeatedly crashes and loses unsynced data. */
@@ -293,7 +292,7 @@ export class Chaos {
       else if (roll < 9) this.#persistOneOf([first, second]);
       else this.#cutPower(victim);
     }
-    this.#count("storm");
+    this.#count("storm"); // The name of this action in `counts`.
   }
 
   #tick(member: SimMember | undefined): void {
@@ -342,7 +341,7 @@ export class Chaos {
       if (drawn < weight) return name;
       drawn -= weight;
     }
-    throw new Error("the weights add up");
+    throw new Error("unreachable: the random number is less than the sum of the weights");
   }
 
   /** Delivers one message. If that fails, the sender is notified in half of the cases. */
@@ -419,31 +418,32 @@ export class Chaos {
       if (!isLeaderVoter) leader.node.transferLeadership(membership.voters[0] ?? 0);
       else if (isJoint(membership)) this.#leaveJoint(leader);
       else if (commit === lastLogIndex && transferTarget === 0 && tick > 100) {
-        this.#stopRemoved(membership);
+        this.#stopNonMembers(membership);
         return leader;
       }
     }
-    throw new Error("no settled leader after the faults ended");
+    throw new Error("no stable leader after the faults ended");
   }
 
-  /** Stops removed members. Without PreVote and CheckQuorum, they would disrupt the leader. */
-  #stopRemoved(membership: Membership): void {
+  /** Stops non-members. Without PreVote and CheckQuorum, they would disrupt the leader. */
+  #stopNonMembers(membership: Membership): void {
     for (const member of this.cluster.live) {
       if (!isMember(membership, member.id)) member.crash(0);
     }
   }
 
+  /** Proposes the empty change, which ends a joint configuration, unless the leader will do so. */
   #leaveJoint(leader: SimMember): void {
     if (leader.node.inspect().membership.autoLeave) return;
     leader.node.proposeMembership({ transition: "auto", steps: [], context: new Uint8Array(0) });
   }
 
-  /** Asserts that a leadership transfer to any voter succeeds, even during a write. */
+  /** Asserts that a leadership transfer to another voter succeeds, even during a write. */
   #assertTransferSucceeds(): void {
     const leader = assertDefined(this.cluster.leader, "there is a leader");
     const successor = leader.node.inspect().membership.voters.find((id) => id !== leader.id);
     if (successor === undefined) return;
-    assert(leader.node.transferLeadership(successor).ok, "a settled leader starts a transfer");
+    assert(leader.node.transferLeadership(successor).ok, "a stable leader starts a transfer");
     leader.node.propose([this.#nextPayload()]);
     this.cluster.settle();
     assert(this.cluster.leader?.id === successor, `member ${String(successor)} became the leader`);
@@ -452,7 +452,7 @@ export class Chaos {
   #assertAllCaughtUp(): void {
     const leader = assertDefined(this.cluster.leader, "there is a leader");
     const { membership, commit, lastLogIndex } = leader.node.inspect();
-    assert(!isJoint(membership), "a joint configuration is left");
+    assert(!isJoint(membership), "the cluster is not in a joint configuration");
     assert(commit === lastLogIndex, "everything is committed");
     for (const id of [...membership.voters, ...membership.learners]) {
       const member = this.cluster.member(id);

@@ -35,7 +35,7 @@ export class ClusterChecker implements MemberObserver {
     return this.#commitMax;
   }
 
-  /** Checks a member after one of its steps. */
+  /** Checks a member after one of its steps. A view is a read-only copy of its Raft state. */
   observe(member: SimMember): void {
     const view = member.node.inspect();
     checkState(view);
@@ -70,7 +70,7 @@ export class ClusterChecker implements MemberObserver {
   applied(entry: Entry): void {
     const text = `${String(entry.term)} ${entry.kind} ${entry.data.join()}`;
     const known = this.#appliedByIndex.get(entry.logIndex);
-    assert(known === undefined || known === text, `one entry at ${String(entry.logIndex)}`);
+    assert(known === undefined || known === text, `same entry at ${String(entry.logIndex)}`);
     this.#appliedByIndex.set(entry.logIndex, text);
   }
 
@@ -78,11 +78,11 @@ export class ClusterChecker implements MemberObserver {
   configured(logIndex: number, membership: Membership): void {
     const text = JSON.stringify(membership);
     const known = this.#membershipByIndex.get(logIndex);
-    assert(known === undefined || known === text, `one membership at ${String(logIndex)}`);
+    assert(known === undefined || known === text, `same membership at ${String(logIndex)}`);
     this.#membershipByIndex.set(logIndex, text);
   }
 
-  /** Returns the last configuration that was reported at or before `logIndex`. */
+  /** Returns the configuration in effect at `logIndex`, from the earlier calls of `configured`. */
   membershipAt(logIndex: number): Membership {
     let at = logIndex;
     while (at > 0 && !this.#membershipByIndex.has(at)) at -= 1;
@@ -90,6 +90,7 @@ export class ClusterChecker implements MemberObserver {
     return JSON.parse(assertDefined(text, "a configuration precedes this log index")) as Membership;
   }
 
+  /** Checks Election Safety, and for a newly elected leader also Leader Completeness. */
   #checkLeader(member: SimMember, view: RaftView, before: RaftView | undefined): void {
     const known = this.#leaderByTerm.get(view.term);
     assert(known === undefined || known === view.memberId, `one leader in ${String(view.term)}`);
@@ -107,11 +108,11 @@ export class ClusterChecker implements MemberObserver {
     for (let at = lastChecked + 1; at <= view.commit; at += 1) {
       const term = assertDefined(member.node.termAt(at), "committed entries are in the log");
       const known = this.#committedTermByIndex.get(at);
-      assert(known === undefined || known === term, `one committed term at ${String(at)}`);
+      assert(known === undefined || known === term, `same committed term at ${String(at)}`);
       this.#committedTermByIndex.set(at, term);
     }
-    const advanced = before !== undefined && view.commit > before.commit;
-    if (view.role === "leader" && before?.role === "leader" && advanced) {
+    const hasAdvanced = before !== undefined && view.commit > before.commit;
+    if (view.role === "leader" && before?.role === "leader" && hasAdvanced) {
       this.#checkDurable(view, view.commit);
     }
     this.#commitMax = Math.max(this.#commitMax, view.commit);
@@ -122,7 +123,7 @@ export class ClusterChecker implements MemberObserver {
     const { voters, votersOutgoing } = view.membership;
     const hasEntry = (id: MemberId): boolean =>
       this.#memberOf(id)?.disk.holds(logIndex, term) ?? false;
-    const outcome = voteResult(voters, votersOutgoing, hasEntry);
-    assert(outcome === "won", `a quorum has ${String(logIndex)} on disk`);
+    const outcome = voteResult(voters, votersOutgoing, hasEntry); // Each copy counts as a vote.
+    assert(outcome === "won", `a quorum has entry ${String(logIndex)} on disk`);
   }
 }

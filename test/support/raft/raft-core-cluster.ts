@@ -18,7 +18,7 @@ import type {
 import { ClusterChecker } from "./checker.js";
 import { type MemberCallbacks, SimMember } from "./sim-member.js";
 
-/** A ReadIndex request. `commitAtLeast` is the cluster's highest commit index at its start. */
+/** A ReadIndex request. `commitAtLeast` is the highest commit index when the request began. */
 interface PendingRead {
   readonly member: MemberId;
   readonly commitAtLeast: number;
@@ -59,9 +59,9 @@ export class RaftCoreCluster {
     const { voters, learners = [], joiners = [], seed } = options;
     const initialMembership: Membership = { ...emptyMembership, voters, learners };
     for (const id of [...voters, ...learners, ...joiners]) {
-      const base = defaultRaftConfig(id, createRandom(seed * 1000 + id));
+      const defaults = defaultRaftConfig(id, createRandom(seed * 1000 + id));
       const membership = joiners.includes(id) ? emptyMembership : initialMembership;
-      const config = { ...base, ...options.config };
+      const config = { ...defaults, ...options.config };
       this.members.set(id, new SimMember(config, membership, this.#callbacks()));
       const log = options.logs?.[id];
       if (log !== undefined) this.#fillDisk(this.member(id), log);
@@ -72,7 +72,6 @@ export class RaftCoreCluster {
     return assertDefined(this.members.get(id), `there is a member ${String(id)}`);
   }
 
-  /** Members that have not crashed, or have restarted. */
   get live(): readonly SimMember[] {
     return [...this.members.values()].filter(({ isUp }) => isUp);
   }
@@ -104,13 +103,12 @@ export class RaftCoreCluster {
     return true;
   }
 
-  /** Removes and returns the in-flight message at `position`. */
   takeMessage(position: number): Message {
     const [message] = this.inFlight.splice(position, 1);
     return assertDefined(message, "there is a message at the position");
   }
 
-  /** Starts a ReadIndex request on a member. Returns the request ID, or 0 for a refusal. */
+  /** Starts a ReadIndex request on a member. Returns its ID, or 0 if the member rejects it. */
   read(id: MemberId): number {
     this.#requestId += 1;
     const requestId = this.#requestId;
@@ -128,7 +126,7 @@ export class RaftCoreCluster {
       if (this.inFlight.length === 0) return;
       for (const message of this.inFlight.splice(0)) this.deliver(message);
     }
-    assert(this.inFlight.length === 0, "the cluster comes to rest");
+    assert(this.inFlight.length === 0, "the members eventually stop sending messages");
   }
 
   tickAll(): void {
@@ -139,6 +137,7 @@ export class RaftCoreCluster {
     this.settle();
   }
 
+  /** Replaces the disk's content. A core reads its disk only at startup, hence the restart. */
   #fillDisk(member: SimMember, { terms, term = Math.max(0, ...terms), commit = 0 }: DiskLog): void {
     member.crash(0);
     member.disk.hardState = { term, vote: 0, commit };

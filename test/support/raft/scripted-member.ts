@@ -1,7 +1,7 @@
 /**
  * One Raft core (`RaftNode`), for unit tests that play the part of its peers. The test delivers
- * every message, and decides when a `Ready` (a batch of work, as in etcd) becomes durable. Most
- * methods return the messages that the member sends in response.
+ * every message, and decides when a `Ready` becomes durable. As in etcd, a `Ready` is a batch of
+ * entries and messages. Most methods return the messages that the member sends in response.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { createRandom, type Random } from "../../../src/base/random.js";
@@ -43,12 +43,12 @@ export interface ScriptedMemberOptions {
   readonly commit?: number;
   readonly applied?: number;
   readonly config?: Partial<RaftConfig>;
-  /** Fixed number of ticks that is added to the minimum election timeout. `random` overrides it. */
+  /** Replaces the random part of the election timeout. Ignored if `random` is set. */
   readonly extraTimeoutTicks?: number;
   readonly random?: Random;
 }
 
-/** The message type for a kind. Unlike `Extract`, it finds types shared by several kinds. */
+/** The message type for a kind. `Extract` would miss a type whose `kind` is itself a union. */
 export type MessageOf<Kind, Any extends Message = Message> = Any extends { kind: infer Kinds }
   ? Kind extends Kinds
     ? Any
@@ -93,7 +93,7 @@ export function parseChange(
 export class ScriptedMember {
   readonly id: MemberId;
   readonly node: RaftNode;
-  /** `applied`, `readStates`, `events` and `readys` collect all output of the core. */
+  /** The next four lists collect all output of the core, for assertions. */
   readonly applied: Entry[] = [];
   readonly readStates: ReadState[] = [];
   readonly events: RaftEvent[] = [];
@@ -123,7 +123,7 @@ export class ScriptedMember {
     );
   }
 
-  /** Creates an elected leader. Its first entry is sent, but not acknowledged. */
+  /** Creates a leader. It has sent the empty entry of its term, which no peer has acknowledged. */
   static leader(options: ScriptedMemberOptions = {}): ScriptedMember {
     const member = new ScriptedMember(options);
     member.elect();
@@ -169,7 +169,7 @@ export class ScriptedMember {
     return sent;
   }
 
-  /** Proposes one entry of each size. Processes no `Ready`. */
+  /** Proposes one entry of each size. Nothing is sent or persisted until `settle`. */
   propose(...sizesBytes: readonly number[]): ProposeResult {
     return this.node.propose(sizesBytes.map((size) => new Uint8Array(size)));
   }
@@ -188,7 +188,7 @@ export class ScriptedMember {
     assert(this.role === "leader", "the member was elected");
   }
 
-  /** Delivers a message from a peer, by default in this member's term. Processes no `Ready`. */
+  /** Delivers a message from a peer, by default in this member's term. Does not call `settle`. */
   deliver<Kind extends Message["kind"]>(from: MemberId, kind: Kind, body: MessageBody<Kind>): void {
     const message = { term: this.term, ...body, kind, from, to: this.id };
     this.node.step(message as unknown as Message);
@@ -205,7 +205,6 @@ export class ScriptedMember {
     return this.settle();
   }
 
-  /** Receives an append with entries of the given terms. */
   receiveAppend(
     from: MemberId,
     { prev = [0, 0], terms = [], commit = 0, term = this.term }: AppendOptions,
@@ -217,8 +216,8 @@ export class ScriptedMember {
 
   /** Delivers a peer's acknowledgement of all entries up to `logIndex`. */
   acknowledge(from: MemberId, logIndex: number): readonly Message[] {
-    const rest = { reject: false, hintLogIndex: 0, hintTerm: 0 };
-    return this.receive(from, "appendResponse", { logIndex, ...rest });
+    const accepted = { reject: false, hintLogIndex: 0, hintTerm: 0 };
+    return this.receive(from, "appendResponse", { logIndex, ...accepted });
   }
 
   /** Delivers a peer's rejection of the append after `logIndex`. `hint` is [log index, term]. */
@@ -231,7 +230,7 @@ export class ScriptedMember {
     return this.receive(from, "appendResponse", { logIndex, reject: true, hintLogIndex, hintTerm });
   }
 
-  /** Receives a heartbeat from the leader `from`. */
+  /** Receives a heartbeat. `readRound` identifies the ReadIndex requests that it confirms. */
   heartbeat(from: MemberId, commit = 0, readRound = 0): readonly Message[] {
     return this.receive(from, "heartbeat", { commit, readRound });
   }
@@ -285,10 +284,9 @@ export class ScriptedMember {
 export interface AppendOptions {
   /** Log index and term of the entry that precedes the new ones. */
   readonly prev?: readonly [number, number];
-  /** Term of each new entry. `term` is the sender's current term. */
-  readonly terms?: readonly number[];
+  readonly terms?: readonly number[]; // Term of each new entry.
   readonly commit?: number;
-  readonly term?: number;
+  readonly term?: number; // The sender's current term.
 }
 
 export function ofKind<Kind extends Message["kind"]>(

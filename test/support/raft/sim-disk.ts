@@ -1,6 +1,6 @@
 /**
- * The disk of a `SimMember`, with the content of its write-ahead log and snapshot store. Each batch
- * (`Ready`, as in etcd) is written atomically and in order. A crash loses the unwritten batches.
+ * The simulated disk of one Raft member (`SimMember`): its hard state, log entries and snapshot.
+ * As in etcd, a `Ready` is a batch of changes. Batches are written atomically and in order.
  */
 import { assert } from "../../../src/base/assert.js";
 import type {
@@ -17,7 +17,7 @@ export class SimDisk {
   snapshot: SnapshotMeta;
   /** Log entries. May include some that the snapshot already covers. */
   entries: Entry[] = [];
-  /** Commit index of the last synced batch. A crash may lose any higher commit index. */
+  /** Commit index at the last sync. A batch that changes only the commit index is not synced. */
   #syncedCommit = 0;
 
   constructor(membership: Membership) {
@@ -33,15 +33,15 @@ export class SimDisk {
       this.snapshot = batch.snapshot;
       this.entries = [];
     }
-    const first = batch.entries[0];
-    if (first !== undefined) {
-      assert(first.logIndex <= this.lastLogIndex + 1, "the disk's log has no gaps");
-      this.entries = this.entries.filter(({ logIndex }) => logIndex < first.logIndex);
+    const firstNew = batch.entries[0];
+    if (firstNew !== undefined) {
+      assert(firstNew.logIndex <= this.lastLogIndex + 1, "the disk's log has no gaps");
+      this.entries = this.entries.filter(({ logIndex }) => logIndex < firstNew.logIndex);
       this.entries.push(...batch.entries);
     }
     if (batch.hardState !== undefined) this.hardState = batch.hardState;
     if (batch.mustSync) this.#syncedCommit = this.hardState.commit;
-    assert(this.hardState.commit <= this.lastLogIndex, "what is committed is on the disk");
+    assert(this.hardState.commit <= this.lastLogIndex, "the committed entries are on the disk");
   }
 
   /** Stores a snapshot that the member took itself, and discards the entries that it covers. */
@@ -51,7 +51,7 @@ export class SimDisk {
     this.entries = this.entries.filter(({ logIndex }) => logIndex > snapshot.logIndex);
   }
 
-  /** Returns true if the entry (`logIndex`, `term`) would survive a crash now. */
+  /** Returns true if the log has this entry, or if the snapshot covers its index. */
   holds(logIndex: number, term: number): boolean {
     if (logIndex <= this.snapshot.logIndex) return true;
     return this.entries.some((entry) => entry.logIndex === logIndex && entry.term === term);
@@ -62,7 +62,7 @@ export class SimDisk {
     this.hardState = { ...this.hardState, commit: this.#syncedCommit };
   }
 
-  /** Returns the state from which a core starts. `membership` is the one at the index `applied`. */
+  /** Returns the state for a restart. `membership` is the configuration at the index `applied`. */
   restore(applied: number, membership: Membership): RestoredState {
     const { hardState, snapshot } = this;
     const entries = this.entries.filter(({ logIndex }) => logIndex > snapshot.logIndex);

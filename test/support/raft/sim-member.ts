@@ -28,7 +28,6 @@ export interface MemberObserver {
   membershipAt(logIndex: number): Membership;
 }
 
-/** Callbacks from a member to its cluster. */
 export interface MemberCallbacks {
   readonly checker: MemberObserver;
   send(message: Message): void;
@@ -43,7 +42,6 @@ export class SimMember {
   isUp = true;
   /** Batches that the core has emitted and that are not durable yet, oldest first. */
   pendingBatches: Ready[] = [];
-  /** Committed entries that are not applied yet. */
   toApply: Entry[] = [];
   /** Index of the last entry that the state machine has applied and made durable. */
   applied = 0;
@@ -68,19 +66,19 @@ export class SimMember {
 
   /** Makes the oldest `count` batches durable, and notifies the core once. */
   persist(count: number): void {
-    const done = this.pendingBatches.splice(0, count);
-    const last = done.at(-1);
+    const batches = this.pendingBatches.splice(0, count);
+    const last = batches.at(-1);
     if (last === undefined) return;
-    for (const batch of done) {
+    for (const batch of batches) {
       this.disk.write(batch);
       if (batch.snapshot !== undefined) this.#install(batch.snapshot);
       for (const message of batch.sendAfterPersist) this.#cluster.send(message);
     }
-    this.node.persisted(last.mark);
+    this.node.persisted(last.mark); // `mark` is the sequence number of the batch.
     this.#cluster.checker.observe(this);
   }
 
-  /** Applies the next `count` entries, and notifies the core. */
+  /** Applies `count` entries. Notifies the core after each membership change and at the end. */
   apply(count: number): void {
     const entries = this.toApply.splice(0, count);
     for (const entry of entries) {
@@ -94,7 +92,7 @@ export class SimMember {
     if (entries.length > 0) this.#reportApplied();
   }
 
-  /** Completes all pending work. */
+  /** Sends, persists and applies until no work is left. */
   settle(): void {
     for (;;) {
       this.processReadys();
@@ -104,7 +102,7 @@ export class SimMember {
     }
   }
 
-  /** Takes a snapshot of the applied state, and keeps only `keepCount` entries before it. */
+  /** Snapshots the applied state, and keeps the last `keepCount` entries that it covers. */
   compact(keepCount: number): void {
     const logIndex = this.applied;
     if (logIndex <= this.disk.snapshot.logIndex || this.node.inspect().applied !== logIndex) return;
@@ -131,8 +129,8 @@ export class SimMember {
    */
   restart(lostAppliedCount: number): void {
     const { snapshot } = this.disk;
-    const kept = Math.min(this.applied, this.disk.lastLogIndex) - lostAppliedCount;
-    this.applied = Math.max(snapshot.logIndex, kept);
+    const keptIndex = Math.min(this.applied, this.disk.lastLogIndex) - lostAppliedCount;
+    this.applied = Math.max(snapshot.logIndex, keptIndex);
     const { checker } = this.#cluster;
     const isAtSnapshot = this.applied === snapshot.logIndex;
     const membership = isAtSnapshot ? snapshot.membership : checker.membershipAt(this.applied);
@@ -161,8 +159,8 @@ export class SimMember {
   #reportApplied(): void {
     this.node.applied(this.applied);
     this.#cluster.checker.observe(this);
-    const last = assertDefined(this.state.get(this.applied), "something was applied");
-    assert(last.logIndex === this.applied, "the state is at the applied position");
+    const last = assertDefined(this.state.get(this.applied), "the applied entry is in `state`");
+    assert(last.logIndex === this.applied, "`state` stores each entry under its log index");
     this.#cluster.checker.configured(this.applied, this.node.inspect().membership);
   }
 }

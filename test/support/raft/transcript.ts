@@ -1,8 +1,8 @@
 /**
- * Runs a Raft scenario from a transcript, and records the results in the same format. Lines that
- * begin with `>` are commands, and the lines up to the next blank line are their effects. After
- * each command, every member persists and applies its entries, unless `slow` has paused its disk.
- * Messages stay in flight until a command delivers or drops them.
+ * Runs a Raft scenario from a text file, the transcript. A line is a command (`>`), a comment (`#`)
+ * or expected output. After each command, every member persists and applies its entries, unless the
+ * command `slow` has paused its disk. Messages stay in flight until a command delivers or drops
+ * them. In the output, `5/2` means log index 5 and term 2.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import { isJoint } from "../../../src/raft/membership.js";
@@ -11,12 +11,12 @@ import { RaftCoreCluster } from "./raft-core-cluster.js";
 import type { SimMember } from "./sim-member.js";
 import { parseChange } from "./scripted-member.js";
 
-/** Runs one command with the words after its name. */
+/** Runs one command. `words` are its arguments. */
 type Command = (words: readonly string[]) => void;
 
-const transitions = ["auto", "jointImplicit", "jointExplicit"] as const;
+const transitions = ["auto", "jointImplicit", "jointExplicit"] as const; // As in etcd.
 
-/** Runs the commands of a transcript. Returns the transcript with the effects of this run. */
+/** Runs a transcript. Returns its text with the actual output in place of the expected output. */
 export function runTranscript(text: string): string {
   const transcript = new Transcript();
   const blocks: string[] = [];
@@ -40,7 +40,7 @@ class Transcript {
   readonly #slowMembers = new Set<MemberId>();
   #output: string[] = [];
   /** Index of the last applied entry that was printed, by member. */
-  readonly #appliedPrinted = new Map<MemberId, number>();
+  readonly #lastPrintedIndex = new Map<MemberId, number>();
   #printedEventsCount = 0;
   #printedReadsCount = 0;
 
@@ -49,14 +49,14 @@ class Transcript {
       this.#create(words);
     },
     campaign: ([id]) => {
-      this.#member(id).node.stepLocal({ kind: "hup" });
+      this.#member(id).node.stepLocal({ kind: "hup" }); // Starts an election, like etcd's MsgHup.
     },
     tick: ([id, count]) => {
       const members = id === "all" ? this.#cluster.live : [this.#member(id)];
       for (let at = 0; at < Number(count ?? 1); at += 1) {
         for (const member of members) {
           member.node.tick();
-          this.#settleLocally(member);
+          this.#runPendingWork(member);
         }
       }
     },
@@ -111,11 +111,11 @@ class Transcript {
     },
     stabilize: () => {
       for (let round = 0; round < 1000; round += 1) {
-        for (const member of this.#cluster.live) this.#settleLocally(member);
+        for (const member of this.#cluster.live) this.#runPendingWork(member);
         if (this.#cluster.inFlight.length === 0) return;
         this.#deliver();
       }
-      assert(this.#cluster.inFlight.length === 0, "the cluster comes to rest");
+      assert(this.#cluster.inFlight.length === 0, "the members eventually stop sending messages");
     },
     log: (ids) => {
       for (const member of this.#membersOrAll(ids)) this.#printLog(member);
@@ -130,28 +130,28 @@ class Transcript {
     const handler = assertDefined(this.#commands[name], `a known command in "${command}"`);
     this.#output = [];
     handler(words);
-    for (const member of this.#cluster.live) this.#settleLocally(member);
-    this.#printNewEffects();
+    for (const member of this.#cluster.live) this.#runPendingWork(member);
+    this.#printNewOutput();
     return this.#output;
   }
 
   /** Creates the cluster from words such as `voters=1,2,3` and `preVote=off`. */
   #create(words: readonly string[]): void {
-    const lists = new Map<string, number[]>();
+    const idLists = new Map<string, number[]>();
     const config: Partial<Record<keyof RaftConfig, boolean | number>> = {};
     for (const word of words) {
       const [key = "", value = ""] = word.split("=");
       if (key === "voters" || key === "learners" || key === "joiners") {
-        lists.set(key, value.split(",").map(Number));
+        idLists.set(key, value.split(",").map(Number));
       } else {
-        const isSwitch = value === "on" || value === "off";
-        config[key as keyof RaftConfig] = isSwitch ? value === "on" : Number(value);
+        const isBoolean = value === "on" || value === "off";
+        config[key as keyof RaftConfig] = isBoolean ? value === "on" : Number(value);
       }
     }
     this.#cluster = new RaftCoreCluster({
-      voters: lists.get("voters") ?? [],
-      learners: lists.get("learners") ?? [],
-      joiners: lists.get("joiners") ?? [],
+      voters: idLists.get("voters") ?? [],
+      learners: idLists.get("learners") ?? [],
+      joiners: idLists.get("joiners") ?? [],
       seed: 7,
       config: config as unknown as Partial<RaftConfig>,
     });
@@ -204,15 +204,15 @@ class Transcript {
     return taken;
   }
 
-  #settleLocally(member: SimMember): void {
+  #runPendingWork(member: SimMember): void {
     if (!member.isUp) return;
     if (this.#slowMembers.has(member.id)) member.processReadys();
     else member.settle();
     this.#cluster.checker.observe(member);
-    this.#printNewEffects();
+    this.#printNewOutput();
   }
 
-  #printNewEffects(): void {
+  #printNewOutput(): void {
     const { events, completedReads } = this.#cluster;
     for (const { member, event } of events.slice(this.#printedEventsCount)) {
       this.#print(`${String(member)}: ${event.event} ${showFields(event.fields)}`);
@@ -226,12 +226,12 @@ class Transcript {
   }
 
   #printApplied(member: SimMember): void {
-    const from = this.#appliedPrinted.get(member.id) ?? 0;
+    const from = this.#lastPrintedIndex.get(member.id) ?? 0;
     for (let at = from + 1; at <= member.applied; at += 1) {
       const entry = member.state.get(at);
       if (entry !== undefined) this.#print(`${String(member.id)}: applied ${showEntry(entry)}`);
     }
-    this.#appliedPrinted.set(member.id, Math.max(from, member.applied));
+    this.#lastPrintedIndex.set(member.id, Math.max(from, member.applied));
   }
 
   #print(line: string): void {

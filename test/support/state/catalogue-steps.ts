@@ -1,6 +1,6 @@
 /**
- * Generates commands for tokens, templates, aliases and mappings, for random-commands.slow.test.ts.
- * The commands use few names, so many are valid and many conflict with the state.
+ * Turns random numbers into commands for the catalogue: tokens, templates, aliases and mappings.
+ * The commands share a few names, so that they often refer to existing objects or conflict.
  */
 import type { AliasAction } from "../../../src/state/commands/aliases.js";
 import type { Command } from "../../../src/state/commands.js";
@@ -40,15 +40,15 @@ export function catalogueCommand(
     case "token": {
       const name = `t${String(nameNumber % 3)}`;
       if (action === 0) return { kind: "token.delete", name };
-      const expiresAtMs = detail < 4 ? 0 : nowMs + 20 * detail;
-      const formerUntilMs = nowMs + 30 * (detail % 4);
+      const expiresAtMs = detail < 4 ? 0 : nowMs + 20 * detail; // 0 means never.
+      const formerUntilMs = nowMs + 30 * (detail % 4); // Expiry of the token's previous secret.
       const role = roles[detail % 2] ?? "reader";
       return tokenSet(name, action.toString(16), { role, expiresAtMs, formerUntilMs });
     }
     case "template": {
       const isComponent = detail % 2 === 0;
       const template = isComponent ? "component" : "index";
-      const name = "t";
+      const name = "t"; // No template is named "none", so `composed_of: ["none"]` is invalid.
       if (action < 3) return { kind: "template.delete", template, names: [name] };
       const indexTemplate = { composed_of: [action === 5 ? "none" : "t"], index_patterns: ["x"] };
       const body = JSON.stringify(isComponent ? { template: {}, version: action } : indexTemplate);
@@ -57,8 +57,8 @@ export function catalogueCommand(
   }
 }
 
-function aliasAction(indexName: string, alias: string, draw: number, detail: number): AliasAction {
-  const variant = draw % 8;
+function aliasAction(indexName: string, alias: string, roll: number, detail: number): AliasAction {
+  const variant = roll % 8;
   if (variant === 0) return { action: "removeIndex", indexName };
   if (variant < 3) return { action: "remove", indexName, alias, mustExist: variant === 1 };
   const options = {

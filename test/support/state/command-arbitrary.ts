@@ -1,4 +1,4 @@
-/** Generates commands of every kind with any content, for property tests of their encoding. */
+/** Generates every kind of cluster state command, valid or not, to test encoding and decoding. */
 import fc, { type Arbitrary } from "fast-check";
 
 import type { AliasAction } from "../../../src/state/commands/aliases.js";
@@ -7,6 +7,7 @@ import type { Command } from "../../../src/state/commands.js";
 import type { FieldMapping } from "../../../src/state/model/model.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 
+// "__proto__" and -0 are included because they are easily lost in objects and in JSON.
 const text = fc.oneof(fc.string({ unit: "binary", maxLength: 8 }), fc.constant("__proto__"));
 const count = fc.oneof(fc.nat(), fc.maxSafeNat(), fc.constant(-0));
 const flag = fc.boolean();
@@ -16,12 +17,11 @@ function dictionary<T>(value: Arbitrary<T>): Arbitrary<Readonly<Record<string, T
   return fc.array(fc.tuple(text, value), { maxLength: 4 }).map((all) => Object.fromEntries(all));
 }
 
-/** Generates a list of up to three values. */
-function few<T>(value: Arbitrary<T>): Arbitrary<readonly T[]> {
+function shortList<T>(value: Arbitrary<T>): Arbitrary<readonly T[]> {
   return fc.array(value, { maxLength: 3 });
 }
 
-/** Generates all fields of `required`, and any of `optional`. */
+/** Generates objects with all fields of `required` and a random subset of those of `optional`. */
 function fields<R extends object, O extends object>(
   required: { [K in keyof R]: Arbitrary<R[K]> },
   optional: { [K in keyof O]: Arbitrary<O[K]> },
@@ -146,8 +146,8 @@ export const commandArbitraries: {
   "cluster.expireSettings": fc.record({ kind: is("cluster.expireSettings"), untilMs: count }),
   "index.undelete": fc.record({ kind: is("index.undelete"), uuid: text, withoutAliases: flag }),
   "index.purge": fields(
-    { kind: is("index.purge"), uuids: few(text) },
-    { reasons: few(fc.record({ reason: text, isEarly: fc.boolean() })) },
+    { kind: is("index.purge"), uuids: shortList(text) },
+    { reasons: shortList(fc.record({ reason: text, isEarly: fc.boolean() })) },
   ),
   "node.remove": fc.record({ kind: is("node.remove"), nodeId: text, incarnation: count }),
   "shard.missing": fc.record({
@@ -156,7 +156,7 @@ export const commandArbitraries: {
     nodeId: text,
     indexUuid: text,
     deletedAtMs: count,
-    shards: few(count),
+    shards: shortList(count),
   }),
   "node.register": fc
     .record({
@@ -172,7 +172,7 @@ export const commandArbitraries: {
         version: text,
         labels: dictionary(text),
       }),
-      capabilities: few(fc.constantFrom("peer_recovery", "fencing", "tls")),
+      capabilities: shortList(fc.constantFrom("peer_recovery", "fencing", "tls")),
       processUuid: text,
     })
     .chain((command) => {
@@ -202,7 +202,7 @@ export const commandArbitraries: {
     kind: is("node.dangling"),
     epoch: count,
     nodeId: text,
-    dangling: few(fc.record(shardRef)),
+    dangling: shortList(fc.record(shardRef)),
   }),
   "node.intent": fc.record({
     kind: is("node.intent"),
@@ -239,7 +239,7 @@ export const commandArbitraries: {
       uuid: text,
       createdAtMs: count,
       state: fc.constantFrom("open", "closed"),
-      shards: few(fc.record({ nodeId: text, allocationId: text, primaryTerm: count })),
+      shards: shortList(fc.record({ nodeId: text, allocationId: text, primaryTerm: count })),
     },
     { aliasOptions: dictionary(aliasOptions) },
   ),
@@ -247,7 +247,7 @@ export const commandArbitraries: {
     kind: is("index.discard"),
     name: text,
     uuid: text,
-    shards: few(fc.record({ nodeId: text, shard: count, allocationId: text })),
+    shards: shortList(fc.record({ nodeId: text, shard: count, allocationId: text })),
   }),
   "index.delete": fields({ kind: is("index.delete"), name: text }, precondition),
   "index.settings": fields(
@@ -272,7 +272,7 @@ export const commandArbitraries: {
     { kind: is("index.state"), name: text, state: fc.constantFrom("open", "closed") },
     precondition,
   ),
-  "index.aliases": fc.record({ kind: is("index.aliases"), actions: few(aliasAction) }),
+  "index.aliases": fc.record({ kind: is("index.aliases"), actions: shortList(aliasAction) }),
   "index.mappings": fields({ kind: is("index.mappings"), name: text, mapping: text }, precondition),
   "token.set": fc.record({
     kind: is("token.set"),
@@ -291,35 +291,35 @@ export const commandArbitraries: {
     body: text,
     mustBeNew: flag,
   }),
-  "template.delete": fc.record({ kind: is("template.delete"), template, names: few(text) }),
+  "template.delete": fc.record({ kind: is("template.delete"), template, names: shortList(text) }),
   "shard.assign": fc.record({
     kind: is("shard.assign"),
     epoch: count,
     reason: text,
     plan: text,
     origin: text,
-    assignments: few(assignment),
+    assignments: shortList(assignment),
   }),
   "shard.noPlace": fc.record({
     kind: is("shard.noPlace"),
     epoch: count,
-    items: few(fc.record({ ...shardRef, expectedShardVersion: count, hasPlace: flag })),
+    items: shortList(fc.record({ ...shardRef, expectedShardVersion: count, hasPlace: flag })),
   }),
-  "shard.retry": fc.record({ kind: is("shard.retry"), shards: few(fc.record(shardRef)) }),
+  "shard.retry": fc.record({ kind: is("shard.retry"), shards: shortList(fc.record(shardRef)) }),
   "shard.started": fc.record({
     kind: is("shard.started"),
-    items: few(fields({ ...shardRef, allocationId: text, primaryTerm: count }, { process })),
+    items: shortList(fields({ ...shardRef, allocationId: text, primaryTerm: count }, { process })),
   }),
   "shard.failed": fc.record({
     kind: is("shard.failed"),
     epoch: count,
-    items: few(failedItem),
+    items: shortList(failedItem),
   }),
   "shard.cleaned": fc.record({
     kind: is("shard.cleaned"),
     epoch: count,
     nodeId: text,
-    tombstones: few(text),
-    superseded: few(fc.record({ ...shardRef, allocationId: text })),
+    tombstones: shortList(text),
+    superseded: shortList(fc.record({ ...shardRef, allocationId: text })),
   }),
 };

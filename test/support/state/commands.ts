@@ -1,4 +1,4 @@
-/** Builds commands with defaults, so that a test sets only the relevant fields. */
+/** Builds commands that change the cluster state. A test sets only the fields that matter to it. */
 import type { TokenSet } from "../../../src/state/commands/tokens.js";
 import type { IndexAdopt } from "../../../src/state/commands/adoption.js";
 import type { AliasAction, IndexAliases } from "../../../src/state/commands/aliases.js";
@@ -42,7 +42,7 @@ export function indexCreate(
   };
 }
 
-/** Adds an index that exists only on data nodes to the state. Shard i is on `nodeIds[i]`. */
+/** Imports an index that so far exists only on data nodes. Shard i is on `nodeIds[i]`. */
 export function indexAdopt(
   name: string,
   nodeIds: readonly string[],
@@ -65,7 +65,7 @@ export function indexAdopt(
   };
 }
 
-/** Registers a data node with all capabilities. */
+/** Registers a data node that supports replicas (peer recovery and fencing). */
 export function nodeRegister(nodeId: string, overrides: Partial<NodeRegister> = {}): NodeRegister {
   return {
     kind: "node.register",
@@ -86,15 +86,14 @@ export function nodeRegister(nodeId: string, overrides: Partial<NodeRegister> = 
   };
 }
 
-/** Marks a node offline. The defaults match the first leader and the node's first registration. */
 export function nodeOffline(nodeId: string, overrides: Partial<NodeVerdict> = {}): NodeVerdict {
   return {
     kind: "node.verdict",
-    epoch: 1,
+    epoch: 1, // Term of the leader.
     nodeId,
     status: "offline",
     reason: "no answer",
-    incarnation: 1,
+    incarnation: 1, // Identifies the registration of the node.
     ...overrides,
   };
 }
@@ -108,7 +107,7 @@ export function failedItem(
   return { ...ref, allocationId, reason: "allocation_failed", detail: "disk full", ...overrides };
 }
 
-/** Sets an operator's intent for a node. The default is a drain that does not expire. */
+/** An intent is an operator's request to drain, exclude, restart or replace a node. */
 export function intentSet(nodeId: string, overrides: Partial<NodeIntentSet> = {}): NodeIntentSet {
   return {
     kind: "node.intent",
@@ -117,7 +116,7 @@ export function intentSet(nodeId: string, overrides: Partial<NodeIntentSet> = {}
     replacementId: "",
     owner: "ann",
     reason: "old disks",
-    expiresAtMs: 0,
+    expiresAtMs: 0, // Never.
     ...overrides,
   };
 }
@@ -135,7 +134,7 @@ export function tokenSet(
     hash: hashDigit.repeat(64),
     expiresAtMs: 0,
     createdBy: "ann",
-    formerUntilMs: 0,
+    formerUntilMs: 0, // A previous secret of the token becomes invalid at once.
     ...overrides,
   };
 }
@@ -160,7 +159,7 @@ export function aliasRemove(
   return { action: "remove", indexName, alias, mustExist };
 }
 
-/** Builds a mapping in gRPC's format. With six or more fields, equal mappings share memory. */
+/** Builds a mapping with the keyword fields k0, k1, …, in the format of the gRPC API. */
 export function keywordFields(count: number): Record<string, FieldMapping> {
   const field = { type: "keyword", index: true, store: false, analyzer: "", properties: {} };
   const names = Array.from({ length: count }, (_, index) => `k${String(index)}`);

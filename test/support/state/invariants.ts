@@ -1,7 +1,7 @@
 /**
  * Checks the invariants of cluster states and their transitions, independently of the production
- * code. Tests run the checks after every command. Each check returns a list of violations, whose
- * texts begin with `where`, the name of the checked record.
+ * code. Each check returns its violations: `unless(condition, where, problem)` yields the text
+ * "where problem" if the condition is false. invariants.test.ts matches many of these texts.
  */
 import { incarnationGapCountMin } from "../../../src/base/unused-numbers.js";
 import { isEnabled } from "../../../src/state/versions.js";
@@ -29,7 +29,7 @@ import { indexNamesOfAlias } from "../../../src/state/health.js";
 import { outlineOf, templateKey } from "../../../src/state/model/template.js";
 
 /**
- * Returns the violated invariants of a state. `valid` is an earlier state without violations.
+ * `valid` is an earlier state without violations, which speeds up the check.
  * Records are immutable, so those that both states share need no second check.
  */
 export function checkState(state: ClusterState, valid?: ClusterState): string[] {
@@ -44,17 +44,17 @@ export function checkState(state: ClusterState, valid?: ClusterState): string[] 
     if (!isChecked) problems.push(...checkEngineKinds(state, index));
   }
   for (const [uuid, tombstone] of state.tombstones.entries()) {
-    const where = `tombstone ${uuid}`;
+    const where = `tombstone ${uuid}`; // A deleted index. Its holders are the nodes with its files.
     problems.push(
-      ...unless(tombstone.indexUuid === uuid, where, "is under another uuid"),
+      ...unless(tombstone.indexUuid === uuid, where, "is stored under a wrong UUID"),
       ...unless(Object.keys(tombstone.holders).length > 0, where, "has no holder"),
       ...unless(Object.values(tombstone.holders).every(isAscending), where, "is not sorted"),
     );
   }
   const { tombstones } = state;
-  problems.push(...unless(tombstones.size <= limits.tombstonesCountMax, "tombstones", "exceed"));
+  problems.push(...unless(tombstones.size <= limits.tombstonesCountMax, "tombstones", "overflow"));
   for (const [key, intent] of state.intents.entries()) problems.push(...checkIntent(key, intent));
-  problems.push(...unless(state.intents.size <= limits.intentsCountMax, "intents", "exceed"));
+  problems.push(...unless(state.intents.size <= limits.intentsCountMax, "intents", "overflow"));
   problems.push(
     ...checkBackups(state),
     ...checkMoveRecords(state, earlier),
@@ -63,7 +63,7 @@ export function checkState(state: ClusterState, valid?: ClusterState): string[] 
   return problems;
 }
 
-/** Returns an index's shards in another state. Empty if the UUID or the settings differ there. */
+/** Returns the shards that `state` has for an index. Empty if its UUID or settings differ there. */
 export function shardsIn(
   state: ClusterState | undefined,
   { name, uuid, settings }: IndexRecord,
@@ -82,7 +82,7 @@ function checkEngineKinds(
   for (const { copies } of shards) {
     for (const { state, nodeId } of copies) {
       if (state === "UNASSIGNED" || nodes.get(nodeId)?.engineKind === engineKind) continue;
-      problems.push(`index ${name} has a copy on ${nodeId}, a node of another kind`);
+      problems.push(`index ${name} has a copy on ${nodeId}, which has another storage engine`);
     }
   }
   return problems;
@@ -92,14 +92,14 @@ function checkBackups({ backups, version }: ClusterState): string[] {
   const isSorted = backups.every(({ atMs }, i) => atMs >= (backups[i - 1]?.atMs ?? 0));
   const isOlder = backups.every((backup) => backup.version < version);
   return [
-    ...unless(backups.length <= limits.backupsCountMax, "backups", "exceed"),
+    ...unless(backups.length <= limits.backupsCountMax, "backups", "exceed their limit"),
     ...unless(isSorted, "backups", "are not sorted by time"),
     ...unless(isUnique(backups.map((backup) => String(backup.version))), "backups", "are repeated"),
     ...unless(isOlder, "a backup", "is not older than the state"),
   ];
 }
 
-/** Versions grow by one, but jump if a migration between backends is cancelled with data loss. */
+/** Versions grow by 1. They jump if a Raft/Kubernetes migration is cancelled with data loss. */
 function isNextVersion(before: ClusterState, after: ClusterState): boolean {
   const skipsVersions =
     isEnabled(before, "skippedVersions") &&
@@ -110,16 +110,15 @@ function isNextVersion(before: ClusterState, after: ClusterState): boolean {
     : after.version === before.version + 1;
 }
 
-/** Returns the violated invariants of one transition between two states. */
 export function checkDelta({ before, after, changes }: StateDelta): string[] {
-  if (before === after) return unless(changes.length === 0, "no step", "has changes");
+  if (before === after) return unless(changes.length === 0, "an unchanged state", "has changes");
   const problems = [
     ...unless(isNextVersion(before, after), "version", "did not grow by one"),
-    ...unless(changes.length > 0, "a step", "has no changes"),
+    ...unless(changes.length > 0, "a transition", "has no changes"),
   ];
   // A switch between the backends (Raft and Kubernetes) must be the only change of the transition.
   const isSwitch = before.clusterUuid !== "" && backendOf(before) !== backendOf(after);
-  problems.push(...unless(!isSwitch || changes.length === 1, "a move", "changed something else"));
+  problems.push(...unless(!isSwitch || changes.length === 1, "a switch", "has other changes"));
   // `state.moves` is a ring buffer of shard moves. `changes` must list each new record in it.
   const addedCount = after.lastMoveSeq - before.lastMoveSeq;
   const moveChanges = changes.filter((change) => change.kind === "move");
@@ -133,12 +132,12 @@ export function checkDelta({ before, after, changes }: StateDelta): string[] {
     if (earlier === undefined || earlier.uuid !== index.uuid || earlier === index) continue;
     const keepsKind = earlier.engineKind === index.engineKind;
     if (!keepsKind && earlier.shards.some(({ everStarted }) => everStarted)) {
-      problems.push(`index ${name} got another engine kind`);
+      problems.push(`index ${name} changed its storage engine after a shard started`);
     }
     for (const [number, shard] of index.shards.entries()) {
       const shardKey = `${name}/${String(number)}`;
       const old = earlier.shards[number];
-      if (old === undefined) problems.push(`index ${name} got another shard`);
+      if (old === undefined) problems.push(`index ${name} gained a shard`);
       else if (old !== shard) problems.push(...checkShardChange(shardKey, old, shard));
     }
   }
@@ -156,7 +155,7 @@ function checkNode(key: string, node: NodeRecord): string[] {
     ...unless(node.nodeId === key, where, "is under another id"),
     ...unless(isAscending(node.capabilities), where, "has unsorted capabilities"),
     ...unless(isSorted, where, "has unsorted dangling shards"),
-    ...unless(dangling.length <= limits.danglingShardsPerNodeMax, where, "lists too much"),
+    ...unless(dangling.length <= limits.danglingShardsPerNodeMax, where, "exceeds dangling limit"),
   ];
 }
 
@@ -168,10 +167,10 @@ function checkIndex(
 ): string[] {
   const where = `index ${name}`;
   const problems = [
-    ...unless(index.name === name, where, "is under another name"),
+    ...unless(index.name === name, where, "is stored under a wrong name"),
     ...unless(index.version <= state.version, where, "is newer than the state"),
     ...unless(index.shards.length === index.settings.numberOfShards, where, "lacks shards"),
-    ...unless(!state.tombstones.has(index.uuid), where, "is deleted too"),
+    ...unless(!state.tombstones.has(index.uuid), where, "is deleted too"), // It has a tombstone.
   ];
   const copiesCount = 1 + index.settings.numberOfReplicas;
   const validShards = shardsIn(valid, index);
@@ -207,18 +206,18 @@ function checkCopies(where: string, shard: ShardRecord): string[] {
     ...unless(isAscending(slots), where, "has unsorted or equal slots"),
     ...unless(isUnique(ids), where, "has an allocation id twice"),
     ...unless(isUnique(nodeIds), where, "has two copies on a node"),
-    ...unless(superseded.length <= limits.supersededPerShardCountMax, where, "has much evidence"),
+    ...unless(superseded.length <= limits.supersededPerShardCountMax, where, "superseded overflow"),
     ...copies.flatMap((copy) => checkRelocation(where, shard, copy)),
     ...copies.flatMap((copy) => checkSource(where, shard, copy)),
     ...copies.flatMap((copy) => checkNoPlaceFlag(where, shard, copy)),
   ];
 }
 
-/** `noPlace` means that the rules allow no node. Only a primary that never started can have it. */
+/** `noPlace` means that no node may hold the copy. Only a never-started primary can have it. */
 function checkNoPlaceFlag(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
   if (copy.state !== "UNASSIGNED" || copy.noPlace === undefined) return [];
   const isNew = copy.role === "primary" && !shard.everStarted;
-  return unless(isNew, where, "lacks a place that only a new primary can lack");
+  return unless(isNew, where, "has noPlace on a copy that is not a new primary");
 }
 
 function checkRelocation(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
@@ -240,7 +239,7 @@ function checkRelocation(where: string, shard: ShardRecord, copy: ShardCopy): st
 /**
  * Checks the recovery source. A replica recovers from its primary, unless the shard never started.
  * After the first start, a primary initializes only if an operator forced it. `former` is then the
- * lost primary.
+ * lost primary, which must stay in the in-sync set until the forced one has started.
  */
 function checkSource(where: string, shard: ShardRecord, copy: ShardCopy): string[] {
   if (copy.state !== "INITIALIZING") return [];
@@ -290,10 +289,11 @@ function checkNodeOfCopy(where: string, copy: ShardCopy, state: ClusterState): s
   return [
     ...unless(node !== undefined, where, `${prefix} unknown`),
     ...unless(node?.status !== "offline", where, `${prefix} offline`),
-    ...unless(copy.allocationId !== "", where, `${prefix} given no allocation id`),
+    ...unless(copy.allocationId !== "", where, "has a copy without allocation ID"),
   ];
 }
 
+/** An intent is an operator's request for a node, such as a drain. -1 means not counted yet. */
 function checkIntent(key: string, intent: NodeIntent): string[] {
   const where = `intent ${key}`;
   const { kind, nodeId, replacementId, copiesAtStart, bytesAtStart } = intent;
@@ -348,7 +348,7 @@ function checkChains(state: ClusterState, valid: ClusterState | undefined): stri
 function checkChain(state: ClusterState, index: IndexRecord, shard: ShardRecord): string[] {
   const where = `the moves of ${index.name}/${String(shard.number)}`;
   const problems = unless(shard.lastMoveSeq <= state.lastMoveSeq, where, "are none yet");
-  let seq = shard.lastMoveSeq;
+  let seq = shard.lastMoveSeq; // Follows the links from the shard's newest record to its oldest.
   let move = state.moves.get(moveKey(seq));
   while (seq !== 0 && move?.seq === seq) {
     const isOwn = move.indexUuid === index.uuid && move.shard === shard.number;
@@ -441,8 +441,8 @@ function isAscending(values: readonly (string | number)[]): boolean {
 function checkCatalogue(state: ClusterState): string[] {
   const { tokens, templates, indices } = state;
   const problems = [...checkTokens(state), ...checkTemplates(state)];
-  if (tokens.size > limits.tokensCountMax) problems.push("tokens exceed");
-  if (templates.size > limits.templatesCountMax) problems.push("templates exceed");
+  if (tokens.size > limits.tokensCountMax) problems.push("too many tokens");
+  if (templates.size > limits.templatesCountMax) problems.push("too many templates");
   for (const index of indices.values()) problems.push(...checkAliases(state, index));
   return problems;
 }
@@ -478,14 +478,14 @@ function checkAliases(state: ClusterState, index: IndexRecord): string[] {
   const problems: string[] = [];
   const where = `index ${name}`;
   for (const [alias, options] of Object.entries(aliasOptions ?? {})) {
-    if (!Object.hasOwn(aliases, alias)) problems.push(`${where} says more of no alias ${alias}`);
-    if (Object.keys(options).length === 0) problems.push(`${where} says nothing of ${alias}`);
+    if (!Object.hasOwn(aliases, alias)) problems.push(`${where} has stray options of ${alias}`);
+    if (Object.keys(options).length === 0) problems.push(`${where}: no options for ${alias}`);
   }
   if (aliasOptions !== undefined && Object.keys(aliasOptions).length === 0) {
-    problems.push(`${where} keeps no options of aliases`);
+    problems.push(`${where} has an empty aliasOptions object`);
   }
   for (const alias of Object.keys(aliases)) {
-    if (state.indices.has(alias)) problems.push(`${where} has an index as alias ${alias}`);
+    if (state.indices.has(alias)) problems.push(`${where}: alias ${alias} is also an index`);
     const allOptions = indexNamesOfAlias(state, alias).flatMap((other) => {
       const record = state.indices.get(other);
       return record === undefined ? [] : [optionsOf(record, alias)];
@@ -494,9 +494,8 @@ function checkAliases(state: ClusterState, index: IndexRecord): string[] {
     const hidden = allOptions.filter((options) => options.isHidden === true);
     if (!indexNamesOfAlias(state, alias).includes(name)) problems.push(`${alias} misses ${name}`);
     if (writers.length > 1) problems.push(`alias ${alias} has two write indices`);
-    // An alias must be hidden on all of its indices or on none.
     const isPartlyHidden = hidden.length % allOptions.length !== 0;
-    if (isPartlyHidden) problems.push(`alias ${alias} is hidden by half`);
+    if (isPartlyHidden) problems.push(`alias ${alias} is hidden on only some of its indices`);
   }
   return problems;
 }

@@ -1,7 +1,7 @@
 /**
- * Applies every possible event to a shard with two copies, in each of several situations.
- * shard-life.test.ts compares the outcomes, one line of text each, with its tables. A slot is the
- * number of a copy within its shard.
+ * Applies each of `events` to a shard with one primary and one replica, in each of `situations`.
+ * Describes the outcomes as text, which shard-life.test.ts compares with the expected text. A slot
+ * is the number of a copy within its shard. `cluster.ok` applies a command that must succeed.
  */
 import type { Assignment } from "../../../src/state/commands/shard-assign.js";
 import type { Command } from "../../../src/state/commands.js";
@@ -102,7 +102,7 @@ const events: Readonly<Record<string, (cluster: StateFixture) => Command>> = {
   delete: () => ({ kind: "index.delete", name: indexName }),
 };
 
-/** Lists the outcome of each event in a situation. Groups no-ops and rejections at the end. */
+/** Returns one line for each event that changes the shard, then the no-ops and rejected events. */
 export function describeTransitions(situation: string): string {
   const lines: string[] = [];
   const eventsByGroup = new Map<string, string[]>();
@@ -110,7 +110,7 @@ export function describeTransitions(situation: string): string {
   for (const [eventName, commandOf] of Object.entries(events)) {
     const cluster = inSituation(situation);
     const text = outcome(cluster, commandOf(cluster));
-    // Either the whole state is unchanged, or only this shard is.
+    // The second case is a command that changes the cluster state, but not this shard.
     const isUnchanged = text === "=" || text === `${initialText} | no history`;
     if (!isUnchanged && !text.startsWith("!")) {
       lines.push(`${eventName}: ${text}`);
@@ -134,8 +134,8 @@ function inSituation(situation: string): StateFixture {
 }
 
 /**
- * Describes the shard after a command, or its deleted index, followed by the entries that the
- * command added to the history of copies. Returns "=" for no change, and "! CODE" for a rejection.
+ * Applies a command. Returns "SHARD | HISTORY", where HISTORY lists the new move records, which log
+ * each change of a copy. Returns "=" if the state is unchanged, and "! CODE" for a rejection.
  */
 function outcome(cluster: StateFixture, command: Command): string {
   const before = cluster.state;
@@ -208,14 +208,14 @@ function failedReport(
   const reporter = { allocationId: primary?.allocationId ?? "", primaryTerm: shard.primaryTerm };
   const cause = reason === "primary_failed" ? { reason, byPrimary: reporter } : { reason };
   const item = failedItem(cluster.ref(indexName), allocationIdIn(cluster, slot), cause);
-  return { kind: "shard.failed", epoch: 0, items: [item] };
+  return { kind: "shard.failed", epoch: 0, items: [item] }; // Epoch 0 is valid under any leader.
 }
 
 function setReplicas(numberOfReplicas: number): Command {
   return { kind: "index.settings", name: indexName, patch: { numberOfReplicas } };
 }
 
-/** Copies, in-sync nodes, term, and the nodes with superseded copies, which await deletion. */
+/** Formats a shard. Superseded copies are obsolete ones whose files are not deleted yet. */
 function shardText(shard: ShardRecord): string {
   const knownCopies = [...shard.copies, ...formerPrimaries(shard), ...shard.superseded];
   const inSync = shard.inSync.map(
@@ -230,7 +230,7 @@ function shardText(shard: ShardRecord): string {
   ].join(" | ");
 }
 
-/** Slot, role (P or r), state and node: `0P*n1` is a started primary in slot 0 on n1. */
+/** Formats slot, role (P or r), state and node: `0P*n1` is a started primary in slot 0 on n1. */
 function copyText(copy: ShardCopy): string {
   const role = copy.role === "primary" ? "P" : "r";
   return `${String(copy.slot)}${role}${stateText(copy)}${copy.nodeId}`;

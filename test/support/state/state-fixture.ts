@@ -1,7 +1,6 @@
 /**
- * A cluster state for unit tests. After each command, it checks the invariants, that `apply` is
- * deterministic, that the codec preserves the command, and that the incremental hash equals the
- * hash of the whole state. A `slot` is the number of a copy within its shard.
+ * A cluster state to which unit tests apply commands directly, without Raft. The invariants are
+ * checked after each command. A `slot` is the number of a copy within its shard.
  */
 import { expect } from "vitest";
 import { assertDefined } from "../../../src/base/assert.js";
@@ -32,7 +31,7 @@ import { indexCreate, nodeRegister } from "./commands.js";
 import { textHash } from "./text-hash.js";
 
 type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never;
-/** An assignment without the fields that can be read from the state. */
+/** An allocation decision for one copy, without the fields that `assignCommand` fills in. */
 export type PartialAssignment = DistributiveOmit<
   Assignment,
   keyof ShardRef | "expectedShardVersion"
@@ -40,22 +39,21 @@ export type PartialAssignment = DistributiveOmit<
 
 export class StateFixture {
   state: ClusterState = initialState();
-  /** Number of the simulated leader. It increases with each new leader, like a Raft term. */
+  /** Term of the simulated leader. A test increases it to simulate a new leader. */
   epoch = 1;
-  /** Consensus backend of the simulated leader. Each command is applied with this value. */
+  /** Consensus backend that the commands are applied on: Raft or the Kubernetes API. */
   backend: Backend = "raft";
   nowMs = 1_000;
-  /** If false, checks only changed records, and not the codec or the hash. For long histories. */
+  /** Long tests set this to false, to check only changed records and skip codec and hash. */
   isThorough = true;
   #hash: StateHash = hashState(initialState(), textHash);
   #shardsByNode = Holdings.of(initialState());
   #idsCount = 0;
-  /** The last state that has passed the checks. */
   #lastValidState: ClusterState | undefined;
   /** Allocation ID of every primary that has been active, by `indexUuid/shard/term`. */
   readonly #primaries = new Map<string, string>();
 
-  /** Returns a cluster with the data nodes n1, n2, …, which have all capabilities. */
+  /** Returns a cluster with the registered data nodes n1, n2, … */
   static withNodes(count: number): StateFixture {
     const cluster = new StateFixture();
     for (let n = 1; n <= count; n += 1) cluster.ok(nodeRegister(`n${String(n)}`));
@@ -72,7 +70,7 @@ export class StateFixture {
     return cluster;
   }
 
-  /** Enables all features, as when every member runs this version. */
+  /** Enables all features, as after a completed rolling upgrade of the masters. */
   upgrade(): void {
     this.state = { ...this.state, featureVersion: featureVersionMax };
     this.#hash = hashState(this.state, textHash);
@@ -97,7 +95,7 @@ export class StateFixture {
     return applied;
   }
 
-  /** Applies a command that must be accepted, with all of its items. */
+  /** Applies a command that must succeed. If it is a batch, each of its items must succeed. */
   ok(command: Command): CommandResult & { readonly ok: true } {
     const { result } = this.apply(command);
     if (!result.ok) throw new Error(`rejected: ${result.message}`);
@@ -223,9 +221,9 @@ export class StateFixture {
   ): void {
     const decoded = decodeCommand(encodeCommand(command));
     expect(decoded).toEqual(command);
-    const again = apply(delta.before, assertDefined(decoded, "decoded"), context);
-    expect(again.result).toEqual(applied.result);
-    expect(hashState(again.state, textHash)).toBe(hashState(applied.state, textHash));
+    const replayed = apply(delta.before, assertDefined(decoded, "decoded"), context);
+    expect(replayed.result).toEqual(applied.result);
+    expect(hashState(replayed.state, textHash)).toBe(hashState(applied.state, textHash));
     for (const nodeId of applied.state.nodes.keys()) {
       expect(this.#shardsByNode.heldBy(nodeId)).toEqual(heldIn(applied.state)(nodeId));
     }
@@ -243,6 +241,7 @@ export class StateFixture {
         if (primary === undefined || !isActive(primary)) continue;
         const key = `${index.uuid}/${String(shard.number)}/${String(shard.primaryTerm)}`;
         const firstId = this.#primaries.get(key) ?? primary.allocationId;
+        // The `if` avoids the cost of `expect` in the usual case.
         if (primary.allocationId !== firstId) expect(primary.allocationId).toBe(firstId);
         this.#primaries.set(key, firstId);
       }

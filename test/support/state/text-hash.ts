@@ -1,4 +1,4 @@
-/** A fast 128-bit hash, only for tests: four FNV-1a hashes with different initial values. */
+/** A fast 128-bit hash for tests. It joins four 32-bit FNV-1a hashes with different seeds. */
 
 const fnvPrime = 0x01000193;
 

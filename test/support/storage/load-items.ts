@@ -1,12 +1,12 @@
-/** Loads all keys and values of a state store without decoding them, for tests that inspect it. */
+/** Reads all items (key-value pairs) of a `StateStore`, which keeps the cluster state on disk. */
 import type { LoadedState, StateStore } from "../../../src/storage/state-store.js";
 
-/** Result of `StateStore.load`. If the store was usable, `items` has its values by key. */
+/** "rebuild" means that the store is unusable, and must be rebuilt from a snapshot and the log. */
 export type LoadedItems =
   | (Extract<LoadedState, { kind: "loaded" }> & { readonly items: Map<string, string> })
   | Extract<LoadedState, { kind: "rebuild" }>;
 
-/** `hashItems` must be the hash function with which the store was written. */
+/** The store compares the result of `hashItems` with the hash that was saved with the items. */
 export async function loadItems(
   store: StateStore,
   hashItems: (items: ReadonlyMap<string, string>) => string,

@@ -1,8 +1,7 @@
 /**
  * A disk in memory that loses data like a real one. A crash keeps any subset of the 512-byte
- * sectors written since the file's last sync. It keeps a prefix of the creations, renames and
- * removals since the directory's last sync. A test can limit the capacity, and schedule a failure
- * or a crash for the n-th mutating call.
+ * sectors written since the file's last sync. Of the unsynced creations, renames and removals, it
+ * keeps the first few. A test can limit the capacity, and make a chosen call fail or crash.
  */
 import { dirname } from "node:path";
 import { assert, assertDefined } from "../../../src/base/assert.js";
@@ -25,7 +24,7 @@ export class DiskCrash extends Error {
 export type DiskCall =
   "create" | "write" | "sync" | "syncDirectory" | "rename" | "unlink" | "remove";
 
-/** Fails the n-th mutating call, where n is `mutation`. A failed sync loses its data. */
+/** Fails the mutating call with the number `mutation`, counted from 1. */
 export interface DiskFailure {
   readonly mutation: number;
   readonly code: "EIO" | "ENOSPC" | "EMFILE";
@@ -73,10 +72,10 @@ export class MemoryDisk implements Disk {
   readonly background: BackgroundDisk;
   /** Number of mutating calls so far. */
   mutations = 0;
-  /** From the mutating call with this number on, all throw `DiskCrash` and have no effect. */
+  /** Number of the first mutating call that throws `DiskCrash`. All later ones throw it too. */
   crashAt: number | undefined;
   failure: DiskFailure | undefined;
-  /** If true, the next file sync fails. As in Linux, later syncs omit the sectors that failed. */
+  /** If true, the next file sync fails. As in Linux, its sectors are never synced afterwards. */
   failNextSync = false;
   /** Maximum total size of all files. */
   capacityBytes: number = 2 ** 40;
@@ -88,8 +87,7 @@ export class MemoryDisk implements Disk {
   #durable: Tree = { files: new Map(), directories: new Set(["/"]) };
   #unsyncedChanges: DirectoryChange[] = [];
   readonly #openFiles = new Map<FileId, OpenFile>();
-  /** As in a process, 0 to 2 are the standard streams. */
-  #nextFileId = 3;
+  #nextFileId = 3; // A file descriptor. 0 to 2 are the standard streams.
 
   constructor() {
     this.background = {
@@ -184,7 +182,7 @@ export class MemoryDisk implements Disk {
     try {
       this.#beginMutation("sync", path);
     } catch (error) {
-      if (!(error instanceof DiskCrash)) inode.dirty.clear();
+      if (!(error instanceof DiskCrash)) inode.dirty.clear(); // Like `failNextSync`.
       throw error;
     }
     if (this.failNextSync) {
@@ -271,7 +269,7 @@ export class MemoryDisk implements Disk {
     return after;
   }
 
-  /** Simulates a process crash. Returns a copy of the disk with all data, synced or not. */
+  /** Simulates a process crash without a power loss. Returns a copy that keeps unsynced data. */
   restart(): MemoryDisk {
     const after = new MemoryDisk();
     after.capacityBytes = this.capacityBytes;
@@ -401,7 +399,7 @@ function survivingChangesCount(count: number, random: Random, style: CrashStyle)
   return style === "kept" ? count : random.below(count + 1);
 }
 
-/** If any sector survives, so does the new file length. Lost sectors keep their old content. */
+/** Lost sectors revert to their synced content. If any sector survives, so does the new length. */
 function contentAfterCrash(inode: Inode, random: Random, style: CrashStyle): Sectors {
   const dirty = [...inode.dirty].sort((a, b) => a - b);
   const kept = keptSectors(dirty, random, style);

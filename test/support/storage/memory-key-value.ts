@@ -1,8 +1,8 @@
 /**
- * A replacement for LevelDB on a `MemoryDisk`, with guarantees that are no stronger than LevelDB's.
+ * A key-value store that replaces LevelDB in crash tests. It runs on a simulated `MemoryDisk`.
  * Reads come from memory. Each batch is appended to one file, which is synced only on request.
  * After a crash, batches with a missing sector are silently skipped, and later ones are kept. There
- * are no checksums: a flipped bit in a value changes that value. Elsewhere, it discards the batch.
+ * are no checksums: a flipped bit silently changes a key or value, or invalidates its batch.
  */
 import { join } from "node:path";
 import { assert, assertDefined } from "../../../src/base/assert.js";
@@ -17,14 +17,14 @@ import {
 } from "../../../src/storage/key-value.js";
 import { sectorBytes } from "./sectors.js";
 
-/** Offsets in a sector's header. `index` is the sector's position among `count` in its batch. */
+/** Byte offsets in a sector's header. A batch has `count` sectors, numbered by `index`. */
 const sectorHeader = { magic: 0, index: 2, count: 4, batchNo: 6, contentLength: 10 } as const;
 const sectorHeaderBytes = 16;
 const sectorContentBytes: number = sectorBytes - sectorHeaderBytes;
 const magic = 0x4b56;
 const changeKinds = { put: 1, delete: 2 } as const;
 const batchSectorsMax = 65_535;
-/** Offsets in the header of a put or delete. The body is the key followed by the value. */
+/** Byte offsets in the header of a put or delete. The body is the key followed by the value. */
 const changeHeader = { kind: 0, keyLength: 1, bodyLength: 5 } as const;
 const changeHeaderBytes = 9;
 /** The file is compacted when it exceeds both this and `compactionFactor` times the live data. */
@@ -78,7 +78,7 @@ class MemoryKeyValue implements KeyValueStore {
   }
 
   hasMany(keys: readonly string[]): Promise<readonly boolean[]> {
-    this.#openFile();
+    this.#requireFile(); // Throws if the store is closed.
     return Promise.resolve(keys.map((key) => this.#pairs.has(key)));
   }
 
@@ -90,10 +90,10 @@ class MemoryKeyValue implements KeyValueStore {
   }
 
   async write(input: KeyValueChanges, { sync }: { readonly sync: boolean }): Promise<void> {
-    await Promise.resolve();
+    await Promise.resolve(); // Like a real write, this one does not take effect synchronously.
     const changes = { puts: [...input.puts], deletes: input.deletes };
     const bytes = encodeBatch(changes, this.#nextBatchNo);
-    const file = this.#openFile();
+    const file = this.#requireFile();
     this.#disk.pwrite(file, bytes, this.#endOffset);
     if (sync) this.#disk.fdatasync(file);
     this.#endOffset += bytes.byteLength;
@@ -116,8 +116,8 @@ class MemoryKeyValue implements KeyValueStore {
     return join(this.#path, "batches");
   }
 
-  #openFile(): FileId {
-    return assertDefined(this.#file, "a closed store is not used");
+  #requireFile(): FileId {
+    return assertDefined(this.#file, "the store is open");
   }
 
   #apply({ puts, deletes }: KeyValueChanges): void {
@@ -138,7 +138,7 @@ class MemoryKeyValue implements KeyValueStore {
     for (let at = 0; at + sectorBytes <= bytes.byteLength;) {
       const batch = decodeBatch(bytes.subarray(at), this.#nextBatchNo);
       if (batch === undefined) {
-        at += sectorBytes;
+        at += sectorBytes; // The next batch may start at any sector.
         continue;
       }
       this.#apply(batch.changes);
@@ -158,7 +158,7 @@ class MemoryKeyValue implements KeyValueStore {
     this.#disk.fdatasync(file);
     this.#disk.rename(temporary, this.#fileName());
     this.#disk.syncDirectory(this.#path);
-    this.#disk.close(this.#openFile());
+    this.#disk.close(this.#requireFile());
     this.#file = file;
     this.#endOffset = bytes.byteLength;
     this.#nextBatchNo += 1;

@@ -1,6 +1,6 @@
 /**
- * The content of a file on a `MemoryDisk`, as a list of immutable sectors. A write replaces
- * sectors, so copies of a file can share the unchanged ones, and `copy` only duplicates the list.
+ * The content of a file on a simulated disk (`MemoryDisk`), as a list of immutable sectors. A write
+ * replaces whole sectors, so copies of a file share the unchanged ones, and `copy` is fast.
  */
 import { isZero } from "../../../src/storage/bytes.js";
 
@@ -8,8 +8,8 @@ import { isZero } from "../../../src/storage/bytes.js";
 export const sectorBytes = 512;
 
 /**
- * One latin1 character per byte. Buffers would use memory outside the heap, which triggers frequent
- * garbage collections when there are many simulated disks.
+ * A sector is a latin1 string with one character per byte. Buffers would use memory outside the
+ * heap, which triggers frequent garbage collections when there are many simulated disks.
  */
 type Sector = string;
 
@@ -46,7 +46,7 @@ export class Sectors {
     const end = Math.min(position + target.byteLength, this.#byteLength);
     const targetBuffer = Buffer.from(target.buffer, target.byteOffset, target.byteLength);
     for (let at = position; at < end;) {
-      const start = at % sectorBytes;
+      const start = at % sectorBytes; // Offset within the sector.
       const length = Math.min(sectorBytes - start, end - at);
       const sector = this.#sectors[(at - start) / sectorBytes];
       if (sector === undefined) targetBuffer.fill(0, at - position, at - position + length);
@@ -59,7 +59,7 @@ export class Sectors {
   write(source: Uint8Array, position: number): void {
     this.grow(position + source.byteLength);
     for (let at = 0; at < source.byteLength;) {
-      const start = (position + at) % sectorBytes;
+      const start = (position + at) % sectorBytes; // Offset within the sector.
       const part = source.subarray(at, at + sectorBytes - start);
       const sectorIndex = (position + at - start) / sectorBytes;
       this.#sectors[sectorIndex] = patchSector(this.#sectors[sectorIndex], part, start);
@@ -72,13 +72,13 @@ export class Sectors {
     this.#byteLength = Math.max(this.#byteLength, byteLength);
   }
 
-  /** Copies one sector from another file. `offset` is in bytes. */
+  /** Copies the sector that starts at the byte `offset` from another file to the same offset. */
   copySector(offset: number, from: Sectors): void {
     this.#sectors[offset / sectorBytes] = from.#sectors[offset / sectorBytes];
   }
 }
 
-/** Returns the sector with `part` written at `start`. */
+/** Returns a copy of `sector` in which `part` replaces the bytes from offset `start` on. */
 function patchSector(
   sector: Sector | undefined,
   part: Uint8Array,

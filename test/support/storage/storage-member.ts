@@ -1,7 +1,7 @@
 /**
- * The storage of a member without Raft, for crash tests. It opens the parts in the same order as a
- * real member: lock, identity, bootstrap record, state store, snapshots, log. The committed entries
- * are fixed, so the expected state at every log index is known in advance.
+ * Runs the storage layer of one member for crash tests. The test makes the calls that Raft would
+ * make. The state is a map of strings, whose pairs are called items. The state store keeps them on
+ * disk. The committed entries are fixed, so the state at every log index is known in advance.
  */
 import { assert, assertDefined } from "../../../src/base/assert.js";
 import type { FatalError } from "../../../src/base/errors.js";
@@ -35,12 +35,10 @@ export function committedEntry(logIndex: number): Entry {
   return { logIndex, term: termAt(logIndex), kind: "normal", data: Uint8Array.from(data) };
 }
 
-/** Term of the committed entry at a log index. */
 export function termAt(logIndex: number): number {
   return logIndex <= 3 ? 1 : 2 + Math.floor(logIndex / 30);
 }
 
-/** Returns the state (values by key, called items) after the entries up to `logIndex`. */
 export function stateAt(logIndex: number): Map<string, string> {
   const items = new Map<string, string>();
   for (let at = 1; at <= logIndex; at += 1) applyEntry(items, committedEntry(at));
@@ -54,13 +52,14 @@ function applyEntry(items: Map<string, string>, entry: Entry): string {
   return key;
 }
 
-function hashOf(items: ReadonlyMap<string, string>): string {
+/** Serves as the hash of the items. The state store accepts any string as a hash. */
+function sortedJson(items: ReadonlyMap<string, string>): string {
   return JSON.stringify([...items].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 function appliedAt(logIndex: number, items: ReadonlyMap<string, string>): AppliedState {
   const term = logIndex === 0 ? 0 : termAt(logIndex);
-  return { logIndex, term, hash: hashOf(items), meta: `at ${logIndex}` };
+  return { logIndex, term, hash: sortedJson(items), meta: `at ${logIndex}` };
 }
 
 /** Returns the bytes of a snapshot file, as another member would send them. */
@@ -68,7 +67,7 @@ export async function peerSnapshot(disk: Disk, logIndex: number): Promise<Uint8A
   const store = new SnapshotStore({ disk, directory: "/peer", clusterUuid });
   await writeSnapshot(store, logIndex);
   const [file] = store.list();
-  return (await store.readChunkAt(assertDefined(file, "it was written").id, 0)).bytes;
+  return (await store.readChunkAt(assertDefined(file, "the snapshot exists").id, 0)).bytes;
 }
 
 async function writeSnapshot(store: SnapshotStore, logIndex: number): Promise<void> {
@@ -137,7 +136,7 @@ export class StorageMember {
     });
   }
 
-  /** Opens the existing data. On an empty disk, formats the directory and founds a cluster. */
+  /** Opens the files in the same order as a real member. On an empty disk, creates them. */
   static async open(disk: Disk, openKeyValue: OpenKeyValue): Promise<StorageMember> {
     const paths = dataPaths(dataDirectory);
     prepareDataDirectory(disk, dataDirectory);
@@ -154,7 +153,7 @@ export class StorageMember {
     const bootId = readBootId(disk);
     const store = await openStateStore({ disk, directory: paths.state, bootId, openKeyValue });
     const snapshots = new SnapshotStore({ disk, directory: paths.snapshots, clusterUuid });
-    const stored = await loadItems(store, hashOf);
+    const stored = await loadItems(store, sortedJson);
     const snapshot = await newestReadableSnapshot(snapshots);
     const storedLogIndex = stored.kind === "loaded" ? stored.applied.logIndex : 0;
     const { wal, recovered } = openInlineWal({
@@ -162,6 +161,7 @@ export class StorageMember {
       directory: paths.wal,
       identity: { memberId, clusterUuid },
       segmentBytes: smallSegmentBytes,
+      // Opening fails if the log ends before an index that the state store has applied.
       witnesses: [{ source: "the state store", logIndex: storedLogIndex }],
       snapshot: snapshot.logIndex === 0 ? undefined : snapshot,
       schedule: (work) => {
@@ -169,10 +169,10 @@ export class StorageMember {
       },
       monotonicMs: () => 0,
     });
-    const isStoreNewer = stored.kind === "loaded" && storedLogIndex >= snapshot.logIndex;
-    const base = isStoreNewer ? { items: stored.items, logIndex: storedLogIndex } : snapshot;
-    assert(base.logIndex >= recovered.floorLogIndex, "the store or a snapshot reaches the log");
-    if (!isStoreNewer) await store.replaceAll(base.items, appliedAt(base.logIndex, base.items));
+    const isStoreCurrent = stored.kind === "loaded" && storedLogIndex >= snapshot.logIndex;
+    const base = isStoreCurrent ? { items: stored.items, logIndex: storedLogIndex } : snapshot;
+    assert(base.logIndex >= recovered.floorLogIndex, "no unapplied entry was compacted away");
+    if (!isStoreCurrent) await store.replaceAll(base.items, appliedAt(base.logIndex, base.items));
     const newestSnapshotLogIndex = snapshot.logIndex;
     const storage = { lock, store, snapshots, wal, recovered, newestSnapshotLogIndex };
     return new StorageMember(storage, base);
@@ -194,10 +194,11 @@ export class StorageMember {
   append(batch: Omit<WalBatch, "seq">): void {
     this.#lastAppendSeq += 1;
     this.#storage.wal.append({ ...batch, seq: this.#lastAppendSeq });
-    this.#throwFailure();
-    const first = batch.entries[0]?.logIndex;
+    this.#throwIfLogFailed();
+    // As in Raft, new entries replace all entries from the index of the first one on.
+    const firstNewIndex = batch.entries[0]?.logIndex;
     for (const logIndex of this.#entries.keys()) {
-      if (first !== undefined && logIndex >= first) this.#entries.delete(logIndex);
+      if (firstNewIndex !== undefined && logIndex >= firstNewIndex) this.#entries.delete(logIndex);
     }
     for (const entry of batch.entries) this.#entries.set(entry.logIndex, entry);
     if (batch.snapshot === undefined)
@@ -220,7 +221,7 @@ export class StorageMember {
     while (this.#appliedLogIndex < this.#commitLogIndex) {
       this.#appliedLogIndex += 1;
       const entry = this.#entries.get(this.#appliedLogIndex);
-      const key = applyEntry(this.#items, assertDefined(entry, "committed entries are held"));
+      const key = applyEntry(this.#items, assertDefined(entry, "the log has the entry"));
       puts.set(key, this.#items.get(key) ?? "");
     }
     return puts;
@@ -232,7 +233,7 @@ export class StorageMember {
 
   truncatePrefix(logIndex: number): void {
     this.#storage.wal.truncatePrefix(logIndex);
-    this.#throwFailure();
+    this.#throwIfLogFailed();
   }
 
   /** Stores a snapshot from a peer in two chunks, and verifies it. */
@@ -242,7 +243,7 @@ export class StorageMember {
     await writer.write(bytes.subarray(0, 100));
     await writer.write(bytes.subarray(100));
     await writer.finish();
-    await readSnapshotItems(this.#storage.snapshots, id);
+    await readSnapshotItems(this.#storage.snapshots, id); // Throws if the file is damaged.
     this.#storage.snapshots.confirmUsable(id);
   }
 
@@ -257,12 +258,12 @@ export class StorageMember {
 
   async close(): Promise<void> {
     await this.#storage.wal.close();
-    this.#throwFailure();
+    this.#throwIfLogFailed();
     await this.#storage.store.close();
     await this.#storage.lock.release();
   }
 
-  #throwFailure(): void {
+  #throwIfLogFailed(): void {
     if (this.#failure !== undefined) throw this.#failure;
   }
 }
@@ -276,6 +277,7 @@ async function newestReadableSnapshot(
       snapshots.confirmUsable(id);
       return { items, logIndex, term };
     } catch (error) {
+      // A MasterError means that this snapshot is damaged. The loop then tries the next older one.
       if (!(error instanceof Error) || error.name !== "MasterError") throw error;
     }
   }

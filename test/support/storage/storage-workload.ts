@@ -1,8 +1,7 @@
 /**
- * A fixed workload for a `StorageMember`, which tests interrupt with a crash at every disk call. It
- * has votes, appends, a conflicting suffix, new segments, snapshots (taken, received, deleted and
- * installed), compaction, flushes and restarts. Before each append, the workload records the
- * expected content of the log. Afterwards, it marks that content as durable.
+ * A fixed sequence of votes, appends, snapshots, compactions and restarts on the storage of one
+ * member. Tests simulate a crash at each disk call, and then check the recovery. For that check,
+ * the workload records the expected log before each append, and marks it as durable afterwards.
  */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Entry, HardState } from "../../../src/raft/types.js";
@@ -18,21 +17,20 @@ export function setBootId(disk: MemoryDisk, name: string): void {
   disk.putFile(bootIdPath, Buffer.from(`${name}\n`));
 }
 
-/** Returns a disk that has only a boot ID. */
 export function bootedDisk(): MemoryDisk {
   const disk = new MemoryDisk();
   setBootId(disk, "boot-0");
   return disk;
 }
 
-/** Opens the member on a disk as a new process does. */
+/** Opens the member's storage as a new process would, without the locks of earlier calls. */
 export function openMember(disk: MemoryDisk): Promise<StorageMember> {
   return StorageMember.open(disk, memoryKeyValue(disk));
 }
 
 /** The data that recovery must find after a crash at some moment. */
 export interface DurableData {
-  /** Contents that the log may have: the last durable one, or one that was being written. */
+  /** The log must equal one of these: its last durable content, or one that was being written. */
   readonly contents: readonly LogContent[];
   /** A snapshot at this log index or above must exist. */
   readonly snapshotLogIndex: number;
@@ -92,7 +90,7 @@ export class StorageWorkload {
   }
 
   get member(): StorageMember {
-    return assertDefined(this.#running, "the member runs");
+    return assertDefined(this.#running, "the member is open");
   }
 
   async run(): Promise<void> {
@@ -125,7 +123,7 @@ export class StorageWorkload {
     await this.#takeSnapshot();
     this.#truncatePrefix(88);
     await this.#receiveSnapshot(120);
-    await this.#restart();
+    await this.#restart(); // Installs the snapshot at index 120.
     this.durability.markDurable();
     this.#append({ entries: committedEntries(121, 125) });
     await this.#commitTo(125, { sync: false });
@@ -151,7 +149,7 @@ export class StorageWorkload {
   #append(step: { readonly hardState?: HardState; readonly entries?: readonly Entry[] }): void {
     const { hardState, entries = [] } = step;
     const { last } = this.durability;
-    const first = entries[0];
+    const first = entries[0]; // It replaces the old entries from its log index on.
     const kept =
       first === undefined ? last.entries : last.entries.slice(0, first.logIndex - last.floor - 1);
     const entryTexts = [...kept, ...entries.map(entryText)];
@@ -172,6 +170,7 @@ export class StorageWorkload {
     this.durability.snapshotLogIndex = this.member.appliedLogIndex;
   }
 
+  /** Discards the log entries up to and including the index `floor`. */
   #truncatePrefix(floor: number): void {
     const { last } = this.durability;
     this.durability.beginWrite({ ...last, floor, entries: last.entries.slice(floor - last.floor) });
@@ -179,12 +178,12 @@ export class StorageWorkload {
     this.durability.markDurable();
   }
 
-  /** Receives a snapshot. A restart would install it, so an empty log is permitted from now on. */
+  /** Receives a snapshot. After a crash, the recovery may install it, which empties the log. */
   async #receiveSnapshot(logIndex: number): Promise<void> {
     const { last } = this.durability;
     this.durability.beginWrite({ ...last, marker: logIndex, floor: logIndex, entries: [] });
     const bytes = this.#peerSnapshots.get(logIndex);
-    await this.member.receive(logIndex, assertDefined(bytes, "a peer has it"));
+    await this.member.receive(logIndex, assertDefined(bytes, "the snapshot file was prepared"));
     this.durability.snapshotLogIndex = logIndex;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Builders for tests of the write-ahead log: small segments on a disk in memory, entries whose
- * payload identifies them, and a model of the log's content after a list of appends.
+ * Helpers for tests of the write-ahead log. They open a log with small segments (files), build
+ * entries, and compute the content that the log must have after a list of appends.
  */
 import type { Entry } from "../../../src/raft/types.js";
 import { type Disk, workNow } from "../../../src/storage/disk.js";
@@ -27,7 +27,7 @@ export const directory = "/data/wal";
 /** Two sectors of header, and space for a few batches. */
 export const smallSegmentBytes: number = 8 * sectorBytes;
 
-/** Opens a log with small segments. `witnesses` name log indices that the log must reach. */
+/** `witnesses` are log indices that other files record as durable. The log must not end earlier. */
 export function openSmallLog(
   disk: Disk,
   witnesses: readonly LogWitness[] = [],
@@ -37,7 +37,6 @@ export function openSmallLog(
   return openBlockingLog({ disk, directory, identity, segmentBytes, witnesses, snapshot });
 }
 
-/** An open log whose disk operations are synchronous. */
 export interface BlockingLog {
   readonly writer: BlockingWriter;
   readonly recovered: RecoveredLog;
@@ -48,7 +47,7 @@ export function openBlockingLog(options: OpenLogOptions): BlockingLog {
   return { writer: new BlockingWriter(new WalWriter(options, position), options.disk), recovered };
 }
 
-/** A log writer whose calls return when the disk operations are complete. */
+/** A synchronous log writer. `WalWriter` only yields disk operations, and `workNow` runs them. */
 class BlockingWriter {
   readonly #writer: WalWriter;
   readonly #disk: Disk;
@@ -62,6 +61,7 @@ class BlockingWriter {
     return workNow(this.#disk, this.#writer.append(records));
   }
 
+  /** Starts a new segment. */
   rotate(): void {
     workNow(this.#disk, this.#writer.rotate());
   }
@@ -94,7 +94,6 @@ export function entriesOf(
   });
 }
 
-/** Appends each of `batches` separately. */
 export function appendAll(writer: BlockingWriter, batches: readonly WalBatch[]): void {
   for (const batch of batches) writer.append(encodeAppend(batch));
 }
@@ -105,7 +104,7 @@ export function truncatePrefix(writer: BlockingWriter, logIndex: number): void {
   writer.deleteUnneededSegments();
 }
 
-/** The content of a log, in a form that tests can compare. `entries` are from `entryText`. */
+/** The content of a log, for comparisons in tests. `entries` are formatted by `entryText`. */
 export interface LogContent {
   readonly term: number;
   readonly vote: number;
@@ -138,8 +137,8 @@ export function expectedContents(batches: readonly WalBatch[]): LogContent[] {
       floor = snapshot.logIndex;
       kept = [];
     }
-    const first = entries[0];
-    if (first !== undefined) kept = kept.slice(0, first.logIndex - floor - 1);
+    const firstNew = entries[0]; // It replaces the old entries from its log index on.
+    if (firstNew !== undefined) kept = kept.slice(0, firstNew.logIndex - floor - 1);
     const all = [...kept, ...entries.map(entryText)];
     const { term, vote, commit } = hardState ?? content;
     content = { term, vote, commit, marker, floor, entries: all };

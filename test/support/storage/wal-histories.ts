@@ -1,4 +1,4 @@
-/** Writes seeded random write-ahead logs and damages them, for tests of the recovery. */
+/** Writes random write-ahead logs and damages their files (segments), to test the recovery. */
 import { assertDefined } from "../../../src/base/assert.js";
 import type { Random } from "../../../src/base/random.js";
 import { checksum } from "../../../src/storage/bytes.js";
@@ -16,11 +16,11 @@ import type { MemoryDisk } from "./memory-disk.js";
 import { sectorBytes } from "./sectors.js";
 import { appendAll, directory, entriesOf, openSmallLog } from "./wal-fixtures.js";
 
-/** Byte offsets of fields in a segment header (`header…`) and in a record (`record…`). */
+/** Byte offsets of two fields in a segment's header, and of one in a record's header. */
 const headerVersionOffset = 8;
 const headerCrcOffset = 508;
 const recordCrcOffset = 76;
-/** Kinds that this release does not know. The kind is the first field of a record or batch. */
+/** Unused type codes. A batch is one synced write of records, and both begin with such a code. */
 const unknownKinds = { record: 7, batch: 9 } as const;
 
 /** Returns `count` appends, each of which is valid after the previous ones. */
@@ -45,13 +45,13 @@ function randomBatches(random: Random, count: number): WalBatch[] {
   return batches;
 }
 
-/** Writes a random history of at least three segments, and closes the log cleanly. */
+/** Writes a log of at least three segments, and closes it cleanly. Returns the appended batches. */
 export function writeRandomLog(disk: MemoryDisk, random: Random): readonly WalBatch[] {
   const batches = randomBatches(random, 12 + random.below(10));
   const { writer } = openSmallLog(disk);
   for (const [n, batch] of batches.entries()) {
     appendAll(writer, [batch]);
-    if (n === 2 || n === 6) writer.rotate();
+    if (n === 2 || n === 6) writer.rotate(); // Starts a new segment.
   }
   writer.close();
   return batches;
@@ -102,7 +102,7 @@ export function raiseHeaderVersion(disk: MemoryDisk, path: string): void {
   });
 }
 
-/** Appends a batch of one record, as a future release might. `part` gets an unknown kind. */
+/** Imitates a future release: appends a batch of one record, with an unknown code in `part`. */
 export function appendUnknownKind(disk: MemoryDisk, part: "batch" | "record"): void {
   const scan = scanLog({ disk, directory, identity: undefined, witnesses: [] });
   const segment = assertDefined(scan.segments.at(-1), "a log has segments");
@@ -116,7 +116,7 @@ export function appendUnknownKind(disk: MemoryDisk, part: "batch" | "record"): v
   }
   const { content } = encodeBatch({
     batchNo: scan.nextBatchNo,
-    prevChain: scan.chain,
+    prevChain: scan.chain, // Checksum of the previous batch.
     lastLogIndex: scan.state.lastLogIndex,
     records: [record],
   });
@@ -166,6 +166,7 @@ export const damages: Readonly<Record<string, Damage>> = {
       return bytes.fill(0, Math.max(sectorBytes, end - zeroedBytes), end);
     });
   },
+  // Fills a sector with garbage.
   foreignSector: (disk, random) => {
     const path = randomSegment(disk, random);
     const at = randomSectorOffset(disk, path, random);
@@ -189,6 +190,7 @@ export const damages: Readonly<Record<string, Damage>> = {
   },
   repeatedSegment: (disk, random) => {
     const path = randomSegment(disk, random);
+    // The copy has the same sequence number, but another first log index in its name.
     const copyPath = path.replace(/-[0-9a-f]{16}\.wal$/, "-00000000000fffff.wal");
     disk.putFile(copyPath, disk.bytesOf(path).slice());
   },

@@ -1,7 +1,7 @@
-/** Reads the Node flags from a launcher, one of the shell scripts in dist/ that start a program. */
+/** A launcher is a shell script in dist/ that starts one of the programs with Node.js. */
 import { execFileSync } from "node:child_process";
 
-/** Returns the flags that the launcher passes to Node. Makes the launcher run `echo` as Node. */
+/** Returns the flags that a launcher passes to Node.js. To see them, replaces Node.js by `echo`. */
 export function nodeFlagsOf(launcher: string): string[] {
   const env = { PATH: "/usr/bin:/bin", QUIDDITCH_NODE: "/bin/echo" };
   const words = execFileSync(launcher, { env, encoding: "utf8" }).split(" ");

@@ -1,4 +1,4 @@
-/** Looks up an access token by its secret, with a new `TokenReader` and a fixed clock. */
+/** Checks the secret of an access token at a given time. Returns its caller, expired or unknown. */
 import { TokenReader, type TokenVerdict } from "../../../../src/security/access/tokens.js";
 import type { ClusterState } from "../../../../src/state/model/model.js";
 

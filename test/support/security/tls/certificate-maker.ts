@@ -20,7 +20,7 @@ const extendedUsages = {
 } as const;
 
 export interface CertificateOptions {
-  readonly name: string;
+  readonly name: string; // Common name (CN) of the subject.
   /** Omitted for a self-signed certificate. */
   readonly issuer?: IssuedCertificate | undefined;
   readonly isCa?: boolean;
@@ -43,7 +43,6 @@ export interface IssuedCertificate {
   readonly keys: KeyPairKeyObjectResult;
 }
 
-/** DER tags of ASN.1 types. */
 const tags = { integer: 0x02, bitString: 0x03, octetString: 0x04, sequence: 0x30, set: 0x31 };
 const utf8StringTag = 0x0c;
 const generalizedTimeTag = 0x18;
@@ -55,7 +54,7 @@ export function newCertificate(options: CertificateOptions): IssuedCertificate {
   const keys = options.keys ?? generateKeyPairSync("ec", { namedCurve: "P-256" });
   const issuer = options.issuer ?? { name, keys };
   const { asymmetricKeyType } = issuer.keys.privateKey;
-  // The object identifier of sha256WithRSAEncryption or of ecdsa-with-SHA256.
+  // The encoded identifier of the algorithm: sha256WithRSAEncryption or ecdsa-with-SHA256.
   const oid = asymmetricKeyType === "rsa" ? "06092a864886f70d01010b0500" : "06082a8648ce3d040302";
   const algorithm = sequence(hex(oid));
   const body = sequence(
@@ -68,6 +67,7 @@ export function newCertificate(options: CertificateOptions): IssuedCertificate {
     publicKeyInfo(keys.publicKey),
     der(extensionsTag, sequence(...extensions(options, keys, issuer.keys))),
   );
+  // A bit string begins with the number of its unused bits.
   const signature = der(tags.bitString, hex("00"), sign("sha256", body, issuer.keys.privateKey));
   return {
     name,
@@ -84,9 +84,9 @@ function extensions(
 ): Buffer[] {
   const { isCa = false, uri } = options;
   const usages = options.keyUsages ?? (isCa ? ["keyCertSign", "crlSign"] : ["digitalSignature"]);
-  const bits = usages.reduce((sum, usage) => sum | keyUsages[usage], 0);
+  const usageBits = usages.reduce((sum, usage) => sum | keyUsages[usage], 0);
   const extended = (options.extendedUsages ?? []).map((usage) => hex(extendedUsages[usage]));
-  const names = [
+  const altNames = [
     ...(uri === undefined ? [] : [der(0x86, Buffer.from(uri))]), // URI
     der(0x82, Buffer.from("localhost")), // DNS name
     der(0x87, Buffer.from([127, 0, 0, 1])), // IP address
@@ -94,10 +94,10 @@ function extensions(
   const subjectKeyId = der(tags.octetString, keyId(subject.publicKey));
   return [
     extension("0603551d13", sequence(...(isCa ? [hex("0101ff")] : []))), // basicConstraints
-    extension("0603551d0f", der(tags.bitString, Buffer.from([0, bits]))), // keyUsage
+    extension("0603551d0f", der(tags.bitString, Buffer.from([0, usageBits]))), // keyUsage
     // extKeyUsage:
     ...(extended.length === 0 ? [] : [extension("0603551d25", sequence(...extended))]),
-    ...(isCa ? [] : [extension("0603551d11", sequence(...names))]), // subjectAltName
+    ...(isCa ? [] : [extension("0603551d11", sequence(...altNames))]), // subjectAltName
     extension("0603551d0e", subjectKeyId), // subjectKeyIdentifier
     extension("0603551d23", sequence(der(0x80, keyId(issuer.publicKey)))), // authorityKeyIdentifier
   ];
@@ -131,7 +131,7 @@ export function sequence(...contents: readonly Uint8Array[]): Buffer {
   return der(tags.sequence, ...contents);
 }
 
-/** Encodes an ASN.1 value as tag, length and content. A long length is 0x82 and two bytes. */
+/** Encodes tag, length and content. A length of 128 or more is written as 0x82 and two bytes. */
 export function der(tag: number, ...contents: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(contents);
   const { length } = content;

@@ -11,8 +11,8 @@ import { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
 import type { Role } from "../../../../src/security/tls/identity.js";
 
 /**
- * Owners of certificates. `m1` and `m2` are masters. `node`, `client` and `reader` have those
- * roles. `expired`, `revoked` and `stranger` (issued by another CA) have invalid certificates.
+ * Name of a test certificate. `expired`, `revoked` and `stranger` are invalid. `stranger` is issued
+ * by the CA in the folder "other". All others are issued by the cluster's CA, in the folder "own".
  */
 export type Holder =
   "m1" | "m2" | "node" | "client" | "reader" | "expired" | "revoked" | "stranger";
@@ -43,10 +43,10 @@ export class Certificates {
 
   /** Issues or renews a certificate. */
   issue(holder: Holder): void {
-    const issuer = join(this.directory, holder === "stranger" ? "other" : "own");
+    const caFolder = join(this.directory, holder === "stranger" ? "other" : "own");
     const nowMs = holder === "expired" ? Date.now() - 2 * dayMs : Date.now();
     const request = { role: roleByHolder[holder], name: holder, hosts: ["127.0.0.1"] };
-    const authority = CertificateAuthority.open(issuer, () => nowMs);
+    const authority = CertificateAuthority.open(caFolder, () => nowMs);
     authority.issue({ ...request, days: holder === "expired" ? 1 : 40 });
   }
 
@@ -54,7 +54,7 @@ export class Certificates {
     CertificateAuthority.open(join(this.directory, "own"), () => Date.now()).revoke(holder);
   }
 
-  /** Returns the path of a holder's file. `authority` is always the cluster's CA certificate. */
+  /** Returns a file's path. The file `authority` is the certificate of the cluster's CA. */
   path(holder: Holder, file: keyof typeof fileNames): string {
     if (holder !== "stranger") return join(this.directory, "own", holder, fileNames[file]);
     // The stranger trusts the cluster's CA, but has a certificate from another CA.
@@ -62,7 +62,7 @@ export class Certificates {
     return join(this.directory, "other", holder, fileNames[file]);
   }
 
-  /** Returns the TLS credentials of a client. Without a holder, they have only the CA. */
+  /** Returns the TLS credentials of a client. Without `holder`, it has no client certificate. */
   clientCredentials(holder: Holder | undefined): { ca: string; cert?: string; key?: string } {
     const read = (file: keyof typeof fileNames): string =>
       readFileSync(this.path(holder ?? "m1", file), "utf8");
@@ -70,7 +70,7 @@ export class Certificates {
     return { ca: read("authority"), cert: read("certificate"), key: read("key") };
   }
 
-  /** Opens the TLS setup of a master that uses the files of `holder` on all listeners. */
+  /** Loads the TLS setup of a master that uses the files of `holder` for Raft, gRPC and HTTP. */
   openDaemonTls(
     mode: TlsMode,
     deps: { readonly clock: Clock; readonly log: Logger },
@@ -82,6 +82,7 @@ export class Certificates {
       keyFile: this.path(holder, "key"),
       certFile: this.path(holder, "certificate"),
       revokedFile: this.path(holder, "revoked"),
+      // Names of the settings, for error messages.
       keys: {
         ca: "tls.ca_file",
         cert: "tls.grpc.cert_file",

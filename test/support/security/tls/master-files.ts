@@ -1,4 +1,4 @@
-/** Writes the TLS files of a master to a temporary directory. Tests choose their content. */
+/** Writes a master's TLS files to a temporary directory, with content that the test chooses. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -41,10 +41,10 @@ export function masterCertificate(options: Partial<CertificateOptions> = {}): Is
 export class MasterFiles {
   readonly #directory = mkdtempSync(join(tmpdir(), "quidditch-master-files-"));
 
-  /** Writes all four files. A file that `files` omits becomes empty. */
-  write(files: FileContents): void {
+  /** Writes all four files. A file that is missing from `contents` is written empty. */
+  write(contents: FileContents): void {
     for (const file of ["ca", "cert", "key", "revoked"] as const) {
-      writeFileSync(join(this.#directory, fileNames[file]), files[file] ?? "", { mode: 0o600 });
+      writeFileSync(join(this.#directory, fileNames[file]), contents[file] ?? "", { mode: 0o600 });
     }
   }
 
@@ -53,12 +53,13 @@ export class MasterFiles {
     return { ca: path("ca"), cert: path("cert"), key: path("key"), revoked: path("revoked") };
   }
 
-  /** Returns the TLS settings of a listener that uses these files. */
+  /** Returns the TLS settings for one port: Raft, gRPC or HTTP. */
   listener(): ListenerTls {
     const { ca, cert, key, revoked } = this.paths();
     return { mode: "required", caFile: ca, certFile: cert, keyFile: key, revokedFile: revoked };
   }
 
+  /** All three ports use these files, unless `http` gives other settings for the HTTP port. */
   config(http: ListenerTls = this.listener()): TlsConfig {
     const listener = this.listener();
     return { tls: { raft: listener, grpc: listener, http }, clusterName: "c", nodeId: "m1" };

@@ -1,4 +1,4 @@
-/** Starts one listener of a master for TLS tests, with real TLS and fake dependencies. */
+/** Starts a master's Raft, gRPC or HTTP server with real TLS. The cluster behind it is a fake. */
 import type { Admission } from "../../../../src/api/admission.js";
 import { createHttpServer } from "../../../../src/api/http/server.js";
 import type { DaemonTls } from "../../../../src/daemon/daemon-tls.js";
@@ -13,22 +13,21 @@ export type ListenerKind = "members" | "gRPC" | "HTTP";
 export interface RunningListener {
   readonly port: number;
   readonly protocol: Protocol;
-  /** Log of the gRPC and HTTP servers. */
+  /** Log of the server. Omitted for the kind `members`. */
   readonly log?: FakeLog;
 }
 
 /**
- * Starts a listener, and passes its cleanup functions to `onEnd`. For the kind `members`, the
- * caller must also call `closeAll` of test/support/net/peers/members.ts. `admission` authenticates
- * and authorizes the requests of the other two kinds.
+ * For the kind `members`, the caller must afterwards call `closeAll` of net/peers/members.ts.
+ * `admission` authenticates and authorizes gRPC and HTTP requests.
  */
 export async function startTlsListener(
   kind: ListenerKind,
   tls: DaemonTls,
-  onEnd: (stop: () => unknown) => void,
+  addCleanup: (stop: () => unknown) => void,
   admission?: Admission,
 ): Promise<RunningListener> {
-  onEnd(() => {
+  addCleanup(() => {
     tls.close();
   });
   if (kind === "members") {
@@ -41,13 +40,13 @@ export async function startTlsListener(
   const grpcServer = new GrpcHarness({ security: tls.of("grpc"), ...admissionOption });
   if (kind !== "HTTP") {
     await grpcServer.start();
-    onEnd(() => grpcServer.stop());
+    addCleanup(() => grpcServer.stop());
     return { port: grpcServer.port, protocol: "http2", log: grpcServer.deps.log };
   }
   // The HTTP server uses only the fake dependencies of the gRPC server, which is not started.
   const security = tls.of("http");
   const server = createHttpServer({ host: "127.0.0.1", port: 0, security }, grpcServer.deps);
   const port = await server.bind();
-  onEnd(() => server.stop(1_000));
+  addCleanup(() => server.stop(1_000));
   return { port, protocol: "http", log: grpcServer.deps.log };
 }

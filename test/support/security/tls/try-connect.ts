@@ -8,7 +8,7 @@ export type Protocol = "http" | "http2";
 /** Credentials of the client. Undefined for plain text. */
 export type ClientCredentials = { ca: string; cert?: string; key?: string } | undefined;
 
-/** Returns "served" if the application behind the port has responded. */
+/** Returns "served" if the server sends any HTTP response, or the SETTINGS frame of HTTP/2. */
 export function tryConnect(
   port: number,
   protocol: Protocol,
@@ -42,9 +42,9 @@ function tryHttp2(port: number, credentials: ClientCredentials): Promise<"served
       resolve("served");
       session.destroy();
     });
-    session.on("error", () => undefined);
+    session.on("error", () => undefined); // "close" follows each error.
     session.on("close", () => {
-      resolve("refused");
+      resolve("refused"); // No effect after "served".
     });
   });
 }

@@ -1,6 +1,6 @@
 /**
- * Runs a command in a temporary overlay of this machine's files, which discards all changes
- * afterwards. Requires root and Linux's overlay file system.
+ * Runs a command in a chroot that is a copy-on-write overlay of `/`, so that a test can install
+ * packages without changing the machine. Requires root and Linux's overlay file system.
  */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
@@ -22,12 +22,13 @@ mount --bind "$shared" "$work/root$shared"
 rm -f "$work/root/var/lib/man-db/auto-update"
 exec chroot "$work/root" "$@"`;
 
-/** Returns a command prefix. `work` is an empty folder. Only changes in `shared` persist. */
+/** Returns the argv to put before a command. `work` is an empty folder. Only `shared` persists. */
 export function overlayCommand(work: string, shared: string): readonly [string, ...string[]] {
+  // "own-root" becomes $0, the script's name in error messages.
   return ["unshare", "--mount", "bash", "-euc", enterScript, "own-root", work, shared];
 }
 
-/** Returns the reason why no overlay is possible here, or undefined. */
+/** Tries to mount an overlay. Returns the reason for a failure, or undefined if it works. */
 export async function overlayUnavailableReason(
   work: string,
   shared: string,
