@@ -62,7 +62,7 @@ export class ReplacementModel {
   readonly stuck: Set<number> = new Set<number>();
   /** Members whose logs are always two entries behind the leader's. */
   readonly slow: Set<number> = new Set<number>();
-  /** Startup decisions of reinstalled machines, such as to wait, oldest first. */
+  /** The decisions of reinstalled machines at their start, in the order of time. */
   readonly bootstrapSteps: BootstrapStep[] = [];
   /** The leader's latest decision on an automatic change. */
   decision: Decision = { kind: "none" };
@@ -109,12 +109,12 @@ export class ReplacementModel {
         machine: record.memberId % newIdOffset,
         isNew: record.memberId > newIdOffset,
         isVoter: membership.voters.includes(record.memberId),
-        isAway: this.isAway(record.memberId),
+        isAway: this.isStopped(record.memberId),
       })),
     );
   }
 
-  isAway(memberId: number): boolean {
+  isStopped(memberId: number): boolean {
     return this.#stopped.has(memberId);
   }
 
@@ -140,16 +140,16 @@ export class ReplacementModel {
     if (typeof next === "string") throw new Error(next);
     this.directory = next;
     if (next.membership.votersOutgoing.length === 0) return;
-    // An empty change leaves joint consensus.
+    // Committing an empty change ends joint consensus.
     this.commit({ transition: "auto", steps: [], context: new Uint8Array() });
   }
 
-  run(plan: Plan): void {
+  commitPlan(plan: Plan): void {
     if (plan.kind !== "change") throw new Error(`the plan changes nothing: ${plan.kind}`);
     this.commit(plan.change);
   }
 
-  pass(seconds: number): void {
+  advanceSeconds(seconds: number): void {
     for (let n = 0; n < seconds; n += 1) this.#passOneSecond();
   }
 
@@ -179,6 +179,7 @@ export class ReplacementModel {
     };
     const step = decideBootstrap(founders.map(probe), self, this.directory.members.map(probe));
     this.bootstrapSteps.push(step);
+    // The machine waits until the leader has replaced its previous identity, `memberToReplace`.
     if (step.kind !== "wait" || step.memberToReplace === undefined) return;
     const { memberId, reason } = step.memberToReplace;
     const request = {
@@ -194,7 +195,7 @@ export class ReplacementModel {
     const absence = { awayChecks, lostAfterChecks: this.lostAfterChecks };
     if (emptyDiskProblem(view, request, absence) !== undefined) return;
     const newcomer = assertDefined(this.#probe(address), "the process responds");
-    this.run(planRejoin(view, newcomer, request, !this.isAway(memberId)));
+    this.commitPlan(planRejoin(view, newcomer, request, !this.isStopped(memberId)));
     this.#awaitingRejoin.delete(rejoiner);
   }
 
@@ -204,7 +205,7 @@ export class ReplacementModel {
     const rejoiner = [...this.#awaitingRejoin].find((member) => member.address === address);
     const running =
       rejoiner ??
-      members.find((member) => member.address === address && !this.isAway(member.memberId));
+      members.find((member) => member.address === address && !this.isStopped(member.memberId));
     if (running === undefined) return undefined;
     const { memberId, nodeId } = running;
     const emptyDiskResponse = {
@@ -242,27 +243,27 @@ export class ReplacementModel {
       return isJoining && steadyChecks >= steadyChecksMin;
     });
     if (caughtUp !== undefined) {
-      this.run(planPromotion(input.view, caughtUp));
+      this.commitPlan(planPromotion(input.view, caughtUp));
       return;
     }
     this.decision = nextChange(input);
     if (this.decision.kind !== "change") return;
     this.changes.push({ atSecond: this.#second, rule: this.decision.rule });
-    this.run(this.decision.plan);
+    this.commitPlan(this.decision.plan);
   }
 
-  /** With a majority, keeps a reachable leader or elects the first reachable voter. */
+  /** Replaces a stopped leader with the first running voter. A minority has no leader. */
   #elect(): void {
     const { voters } = this.directory.membership;
     const reachable = voters.filter((voter) => !this.#stopped.has(voter));
-    const leader = reachable.length >= majorityCount(voters.length) ? reachable[0] : undefined;
-    const keepsLeading = leader !== undefined && reachable.includes(this.#leader ?? 0);
+    const candidate = reachable.length >= majorityCount(voters.length) ? reachable[0] : undefined;
+    const keepsLeading = candidate !== undefined && reachable.includes(this.#leader ?? 0);
     if (keepsLeading) return;
-    this.#leader = leader;
+    this.#leader = candidate;
     this.#memberWatch = new MemberWatch();
   }
 
-  /** Returns the leader's view of the members after one more entry. `selfId` is the leader. */
+  /** Replicates one new entry of the leader `selfId`, and returns the input of `nextChange`. */
   #replicateAndObserve(selfId: number): ReplacementInput {
     const { members: records, membership } = this.directory;
     const lastLogIndex = this.#second;

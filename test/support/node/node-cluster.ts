@@ -59,7 +59,7 @@ export class NodeCluster {
       cluster.masters.startAll();
       const nodeIds = Array.from({ length: nodesCount }, (_, position) => `n${position + 1}`);
       for (const nodeId of nodeIds) await cluster.launch(nodeId);
-      // A full disk on the test machine must not block allocation. The update needs a leader.
+      // Turns off the disk limits, which a full test machine could reach. This needs a leader.
       const persistent = { "cluster.routing.allocation.disk.threshold_enabled": false };
       await eventually("the leader accepts the settings", async () => {
         const { status } = await send(cluster.master(), "PUT /_cluster/settings", { persistent });

@@ -33,14 +33,14 @@ function stop(...members: readonly number[]) {
   return (model: ReplacementModel): void => {
     model.stop(...members);
     // After a change of the leader, spares must first be steady again.
-    model.pass(lost + 5);
+    model.advanceSeconds(lost + 5);
   };
 }
 
 function start(...members: readonly number[]) {
   return (model: ReplacementModel): void => {
     model.start(...members);
-    model.pass(settling);
+    model.advanceSeconds(settling);
   };
 }
 
@@ -58,7 +58,7 @@ function add(
 
 function prepared(voters: readonly number[], spares: readonly number[] = []): ReplacementModel {
   const model = new ReplacementModel({ voters, spares, lostAfterChecks: lost });
-  model.pass(settling);
+  model.advanceSeconds(settling);
   return model;
 }
 
@@ -69,7 +69,7 @@ function warnings(model: ReplacementModel): string[] {
     members.map((one) => ({
       ...one,
       isVoter: membership.voters.includes(one.memberId),
-      isResponding: !model.isAway(one.memberId),
+      isResponding: !model.isStopped(one.memberId),
     })),
   );
 }
@@ -102,9 +102,9 @@ describe("automatic replacement of lost masters", () => {
     const model = prepared([1, 2, 3], [4, 5]);
     expectSteps(model, threeLosses);
     model.reinstall(1, 2, 3);
-    model.pass(1);
+    model.advanceSeconds(1);
     expect(model.text).toBe("3x45 | 1' 2' 3'");
-    model.pass(settling);
+    model.advanceSeconds(settling);
     expect(model.text).toBe("3'45 | 1' 2'");
     expect(model.directory.removed).toEqual([1, 2, 3]);
     const others = model.directory.members.filter(({ spare }) => spare);
@@ -120,11 +120,11 @@ describe("automatic replacement of lost masters", () => {
   it("changes no membership while a majority of the voters is down", () => {
     const model = prepared([1, 2, 3], [4, 5]);
     model.stop(2, 3);
-    model.pass(30);
+    model.advanceSeconds(30);
     expect(model.leader).toBeUndefined();
     expect(model.text).toBe("12x3x | 4 5");
     model.start(3);
-    model.pass(settling);
+    model.advanceSeconds(settling);
     expect(model.text).toBe("134 | 2x 5");
   });
 
@@ -150,12 +150,12 @@ describe("automatic replacement of lost masters", () => {
 
   it("is not triggered by a voter's short outages, even if they repeat", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], lostAfterChecks: 10 });
-    model.pass(settling);
+    model.advanceSeconds(settling);
     for (const member of [1, 2, 3, 1, 2, 3]) {
       model.stop(member);
-      model.pass(5);
+      model.advanceSeconds(5);
       model.start(member);
-      model.pass(5);
+      model.advanceSeconds(5);
     }
     expect(model.changes).toEqual([]);
   });
@@ -173,11 +173,11 @@ describe("automatic replacement of lost masters", () => {
     const model = prepared([1, 2, 3]);
     const oldDisk = { directory: model.directory, selfId: 3 };
     model.reinstall(3);
-    model.pass(lost - 1);
+    model.advanceSeconds(lost - 1);
     expect(model.text).toBe("123x");
-    model.pass(1);
+    model.advanceSeconds(1);
     expect(model.text).toBe("123x | 3'");
-    model.pass(10);
+    model.advanceSeconds(10);
     expect(model.text).toBe("123'");
     // Members reject the connections of removed IDs. The old member exits once it is not needed.
     expect(model.directory.removed).toEqual([3]);
@@ -202,8 +202,8 @@ describe("automatic replacement of lost masters", () => {
       ...{ wantedClusterUuid: undefined, featureVersion: 9 },
     };
     const request = { kind: "replace", memberId: 3, peerAddress: "h6:1" } as const;
-    model.run(planReplace(view, newcomer, request));
-    model.pass(10);
+    model.commitPlan(planReplace(view, newcomer, request));
+    model.advanceSeconds(10);
     expect(model.text).toBe("126 | 4");
     expect(model.changes).toEqual([]);
   });
@@ -251,7 +251,7 @@ describe("replacing a lost voter with a standby master", () => {
     const model = prepared([1, 2, 3], [4]);
     prepare(model);
     model.stop(3);
-    model.pass(10);
+    model.advanceSeconds(10);
     expect(model.text).toBe("123x | 4");
     expect(model.decision).toMatchObject({
       kind: "none",
@@ -261,13 +261,13 @@ describe("replacing a lost voter with a standby master", () => {
 
   it("waits only a limited time for a joining member that keeps lagging", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], lostAfterChecks: 10 });
-    model.pass(settling);
+    model.advanceSeconds(settling);
     model.slow.add(5);
     add(model, 5, { promotes: true });
     model.stop(3);
-    model.pass(10);
+    model.advanceSeconds(10);
     expect(model.decision).toEqual({ kind: "none", reason: "m5 is joining" });
-    model.pass(1);
+    model.advanceSeconds(1);
     expect(model.text).toBe("124 | 3x 5");
   });
 
@@ -276,18 +276,18 @@ describe("replacing a lost voter with a standby master", () => {
     model.stuck.add(5);
     add(model, 5, { promotes: true });
     model.stop(3);
-    model.pass(2);
+    model.advanceSeconds(2);
     model.stuck.clear();
-    model.pass(6);
+    model.advanceSeconds(6);
     expect(model.text).toBe("123x5 | 4");
     expect(model.changes).toEqual([]);
   });
 
   it("reports the time that remains until the voter counts as lost", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], lostAfterChecks: 10 });
-    model.pass(settling);
+    model.advanceSeconds(settling);
     model.stop(3);
-    model.pass(4);
+    model.advanceSeconds(4);
     expect(model.decision).toEqual({
       kind: "none",
       reason: "m3 does not respond, and 1 of 1 spare can replace it",
@@ -310,7 +310,7 @@ describe("automatic membership changes", () => {
   it("replace at most one lost voter per replacement timeout", () => {
     const model = prepared([1, 2, 3, 4, 5], [6, 7]);
     stop(4, 5)(model);
-    model.pass(10);
+    model.advanceSeconds(10);
     expect(model.text).toBe("12367 | 4x 5x");
     const [first, second] = model.changes;
     expect((second?.atSecond ?? 0) - (first?.atSecond ?? 0)).toBeGreaterThanOrEqual(lost);
@@ -320,7 +320,7 @@ describe("automatic membership changes", () => {
     const model = prepared([1, 2, 3, 4, 5]);
     stop(4, 5)(model);
     for (const memberId of [6, 7]) add(model, memberId, { promotes: false, spare: true });
-    model.pass(30);
+    model.advanceSeconds(30);
     expect(model.text).toBe("12367 | 4x 5x");
   });
 
@@ -336,7 +336,7 @@ describe("automatic membership changes", () => {
       const former = model.directory.members.filter(({ promotes }) => promotes);
       expect(former.map(({ nodeId }) => nodeId)).toEqual(["m2", "m3"]);
       model.stop(...former.map(({ memberId }) => memberId));
-      model.pass(settling);
+      model.advanceSeconds(settling);
       const { members, membership } = model.directory;
       const voters = members.filter(({ memberId }) => membership.voters.includes(memberId));
       expect(voters.map(({ nodeId }) => nodeId).sort()).toEqual(["m1", "m4", "m5"]);
@@ -354,19 +354,19 @@ describe("automatic replacement of lost voters", () => {
 
   it("prefers a standby master in the lost voter's availability zone", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4, 5], zones });
-    model.pass(settling);
+    model.advanceSeconds(settling);
     stop(3)(model);
     expect(model.text).toBe("125 | 3x 4");
   });
 
   it("spreads the voters across all availability zones after a lost zone returns", () => {
     const model = new ReplacementModel({ voters: [1, 2, 3], spares: [4], zones });
-    model.pass(settling);
+    model.advanceSeconds(settling);
     expectSteps(model, [
       [stop(3), "124 | 3x"],
       [start(3), "123 | 4"],
     ]);
-    model.pass(100);
+    model.advanceSeconds(100);
     expect(model.changes.map(({ rule }) => rule)).toEqual([4, 8]);
   });
 });
