@@ -68,7 +68,7 @@ function removedMember(
   return [check, observed];
 }
 
-describe("a member that was removed while offline", () => {
+describe("a member that asks its peers if it was removed", () => {
   it("stops at once if a known voter rejects its connection", async () => {
     const [check, observed] = removedMember(() => undefined);
     await check.onRejected(2, "h2:1");

@@ -50,7 +50,7 @@ function peer(member: number, match: number, rest: Partial<ProgressView> = {}): 
   };
 }
 
-describe("a disk's space level (critical below 50 bytes, low below 100, cleared at 150)", () => {
+describe("the level of free disk space (low below 100 bytes, critical below 50)", () => {
   it.each([
     ["stays normal at 1000 free bytes", "room", 1000, "room"],
     ["stays normal at 100 free bytes", "room", 100, "room"],
