@@ -26,6 +26,7 @@ import type { ControlPlane } from "../cluster/control-plane.js";
 import type { Controller, LeaderQueries } from "../data-nodes/controller.js";
 import type { NodeRegister } from "../state/commands/nodes.js";
 import type { ClusterState } from "../state/model/model.js";
+import type { EventJournal } from "./event-journal.js";
 import type { FindingsReport } from "./findings-report.js";
 import type { RefusedNodes } from "./refused-nodes.js";
 import type { ClusterMetrics } from "./metrics.js";
@@ -165,6 +166,7 @@ export interface ServerDeps {
    * another member that assumes that this one is the leader.
    */
   readonly findings?: (isForwarded: boolean) => Promise<FindingsReport>;
+  readonly journal?: EventJournal;
   /** Last simulation of node and zone losses. Undefined on followers, and before the first run. */
   readonly lossReport?: () => LossReport | undefined;
   /** Warnings about this member, in sentences. */

@@ -140,6 +140,15 @@ export const backupsMax = 4;
 /** Maximum time for which a client that downloads a backup may read nothing. */
 export const backupSilenceMs: number = 30_000;
 export const backupMsMax: number = 900_000;
+/**
+ * A member counts as not responding if its last message is older than this. Raft members report to
+ * the leader every second, and those in Kubernetes mode every 10 seconds.
+ */
+export const memberSilentMs = { raft: 3_000, kubernetes: 25_000 } as const;
+/** Maximum number of events of each kind in the journal of a master. */
+export const eventsPerKindMax = 1_000;
+export const eventsPerPageMax = 250;
+export const eventTextLengthMax = 500;
 export const drainWatchesMax = 64;
 export const drainWatchIntervalMs: number = 1_000;
 /** Interval at which the progress of a watched drain is sent even if it is unchanged. */

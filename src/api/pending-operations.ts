@@ -1,6 +1,7 @@
 /** Lists the operations that have begun and not ended, from the cluster state. */
 import { counted } from "../base/counted.js";
 import { compareStrings } from "../base/sorted.js";
+import { shellWord } from "../base/text.js";
 import type { WaitingMaster } from "../cluster/member.js";
 import type { PendingOperation__Output as PendingOperation } from "../generated/quidditch/master/PendingOperation.js";
 import { isEmptying } from "../placement/rules/node-selection.js";
@@ -95,10 +96,6 @@ function returnOperation({ nodeId, sinceMs, untilMs = 0 }: WaitingMaster): Pendi
     ends_at_ms: untilMs,
     cancel_command: "",
   };
-}
-
-function shellWord(text: string): string {
-  return /^[\w.,:=%/@+-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }
 
 function moveOperation({ to, atMs }: NonNullable<ClusterState["backendMove"]>): PendingOperation {

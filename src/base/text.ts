@@ -30,3 +30,15 @@ export function capitalized(text: string): string {
 export function unicodeEscape(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
+
+/** Quotes `text` if a shell would not read it as one literal word. */
+export function shellWord(text: string): string {
+  return /^[\w.,:=%/@+-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
+}
+
+/** Cuts `text` to `lengthMax` characters, of which the last one is an ellipsis. */
+export function shortened(text: string, lengthMax: number): string {
+  if (text.length <= lengthMax) return text;
+  // Half of a surrogate pair would change when the text is encoded.
+  return `${text.slice(0, lengthMax - 1).replace(/[\uD800-\uDBFF]$/, "")}…`;
+}

@@ -57,6 +57,8 @@ import { soon, systemClock } from "../host/system-clock.js";
 import { Admission, ChangeRates } from "../api/admission.js";
 import type { SelfView, ServerDeps } from "../api/deps.js";
 import { GrpcMemberLink } from "../api/grpc/grpc-member-link.js";
+import { EventJournal } from "../api/event-journal.js";
+import { EventRecorder } from "../api/timeline/recorder.js";
 import type { FindingsMonitor } from "../api/findings/monitor.js";
 import { withFindings } from "../api/operations/with-findings.js";
 import { requestIdMaker } from "../api/request-origin.js";
@@ -230,6 +232,7 @@ interface Daemon extends JoinProgress {
   readonly controller: Controller;
   readonly kubectl: Kubectl;
   readonly monitor: FindingsMonitor;
+  readonly recorder: EventRecorder;
   readonly retirement: Subscription;
 }
 
@@ -263,7 +266,9 @@ async function startDaemon(
   const parts = { self, running, tls, controller, metrics, audit, log, arrivals };
   const link = new GrpcMemberLink(clock, tls.toLeader());
   const ofServers = withMemoryLimits(depsOfServers(opened, parts), link);
-  const deps = withFindings(withLeaderLink(ofServers, tls.toLeader()), link);
+  const journal = new EventJournal(ofServers.newId());
+  const deps = withFindings(withLeaderLink({ ...ofServers, journal }, tls.toLeader()), link);
+  const recorder = new EventRecorder(deps, link);
   const kubectl = openKubectl(config, { ...deps, controller, audit, log, soon, onBug });
   const { bindAddr: host, grpcPort, httpPort } = config;
   const server = { networkClock: clock, advertiseHost, descriptorSetFile, host, port: grpcPort };
@@ -284,6 +289,7 @@ async function startDaemon(
   });
   await member.listen();
   await grpc.bind();
+  recorder.start();
   // `joinCluster` is called before `listening` is awaited, so that another thread can read the
   // replicated log from disk while the main thread creates the HTTP routes.
   const listening = http.bind();
@@ -291,7 +297,7 @@ async function startDaemon(
   await listening;
   grpc.setServing(true);
   deps.monitor.start();
-  const checks = { monitor: deps.monitor, retirement: logRetirement(deps) };
+  const checks = { monitor: deps.monitor, recorder, retirement: logRetirement(deps) };
   return { audit, opened, grpc, http, controller, kubectl, ...checks, ...joining };
 }
 
@@ -453,6 +459,7 @@ function startController(
 async function stopDaemon(daemon: Daemon): Promise<void> {
   const { opened, grpc, http, controller, kubectl, monitor } = daemon;
   const { member } = opened;
+  daemon.recorder.close();
   monitor.close();
   daemon.retirement.close();
   opened.stopBackgroundTasks();

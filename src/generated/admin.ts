@@ -6,6 +6,7 @@ import type { AddMemberRequest as _quidditch_master_AddMemberRequest, AddMemberR
 import type { AddMemberResponse as _quidditch_master_AddMemberResponse, AddMemberResponse__Output as _quidditch_master_AddMemberResponse__Output } from './quidditch/master/AddMemberResponse.js';
 import type { AdminServiceClient as _quidditch_master_AdminServiceClient, AdminServiceDefinition as _quidditch_master_AdminServiceDefinition } from './quidditch/master/AdminService.js';
 import type { BackupSummary as _quidditch_master_BackupSummary, BackupSummary__Output as _quidditch_master_BackupSummary__Output } from './quidditch/master/BackupSummary.js';
+import type { ClusterEvent as _quidditch_master_ClusterEvent, ClusterEvent__Output as _quidditch_master_ClusterEvent__Output } from './quidditch/master/ClusterEvent.js';
 import type { CreateTokenRequest as _quidditch_master_CreateTokenRequest, CreateTokenRequest__Output as _quidditch_master_CreateTokenRequest__Output } from './quidditch/master/CreateTokenRequest.js';
 import type { CreateTokenResponse as _quidditch_master_CreateTokenResponse, CreateTokenResponse__Output as _quidditch_master_CreateTokenResponse__Output } from './quidditch/master/CreateTokenResponse.js';
 import type { Finding as _quidditch_master_Finding, Finding__Output as _quidditch_master_Finding__Output } from './quidditch/master/Finding.js';
@@ -14,6 +15,8 @@ import type { FinishUpgradeRequest as _quidditch_master_FinishUpgradeRequest, Fi
 import type { FinishUpgradeResponse as _quidditch_master_FinishUpgradeResponse, FinishUpgradeResponse__Output as _quidditch_master_FinishUpgradeResponse__Output } from './quidditch/master/FinishUpgradeResponse.js';
 import type { GetUpgradeRequest as _quidditch_master_GetUpgradeRequest, GetUpgradeRequest__Output as _quidditch_master_GetUpgradeRequest__Output } from './quidditch/master/GetUpgradeRequest.js';
 import type { GetUpgradeResponse as _quidditch_master_GetUpgradeResponse, GetUpgradeResponse__Output as _quidditch_master_GetUpgradeResponse__Output } from './quidditch/master/GetUpgradeResponse.js';
+import type { ListEventsRequest as _quidditch_master_ListEventsRequest, ListEventsRequest__Output as _quidditch_master_ListEventsRequest__Output } from './quidditch/master/ListEventsRequest.js';
+import type { ListEventsResponse as _quidditch_master_ListEventsResponse, ListEventsResponse__Output as _quidditch_master_ListEventsResponse__Output } from './quidditch/master/ListEventsResponse.js';
 import type { ListFindingsRequest as _quidditch_master_ListFindingsRequest, ListFindingsRequest__Output as _quidditch_master_ListFindingsRequest__Output } from './quidditch/master/ListFindingsRequest.js';
 import type { ListFindingsResponse as _quidditch_master_ListFindingsResponse, ListFindingsResponse__Output as _quidditch_master_ListFindingsResponse__Output } from './quidditch/master/ListFindingsResponse.js';
 import type { ListMembersRequest as _quidditch_master_ListMembersRequest, ListMembersRequest__Output as _quidditch_master_ListMembersRequest__Output } from './quidditch/master/ListMembersRequest.js';
@@ -60,6 +63,7 @@ export interface ProtoGrpcType {
       AddMemberResponse: MessageTypeDefinition<_quidditch_master_AddMemberResponse, _quidditch_master_AddMemberResponse__Output>
       AdminService: SubtypeConstructor<typeof grpc.Client, _quidditch_master_AdminServiceClient> & { service: _quidditch_master_AdminServiceDefinition }
       BackupSummary: MessageTypeDefinition<_quidditch_master_BackupSummary, _quidditch_master_BackupSummary__Output>
+      ClusterEvent: MessageTypeDefinition<_quidditch_master_ClusterEvent, _quidditch_master_ClusterEvent__Output>
       ControlPlane: EnumTypeDefinition
       CreateTokenRequest: MessageTypeDefinition<_quidditch_master_CreateTokenRequest, _quidditch_master_CreateTokenRequest__Output>
       CreateTokenResponse: MessageTypeDefinition<_quidditch_master_CreateTokenResponse, _quidditch_master_CreateTokenResponse__Output>
@@ -69,6 +73,8 @@ export interface ProtoGrpcType {
       FinishUpgradeResponse: MessageTypeDefinition<_quidditch_master_FinishUpgradeResponse, _quidditch_master_FinishUpgradeResponse__Output>
       GetUpgradeRequest: MessageTypeDefinition<_quidditch_master_GetUpgradeRequest, _quidditch_master_GetUpgradeRequest__Output>
       GetUpgradeResponse: MessageTypeDefinition<_quidditch_master_GetUpgradeResponse, _quidditch_master_GetUpgradeResponse__Output>
+      ListEventsRequest: MessageTypeDefinition<_quidditch_master_ListEventsRequest, _quidditch_master_ListEventsRequest__Output>
+      ListEventsResponse: MessageTypeDefinition<_quidditch_master_ListEventsResponse, _quidditch_master_ListEventsResponse__Output>
       ListFindingsRequest: MessageTypeDefinition<_quidditch_master_ListFindingsRequest, _quidditch_master_ListFindingsRequest__Output>
       ListFindingsResponse: MessageTypeDefinition<_quidditch_master_ListFindingsResponse, _quidditch_master_ListFindingsResponse__Output>
       ListMembersRequest: MessageTypeDefinition<_quidditch_master_ListMembersRequest, _quidditch_master_ListMembersRequest__Output>

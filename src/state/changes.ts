@@ -90,6 +90,8 @@ export interface StateDelta {
   readonly before: ClusterState;
   readonly after: ClusterState;
   readonly changes: readonly Change[];
+  /** Time stamp of the log entry. Absent if no entry made the change, as in a preview. */
+  readonly atMs?: number;
 }
 
 export type StateHead = Omit<

@@ -14,6 +14,7 @@ import { isEmptying } from "../../placement/rules/node-selection.js";
 import { type ClusterState, backendOf } from "../../state/model/model.js";
 import { clusterMovedRejection } from "../../state/outcome.js";
 import type { ServerDeps } from "../deps.js";
+import { memberSilentMs } from "../limits.js";
 import { Slicer } from "../slicer.js";
 import { canFinish } from "../upgrade.js";
 import { clusterFindings } from "./cluster-findings.js";
@@ -55,13 +56,6 @@ const checkIntervalMs = 5_000;
 /** Time for which a report is cached, so that many readers cause only one computation. */
 const reportTtlMs = 1_000;
 const memberTimeoutMs = 1_000;
-/** A member counts as not responding if its last message is older than this. */
-const memberSilentMs = 3_000;
-/**
- * Replaces `memberSilentMs` if the log is stored in the Kubernetes API, where masters renew their
- * entry in the list of masters only every few seconds.
- */
-const kubernetesMasterSilentMs = 25_000;
 /** Maximum number of groups of missing copies for which one report calls ExplainShard. */
 const explainedMax = 3;
 /**
@@ -276,7 +270,7 @@ export class FindingsMonitor {
   ): MasterFacts {
     const { nodeId, memberId, suffrage, isLeader, lagEntriesCount, lastContactMs } = member;
     const { spare = false, promotes } = member;
-    const silentMs = backend === "kubernetes" ? kubernetesMasterSilentMs : memberSilentMs;
+    const silentMs = memberSilentMs[backend ?? "raft"];
     const isReporting = "findings" in report;
     // Only the leader's list of members (`seenBy` is undefined) has the time of the last contact,
     // so with any other list, a response to the request for findings counts as contact.

@@ -1,10 +1,11 @@
-/** Fetches the findings of other masters from their gRPC API. */
+/** Fetches the findings and the events of other masters from their gRPC API. */
 import { Metadata, type MethodDefinition, type ServiceError } from "@grpc/grpc-js";
 
 import type { Clock } from "../../base/clock.js";
 import type { FindingKind } from "../../base/finding-kinds.js";
 import { unreachableReason } from "../../base/status-text.js";
 import type { Finding__Output } from "../../generated/quidditch/master/Finding.js";
+import type { ListEventsResponse__Output } from "../../generated/quidditch/master/ListEventsResponse.js";
 import type { ListFindingsResponse__Output } from "../../generated/quidditch/master/ListFindingsResponse.js";
 import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
 import { unaryCall } from "../../net/protocol/grpc-client.js";
@@ -12,9 +13,10 @@ import { wire } from "../../net/protocol/load.js";
 import type { OutgoingSecurity } from "../../net/protocol/security.js";
 import type { MemberLink, MemberReport } from "../findings/member-link.js";
 import { forwardedMarker } from "../request-origin.js";
+import type { JournalLink } from "../timeline/recorder.js";
 import { LeaderConnection } from "./leader-link.js";
 
-export class GrpcMemberLink implements MemberLink {
+export class GrpcMemberLink implements MemberLink, JournalLink {
   readonly #clock: Clock;
   readonly #security: OutgoingSecurity | undefined;
   readonly #connections = new Map<string, LeaderConnection>();
@@ -54,6 +56,21 @@ export class GrpcMemberLink implements MemberLink {
         method,
         {},
       );
+    } catch {
+      return undefined;
+    }
+  }
+
+  async events(
+    address: string,
+    cursor: string,
+    budgetMs: number,
+  ): Promise<ListEventsResponse__Output | undefined> {
+    const { ListEvents: method } = wire.AdminService.service;
+    try {
+      return await this.#call<object, ListEventsResponse__Output>({ address, budgetMs }, method, {
+        cursor,
+      });
     } catch {
       return undefined;
     }

@@ -180,7 +180,7 @@ export function setIndexState(
   };
 }
 
-function toSettings(keys: readonly string[], state: ClusterState): ClusterSetting[] {
+export function toSettings(keys: readonly string[], state: ClusterState): ClusterSetting[] {
   const defaults = new Map(clusterDefaults(state.settings).map(({ key, value }) => [key, value]));
   return keys.map((key) => {
     const isSet = Object.hasOwn(state.settings, key);

@@ -39,6 +39,7 @@ import {
   addMember,
   finishUpgrade,
   getUpgrade,
+  listEvents,
   listFindings,
   listMembers,
   moveCluster,
@@ -136,6 +137,7 @@ const handlers: { readonly [M in UnaryMethod]: Handler<M> } = {
   RevokeToken: revokeToken,
   ReportBackup: reportBackup,
   ListFindings: listFindings,
+  ListEvents: listEvents,
   SetLogLevel: setLogLevel,
 };
 

@@ -135,6 +135,22 @@ export async function listFindings(
   return { findings: messages, pending: [...pending], seen_by: seenBy, now_ms: nowMs };
 }
 
+export function listEvents(
+  request: HandlerRequest<"ListEvents">,
+  _context: CallContext,
+  { journal, memberAdmin }: ServerDeps,
+): Promise<HandlerResponse<"ListEvents">> {
+  if (journal === undefined)
+    throw new MasterError("unimplemented", "this program records no events");
+  const { events, cursor, hasMore } = journal.after(request.cursor);
+  return Promise.resolve({
+    events: events.map(({ atMs, kind, subject, text }) => ({ at_ms: atMs, kind, subject, text })),
+    cursor,
+    has_more: hasMore,
+    cluster_uuid: memberAdmin?.known()?.clusterUuid ?? "",
+  });
+}
+
 export async function rewriteLog(
   request: HandlerRequest<"RewriteLog">,
   context: CallContext,

@@ -250,7 +250,12 @@ export class Machine {
       this.#advance(entry, { timeMs });
       return { ...noEffect, tag, result: applied.result };
     }
-    const delta: StateDelta = { before, after: applied.state, changes: applied.changes };
+    const delta: StateDelta = {
+      before,
+      after: applied.state,
+      changes: applied.changes,
+      atMs: timeMs,
+    };
     this.#hash.add(delta);
     this.#advance(entry, { timeMs, cluster: applied.state });
     return { ...noEffect, tag, result: applied.result, delta };

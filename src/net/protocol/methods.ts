@@ -289,6 +289,13 @@ const table = {
   ReadBackup: { permission: "administer", runsOn: "receiver", retry: "never", audit: "required" },
   ReportBackup: { permission: "administer", runsOn: "receiver", retry: "never", audit: "required" },
   ListFindings: { permission: "read", runsOn: "receiver", retry: "by-client", audit: "none" },
+  ListEvents: {
+    permission: "read",
+    runsOn: "receiver",
+    retry: "by-client",
+    audit: "none",
+    isUncharted: true,
+  },
   SetLogLevel: { permission: "administer", runsOn: "receiver", retry: "never", audit: "required" },
 } as const;
 

@@ -14,7 +14,7 @@ const released = {
     read: `GetClusterState GetIndexMetadata WatchClusterState ListNodeIntents WatchDrain
     SafeToRestart ExplainShard PlanAllocation ListMoves GetClusterSettings ListDataNodes
     ListIndices ListRecoveries ListShardFigures ListSettingsHistory ListDeletedIndices
-    ListMembers ListFindings GetUpgrade`,
+    ListMembers ListFindings ListEvents GetUpgrade`,
     index: `CreateIndex DeleteIndex UpdateIndexSettings OpenIndex CloseIndex`,
     node: `RegisterNode UnregisterNode NodeHeartbeat ReportShardStarted ReportShardFailed`,
     operate: `AllocateShard RebalanceShards SetNodeIntent ClearNodeIntent Reroute RetryFailed
@@ -32,7 +32,7 @@ const released = {
   repeatedByClient: `ListFindings ListMembers GetUpgrade ListTokens MoveCluster ListNodeIntents SafeToRestart
     ExplainShard PlanAllocation ListMoves ListRecoveries GetClusterSettings
     ListSettingsHistory ListDeletedIndices ListDataNodes ListIndices GetClusterState
-    GetIndexMetadata`,
+    GetIndexMetadata ListEvents`,
   changesOfClient: `AddMember PromoteMember RemoveMember ReplaceMember UpdateMember TransferLeadership
     FinishUpgrade RewriteLog CreateToken RevokeToken SetLogLevel SetNodeIntent
     ClearNodeIntent RemoveNode Reroute RetryFailed ApplyPlan UpdateClusterSettings

@@ -10,6 +10,8 @@ import type { FinishUpgradeRequest as _quidditch_master_FinishUpgradeRequest, Fi
 import type { FinishUpgradeResponse as _quidditch_master_FinishUpgradeResponse, FinishUpgradeResponse__Output as _quidditch_master_FinishUpgradeResponse__Output } from '../../quidditch/master/FinishUpgradeResponse.js';
 import type { GetUpgradeRequest as _quidditch_master_GetUpgradeRequest, GetUpgradeRequest__Output as _quidditch_master_GetUpgradeRequest__Output } from '../../quidditch/master/GetUpgradeRequest.js';
 import type { GetUpgradeResponse as _quidditch_master_GetUpgradeResponse, GetUpgradeResponse__Output as _quidditch_master_GetUpgradeResponse__Output } from '../../quidditch/master/GetUpgradeResponse.js';
+import type { ListEventsRequest as _quidditch_master_ListEventsRequest, ListEventsRequest__Output as _quidditch_master_ListEventsRequest__Output } from '../../quidditch/master/ListEventsRequest.js';
+import type { ListEventsResponse as _quidditch_master_ListEventsResponse, ListEventsResponse__Output as _quidditch_master_ListEventsResponse__Output } from '../../quidditch/master/ListEventsResponse.js';
 import type { ListFindingsRequest as _quidditch_master_ListFindingsRequest, ListFindingsRequest__Output as _quidditch_master_ListFindingsRequest__Output } from '../../quidditch/master/ListFindingsRequest.js';
 import type { ListFindingsResponse as _quidditch_master_ListFindingsResponse, ListFindingsResponse__Output as _quidditch_master_ListFindingsResponse__Output } from '../../quidditch/master/ListFindingsResponse.js';
 import type { ListMembersRequest as _quidditch_master_ListMembersRequest, ListMembersRequest__Output as _quidditch_master_ListMembersRequest__Output } from '../../quidditch/master/ListMembersRequest.js';
@@ -75,6 +77,15 @@ export interface AdminServiceClient extends grpc.Client {
   getUpgrade(argument: _quidditch_master_GetUpgradeRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_GetUpgradeResponse__Output>): grpc.ClientUnaryCall;
   getUpgrade(argument: _quidditch_master_GetUpgradeRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_GetUpgradeResponse__Output>): grpc.ClientUnaryCall;
   getUpgrade(argument: _quidditch_master_GetUpgradeRequest, callback: grpc.requestCallback<_quidditch_master_GetUpgradeResponse__Output>): grpc.ClientUnaryCall;
+  
+  ListEvents(argument: _quidditch_master_ListEventsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_ListEventsResponse__Output>): grpc.ClientUnaryCall;
+  ListEvents(argument: _quidditch_master_ListEventsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_ListEventsResponse__Output>): grpc.ClientUnaryCall;
+  ListEvents(argument: _quidditch_master_ListEventsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_ListEventsResponse__Output>): grpc.ClientUnaryCall;
+  ListEvents(argument: _quidditch_master_ListEventsRequest, callback: grpc.requestCallback<_quidditch_master_ListEventsResponse__Output>): grpc.ClientUnaryCall;
+  listEvents(argument: _quidditch_master_ListEventsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_ListEventsResponse__Output>): grpc.ClientUnaryCall;
+  listEvents(argument: _quidditch_master_ListEventsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_ListEventsResponse__Output>): grpc.ClientUnaryCall;
+  listEvents(argument: _quidditch_master_ListEventsRequest, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_ListEventsResponse__Output>): grpc.ClientUnaryCall;
+  listEvents(argument: _quidditch_master_ListEventsRequest, callback: grpc.requestCallback<_quidditch_master_ListEventsResponse__Output>): grpc.ClientUnaryCall;
   
   ListFindings(argument: _quidditch_master_ListFindingsRequest, metadata: grpc.Metadata, options: grpc.CallOptions, callback: grpc.requestCallback<_quidditch_master_ListFindingsResponse__Output>): grpc.ClientUnaryCall;
   ListFindings(argument: _quidditch_master_ListFindingsRequest, metadata: grpc.Metadata, callback: grpc.requestCallback<_quidditch_master_ListFindingsResponse__Output>): grpc.ClientUnaryCall;
@@ -209,6 +220,8 @@ export interface AdminServiceHandlers extends grpc.UntypedServiceImplementation 
   
   GetUpgrade: grpc.handleUnaryCall<_quidditch_master_GetUpgradeRequest__Output, _quidditch_master_GetUpgradeResponse>;
   
+  ListEvents: grpc.handleUnaryCall<_quidditch_master_ListEventsRequest__Output, _quidditch_master_ListEventsResponse>;
+  
   ListFindings: grpc.handleUnaryCall<_quidditch_master_ListFindingsRequest__Output, _quidditch_master_ListFindingsResponse>;
   
   ListMembers: grpc.handleUnaryCall<_quidditch_master_ListMembersRequest__Output, _quidditch_master_ListMembersResponse>;
@@ -244,6 +257,7 @@ export interface AdminServiceDefinition extends grpc.ServiceDefinition {
   CreateToken: MethodDefinition<_quidditch_master_CreateTokenRequest, _quidditch_master_CreateTokenResponse, _quidditch_master_CreateTokenRequest__Output, _quidditch_master_CreateTokenResponse__Output>
   FinishUpgrade: MethodDefinition<_quidditch_master_FinishUpgradeRequest, _quidditch_master_FinishUpgradeResponse, _quidditch_master_FinishUpgradeRequest__Output, _quidditch_master_FinishUpgradeResponse__Output>
   GetUpgrade: MethodDefinition<_quidditch_master_GetUpgradeRequest, _quidditch_master_GetUpgradeResponse, _quidditch_master_GetUpgradeRequest__Output, _quidditch_master_GetUpgradeResponse__Output>
+  ListEvents: MethodDefinition<_quidditch_master_ListEventsRequest, _quidditch_master_ListEventsResponse, _quidditch_master_ListEventsRequest__Output, _quidditch_master_ListEventsResponse__Output>
   ListFindings: MethodDefinition<_quidditch_master_ListFindingsRequest, _quidditch_master_ListFindingsResponse, _quidditch_master_ListFindingsRequest__Output, _quidditch_master_ListFindingsResponse__Output>
   ListMembers: MethodDefinition<_quidditch_master_ListMembersRequest, _quidditch_master_ListMembersResponse, _quidditch_master_ListMembersRequest__Output, _quidditch_master_ListMembersResponse__Output>
   ListTokens: MethodDefinition<_quidditch_master_ListTokensRequest, _quidditch_master_ListTokensResponse, _quidditch_master_ListTokensRequest__Output, _quidditch_master_ListTokensResponse__Output>

@@ -1,0 +1,92 @@
+/**
+ * Recent events of the cluster that its state does not record, such as elections and the return of
+ * a data node. Each master has a journal in memory, and copies the events that it lacks from the
+ * others (timeline/recorder.ts).
+ *
+ * Invariant: for each kind, a journal has the newest `eventsPerKindMax` distinct events that it was
+ * given, whatever their order of arrival, apart from ties at the oldest time.
+ */
+import { eventsPerKindMax, eventsPerPageMax, eventTextLengthMax } from "./limits.js";
+import { shortened } from "../base/text.js";
+
+export const journalKinds = ["leader", "master", "node", "index"] as const;
+export type JournalKind = (typeof journalKinds)[number];
+
+/** Two events are the same if all their fields are equal. */
+export interface JournalEvent {
+  /** Cluster time. For a change of the state, it is the time of the log entry on every master. */
+  readonly atMs: number;
+  readonly kind: JournalKind;
+  /** Name of the master, data node or index. Empty if the event concerns the whole cluster. */
+  readonly subject: string;
+  /** A sentence without its subject, such as "became the leader". */
+  readonly text: string;
+}
+
+export interface JournalPage {
+  /** In the order in which the journal received them. */
+  readonly events: readonly JournalEvent[];
+  /** Continues after these events. */
+  readonly cursor: string;
+  readonly hasMore: boolean;
+}
+
+interface Entry {
+  readonly event: JournalEvent;
+  readonly key: string;
+  /** Position in the order of arrival, from 1. */
+  readonly sequence: number;
+}
+
+export class EventJournal {
+  readonly #runId: string;
+  /** Oldest first. Each kind has its own bound, so that new indices do not displace elections. */
+  readonly #entries: Readonly<Record<JournalKind, Entry[]>> = {
+    leader: [],
+    master: [],
+    node: [],
+    index: [],
+  };
+  readonly #keys = new Set<string>();
+  #lastSequence = 0;
+
+  /** `runId` distinguishes the cursors of this process from those of earlier ones. */
+  constructor(runId: string) {
+    this.#runId = runId;
+  }
+
+  add({ atMs: exactMs, kind, subject, text: wholeText }: JournalEvent): void {
+    const atMs = Math.floor(exactMs);
+    const text = shortened(wholeText, eventTextLengthMax);
+    const key = `${String(atMs)} ${kind} ${subject} ${text}`;
+    if (this.#keys.has(key)) return;
+    const entries = this.#entries[kind];
+    // Without this, two full journals would exchange their oldest events forever.
+    if (entries.length === eventsPerKindMax && atMs <= (entries[0]?.event.atMs ?? 0)) return;
+    this.#lastSequence += 1;
+    const entry = { event: { atMs, kind, subject, text }, key, sequence: this.#lastSequence };
+    entries.splice(entries.findLastIndex(({ event }) => event.atMs <= atMs) + 1, 0, entry);
+    this.#keys.add(key);
+    if (entries.length > eventsPerKindMax) this.#keys.delete(entries.shift()?.key ?? "");
+  }
+
+  /** Grouped by kind, and oldest first within each kind. */
+  all(): JournalEvent[] {
+    return journalKinds.flatMap((kind) => this.#entries[kind].map(({ event }) => event));
+  }
+
+  /** Returns the events that arrived after `cursor`. An unknown cursor starts at the beginning. */
+  after(cursor: string): JournalPage {
+    const prefix = `${this.#runId}/`;
+    const seen = cursor.startsWith(prefix) ? Number(cursor.slice(prefix.length)) || 0 : 0;
+    const newer = journalKinds
+      .flatMap((kind) => this.#entries[kind].filter(({ sequence }) => sequence > seen))
+      .sort((a, b) => a.sequence - b.sequence);
+    const page = newer.slice(0, eventsPerPageMax);
+    return {
+      events: page.map(({ event }) => event),
+      cursor: `${prefix}${String(page.at(-1)?.sequence ?? this.#lastSequence)}`,
+      hasMore: newer.length > page.length,
+    };
+  }
+}

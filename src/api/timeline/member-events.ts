@@ -1,0 +1,61 @@
+/**
+ * Describes the changes of the members as events for the journal. Only the leader reports them,
+ * because a follower may learn of a change much later, and does not know which members respond.
+ */
+import type { LeaderView } from "../../cluster/control-plane.js";
+import { isPlaceholderId, type MembersView, type MemberView } from "../../cluster/member.js";
+import type { JournalEvent } from "../event-journal.js";
+import { memberSilentMs } from "../limits.js";
+
+export class MemberEvents {
+  /** Undefined before the first view. */
+  #members: ReadonlyMap<number, MemberView> | undefined;
+  /** IDs of the members that this master has reported as silent during its leadership. */
+  readonly #silentIds = new Set<number>();
+
+  /** Returns the events since the previous call. Followers call it, too, as they may be elected. */
+  next(view: MembersView, leader: LeaderView, nowMs: number): JournalEvent[] {
+    const members = view.members.filter(({ memberId }) => !isPlaceholderId(memberId));
+    const after = new Map(members.map((member) => [member.memberId, member]));
+    const before = this.#members ?? after;
+    this.#members = after;
+    for (const id of this.#silentIds)
+      if (!leader.isSelf || !after.has(id)) this.#silentIds.delete(id);
+    if (!leader.isSelf) return [];
+    const removed = [...before.values()].filter(({ memberId }) => !after.has(memberId));
+    const silentMs = memberSilentMs[view.backend ?? "raft"];
+    return [
+      ...removed.map((member) => eventOf(member, "was removed from the cluster", nowMs)),
+      ...members.map((one) => eventOf(one, changeText(before.get(one.memberId), one), nowMs)),
+      ...members.flatMap((member) => this.#contactEvents(member, leader, { nowMs, silentMs })),
+    ].filter(({ text }) => text !== "");
+  }
+
+  #contactEvents(
+    member: MemberView,
+    leader: LeaderView,
+    { nowMs, silentMs }: { readonly nowMs: number; readonly silentMs: number },
+  ): JournalEvent[] {
+    const { memberId, isLeader, lastContactMs } = member;
+    const silenceMs = lastContactMs ?? nowMs - leader.electedAtMs;
+    if (isLeader || silenceMs < silentMs)
+      return this.#silentIds.delete(memberId) ? [eventOf(member, "responds again", nowMs)] : [];
+    if (this.#silentIds.has(memberId)) return [];
+    this.#silentIds.add(memberId);
+    return [eventOf(member, `does not respond to the leader ${leader.nodeId}`, nowMs)];
+  }
+}
+
+function eventOf({ nodeId }: MemberView, text: string, atMs: number): JournalEvent {
+  return { atMs, kind: "master", subject: nodeId, text };
+}
+
+function changeText(before: MemberView | undefined, after: MemberView): string {
+  if (before === undefined) return `was added as a ${roleOf(after)}`;
+  if (roleOf(before) !== roleOf(after)) return `became a ${roleOf(after)}`;
+  return before.peerAddress === after.peerAddress ? "" : `moved to ${after.peerAddress}`;
+}
+
+export function roleOf({ spare, suffrage }: MemberView): "voter" | "learner" | "spare" {
+  return spare === true ? "spare" : suffrage;
+}

@@ -1,0 +1,107 @@
+/** Describes the changes of data nodes and indices as events for the journal. */
+import { counted } from "../../base/counted.js";
+import type { Change, StateDelta } from "../../state/changes.js";
+import { isRemoved } from "../../state/model/absence.js";
+import type { ClusterState, IndexRecord, NodeIntent, NodeRecord } from "../../state/model/model.js";
+import { addressOf } from "../../state/nodes/node-attributes.js";
+import type { JournalEvent } from "../event-journal.js";
+import { flatSettingsOf } from "../operations/flat-settings.js";
+
+type ChangeOf<Kind> = Extract<Change, { readonly kind: Kind }>;
+
+/** The result depends only on the arguments, so all masters describe a log entry alike. */
+export function* eventsOfDelta(
+  { before, after, changes }: StateDelta,
+  atMs: number,
+): Generator<JournalEvent, undefined> {
+  if (after.featureVersion > before.featureVersion) {
+    const text = `activated feature version ${String(after.featureVersion)}`;
+    yield { atMs, kind: "master", subject: "", text };
+  }
+  for (const change of changes) {
+    if (change.kind === "index") {
+      const text = indexChangeText(change, before);
+      if (text !== "") yield { atMs, kind: "index", subject: change.name, text };
+    } else if (change.kind === "node" || change.kind === "absence" || change.kind === "intent") {
+      const [subject, text] = nodeChange(change, after);
+      if (text !== "") yield { atMs, kind: "node", subject, text };
+    }
+  }
+  return undefined;
+}
+
+/** The text is empty if the change is of no interest to operators. */
+function nodeChange(
+  change: ChangeOf<"node" | "absence" | "intent">,
+  state: ClusterState,
+): readonly [nodeId: string, text: string] {
+  switch (change.kind) {
+    case "node":
+      return [change.nodeId, isRemoved(state, change.nodeId) ? "" : registrationText(change)];
+    case "absence": {
+      const isRemoval = change.after?.cause === "removed" && change.before?.cause !== "removed";
+      return [change.nodeId, isRemoval ? "was removed by an operator" : ""];
+    }
+    case "intent":
+      return [(change.after ?? change.before)?.nodeId ?? "", intentChangeText(change)];
+  }
+}
+
+function registrationText({ before, after }: ChangeOf<"node">): string {
+  if (after === undefined) return "stopped";
+  if (before === undefined) return `joined at ${addressOf(after)}`;
+  if (after.processUuid !== before.processUuid) return `restarted at ${addressOf(after)}`;
+  if (after.incarnation !== before.incarnation) return `registered again at ${addressOf(after)}`;
+  return after.status === before.status ? "" : statusText(after);
+}
+
+export function statusText({ status, statusReason }: NodeRecord): string {
+  return statusReason === "" ? `became ${status}` : `became ${status}: ${statusReason}`;
+}
+
+const intentWords: Readonly<Record<NodeIntent["kind"], string>> = {
+  drain: "being drained",
+  exclude: "excluded from new copies",
+  restart: "expected to restart",
+  replace: "being replaced",
+};
+
+function intentChangeText({ before, after }: ChangeOf<"intent">): string {
+  if (after !== undefined) return after.sinceMs === before?.sinceMs ? "" : intentText(after);
+  return before === undefined ? "" : `is no longer ${intentWords[before.kind]}`;
+}
+
+export function intentText({ kind, owner, reason }: NodeIntent): string {
+  const request = owner === "" ? "" : `, at the request of ${owner}`;
+  return `is ${intentWords[kind]}${request}${reason === "" ? "" : `: ${reason}`}`;
+}
+
+function indexChangeText({ before, after }: ChangeOf<"index">, earlier: ClusterState): string {
+  if (after === undefined) return "was deleted";
+  if (before?.uuid !== after.uuid)
+    return earlier.tombstones.has(after.uuid) ? "was restored" : creationText(after);
+  return [
+    ...(before.state === after.state ? [] : [after.state === "open" ? "was opened" : "was closed"]),
+    ...(before.settings === after.settings ? [] : settingChanges(before, after)),
+    ...(before.mappings === after.mappings ? [] : ["changed its mapping"]),
+    ...(before.aliases === after.aliases ? [] : ["changed its aliases"]),
+  ].join("; ");
+}
+
+export function creationText({ shards }: IndexRecord): string {
+  return `was created with ${counted(shards.length, "shard")}`;
+}
+
+function settingChanges(before: IndexRecord, after: IndexRecord): string[] {
+  const old = new Map(Object.entries(flatSettingsOf(before)));
+  const now = new Map(Object.entries(flatSettingsOf(after)));
+  return [...new Set([...old.keys(), ...now.keys()])]
+    .filter((key) => old.get(key) !== now.get(key))
+    .sort()
+    .map((key) => `changed ${key} ${valueChangeText(old.get(key), now.get(key))}`);
+}
+
+/** Null and undefined both mean that the setting is not set. */
+export function valueChangeText(from?: string | null, to?: string | null): string {
+  return `from ${from ?? "its default"} to ${to ?? "its default"}`;
+}
