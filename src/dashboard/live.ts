@@ -64,7 +64,11 @@ export function useList<T>(path: string, intervalMs: number = listIntervalMs): L
           setLive({ value, failure: undefined, atMs: Date.now() });
         } catch (thrown) {
           if (isAborted(signal)) return;
-          setLive((before) => ({ ...before, failure: errorOf(thrown) }));
+          // The data of a deleted index or node must not stay on the page.
+          setLive((before) => ({
+            ...(isNotFound(thrown) ? notLoaded : before),
+            failure: errorOf(thrown),
+          }));
         }
         await pause(intervalMs, signal);
         if (document.hidden) await untilVisible(signal);
@@ -81,6 +85,10 @@ export function useList<T>(path: string, intervalMs: number = listIntervalMs): L
 /** True if the master requires a login or has rejected it. */
 export function isDenial(thrown: unknown): thrown is Refusal {
   return thrown instanceof Refusal && (thrown.status === 401 || thrown.status === 403);
+}
+
+export function isNotFound(thrown: unknown): boolean {
+  return thrown instanceof Refusal && thrown.status === 404;
 }
 
 /** A separate function, because the type checker assumes that `aborted` does not change. */

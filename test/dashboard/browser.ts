@@ -28,6 +28,23 @@ export function startBrowser(): Promise<Browser> {
   return chromium.launch({ executablePath, args: ["--no-sandbox"] });
 }
 
+/** Opens an address such as `#/nodes`, and waits until each section of the page has its data. */
+export async function visit(page: Page, address: string): Promise<void> {
+  await page.evaluate(async (hash) => {
+    if (location.hash === hash) return;
+    const changed = new Promise((resolve) => {
+      addEventListener("hashchange", resolve, { once: true });
+    });
+    location.hash = hash;
+    await changed;
+  }, address);
+  await untilLoaded(page);
+}
+
+export async function untilLoaded(page: Page): Promise<void> {
+  await page.locator("main:not(:has([aria-busy=true]))").waitFor();
+}
+
 /** Opens the dashboard of one master. */
 export async function openDashboard(
   browser: Browser,

@@ -1,12 +1,16 @@
 /** A small, realistic cluster: masters, data nodes with disks and load, and indices. */
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
+
 import { credentials } from "@grpc/grpc-js";
 
 import type { SetFaultsRequest } from "../../src/generated/quidditch/devnode/SetFaultsRequest.js";
 import { wire } from "../../src/net/protocol/load.js";
+import { callHttp } from "../bench/ready/http-calls.js";
 import { AllocationClient } from "../support/allocation-client.js";
 import { MasterClient, unary } from "../support/master-client.js";
 import { ProcessCluster } from "../support/process-cluster.js";
-import { eventually, freePorts, type ManagedProcess } from "../support/processes.js";
+import { adminProgram, eventually, freePorts, type ManagedProcess } from "../support/processes.js";
 
 /** Time limit for programs to start on a busy machine. */
 const startMs = 60_000;
@@ -69,6 +73,21 @@ export class DashboardScene {
         (await this.master.state()).status === "CLUSTER_STATUS_GREEN" ? true : undefined,
       startMs,
     );
+  }
+
+  /** Sends a REST request, such as `PUT /logs`, to the first master. @throws if it is rejected. */
+  async send(line: string, body?: object): Promise<void> {
+    const [method = "", path = ""] = line.split(" ");
+    await callHttp(
+      method,
+      `http://127.0.0.1:${String(this.cluster.config(0).httpPort)}${path}`,
+      body,
+    );
+  }
+
+  /** Runs `quidditch-admin` on the first master. @throws if it fails. */
+  async run(...args: readonly string[]): Promise<void> {
+    await promisify(execFile)(adminProgram, [...args, "--endpoint", this.cluster.grpcAddress(0)]);
   }
 
   node(nodeId: string): ManagedProcess {

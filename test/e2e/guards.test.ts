@@ -115,7 +115,10 @@ it("a master reveals no key, token or password in its responses or logs", async 
   expect(token).toMatch(/^qm_[\w-]{43}$/);
   secrets.push(token, hashOfSecret(token));
   expect([await ask("/metrics", token), await ask("/_cat/nodes", token)]).toEqual([200, 403]);
-  const parts = ["overview", "nodes", "indices", "moves", "unassigned", "history", "latency"];
+  const parts = [
+    ...["overview", "map", "nodes", "indices", "moves", "unassigned"],
+    ...["history", "timeline", "settings", "deleted", "latency"],
+  ];
   const pages = ["/_cluster/state", "/_nodes", ...parts.map((part) => `/_dashboard/${part}`)];
   for (const path of pages) expect([path, await ask(path)]).toEqual([path, 200]);
   said.push(await toldOverGrpc(made.grpcAddress(0)));

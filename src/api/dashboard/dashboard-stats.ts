@@ -1,19 +1,33 @@
 /**
  * Requests and caches the dashboard data that only the leader has, so that every master can show
- * it: members, data nodes, recoveries, and intents (plans of operators for a data node, such as a
- * drain). Without a leader, the last data stays available.
+ * it: members, data nodes, sizes of shards, recoveries, and intents (plans of operators for a data
+ * node, such as a drain). Without a leader, the last data stays available.
  */
 import { Cache } from "../../base/cache.js";
 import type { Clock } from "../../base/clock.js";
+import { MasterError } from "../../base/errors.js";
 import type { Caller } from "../../security/access/callers.js";
 import type { MembersView } from "../../cluster/member.js";
 import type { LeaderView, Subscription } from "../../cluster/control-plane.js";
 import type { ListRecoveriesResponse__Output } from "../../generated/quidditch/master/ListRecoveriesResponse.js";
 import type { NodeIntentStatus__Output } from "../../generated/quidditch/master/NodeIntentStatus.js";
 import type { CallContext } from "../call-context.js";
-import { listNodes, type NodeStatsById } from "../rest/stats.js";
+import {
+  type KnownStats,
+  listNodes,
+  type NodeStatsById,
+  type ShardStatsByIndex,
+} from "../rest/stats.js";
 import type { HttpDeps } from "../rest/route.js";
-import { statsTtlMs, leaderBudgetMs, movesListedMax, leaderLoadPercentMax } from "./limits.js";
+import type { ExplainShardResponse__Output } from "../../generated/quidditch/master/ExplainShardResponse.js";
+import type { NodeReports } from "./data-nodes.js";
+import {
+  nodesExplainedMax,
+  statsTtlMs,
+  leaderBudgetMs,
+  movesListedMax,
+  leaderLoadPercentMax,
+} from "./limits.js";
 
 /** Identity for calls to the leader. The routes have already authorized the viewer. */
 const dashboard: Caller = { name: "dashboard", via: "plain", roles: ["reader"] };
@@ -58,6 +72,7 @@ export class DashboardStats {
   readonly nodes: LeaderValue<NodeStatsById>;
   readonly intents: LeaderValue<readonly NodeIntentStatus__Output[]>;
   readonly recoveries: LeaderValue<ListRecoveriesResponse__Output>;
+  readonly #shards: LeaderValue<ShardStatsByIndex>;
   readonly #deps: HttpDeps;
   readonly #subscription: Subscription;
   /**
@@ -81,6 +96,7 @@ export class DashboardStats {
       const request = { page_size: movesListedMax };
       return deps.api.call("ListRecoveries", request, this.#context(signal));
     });
+    this.#shards = new LeaderValue(clock, (signal) => deps.stats.shards(this.#context(signal)));
     this.#subscription = deps.controlPlane.onLeaderChange((leader) => {
       this.#onLeaderChange(leader);
     });
@@ -90,6 +106,29 @@ export class DashboardStats {
   /** Without a leader, returns the last value immediately. */
   of<T>(value: LeaderValue<T>): Promise<Reported<T> | undefined> {
     return value.latest(this.#leaderAborter.signal);
+  }
+
+  async nodeReports(): Promise<NodeReports> {
+    const [nodes, intents] = await Promise.all([this.of(this.nodes), this.of(this.intents)]);
+    return { nodes: nodes?.value ?? new Map(), intents: intents?.value ?? [] };
+  }
+
+  async shardStats(): Promise<KnownStats> {
+    const shards = await this.of(this.#shards);
+    return { stats: shards?.value ?? new Map(), nowMs: this.#deps.clock.wallMs() };
+  }
+
+  /** Returns the leader's explanation, or the reason why there is none. */
+  async explain(indexName: string, shard: number): Promise<ExplainShardResponse__Output | string> {
+    const { signal } = this.#leaderAborter;
+    if (signal.aborted) return "there is no leader";
+    const request = { index_name: indexName, shard_id: shard, nodes_max: nodesExplainedMax };
+    try {
+      return await this.#deps.api.call("ExplainShard", request, this.#context(signal));
+    } catch (thrown) {
+      if (thrown instanceof MasterError) return thrown.message;
+      throw thrown;
+    }
   }
 
   close(): void {

@@ -4,43 +4,58 @@
  * operators, such as a drain).
  */
 import { sortedBy } from "../../base/sorted.js";
-import { allExpectedBack, asNodeRecord } from "../../state/model/absence.js";
+import { allExpectedBack, asNodeRecord, isRemoved } from "../../state/model/absence.js";
 import {
   allocationSettings,
   type AllocationSettings,
 } from "../../state/settings/allocation-settings.js";
 import type { ClusterState, NodeRecord } from "../../state/model/model.js";
-import { addressOf } from "../../state/nodes/node-attributes.js";
+import { addressOf, labelOf } from "../../state/nodes/node-attributes.js";
 import { watermarkBytes } from "../../state/settings/setting-values.js";
 import type { NodeIntentStatus__Output } from "../../generated/quidditch/master/NodeIntentStatus.js";
 import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
 import type { NodeStatsById } from "../rest/stats.js";
 import type { DataNodeRow, DiskStage, Intent, NodeOrder, NodeTotals } from "./responses.js";
 
-/** Sorted by node ID. */
+/** The leader's last reports. Both are empty if this master has received none. */
+export interface NodeReports {
+  readonly nodes: NodeStatsById;
+  readonly intents: readonly NodeIntentStatus__Output[];
+}
+
+/**
+ * Sorted by node ID. A stopped node is included if `isAwaited` says that copies wait for it. The
+ * leader reports such nodes.
+ */
 export function dataNodeRows(
   state: ClusterState,
-  reported: NodeStatsById,
-  intents: readonly NodeIntentStatus__Output[],
+  reports: NodeReports,
+  isAwaited = (nodeId: string): boolean => reports.nodes.has(nodeId),
 ): DataNodeRow[] {
+  const running = [...state.nodes.values()].filter((node) => node.nodeType === "data");
+  const stopped = allExpectedBack(state, isAwaited).map(asNodeRecord);
+  return sortedBy([...running, ...stopped].map(rowMaker(state, reports)), (row) => row.nodeId);
+}
+
+/** Returns a function that converts registered nodes, and records from `asNodeRecord`. */
+export function rowMaker(
+  state: ClusterState,
+  { nodes, intents }: NodeReports,
+): (node: NodeRecord) => DataNodeRow {
   const settings = allocationSettings(state.settings);
-  const intentsOf = new Map<string, Intent[]>();
-  for (const status of intents) {
-    const nodeId = status.intent?.node_id ?? "";
-    const intent = toIntent(status);
-    if (intent !== undefined) intentsOf.set(nodeId, [...(intentsOf.get(nodeId) ?? []), intent]);
-  }
-  const nodes = [...state.nodes.values()].filter((node) => node.nodeType === "data");
-  const rowOf = (node: NodeRecord): DataNodeRow =>
-    toRow(node, reported.get(node.nodeId), { settings, intents: intentsOf.get(node.nodeId) ?? [] });
-  // The leader lists the stopped nodes that copies wait for.
-  const isAwaited = (nodeId: string): boolean => reported.has(nodeId);
-  const stopped = allExpectedBack(state, isAwaited).map((absence): DataNodeRow => ({
-    ...rowOf(asNodeRecord(absence)),
-    status: "stopped",
-    statusReason: "",
-  }));
-  return sortedBy([...nodes.map(rowOf), ...stopped], (row) => row.nodeId);
+  const intentsOf = Map.groupBy(intents, ({ intent }) => intent?.node_id);
+  return (node) => {
+    const own = intentsOf.get(node.nodeId)?.flatMap((status) => toIntent(status) ?? []) ?? [];
+    const row = toRow(node, nodes.get(node.nodeId), { settings, intents: own });
+    if (state.nodes.has(node.nodeId)) return row;
+    const statusReason = isRemoved(state, node.nodeId) ? "removed by an operator" : "";
+    return { ...row, status: "stopped", statusReason };
+  };
+}
+
+/** The first label over which copies are spread, as for a rollout. */
+export function zoneLabelOf({ awarenessAttributes }: AllocationSettings): string {
+  return awarenessAttributes[0] ?? "zone";
 }
 
 function toRow(
@@ -56,6 +71,7 @@ function toRow(
     nodeId: node.nodeId,
     address: addressOf(node),
     version: node.attributes.version,
+    zone: labelOf(node, zoneLabelOf(context.settings)) ?? "",
     tier: node.attributes.storageTier,
     status: node.status,
     statusReason: node.statusReason,

@@ -17,6 +17,16 @@ export const reasonsExplainedMax: number = 4;
 /** Maximum number of example shards for one reason in the list of unassigned copies. */
 export const exampleShardsMax = 5;
 export const filterTextLengthMax = 256;
+export const eventsListedCount = 40;
+export const pendingListedMax = 20;
+export const aliasesListedMax = 50;
+/** Longer values of settings, filters of aliases and parameters of fields are shortened. */
+export const valueLengthMax = 300;
+/** Maximum number of nodes whose decisions the explanation of a copy lists. */
+export const nodesExplainedMax = 10;
+/** Maximum numbers of zones and of nodes on the map. Those with problems are preferred. */
+export const mapZonesMax = 24;
+export const mapNodesMax = 1_200;
 
 /** Identical requests within this time get the same response. */
 export const responseTtlMs: number = 1_000;
@@ -49,14 +59,6 @@ export const samplesKeptCount = 360;
 export const watchedMs: number = 15_000;
 /** Maximum number of earlier leaders that the overview lists. */
 export const leadersKeptCount = 5;
-
-/**
- * A master is shown as silent if the leader has received nothing from it for this long. Masters
- * report to the leader every second.
- */
-export const masterSilentMs: number = 3_000;
-/** Replaces `masterSilentMs` in Kubernetes mode, where masters report only every 10 seconds. */
-export const kubernetesMasterSilentMs: number = 25_000;
 
 assert(leaderBudgetMs < overviewWaitMs, "a leader call must time out before the overview does");
 assert(reasonsExplainedMax <= reasonsListedMax, "every explained reason must be listed");

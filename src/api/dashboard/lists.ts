@@ -1,5 +1,5 @@
 /**
- * Lists for the dashboard: indices, the grid of an index (its copies, with one column per shard),
+ * Lists for the dashboard: indices, the shards of an index with their copies,
  * recoveries, the history of copies, and reasons for unassigned copies.
  */
 import { compareStrings } from "../../base/sorted.js";
@@ -21,7 +21,6 @@ import type {
   HistoryRow,
   IndexRow,
   MoveRow,
-  Page,
   ShardColumn,
   ShardGrid,
   UnassignedGroup,
@@ -33,21 +32,18 @@ import {
   movesListedMax,
   rowsPerPageCount,
 } from "./limits.js";
+import { type ListSelection, type Rows, SmallestValues } from "./paging.js";
+import { type KnownStats, shownStats, shownTotals } from "../rest/stats.js";
 import { limits as stateLimits } from "../../state/limits.js";
 import type { ListRecoveriesResponse__Output } from "../../generated/quidditch/master/ListRecoveriesResponse.js";
-
-/** Selects a page by the position of its first row (`from`) and a search text (`find`). */
-export interface ListSelection {
-  readonly from: number;
-  readonly find: string;
-}
 
 const healthRanks = { RED: 0, YELLOW: 1, GREEN: 2 } as const;
 
 export function* indexPage(
   state: ClusterState,
   { from, find }: ListSelection,
-): Steps<Omit<Page<IndexRow>, "nowMs">> {
+  known: KnownStats,
+): Steps<Rows<IndexRow>> {
   const first = new SmallestValues<IndexRecord>(from + rowsPerPageCount, (a, b) => {
     const rank = healthRanks[indexHealth(a).status] - healthRanks[indexHealth(b).status];
     return rank === 0 ? compareStrings(a.name, b.name) : rank;
@@ -60,36 +56,15 @@ export function* indexPage(
     }
     yield;
   }
-  return { from, size: rowsPerPageCount, count, rows: first.sorted().slice(from).map(toIndexRow) };
+  const rows = first
+    .sorted()
+    .slice(from)
+    .map((index) => toIndexRow(index, known));
+  return { from, size: rowsPerPageCount, count, rows };
 }
 
-/** Keeps the `countMax` smallest values, without sorting all values. */
-class SmallestValues<T> {
-  readonly #countMax: number;
-  readonly #compare: (a: T, b: T) => number;
-  #values: T[] = [];
-  /** Largest value that the last sort kept, once a sort has found `countMax` values. */
-  #largestKept: T | undefined;
-
-  constructor(countMax: number, compare: (a: T, b: T) => number) {
-    this.#countMax = countMax;
-    this.#compare = compare;
-  }
-
-  add(value: T): void {
-    if (this.#largestKept !== undefined && this.#compare(value, this.#largestKept) > 0) return;
-    this.#values.push(value);
-    if (this.#values.length >= 2 * this.#countMax) this.sorted();
-  }
-
-  sorted(): readonly T[] {
-    this.#values = this.#values.sort(this.#compare).slice(0, this.#countMax);
-    if (this.#values.length === this.#countMax) this.#largestKept = this.#values.at(-1);
-    return this.#values;
-  }
-}
-
-function toIndexRow(index: IndexRecord): IndexRow {
+export function toIndexRow(index: IndexRecord, known: KnownStats): IndexRow {
+  const totals = shownTotals(index, known);
   const { status, activeShards } = indexHealth(index);
   const { numberOfShards, numberOfReplicas } = index.settings;
   return {
@@ -99,6 +74,9 @@ function toIndexRow(index: IndexRecord): IndexRow {
     shardsCount: numberOfShards,
     activeCount: activeShards,
     wantedCount: numberOfShards * (numberOfReplicas + 1),
+    docsCount: totals?.primaries.docsCount ?? null,
+    primaryBytes: totals?.primaries.bytes ?? null,
+    totalBytes: totals?.total.bytes ?? null,
     shards: index.shards
       .slice(0, listedShardsMax)
       .map((shard) => shardHealth(shard).charAt(0).toLowerCase())
@@ -106,25 +84,28 @@ function toIndexRow(index: IndexRecord): IndexRow {
   };
 }
 
-export function shardGrid(index: IndexRecord, from: number): Omit<ShardGrid, "nowMs"> {
-  return {
-    indexName: index.name,
-    from,
-    size: gridShardsCount,
-    count: index.shards.length,
-    rows: index.shards.slice(from, from + gridShardsCount).map(toShardColumn),
-  };
-}
-
-function toShardColumn(shard: ShardRecord): ShardColumn {
-  return {
+/** Lists the shards by number or, with `isWorstFirst`, by health. */
+export function shardGrid(
+  index: IndexRecord,
+  { from, isWorstFirst }: { readonly from: number; readonly isWorstFirst: boolean },
+  known: KnownStats,
+): Omit<ShardGrid, "nowMs"> {
+  const rankOf = (shard: ShardRecord): number => healthRanks[shardHealth(shard)];
+  const shards = isWorstFirst
+    ? index.shards.toSorted((a, b) => rankOf(a) - rankOf(b))
+    : index.shards;
+  const statsOf = shownStats(index, known);
+  const rows = shards.slice(from, from + gridShardsCount).map((shard): ShardColumn => ({
     number: shard.number,
     health: shardHealth(shard).toLowerCase() as Health,
+    docsCount: statsOf(shard.number)?.docsCount ?? null,
+    bytes: statsOf(shard.number)?.bytes ?? null,
     copies: shard.copies.map((copy) => toCell(copy, shard)),
-  };
+  }));
+  return { indexName: index.name, from, size: gridShardsCount, count: shards.length, rows };
 }
 
-function toCell(copy: ShardCopy, { copies }: ShardRecord): CopyCell {
+export function toCell(copy: ShardCopy, { copies }: ShardRecord): CopyCell {
   const { role, nodeId } = copy;
   const nodeOf = (slot: number): string => copies.find((one) => one.slot === slot)?.nodeId ?? "";
   switch (copy.state) {
@@ -148,7 +129,7 @@ function toCell(copy: ShardCopy, { copies }: ShardRecord): CopyCell {
 export function movePage(
   report: ListRecoveriesResponse__Output | undefined,
   state: ClusterState,
-): Omit<Page<MoveRow>, "nowMs"> {
+): Rows<MoveRow> {
   const rows = (report?.recoveries ?? []).map((one): MoveRow => ({
     indexName: one.index_name,
     shard: one.shard_id,
@@ -175,7 +156,7 @@ export function movePage(
 export function* historyPage(
   state: ClusterState,
   { from, find }: ListSelection,
-): Generator<undefined, Omit<Page<HistoryRow>, "nowMs">> {
+): Generator<undefined, Rows<HistoryRow>> {
   const rows: HistoryRow[] = [];
   const oldest = Math.max(1, state.lastMoveSeq - stateLimits.moveRecordsCountMax + 1);
   let count = 0;
@@ -218,6 +199,12 @@ const reasons = {
   allocation_cancelled: "its recovery was cancelled",
 } as const satisfies Readonly<Record<UnassignedCopy["reason"], string>>;
 
+export function reasonText({ reason, nodeId }: UnassignedCopy): string {
+  return reason === "node_left" && nodeId !== ""
+    ? `${reasons[reason]} (${nodeId})`
+    : reasons[reason];
+}
+
 /**
  * Groups unassigned copies by reason, primaries first. If a lost node had 30,000 copies, the
  * operator sees one group that names the node.
@@ -245,8 +232,7 @@ function addCopy(
   copy: UnassignedCopy,
   shard: { readonly indexName: string; readonly shard: number },
 ): void {
-  const where = copy.reason === "node_left" && copy.nodeId !== "" ? ` (${copy.nodeId})` : "";
-  const reason = `${reasons[copy.reason]}${where}`;
+  const reason = reasonText(copy);
   const key = `${copy.role} ${reason}`;
   const group = groups.get(key);
   if (group === undefined) {

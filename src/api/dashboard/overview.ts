@@ -13,17 +13,21 @@ import type { ControlPlane, LeaderView, Subscription } from "../../cluster/contr
 import { clusterHealth, type ClusterHealth } from "../../state/health.js";
 import type { ClusterState } from "../../state/model/model.js";
 import { headingOf } from "../../base/finding.js";
-import type { TimedFinding } from "../findings-report.js";
+import type { FindingsReport } from "../findings-report.js";
+import { memberSilentMs } from "../limits.js";
+import type { PendingOperation } from "../pending-operations.js";
+import { roleOf } from "../timeline/member-events.js";
+import { changedSettingKeys, restorableTombstones } from "./changes.js";
+import { lostZones } from "./zone-map.js";
 import type { HttpDeps } from "../rest/route.js";
-import type { Leadership, Master, Overview } from "./responses.js";
+import type { Leadership, Master, Overview, Pending, Summary } from "./responses.js";
 import { dataNodeRows, nodeTotals } from "./data-nodes.js";
 import type { NodeStatsById } from "../rest/stats.js";
 import type { DashboardStats } from "./dashboard-stats.js";
 import {
   responseTtlMs,
-  kubernetesMasterSilentMs,
   leadersKeptCount,
-  masterSilentMs,
+  pendingListedMax,
   overviewWaitersMax,
   overviewWaitMs,
   overviewLeaderWaitMs,
@@ -50,7 +54,7 @@ export class OverviewFeed {
   #builtAtMs = -Infinity;
   #waitersCount = 0;
   /** Undefined until the first findings arrive. */
-  #findings: readonly TimedFinding[] | undefined;
+  #report: FindingsReport | undefined;
   /** One callback for each waiting request, which makes it check for a change. */
   readonly #wakers = new Set<() => void>();
 
@@ -138,13 +142,13 @@ export class OverviewFeed {
       this.#orLastIfLate(stats.of(stats.intents), stats.intents.last),
       this.#updateFindings(),
     ]);
-    const findings = this.#findings ?? [];
+    const findings = this.#report?.findings ?? [];
     const { state, leader } = controlPlane.local();
     const health = clusterHealth(state);
     const known = memberAdmin?.known();
     const masters = mastersOf(members?.value ?? known, leader.nodeId);
     const reported: NodeStatsById = nodes?.value ?? new Map();
-    const rows = dataNodeRows(state, reported, intents?.value ?? []);
+    const rows = dataNodeRows(state, { nodes: reported, intents: intents?.value ?? [] });
     return {
       clusterName: state.clusterName,
       clusterUuid: state.clusterUuid,
@@ -153,6 +157,8 @@ export class OverviewFeed {
       health: state.clusterUuid === "" ? "unknown" : healthWords[health.status],
       heading: headingOf(findings),
       findings,
+      ...this.#summary(state),
+      lostZones: lostZones(rows),
       leader: this.#leaders.now,
       earlierLeaders: this.#leaders.earlier,
       figuresAtMs: leader.nodeId === "" ? (nodes?.atMs ?? null) : null,
@@ -162,21 +168,33 @@ export class OverviewFeed {
     };
   }
 
+  #summary(state: ClusterState): Summary {
+    const pending = this.#report?.pending ?? [];
+    return {
+      pending: pending.slice(0, pendingListedMax).map(toPending),
+      pendingCount: pending.length,
+      changedSettingsCount: changedSettingKeys(state).length,
+      deletedIndicesCount: restorableTombstones(state).length,
+      lastBackup: state.backups.at(-1) ?? null,
+      isBehind: this.#deps.memberStatus().selfCheck?.fallsBehind === true,
+    };
+  }
+
   /**
    * Requests new findings, and waits for them at most `overviewLeaderWaitMs`. The wait has no limit
    * if there are no findings yet, or if they miss a critical problem: the cluster is red or has no
    * leader, but the heading of the findings is not "act now".
    */
   async #updateFindings(): Promise<void> {
-    const update = this.#deps.findings(false).then(({ findings }) => {
-      this.#findings = findings;
+    const update = this.#deps.findings(false).then((report) => {
+      this.#report = report;
     });
     await this.#orLastIfLate(update, undefined);
     const { state, leader } = this.#deps.controlPlane.local();
     const isCritical = leader.nodeId === "" || clusterHealth(state).status === "RED";
     const isCriticalReported =
-      this.#findings !== undefined && headingOf(this.#findings) === "act now";
-    if (this.#findings === undefined || (isCritical && !isCriticalReported)) await update;
+      this.#report !== undefined && headingOf(this.#report.findings) === "act now";
+    if (this.#report === undefined || (isCritical && !isCriticalReported)) await update;
   }
 
   /**
@@ -209,6 +227,11 @@ export class OverviewFeed {
   }
 }
 
+function toPending(operation: PendingOperation): Pending {
+  const { kind, subject, text, owner, since_ms: sinceMs, ends_at_ms: endsAtMs } = operation;
+  return { kind, subject, text, owner, sinceMs, endsAtMs, cancelCommand: operation.cancel_command };
+}
+
 const healthWords = { GREEN: "green", YELLOW: "yellow", RED: "red" } as const;
 
 function copyCounts(state: ClusterState, health: ClusterHealth): Overview["shards"] {
@@ -227,7 +250,7 @@ function copyCounts(state: ClusterState, health: ClusterHealth): Overview["shard
 
 function mastersOf(view: MembersView | undefined, leaderId: string): Master[] {
   if (view === undefined) return [];
-  const silentMs = view.backend === "kubernetes" ? kubernetesMasterSilentMs : masterSilentMs;
+  const silentMs = memberSilentMs[view.backend ?? "raft"];
   // `seenBy` is absent in the member list that comes from the leader.
   const isOwnView = view.seenBy !== undefined;
   return sortedBy(view.members, ({ nodeId }) => nodeId).map((member) => {
@@ -245,10 +268,6 @@ function mastersOf(view: MembersView | undefined, leaderId: string): Master[] {
       disk: diskOf(member),
     };
   });
-}
-
-function roleOf({ spare, suffrage }: MemberView): Master["role"] {
-  return spare === true ? "spare" : suffrage;
 }
 
 function silentSecondsOf({ lastContactMs }: MemberView, silentMs: number): number | null {

@@ -46,7 +46,32 @@ export interface NodeTotals {
   readonly indexingPerSec: number | null;
 }
 
-export interface Overview {
+/** An operation that has begun and not ended, such as a drain or a rollout. */
+export interface Pending {
+  readonly kind: string;
+  readonly subject: string;
+  readonly text: string;
+  readonly owner: string;
+  /** Both times are 0 if they are unknown. */
+  readonly sinceMs: number;
+  readonly endsAtMs: number;
+  /** Arguments of `quidditch-admin`, or empty. */
+  readonly cancelCommand: string;
+}
+
+export interface Summary {
+  /** The first of `pendingCount` operations, oldest first. */
+  readonly pending: readonly Pending[];
+  readonly pendingCount: number;
+  readonly changedSettingsCount: number;
+  /** Number of deleted indices that can be restored. */
+  readonly deletedIndicesCount: number;
+  readonly lastBackup: { readonly atMs: number; readonly version: number } | null;
+  /** True if this master cannot store new versions of the state, because its disk is full. */
+  readonly isBehind: boolean;
+}
+
+export interface Overview extends Summary {
   /** Identifies this content. A request with `?after=TAG` waits until the content changes. */
   readonly tag: string;
   readonly nowMs: number;
@@ -58,6 +83,8 @@ export interface Overview {
   readonly heading: Heading;
   /** Problems of the cluster, most important first. */
   readonly findings: readonly TimedFinding[];
+  /** Names of the first zones in which no data node runs. */
+  readonly lostZones: readonly string[];
   readonly leader: Leadership;
   /** Earlier leaders that this master has seen, newest first. */
   readonly earlierLeaders: readonly Leadership[];
@@ -112,6 +139,8 @@ export interface DataNodeRow {
   readonly nodeId: string;
   readonly address: string;
   readonly version: string;
+  /** Empty if the node lacks the label that names zones. */
+  readonly zone: string;
   readonly tier: string;
   readonly status: "healthy" | "degraded" | "unhealthy" | "offline" | "stopped";
   readonly statusReason: string;
@@ -133,6 +162,10 @@ export interface IndexRow {
   readonly shardsCount: number;
   readonly activeCount: number;
   readonly wantedCount: number;
+  /** The documents and both sizes are null if no node has reported them. */
+  readonly docsCount: number | null;
+  readonly primaryBytes: number | null;
+  readonly totalBytes: number | null;
   /**
    * Health of each of the first `listedShardsMax` shards, as one letter: g (green), y (yellow) or r
    * (red).
@@ -140,7 +173,6 @@ export interface IndexRow {
   readonly shards: string;
 }
 
-/** A copy in the grid of an index, which has one column for each shard. */
 export interface CopyCell {
   readonly role: "primary" | "replica";
   readonly state: "started" | "recovering" | "moving" | "unassigned";
@@ -156,6 +188,9 @@ export interface CopyCell {
 export interface ShardColumn {
   readonly number: number;
   readonly health: Health;
+  /** Figures of the primary. Null if no node has reported them. */
+  readonly docsCount: number | null;
+  readonly bytes: number | null;
   readonly copies: readonly CopyCell[];
 }
 
@@ -229,4 +264,137 @@ export interface LatencyHistory {
   readonly nowMs: number;
   readonly measuredBy: string;
   readonly samples: readonly LatencySample[];
+}
+
+/** Numbers of copies on one node, or in one zone. */
+export interface CopyCounts {
+  /** Started copies, including those that are moving away. */
+  readonly activeCount: number;
+  readonly incomingCount: number;
+  readonly leavingCount: number;
+  /** Unassigned copies that were there last. */
+  readonly missingCount: number;
+}
+
+export interface MapNode
+  extends CopyCounts, Pick<DataNodeRow, "nodeId" | "status" | "diskStage" | "cpuPercent"> {
+  /** Used share of the disk, from 0 to 1. Null if it is unknown. */
+  readonly diskShare: number | null;
+  readonly intents: readonly Intent["kind"][];
+}
+
+export interface Zone extends CopyCounts {
+  /** Empty for the nodes without a zone. */
+  readonly name: string;
+  readonly nodesCount: number;
+  /** Number of nodes that are offline or stopped. */
+  readonly downCount: number;
+  /** By name. A very large zone omits some nodes, preferably those without problems. */
+  readonly nodes: readonly MapNode[];
+}
+
+export interface ZoneMap {
+  readonly nowMs: number;
+  /** The node label whose values are the zones. */
+  readonly label: string;
+  readonly zonesCount: number;
+  readonly zones: readonly Zone[];
+}
+
+export interface NamedValue {
+  readonly name: string;
+  readonly value: string;
+}
+
+export interface NodeCopy extends CopyCell, Pick<ShardColumn, "docsCount" | "bytes"> {
+  readonly indexName: string;
+  readonly shard: number;
+}
+
+/** A data node, and a page of its copies. Those that are not started come first. */
+export interface NodeDetails extends Page<NodeCopy> {
+  readonly node: DataNodeRow;
+  /** Labels, and other values with which the node has registered. */
+  readonly attributes: readonly NamedValue[];
+  /** Time at which the node joined or, if it is offline or stopped, left. Null if unknown. */
+  readonly sinceMs: number | null;
+  /** Sums of the active copies. These and the rates are null if they are unknown. */
+  readonly docsCount: number | null;
+  readonly bytes: number | null;
+  readonly searchPerSec: number | null;
+  readonly indexingPerSec: number | null;
+}
+
+export interface IndexDetails extends IndexRow {
+  readonly nowMs: number;
+  readonly createdAtMs: number;
+  readonly replicasCount: number;
+  readonly settings: readonly NamedValue[];
+  /** The first of `aliasesCount` aliases. The value describes the options and the filter. */
+  readonly aliases: readonly NamedValue[];
+  readonly aliasesCount: number;
+}
+
+/** A field of a mapping. The name is its path, and the value lists its other parameters. */
+export interface FieldRow extends NamedValue {
+  readonly type: string;
+}
+
+export interface WaitingCopy extends Pick<
+  UnassignedGroup,
+  "role" | "reason" | "detail" | "sinceMs"
+> {
+  /** The leader's next step for the copy, or empty. */
+  readonly next: string;
+  /** The decision of the placement rules for the best nodes. */
+  readonly nodes: readonly NamedValue[];
+  readonly omittedNodesCount: number;
+}
+
+/** Reasons why the copies of one shard are unassigned. */
+export interface Explanation {
+  readonly nowMs: number;
+  readonly copies: readonly CopyCell[];
+  readonly unassigned: readonly WaitingCopy[];
+  readonly advice: UnassignedGroup["advice"];
+  /** Reason why the leader gave no explanation, or empty. */
+  readonly problem: string;
+}
+
+export type TimelineKind = "leader" | "master" | "node" | "setting" | "index" | "copy";
+
+export interface TimelineRow {
+  readonly atMs: number;
+  readonly kind: TimelineKind;
+  /** Name of the master, node, setting or index. Empty if there are several, or none. */
+  readonly subject: string;
+  readonly text: string;
+  /** Author of the change, or empty. */
+  readonly origin: string;
+}
+
+export interface Timeline extends Page<TimelineRow> {
+  /** Time of the oldest event that the masters have in memory. Null if there is none. */
+  readonly journalSinceMs: number | null;
+}
+
+/** A cluster setting that is set, or that will be set again at an expiry. */
+export interface SettingRow extends NamedValue {
+  /** Empty if the setting has no default. */
+  readonly defaultValue: string;
+  /** Null if the change is older than the history of settings. */
+  readonly change: { readonly atMs: number; readonly owner: string } | null;
+  readonly expiry: { readonly atMs: number; readonly value: string } | null;
+}
+
+export interface DeletedIndexRow {
+  readonly name: string;
+  readonly uuid: string;
+  readonly shardsCount: number;
+  readonly deletedAtMs: number;
+  readonly keptUntilMs: number;
+  /** Number of shards without a complete copy on a running node. */
+  readonly unavailableCount: number;
+  /** Arguments of `quidditch-admin`. */
+  readonly restoreCommand: string;
 }

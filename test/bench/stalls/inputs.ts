@@ -10,7 +10,7 @@ import { routeInputs } from "./route-inputs.js";
 const allRoutes: readonly DescribedRoute[] = [
   ...routes,
   // These routes do not declare their parameters.
-  ...dashboardRoutes.map((route) => ({ ...route, parameters: ["from", "find", "index"] })),
+  ...dashboardRoutes.map((route) => ({ ...route, parameters: ["from", "find", "index", "node"] })),
 ];
 
 export const targets: readonly string[] = [...allRoutes.map(targetOf), ...methodNames];

@@ -1,9 +1,10 @@
 /** Dashboard section with the cluster's health and its findings (problems, with advice). */
 import type { JSX } from "preact";
 
-import type { Health, Overview } from "../api/dashboard/responses.js";
-import { Command, counted, number, Status, When } from "./parts.js";
-import { capitalized, durationText } from "../base/text.js";
+import type { Health, Overview } from "../../api/dashboard/responses.js";
+import { capitalized, durationText } from "../../base/text.js";
+import { copies, counted, number, sentences } from "../format.js";
+import { Command, Status } from "../parts/widgets.js";
 
 type Finding = Overview["findings"][number];
 
@@ -14,7 +15,7 @@ const severities: Readonly<Record<Finding["severity"], { health: Health; text: s
 };
 
 export function HealthSection({ overview }: { readonly overview: Overview }): JSX.Element {
-  const { heading, health, findings, shards, figuresAtMs, nowMs } = overview;
+  const { heading, health, findings, shards, lostZones, nowMs } = overview;
   const condition = topCondition(overview);
   const title = condition === "" ? "OK" : `${capitalized(heading)}: ${condition}`;
   return (
@@ -28,30 +29,22 @@ export function HealthSection({ overview }: { readonly overview: Overview }): JS
       <p class="headline" role="status">
         {headlineOf(overview)}
       </p>
-      {figuresAtMs !== null && (
-        <p class="quiet">
-          Last update of disk usage, load and copy counts: <When atMs={figuresAtMs} nowMs={nowMs} />
-          .
+      {lostZones.length > 0 && (
+        <p class="lost-zones">
+          <Status
+            health="red"
+            text={`No data node runs in ${lostZones.length === 1 ? "zone" : "the zones"} ${lostZones.join(", ")}.`}
+          />
         </p>
       )}
       <p class="quiet">
         Shards are {health}: {counted(shards.indicesCount, "index", "indices")},{" "}
-        {number(shards.activeCount)} of {counted(shards.wantedCount, "copy", "copies")} can be used
+        {number(shards.activeCount)} of {copies(shards.wantedCount)} can be used
         {shards.initializingCount > 0 && `, ${number(shards.initializingCount)} recovering`}
         {shards.relocatingCount > 0 && `, ${number(shards.relocatingCount)} moving`}
         {shards.unassignedCount > 0 && `, ${number(shards.unassignedCount)} unassigned`}
       </p>
-      {findings.length > 0 && (
-        <ul class="findings">
-          {findings.map((finding) => (
-            <FindingItem
-              key={`${finding.kind}/${finding.subjects.join()}`}
-              finding={finding}
-              nowMs={nowMs}
-            />
-          ))}
-        </ul>
-      )}
+      <Findings findings={findings} nowMs={nowMs} />
     </section>
   );
 }
@@ -65,8 +58,23 @@ function headlineOf({ health, findings }: Overview): string {
   return sentences([top.text, ...top.consequences.slice(0, 1)]);
 }
 
+export function Findings(props: Pick<Overview, "findings" | "nowMs">): JSX.Element | null {
+  if (props.findings.length === 0) return null;
+  return (
+    <ul class="findings">
+      {props.findings.map((finding) => (
+        <FindingItem
+          key={`${finding.kind}/${finding.subjects.join()}`}
+          finding={finding}
+          nowMs={props.nowMs}
+        />
+      ))}
+    </ul>
+  );
+}
+
 function FindingItem(props: { readonly finding: Finding; readonly nowMs: number }): JSX.Element {
-  const { severity, text, consequences, advice, commands, sinceMs, isOlder } = props.finding;
+  const { kind, severity, text, consequences, advice, commands, sinceMs, isOlder } = props.finding;
   const { health, text: word } = severities[severity];
   const age = durationText(props.nowMs - sinceMs);
   return (
@@ -80,14 +88,12 @@ function FindingItem(props: { readonly finding: Finding; readonly nowMs: number 
         {commands.map((line) => (
           <Command key={line} line={line} />
         ))}
-        <small>{isOlder ? `For at least ${age}` : `For ${age}`}</small>
+        <small>
+          {isOlder ? `For at least ${age}` : `For ${age}`} · <code>{kind}</code>
+        </small>
       </div>
     </li>
   );
-}
-
-function sentences(texts: readonly string[]): string {
-  return texts.map((text) => `${capitalized(text)}.`).join(" ");
 }
 
 export const headingColours: Readonly<Record<Overview["heading"], Health>> = {

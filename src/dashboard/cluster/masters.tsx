@@ -1,9 +1,12 @@
 /** Dashboard section that lists the masters with their role and lag, and the recent leaders. */
 import type { JSX } from "preact";
 
-import type { Leadership, Master, Overview } from "../api/dashboard/responses.js";
-import { counted, number, Section, Status, Table, When } from "./parts.js";
-import { durationText } from "../base/text.js";
+import type { Leadership, Master, Overview } from "../../api/dashboard/responses.js";
+import { durationText } from "../../base/text.js";
+import { counted, number } from "../format.js";
+import { Section } from "../parts/section.js";
+import { type Column, Table } from "../parts/table.js";
+import { Status, When } from "../parts/widgets.js";
 
 export function MastersSection({ overview }: { readonly overview: Overview }): JSX.Element {
   const { masters, leader, earlierLeaders, nowMs } = overview;
@@ -23,28 +26,31 @@ export function MastersSection({ overview }: { readonly overview: Overview }): J
           </>
         )}
       </p>
-      <Table
-        caption="Masters"
-        heads={["Master", "Role", "State", "#Behind", "#Applied", "Address"]}
-      >
-        {masters.map((master) => (
-          <tr key={master.memberId}>
-            <th scope="row">{master.nodeId}</th>
-            <td>{master.role}</td>
-            <td>
-              <MasterState master={master} isLed={leader.nodeId !== ""} />
-            </td>
-            <td class="number">
-              {master.role === "leader" ? "–" : counted(master.lagEntriesCount, "entry", "entries")}
-            </td>
-            <td class="number">{number(master.appliedPosition)}</td>
-            <td>{master.address === "" ? "–" : master.address}</td>
-          </tr>
-        ))}
-      </Table>
+      <Table caption="Masters" rows={masters} columns={columnsOf(leader.nodeId !== "")} />
     </Section>
   );
 }
+
+function columnsOf(isLed: boolean): Column<Master>[] {
+  const lagOf = ({ role, lagEntriesCount }: Master): string =>
+    role === "leader" ? "–" : counted(lagEntriesCount, "entry", "entries");
+  return [
+    { head: "Master", cell: ({ nodeId }) => nodeId },
+    { head: "Role", cell: ({ role }) => role },
+    { head: "State", cell: (master) => <MasterState master={master} isLed={isLed} /> },
+    { head: "Disk", cell: ({ disk }) => <Status {...diskStates[disk]} /> },
+    { head: "Behind", isNumber: true, cell: lagOf },
+    { head: "Applied", isNumber: true, cell: ({ appliedPosition }) => number(appliedPosition) },
+    { head: "Address", cell: ({ address }) => address || "–" },
+  ];
+}
+
+const diskStates = {
+  unknown: { health: "unknown", text: "not known" },
+  room: { health: "green", text: "has space" },
+  low: { health: "yellow", text: "nearly full" },
+  full: { health: "red", text: "full" },
+} as const;
 
 function MasterState(props: { readonly master: Master; readonly isLed: boolean }): JSX.Element {
   const { silentSeconds } = props.master;

@@ -6,9 +6,10 @@ import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 
-import type { LatencyHistory, LatencySample, NodeTotals } from "../api/dashboard/responses.js";
-import { useList } from "./live.js";
-import { number, Section } from "./parts.js";
+import type { LatencyHistory, LatencySample, NodeTotals } from "../../api/dashboard/responses.js";
+import { number, timeText } from "../format.js";
+import { useList } from "../live.js";
+import { Section } from "../parts/section.js";
 
 const intervalMs = 5_000;
 const loadSamplesMax = 1_000;
@@ -188,7 +189,7 @@ function optionsOf(lines: readonly Line[], unit: string, element: HTMLElement): 
     cursor: { drag: { x: false, y: false }, y: false },
     scales: { y: { range: (_plot, _min, max) => [0, Math.max(1, (max || 0) * 1.1)] } },
     axes: [
-      { ...axis, values: (_plot, splits) => splits.map(timeOf) },
+      { ...axis, space: 70, values: (_plot, splits) => splits.map(timeOf) },
       {
         ...axis,
         size: 56,
@@ -198,7 +199,8 @@ function optionsOf(lines: readonly Line[], unit: string, element: HTMLElement): 
     series: [
       {
         label: "Time",
-        value: (_plot, seconds: number | null) => (seconds === null ? "–" : timeOf(seconds)),
+        value: (_plot, seconds: number | null) =>
+          seconds === null ? "–" : timeText(seconds * 1_000),
       },
       ...lines.map(({ name, isDashed }): uPlot.Series => ({
         label: name,
@@ -213,6 +215,7 @@ function optionsOf(lines: readonly Line[], unit: string, element: HTMLElement): 
   };
 }
 
+/** An axis has no space for the date. */
 function timeOf(seconds: number): string {
-  return new Date(seconds * 1_000).toLocaleTimeString("en-GB");
+  return timeText(seconds * 1_000).slice("YYYY-MM-DD ".length);
 }

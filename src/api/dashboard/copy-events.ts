@@ -1,0 +1,93 @@
+/**
+ * Reads the history of copies for the timeline. The events of one kind in one log entry form a
+ * group, so that the loss of a node with a thousand copies takes two rows.
+ */
+import { limits as stateLimits } from "../../state/limits.js";
+import {
+  type ClusterState,
+  moveKey,
+  type MoveEvent,
+  type MoveRecord,
+} from "../../state/model/model.js";
+import { counted, listed } from "../words.js";
+import { exampleShardsMax } from "./limits.js";
+import type { TimelineRow } from "./responses.js";
+
+type Group = [MoveRecord, ...MoveRecord[]];
+
+const recordsPerStepCount = 64;
+
+/** Yields the groups of the selected events, oldest first, and undefined where it may pause. */
+export function* copyEventGroups(
+  state: ClusterState,
+  isSelected: (move: MoveRecord) => boolean,
+): Generator<Group | undefined, undefined> {
+  const oldest = Math.max(1, state.lastMoveSeq - stateLimits.moveRecordsCountMax + 1);
+  let groups: Group[] = [];
+  for (let seq = oldest; seq <= state.lastMoveSeq; seq += 1) {
+    if (seq % recordsPerStepCount === 0) yield undefined;
+    const move = state.moves.get(moveKey(seq));
+    if (move?.seq !== seq || !isSelected(move)) continue;
+    if (groups[0]?.[0].version !== move.version) {
+      yield* groups;
+      groups = [];
+    }
+    const group = groups.find(([{ event }]) => event === move.event);
+    if (group === undefined) groups.push([move]);
+    else group.push(move);
+  }
+  yield* groups;
+  return undefined;
+}
+
+export function isAboutNode({ fromNode, toNode }: MoveRecord, nodeId: string): boolean {
+  return fromNode === nodeId || toNode === nodeId;
+}
+
+const eventWords: Readonly<Record<MoveEvent, string>> = {
+  assigned: "allocated",
+  resumed: "resumed",
+  relocating: "started to move",
+  moved: "moved",
+  cancelled: "cancelled",
+  swapped: "handed the primary role",
+  promoted: "became primary",
+  lost: "lost",
+  failed: "failed",
+  removed: "removed",
+  stale_primary: "forced to be a stale primary",
+  empty_primary: "forced to be an empty primary",
+};
+
+/** The row has only the details that all events of the group share. */
+export function copyEventRow(group: Readonly<Group>): TimelineRow {
+  const [first] = group;
+  const shared = (detail: (move: MoveRecord) => string): string => {
+    const value = detail(first);
+    return group.every((move) => detail(move) === value) ? value : "";
+  };
+  const subject = shared((move) => move.indexName);
+  const nameOf = ({ indexName, shard }: MoveRecord): string => `${indexName}/${String(shard)}`;
+  const examples = group.slice(0, exampleShardsMax).map(nameOf);
+  const copies =
+    group.length === 1
+      ? `copy of shard ${String(first.shard)}`
+      : `${counted(group.length, "copy", "copies")} (${listed(examples, group.length - examples.length)})`;
+  const reason = shared((move) => move.reason);
+  return {
+    atMs: first.atMs,
+    kind: "copy",
+    subject,
+    text: `${copies} ${eventWords[first.event]}${shared(nodesText)}${reason && `: ${reason}`}`,
+    origin: shared((move) => move.origin),
+  };
+}
+
+function nodesText({ event, fromNode, toNode }: MoveRecord): string {
+  const isMove = event === "relocating" || event === "moved" || event === "swapped";
+  if (isMove) return ` from ${fromNode} to ${toNode}`;
+  const isEnd =
+    event === "cancelled" || event === "lost" || event === "failed" || event === "removed";
+  const nodeId = isEnd ? fromNode || toNode : toNode || fromNode;
+  return nodeId && ` on ${nodeId}`;
+}

@@ -1,0 +1,35 @@
+/** A copy of a shard, as a link. */
+import type { JSX } from "preact";
+
+import type { CopyCell } from "../../api/dashboard/responses.js";
+import { linkTo } from "../address.js";
+
+/** An unassigned copy leads to its explanation, and any other one to its node. */
+export function Copy(props: {
+  readonly copy: CopyCell;
+  readonly indexName: string;
+  readonly shard: number | string;
+}): JSX.Element {
+  const { copy, indexName, shard } = props;
+  const { role, state, nodeId } = copy;
+  const href =
+    state === "unassigned" ? linkTo("indices", indexName, shard) : linkTo("nodes", nodeId);
+  return (
+    <a class={`copy ${role} ${state}`} href={href}>
+      {textOf(copy)}
+    </a>
+  );
+}
+
+function textOf({ role, state, nodeId, otherNodeId }: CopyCell): string {
+  switch (state) {
+    case "started":
+      return `${role} on ${nodeId}`;
+    case "moving":
+      return `→ ${role} on ${nodeId}, moving to ${otherNodeId}`;
+    case "recovering":
+      return otherNodeId === "" ? `↓ ${role} recovering on ${nodeId}` : `↓ arriving on ${nodeId}`;
+    case "unassigned":
+      return `✕ ${role} unassigned: why?`;
+  }
+}

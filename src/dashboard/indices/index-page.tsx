@@ -1,0 +1,166 @@
+/** The page of one index: its size, findings, shards, settings, mapping, aliases and history. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+
+import type {
+  FieldRow,
+  IndexDetails,
+  Overview,
+  Page,
+  ShardColumn,
+  ShardGrid,
+} from "../../api/dashboard/responses.js";
+import { shellWord } from "../../base/text.js";
+import { linkTo, withQuery } from "../address.js";
+import { HistorySection } from "../cluster/timeline.js";
+import { bytes, number } from "../format.js";
+import { isNotFound, useList } from "../live.js";
+import { Findings } from "../overview/health.js";
+import { Find, usePages } from "../parts/paging.js";
+import { Section } from "../parts/section.js";
+import { type Column, PagedTable, ValueTable } from "../parts/table.js";
+import { Actions, Facts, ShardLink, When } from "../parts/widgets.js";
+import { Copy } from "./copy.js";
+import { activeCopiesText, IndexHealth } from "./index-list.js";
+
+interface Props {
+  readonly index: IndexDetails;
+}
+
+export function IndexPage(props: {
+  readonly name: string;
+  readonly overview: Overview;
+}): JSX.Element {
+  const { name, overview } = props;
+  const live = useList<IndexDetails>(withQuery("index", { index: name }));
+  const { value: index, failure } = live;
+  const findings = overview.findings.filter(({ subjects }) => subjects.includes(name));
+  return (
+    <>
+      <Section
+        id="index"
+        title={`Index ${name}`}
+        command={`index show ${shellWord(name)}`}
+        live={live}
+      >
+        {isNotFound(failure) && (
+          <p>
+            It may be among the <a href={linkTo("settings")}>deleted indices</a>.
+          </p>
+        )}
+        {index !== undefined && <IndexFacts index={index} />}
+        <Findings findings={findings} nowMs={overview.nowMs} />
+        {index !== undefined && <Actions actions={actionsOf(index)} />}
+      </Section>
+      {index !== undefined && (
+        <>
+          <ShardsSection index={index} />
+          <Section
+            id="index-settings"
+            title="Settings"
+            command={`index settings ${shellWord(name)}`}
+          >
+            <ValueTable caption="Settings" heads={["Setting", "Value"]} rows={index.settings} />
+          </Section>
+          <MappingSection index={index} />
+          <AliasesSection index={index} />
+        </>
+      )}
+      <HistorySection subject={{ index: name }} command={`shard moves ${shellWord(name)}`} />
+    </>
+  );
+}
+
+function IndexFacts({ index }: Props): JSX.Element {
+  return (
+    <Facts
+      facts={[
+        ["Health", <IndexHealth index={index} />],
+        ["Usable copies", activeCopiesText(index)],
+        ["Shards", number(index.shardsCount)],
+        ["Replicas of each", number(index.replicasCount)],
+        ["Documents", number(index.docsCount)],
+        ["Size of the primaries", bytes(index.primaryBytes)],
+        ["Size with replicas", bytes(index.totalBytes)],
+        ["Created", <When atMs={index.createdAtMs} nowMs={index.nowMs} />],
+      ]}
+    />
+  );
+}
+
+function actionsOf({ name, isOpen, replicasCount }: IndexDetails): (readonly [string, string])[] {
+  const word = shellWord(name);
+  const replicas = `index.number_of_replicas=${String(replicasCount + 1)}`;
+  return [
+    ["Add a replica", `index settings ${word} ${replicas}`],
+    isOpen ? ["Close it", `index close ${word}`] : ["Open it", `index open ${word}`],
+    ["Delete it", `index delete ${word}`],
+  ];
+}
+
+function ShardsSection({ index: { name } }: Props): JSX.Element {
+  const live = usePages<ShardGrid>("shards", { index: name, order: "trouble" });
+  const copiesOf = ({ copies, number: shard }: ShardColumn): JSX.Element[] =>
+    copies.map((copy, position) => (
+      <Copy key={position} copy={copy} indexName={name} shard={shard} />
+    ));
+  const columns: Column<ShardColumn>[] = [
+    { head: "Shard", cell: (shard) => <ShardLink indexName={name} shard={shard.number} /> },
+    { head: "Documents", isNumber: true, cell: ({ docsCount }) => number(docsCount) },
+    { head: "Size", isNumber: true, cell: (shard) => bytes(shard.bytes) },
+    { head: "Copies", cell: copiesOf },
+  ];
+  return (
+    <Section id="shards" title="Shards" command={`index show ${shellWord(name)}`} live={live}>
+      <PagedTable caption="Shards" live={live} columns={columns} empty="The index has no shards." />
+    </Section>
+  );
+}
+
+const fieldColumns: readonly Column<FieldRow>[] = [
+  { head: "Field", cell: ({ name }) => name },
+  { head: "Type", cell: ({ type }) => type },
+  { head: "Parameters", cell: ({ value }) => value || "–" },
+];
+
+function MappingSection({ index: { name } }: Props): JSX.Element {
+  const [find, setFind] = useState("");
+  const live = usePages<Page<FieldRow>>("fields", { index: name, find });
+  const { count = 0, size = 0 } = live.value ?? {};
+  return (
+    <Section id="mapping" title="Mapping" command={restCommand(name, "_mapping")} live={live}>
+      {(count > size || find !== "") && (
+        <div class="fields">
+          <Find label="Find field" value={find} onFind={setFind} />
+        </div>
+      )}
+      <PagedTable
+        caption="Fields"
+        live={live}
+        columns={fieldColumns}
+        empty={find === "" ? "The mapping has no fields." : "No field has this text in its name."}
+      />
+    </Section>
+  );
+}
+
+function AliasesSection({ index: { name, aliases, aliasesCount } }: Props): JSX.Element {
+  return (
+    <Section id="aliases" title="Aliases" command={restCommand(name, "_alias")}>
+      {aliasesCount === 0 ? (
+        <p class="quiet">The index has no alias.</p>
+      ) : (
+        <ValueTable caption="Aliases" heads={["Alias", "Options"]} rows={aliases} />
+      )}
+      {aliasesCount > aliases.length && (
+        <p class="quiet">
+          These are the first {number(aliases.length)} of {number(aliasesCount)}.
+        </p>
+      )}
+    </Section>
+  );
+}
+
+function restCommand(indexName: string, part: string): string {
+  return `api get ${shellWord(linkTo(indexName, part).slice("#".length))}`;
+}

@@ -1,0 +1,99 @@
+/** The first page: health, findings and pending operations beside the map of the cluster. */
+import type { JSX } from "preact";
+
+import type { Overview, Pending } from "../../api/dashboard/responses.js";
+import { durationText } from "../../base/text.js";
+import { linkTo } from "../address.js";
+import { counted, number } from "../format.js";
+import { RecoveriesSection } from "../indices/recoveries.js";
+import { Section } from "../parts/section.js";
+import { Command, Facts, When } from "../parts/widgets.js";
+import { HealthSection } from "./health.js";
+import { MapSection } from "./zone-map.js";
+
+const recoveriesShownCount = 5;
+
+export function OverviewPage({ overview }: { readonly overview: Overview }): JSX.Element {
+  const { relocatingCount, initializingCount } = overview.shards;
+  return (
+    <div class="columns">
+      <div>
+        <HealthSection overview={overview} />
+        <PendingSection overview={overview} />
+      </div>
+      <div>
+        <Summary overview={overview} />
+        <MapSection totals={overview.nodes} />
+        {relocatingCount + initializingCount > 0 && (
+          <RecoveriesSection rowsMax={recoveriesShownCount} />
+        )}
+      </div>
+    </div>
+  );
+}
+
+function Summary({ overview }: { readonly overview: Overview }): JSX.Element {
+  const { leader, masters, changedSettingsCount, deletedIndicesCount, lastBackup, nowMs } =
+    overview;
+  const respondingCount = masters.filter(({ silentSeconds }) => silentSeconds === 0).length;
+  const mastersText =
+    leader.nodeId === ""
+      ? "no leader"
+      : `${number(respondingCount)} of ${number(masters.length)} respond, ${leader.nodeId} leads`;
+  const backupText = lastBackup === null ? "none" : `${durationText(nowMs - lastBackup.atMs)} ago`;
+  const toSettings = (text: string): JSX.Element => <a href={linkTo("settings")}>{text}</a>;
+  return (
+    <Facts
+      facts={[
+        ["Masters", <a href={linkTo("masters")}>{mastersText}</a>],
+        ["Changed settings", toSettings(counted(changedSettingsCount, "setting"))],
+        ["Deleted indices", toSettings(`${number(deletedIndicesCount)} restorable`)],
+        ["Last backup", toSettings(backupText)],
+      ]}
+    />
+  );
+}
+
+function PendingSection({ overview }: { readonly overview: Overview }): JSX.Element {
+  const { pending, pendingCount, nowMs } = overview;
+  return (
+    <Section id="pending" title="Pending operations" command="status">
+      {pending.length === 0 ? (
+        <p class="quiet">No operation is pending.</p>
+      ) : (
+        <ul class="items">
+          {pending.map((one) => (
+            <PendingItem key={`${one.kind}/${one.subject}`} operation={one} nowMs={nowMs} />
+          ))}
+        </ul>
+      )}
+      {pendingCount > pending.length && (
+        <p class="quiet">
+          These are the oldest {number(pending.length)} of {number(pendingCount)}.
+        </p>
+      )}
+    </Section>
+  );
+}
+
+function PendingItem(props: { readonly operation: Pending; readonly nowMs: number }): JSX.Element {
+  const { operation, nowMs } = props;
+  const { text, owner, sinceMs, endsAtMs, cancelCommand } = operation;
+  return (
+    <li>
+      <p>{text}</p>
+      <small>
+        Started{owner !== "" && ` by ${owner}`}
+        {sinceMs > 0 && (
+          <>
+            {" at "}
+            <When atMs={sinceMs} nowMs={nowMs} />
+          </>
+        )}
+        {endsAtMs > 0 && `; ends in ${durationText(endsAtMs - nowMs)}`}
+        {cancelCommand !== "" && ". To cancel it:"}
+      </small>
+      {cancelCommand !== "" && <Command line={cancelCommand} />}
+    </li>
+  );
+}
