@@ -10,6 +10,13 @@ export function durationText(durationMs: number): string {
   return hours < 48 ? `${String(hours)} h` : `${String(Math.round(hours / 24))} days`;
 }
 
+/** Formats a duration in the largest unit that gives a whole number, such as `90s` or `2m`. */
+export function timeValueText(ms: number): string {
+  const units = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 };
+  const [unit, size] = Object.entries(units).find(([, one]) => ms % one === 0) ?? ["ms", 1];
+  return `${String(ms / size)}${unit}`;
+}
+
 /** Wraps words into lines of at most `lengthMax` characters. A longer word gets a separate line. */
 export function wrapped(words: readonly string[], lengthMax: number): string[] {
   const lines: string[] = [];

@@ -1,5 +1,5 @@
 /** Formats numbers, sizes and times for the dashboard. A dash stands for an unknown value. */
-import { capitalized } from "../base/text.js";
+import { capitalized, timeValueText } from "../base/text.js";
 
 export function number(value: number | null): string {
   return value?.toLocaleString("en-US", { maximumFractionDigits: value < 10 ? 1 : 0 }) ?? "–";
@@ -32,14 +32,19 @@ export function timeText(atMs: number): string {
   return new Date(atMs - offsetMs).toISOString().slice(0, 19).replace("T", " ");
 }
 
-/** Converts the times in a sentence of the master, which are in UTC, to the format of the page. */
-export function withLocalTimes(text: string): string {
-  return text.replace(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g, (time) => {
-    const atMs = Date.parse(time);
-    return Number.isNaN(atMs) ? time : timeText(atMs);
-  });
+/**
+ * Converts the times in a text of the master to the format of the page, and the values of settings
+ * such as `60000ms` to `1m`.
+ */
+export function readable(text: string): string {
+  return text
+    .replace(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g, (time) => {
+      const atMs = Date.parse(time);
+      return Number.isNaN(atMs) ? time : timeText(atMs);
+    })
+    .replace(/(?<=^|=)(\d+000)ms\b/g, (_, ms: string) => timeValueText(Number(ms)));
 }
 
 export function sentences(texts: readonly string[]): string {
-  return texts.map((text) => `${capitalized(withLocalTimes(text)).replace(/\.$/, "")}.`).join(" ");
+  return texts.map((text) => `${capitalized(readable(text)).replace(/\.$/, "")}.`).join(" ");
 }

@@ -6,7 +6,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { parseAdminArguments } from "../../src/cli/command-line/arguments.js";
-import { noBrowser, openDashboard, startBrowser, type WatchedPage } from "./browser.js";
+import { noBrowser, openDashboard, startBrowser, visit, type WatchedPage } from "./browser.js";
 import { DashboardScene } from "./dashboard-scene.js";
 
 /** Time limit for an operation on a busy machine. */
@@ -40,8 +40,22 @@ afterAll(async () => {
   await scene.close();
 });
 
-/** Waits until a section of a page has a text. */
-async function shows(page: Page, section: string, text: string | RegExp): Promise<void> {
+const addresses = {
+  health: "#/",
+  masters: "#/masters",
+  nodes: "#/nodes",
+  indices: "#/indices",
+  timeline: "#/timeline",
+  unassigned: "#/recoveries",
+};
+
+/** Opens the page that has a section, and waits until the section has a text. */
+async function shows(
+  page: Page,
+  section: keyof typeof addresses,
+  text: string | RegExp,
+): Promise<void> {
+  await visit(page, addresses[section]);
   await page.locator(`#${section}`).filter({ hasText: text }).waitFor();
 }
 
@@ -52,8 +66,8 @@ it("each master serves the full dashboard without using external resources", asy
     await page.getByText(`Live from m${String(position + 1)}`).waitFor();
     await shows(page, "masters", /m1.*m2.*m3/s);
     await shows(page, "nodes", /n1.*n2.*n3/s);
-    await shows(page, "shards", /orders.*6 of 6/s);
-    await shows(page, "history", /orders\/0.*allocated.*index created.*planner/s);
+    await shows(page, "indices", /orders.*6 of 6/s);
+    await shows(page, "timeline", /orders\/0.*allocated.*index created.*planner/s);
   }
   expect(pages.flatMap((one) => one.complaints)).toEqual([]);
   expect(pages.flatMap((one) => one.strayRequests)).toEqual([]);
@@ -63,6 +77,7 @@ it("the dashboard's controls support screen readers and the keyboard", async (co
   if (noBrowser !== undefined) context.skip(noBrowser);
   const [first] = pages;
   if (first === undefined) throw new Error("no page is open");
+  await shows(first.page, "health", "Every shard");
   const session = await first.page.context().newCDPSession(first.page);
   const { nodes } = await session.send("Accessibility.getFullAXTree");
   const roles = /^(button|link|textbox|searchbox|combobox|checkbox|region|navigation|table)$/;
@@ -75,7 +90,7 @@ it("the dashboard's controls support screen readers and the keyboard", async (co
   // They are reachable by keyboard, and the focus is visible.
   await first.page.keyboard.press("Tab");
   const focused = first.page.locator(":focus-visible");
-  expect(await focused.textContent()).toContain("Skip to health");
+  expect(await focused.textContent()).toContain("Skip to the content");
 });
 
 it("the top bar fits a 360 px screen, even with a long status message", async (context) => {
@@ -88,7 +103,7 @@ it("the top bar fits a 360 px screen, even with a long status message", async (c
   await bar.getByText("Live from").waitFor();
   const [width, height] = await size();
   expect(width).toBe(360);
-  // It stays on the screen.
+  // It leaves most of the screen to the content.
   expect(height).toBeLessThan(120);
   const long = "No response from this master for 5 s; retrying";
   await bar.locator(".status").evaluate((status, text) => (status.textContent = text), long);
@@ -148,8 +163,13 @@ it("open pages keep updating through a drain, a lost node and a lost leader", as
   }
   expect(pages.flatMap((one) => one.complaints)).toEqual([]);
   for (const { page } of pages) {
-    const lines = await page.locator(".command code").allTextContents();
+    const lines: string[] = [];
+    for (const address of Object.values(addresses)) {
+      await visit(page, address);
+      lines.push(...(await page.locator(".command code").allTextContents()));
+    }
     expect(lines.length).toBeGreaterThan(8);
+    await visit(page, addresses.health);
     // Throws when there is no such command.
     for (const line of lines) parseAdminArguments(line.split(" ").slice(1));
   }

@@ -30,8 +30,8 @@ try {
   const options = { viewport: { width: 1400, height: 760 }, colorScheme: "light" } as const;
   const { page } = await openDashboard(browser, scene.cluster.config(1).httpPort, options);
   await page.locator(".zone.lost").waitFor();
-  await page.waitForTimeout(reportsMs);
   await scene.run("member", "transfer");
+  await page.waitForTimeout(reportsMs);
   for (const [name, address] of Object.entries(pictures)) {
     await visit(page, address);
     await page.screenshot({ path: join(folder, name) });

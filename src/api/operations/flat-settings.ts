@@ -1,4 +1,5 @@
 /** The settings of an index under their names in OpenSearch, for HTTP responses and watches. */
+import { timeValueText } from "../../base/text.js";
 import {
   delayedTimeoutDefaultMs,
   delayedTimeoutKey,
@@ -35,7 +36,7 @@ export function flatSettingsOf({
     [indexFields.defaultTier.key, tiering.defaultTier],
     [
       delayedTimeoutKey,
-      delayedTimeoutMs === delayedTimeoutDefaultMs ? "" : timeText(delayedTimeoutMs),
+      delayedTimeoutMs === delayedTimeoutDefaultMs ? "" : timeValueText(delayedTimeoutMs),
     ],
   ];
   return {
@@ -48,11 +49,4 @@ export function flatSettingsOf({
     [providedNameKey]: settings.custom[providedNameKey] ?? name,
     "index.version.created": openSearchVersion.id,
   };
-}
-
-/** Formats a duration in the largest unit that gives a whole number, such as `90s` or `2m`. */
-function timeText(ms: number): string {
-  const units = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 };
-  const [unit, size] = Object.entries(units).find(([, one]) => ms % one === 0) ?? ["ms", 1];
-  return `${String(ms / size)}${unit}`;
 }

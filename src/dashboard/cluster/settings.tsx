@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import type { DeletedIndexRow, Overview, Page, SettingRow } from "../../api/dashboard/responses.js";
 import { durationText, shellWord } from "../../base/text.js";
 import { linkTo, withQuery } from "../address.js";
-import { counted } from "../format.js";
+import { counted, readable } from "../format.js";
 import { Find, usePages } from "../parts/paging.js";
 import { Section } from "../parts/section.js";
 import { type Column, PagedTable } from "../parts/table.js";
@@ -17,7 +17,7 @@ const settingColumns: readonly Column<SettingRow>[] = [
     head: "Value",
     cell: ({ value, defaultValue }) => [
       value || "–",
-      <small>default: {defaultValue || "not set"}</small>,
+      <small>default: {readable(defaultValue) || "not set"}</small>,
     ],
   },
   {
@@ -34,7 +34,7 @@ const settingColumns: readonly Column<SettingRow>[] = [
         ? "never"
         : [
             `in ${durationText(expiry.atMs - nowMs)}`,
-            <small>then: {expiry.value || "not set"}</small>,
+            <small>then: {readable(expiry.value) || "not set"}</small>,
           ],
   },
   { head: "To reset", cell: ({ name }) => <Command line={`settings unset ${shellWord(name)}`} /> },

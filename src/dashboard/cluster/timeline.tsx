@@ -4,7 +4,7 @@ import { useEffect, useId, useState } from "preact/hooks";
 
 import type { Timeline, TimelineKind, TimelineRow } from "../../api/dashboard/responses.js";
 import { linkTo, withQuery } from "../address.js";
-import { timeText, withLocalTimes } from "../format.js";
+import { timeText, readable } from "../format.js";
 import { Choice, Find, usePages } from "../parts/paging.js";
 import { Section } from "../parts/section.js";
 import { type Column, PagedTable } from "../parts/table.js";
@@ -28,7 +28,7 @@ const columns: readonly Column<TimelineRow>[] = [
     head: "Event",
     cell: (row) => (
       <span class={`event ${row.kind}-event`}>
-        {subjectOf(row)} {withLocalTimes(row.text)}
+        {subjectOf(row)} {readable(row.text)}
         {row.origin !== "" && <span class="quiet"> · by {row.origin}</span>}
       </span>
     ),

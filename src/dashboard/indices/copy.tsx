@@ -1,8 +1,27 @@
-/** A copy of a shard, as a link. */
+/** The copies of a shard, as links. */
 import type { JSX } from "preact";
 
 import type { CopyCell } from "../../api/dashboard/responses.js";
 import { linkTo } from "../address.js";
+
+/** All copies of one shard, the primary first. */
+export function Copies(props: {
+  readonly copies: readonly CopyCell[];
+  readonly indexName: string;
+  readonly shard: number | string;
+}): JSX.Element {
+  const { copies, indexName, shard } = props;
+  const rankOf = ({ role }: CopyCell): number => (role === "primary" ? 0 : 1);
+  return (
+    <>
+      {copies
+        .toSorted((a, b) => rankOf(a) - rankOf(b))
+        .map((copy, position) => (
+          <Copy key={position} copy={copy} indexName={indexName} shard={shard} />
+        ))}
+    </>
+  );
+}
 
 /** An unassigned copy leads to its explanation, and any other one to its node. */
 export function Copy(props: {

@@ -20,7 +20,7 @@ import { Find, usePages } from "../parts/paging.js";
 import { Section } from "../parts/section.js";
 import { type Column, PagedTable, ValueTable } from "../parts/table.js";
 import { Actions, Facts, ShardLink, When } from "../parts/widgets.js";
-import { Copy } from "./copy.js";
+import { Copies } from "./copy.js";
 import { activeCopiesText, IndexHealth } from "./index-list.js";
 
 interface Props {
@@ -100,15 +100,14 @@ function actionsOf({ name, isOpen, replicasCount }: IndexDetails): (readonly [st
 
 function ShardsSection({ index: { name } }: Props): JSX.Element {
   const live = usePages<ShardGrid>("shards", { index: name, order: "trouble" });
-  const copiesOf = ({ copies, number: shard }: ShardColumn): JSX.Element[] =>
-    copies.map((copy, position) => (
-      <Copy key={position} copy={copy} indexName={name} shard={shard} />
-    ));
   const columns: Column<ShardColumn>[] = [
     { head: "Shard", cell: (shard) => <ShardLink indexName={name} shard={shard.number} /> },
     { head: "Documents", isNumber: true, cell: ({ docsCount }) => number(docsCount) },
     { head: "Size", isNumber: true, cell: (shard) => bytes(shard.bytes) },
-    { head: "Copies", cell: copiesOf },
+    {
+      head: "Copies",
+      cell: (shard) => <Copies copies={shard.copies} indexName={name} shard={shard.number} />,
+    },
   ];
   return (
     <Section id="shards" title="Shards" command={`index show ${shellWord(name)}`} live={live}>

@@ -61,7 +61,9 @@ function Nodes({
 }
 
 function Progress({ move: { doneBytes, totalBytes } }: { readonly move: MoveRow }): JSX.Element {
-  if (doneBytes === null || totalBytes === null || totalBytes === 0) return <>in progress</>;
+  if (doneBytes === null) return <>in progress</>;
+  // A new leader takes the size of the incomplete copy for the total, until the primary reports.
+  if (totalBytes === null || totalBytes <= doneBytes) return <>{bytes(doneBytes)} copied</>;
   return (
     <>
       <Meter share={doneBytes / totalBytes} label="Copied" />

@@ -4,12 +4,12 @@ import type { JSX } from "preact";
 import type { Explanation, NamedValue, WaitingCopy } from "../../api/dashboard/responses.js";
 import { capitalized, durationText, shellWord } from "../../base/text.js";
 import { withQuery } from "../address.js";
-import { counted, sentences } from "../format.js";
+import { counted, readable, sentences } from "../format.js";
 import { useList } from "../live.js";
 import { Section } from "../parts/section.js";
 import { type Column, Table } from "../parts/table.js";
 import { Command, IndexLink, NodeLink, When } from "../parts/widgets.js";
-import { Copy } from "./copy.js";
+import { Copies } from "./copy.js";
 
 /** In a large cluster, an explanation takes tens of milliseconds on the leader. */
 const intervalMs = 10_000;
@@ -31,9 +31,7 @@ export function ShardPage(props: {
         Index: <IndexLink name={indexName} />
       </p>
       <p>
-        {copies.map((copy, position) => (
-          <Copy key={position} copy={copy} indexName={indexName} shard={shard} />
-        ))}
+        <Copies copies={copies} indexName={indexName} shard={shard} />
       </p>
       {problem !== "" && <p class="failure">The placement rules cannot be checked: {problem}.</p>}
       {unassigned.map((copy, position) => (
@@ -56,7 +54,7 @@ export function ShardPage(props: {
 
 const columns: readonly Column<NamedValue>[] = [
   { head: "Node", cell: ({ name }) => <NodeLink nodeId={name} /> },
-  { head: "Decision", cell: ({ value }) => value },
+  { head: "Decision", cell: ({ value }) => readable(value) },
 ];
 
 function Reasons({

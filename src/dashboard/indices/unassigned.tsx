@@ -3,7 +3,7 @@ import { Fragment, type JSX } from "preact";
 
 import type { Page, UnassignedGroup } from "../../api/dashboard/responses.js";
 import { shellWord } from "../../base/text.js";
-import { counted, number, withLocalTimes } from "../format.js";
+import { counted, number, readable } from "../format.js";
 import { useList } from "../live.js";
 import { Section } from "../parts/section.js";
 import { type Column, Table } from "../parts/table.js";
@@ -61,7 +61,7 @@ function Advice({ group: { advice, examples } }: Props): JSX.Element {
     .map(({ indexName, shard }) => `shard explain ${shellWord(indexName)} ${String(shard)}`);
   return (
     <>
-      {withLocalTimes(advice?.text ?? "")}
+      {readable(advice?.text ?? "")}
       {(advice?.commands ?? explain).map((line) => (
         <Command key={line} line={line} />
       ))}

@@ -79,7 +79,11 @@ function FindingItem(props: { readonly finding: Finding; readonly nowMs: number 
   const age = durationText(props.nowMs - sinceMs);
   return (
     <li>
-      <Status health={health} text={word} />
+      {severity === "info" ? (
+        <span class="quiet">{word}</span>
+      ) : (
+        <Status health={health} text={word} />
+      )}
       <div>
         <p>
           <strong>{sentences([text])}</strong> {sentences(consequences)}

@@ -22,6 +22,7 @@ import { Meter, NodeLink, Status } from "../parts/widgets.js";
 
 const cardsPerZoneMax = 8;
 const problemCardsMax = 2;
+const noBreakSpace = "\u00a0";
 
 export function MapSection({ totals }: { readonly totals: NodeTotals }): JSX.Element {
   const live = useList<ZoneMap>("map");
@@ -96,7 +97,8 @@ function zoneState({ nodesCount, downCount }: Zone): { health: Health; text: str
 }
 
 function copiesText(counts: CopyCounts): string {
-  return [copies(counts.activeCount), ...changesOf(counts).map(({ text }) => text)].join(", ");
+  const parts = [copies(counts.activeCount), ...changesOf(counts).map(({ text }) => text)];
+  return parts.map((part) => part.replaceAll(" ", noBreakSpace)).join(", ");
 }
 
 function changesOf(counts: CopyCounts): { readonly kind: string; readonly text: string }[] {

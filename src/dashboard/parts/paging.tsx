@@ -69,7 +69,6 @@ export function Pager(props: {
       <button
         type="button"
         disabled={from === 0}
-        aria-label={`Previous page of ${of}`}
         onClick={() => {
           onTurn(Math.max(0, from - size));
         }}
@@ -82,7 +81,6 @@ export function Pager(props: {
       <button
         type="button"
         disabled={from + size >= count}
-        aria-label={`Next page of ${of}`}
         onClick={() => {
           onTurn(from + size);
         }}
