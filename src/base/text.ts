@@ -47,5 +47,7 @@ export function shellWord(text: string): string {
 export function shortened(text: string, lengthMax: number): string {
   if (text.length <= lengthMax) return text;
   // Half of a surrogate pair would change when the text is encoded.
-  return `${text.slice(0, lengthMax - 1).replace(/[\uD800-\uDBFF]$/, "")}…`;
+  const start = text.slice(0, lengthMax - 1).replace(/[\uD800-\uDBFF]$/, "");
+  // In V8, a slice and a concatenation refer to the whole text, whereas `join` copies.
+  return [start, "…"].join("");
 }
