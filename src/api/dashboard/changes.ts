@@ -1,5 +1,6 @@
 /** Lists the changes that an operator may want to undo: cluster settings and deleted indices. */
-import { sortedStrings } from "../../base/sorted.js";
+import { sortedStrings, sortSteps } from "../../base/sorted.js";
+import type { Steps } from "../../base/steps.js";
 import { shellWord, shortened } from "../../base/text.js";
 import { countUnavailableShards, restorableIndex } from "../../placement/explain/last-copies.js";
 import type { ClusterState, Tombstone } from "../../state/model/model.js";
@@ -38,19 +39,22 @@ export function restorableTombstones({ tombstones }: ClusterState): Tombstone[] 
 }
 
 /** The last deleted index comes first. */
-export function deletedIndexPage(
+export function* deletedIndexPage(
   state: ClusterState,
   { from, find }: ListSelection,
-): Rows<DeletedIndexRow> {
-  const found = restorableTombstones(state)
-    .filter(({ indexName }) => indexName.includes(find))
-    .sort((a, b) => b.deletedAtMs - a.deletedAtMs);
+): Steps<Rows<DeletedIndexRow>> {
+  const found = yield* sortSteps(
+    restorableTombstones(state).filter(({ indexName }) => indexName.includes(find)),
+    (a, b) => b.deletedAtMs - a.deletedAtMs,
+  );
   const keepMs = keepDeletedMs(state.settings);
-  return pageOf(found, from, (tombstone) => {
+  const page = pageOf(found, from, (tombstone) => tombstone);
+  const rows: DeletedIndexRow[] = [];
+  for (const tombstone of page.rows) {
     const { indexName: name, indexUuid: uuid, deletedAtMs } = tombstone;
     const index = restorableIndex(tombstone);
     const isNameShared = found.some((other) => other !== tombstone && other.indexName === name);
-    return {
+    rows.push({
       name,
       uuid,
       shardsCount: index?.shards.length ?? 0,
@@ -58,6 +62,8 @@ export function deletedIndexPage(
       keptUntilMs: deletedAtMs + keepMs,
       unavailableCount: index === undefined ? 0 : countUnavailableShards(state, index),
       restoreCommand: `index undelete ${shellWord(isNameShared ? uuid : name)}`,
-    };
-  });
+    });
+    yield;
+  }
+  return { ...page, rows };
 }

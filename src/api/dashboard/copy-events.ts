@@ -22,7 +22,7 @@ export function* copyEventGroups(
   state: ClusterState,
   isSelected: (move: MoveRecord) => boolean,
 ): Generator<Group | undefined, undefined> {
-  const oldest = Math.max(1, state.lastMoveSeq - stateLimits.moveRecordsCountMax + 1);
+  const oldest = oldestSeqOf(state);
   let groups: Group[] = [];
   for (let seq = oldest; seq <= state.lastMoveSeq; seq += 1) {
     if (seq % recordsPerStepCount === 0) yield undefined;
@@ -38,6 +38,16 @@ export function* copyEventGroups(
   }
   yield* groups;
   return undefined;
+}
+
+function oldestSeqOf({ lastMoveSeq }: ClusterState): number {
+  return Math.max(1, lastMoveSeq - stateLimits.moveRecordsCountMax + 1);
+}
+
+/** True if the history may have dropped other events of the same log entry. */
+function mayBeIncomplete(state: ClusterState, { version }: MoveRecord): boolean {
+  const oldest = oldestSeqOf(state);
+  return oldest > 1 && state.moves.get(moveKey(oldest))?.version === version;
 }
 
 export function isAboutNode({ fromNode, toNode }: MoveRecord, nodeId: string): boolean {
@@ -60,7 +70,7 @@ const eventWords: Readonly<Record<MoveEvent, string>> = {
 };
 
 /** The row has only the details that all events of the group share. */
-export function copyEventRow(group: Readonly<Group>): TimelineRow {
+export function copyEventRow(state: ClusterState, group: Readonly<Group>): TimelineRow {
   const [first] = group;
   const shared = (detail: (move: MoveRecord) => string): string => {
     const value = detail(first);
@@ -69,10 +79,12 @@ export function copyEventRow(group: Readonly<Group>): TimelineRow {
   const subject = shared((move) => move.indexName);
   const nameOf = ({ indexName, shard }: MoveRecord): string => `${indexName}/${String(shard)}`;
   const examples = group.slice(0, exampleShardsMax).map(nameOf);
+  const count = counted(group.length, "copy", "copies");
+  const qualifier = mayBeIncomplete(state, first) ? "at least " : "";
   const copies =
     group.length === 1
       ? `copy of shard ${String(first.shard)}`
-      : `${counted(group.length, "copy", "copies")} (${listed(examples, group.length - examples.length)})`;
+      : `${qualifier}${count} (${listed(examples, group.length - examples.length)})`;
   const reason = shared((move) => move.reason);
   return {
     atMs: first.atMs,

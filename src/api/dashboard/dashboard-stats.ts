@@ -33,7 +33,7 @@ import {
 const dashboard: Caller = { name: "dashboard", via: "plain", roles: ["reader"] };
 
 /** A value from the leader, and the wall clock time at which this master received it. */
-interface Reported<T> {
+export interface Reported<T> {
   readonly value: T;
   readonly atMs: number;
 }

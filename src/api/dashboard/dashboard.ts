@@ -70,10 +70,11 @@ export class Dashboard {
     const { from, find } = selectionOf(query);
     const order = choiceOf(query, "order", ["trouble", "disk", "shards", "name"]) ?? "trouble";
     const reports = await this.#stats.nodeReports();
-    const rows = dataNodeRows(this.#state, reports).filter(({ nodeId, address, tier, zone }) =>
+    const all = await this.#runSliced(dataNodeRows(this.#state, reports));
+    const rows = all.filter(({ nodeId, address, tier, zone }) =>
       `${nodeId} ${address} ${tier} ${zone}`.includes(find),
     );
-    return pageOf(orderedNodes(rows, order), from, (row) => row);
+    return pageOf(await this.#runSliced(orderedNodes(rows, order)), from, (row) => row);
   }
 
   async node(query: Query): Promise<object> {
@@ -139,8 +140,8 @@ export class Dashboard {
     return settingPage(this.#state, selectionOf(query));
   }
 
-  deleted(query: Query): object {
-    return deletedIndexPage(this.#state, selectionOf(query));
+  deleted(query: Query): Promise<object> {
+    return this.#runSliced(deletedIndexPage(this.#state, selectionOf(query)));
   }
 
   async unassigned(): Promise<Rows<UnassignedGroup>> {

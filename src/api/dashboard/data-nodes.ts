@@ -3,7 +3,8 @@
  * disk usage, load and copies that the leader last reported, and with its intents (plans of
  * operators, such as a drain).
  */
-import { sortedBy } from "../../base/sorted.js";
+import { compareStrings, sortSteps } from "../../base/sorted.js";
+import { mapSteps, type Steps } from "../../base/steps.js";
 import { allExpectedBack, asNodeRecord, isRemoved } from "../../state/model/absence.js";
 import {
   allocationSettings,
@@ -27,14 +28,15 @@ export interface NodeReports {
  * Sorted by node ID. A stopped node is included if `isAwaited` says that copies wait for it. The
  * leader reports such nodes.
  */
-export function dataNodeRows(
+export function* dataNodeRows(
   state: ClusterState,
   reports: NodeReports,
   isAwaited = (nodeId: string): boolean => reports.nodes.has(nodeId),
-): DataNodeRow[] {
+): Steps<DataNodeRow[]> {
   const running = [...state.nodes.values()].filter((node) => node.nodeType === "data");
   const stopped = allExpectedBack(state, isAwaited).map(asNodeRecord);
-  return sortedBy([...running, ...stopped].map(rowMaker(state, reports)), (row) => row.nodeId);
+  const rows = yield* mapSteps([...running, ...stopped], rowMaker(state, reports));
+  return yield* sortSteps(rows, (a, b) => compareStrings(a.nodeId, b.nodeId));
 }
 
 /** Returns a function that converts registered nodes, and records from `asNodeRecord`. */
@@ -158,7 +160,7 @@ const orders: Readonly<Record<NodeOrder, (row: DataNodeRow) => number>> = {
 };
 
 /** `rows` must be sorted by node ID, and rows with the same rank keep that order. */
-export function orderedNodes(rows: readonly DataNodeRow[], order: NodeOrder): DataNodeRow[] {
+export function orderedNodes(rows: readonly DataNodeRow[], order: NodeOrder): Steps<DataNodeRow[]> {
   const rankOf = orders[order];
-  return [...rows].sort((a, b) => rankOf(a) - rankOf(b));
+  return sortSteps(rows, (a, b) => rankOf(a) - rankOf(b));
 }

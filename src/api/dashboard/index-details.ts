@@ -1,5 +1,6 @@
 /** The data of the dashboard's pages for one index and for one of its shards. */
-import type { JsonObject } from "../../base/canonical-json.js";
+import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
+import { entriesOf } from "../../base/large-json.js";
 import { sortedBy, sortedStrings } from "../../base/sorted.js";
 import type { Steps } from "../../base/steps.js";
 import { shortened } from "../../base/text.js";
@@ -40,14 +41,23 @@ function aliasOf({ aliases, aliasOptions = {} }: IndexRecord, name: string): Nam
   return { name, value: shortened(details.filter(Boolean).join(", "), valueLengthMax) };
 }
 
-/** Lists each field of the mapping before its subfields. */
+const structuralKeys: readonly string[] = ["type", "properties", "fields"];
+
+function* childrenOf(parent: JsonObject): Generator<readonly [string, JsonObject], void> {
+  yield* entriesOf(propertiesOf(parent));
+  const { fields } = parent;
+  if (!isJsonObject(fields)) return;
+  for (const [name, field] of entriesOf(fields)) if (isJsonObject(field)) yield [name, field];
+}
+
+/** Lists each field of the mapping before its subfields and multi-fields. */
 export function* fieldPage(
   index: IndexRecord,
   { from, find }: ListSelection,
 ): Steps<Rows<FieldRow>> {
   const found: (readonly [path: string, field: JsonObject])[] = [];
   function* collect(parent: JsonObject, prefix: string): Steps<void> {
-    for (const [name, field] of Object.entries(propertiesOf(parent))) {
+    for (const [name, field] of childrenOf(parent)) {
       const path = `${prefix}${name}`;
       if (path.includes(find)) found.push([path, field]);
       yield;
@@ -56,7 +66,7 @@ export function* fieldPage(
   }
   yield* collect(yield* mappingTreeSteps(index.mappings), "");
   return pageOf(found, from, ([name, field]) => {
-    const others = Object.entries(field).filter(([key]) => key !== "type" && key !== "properties");
+    const others = Object.entries(field).filter(([key]) => !structuralKeys.includes(key));
     const value = others.map(([key, one]) => `${key}: ${JSON.stringify(one)}`).join(", ");
     return { name, type: typeOf(field), value: shortened(value, valueLengthMax) };
   });

@@ -18,7 +18,7 @@ export const reasonsExplainedMax: number = 4;
 export const exampleShardsMax = 5;
 export const filterTextLengthMax = 256;
 export const eventsListedCount = 40;
-export const pendingListedMax = 20;
+export const pendingListedCountMax = 20;
 export const aliasesListedMax = 50;
 /** Longer values of settings, filters of aliases and parameters of fields are shortened. */
 export const valueLengthMax = 300;
@@ -41,6 +41,8 @@ export const overviewWaitersMax = 256;
 
 /** Time after which data from the leader is requested again. */
 export const statsTtlMs: number = 2_000;
+/** Older data from the leader is marked as old, even while there is a leader. */
+export const figuresAgeMsMax: number = 60_000;
 /** Timeout of one call to the leader. */
 export const leaderBudgetMs: number = 1_500;
 /**

@@ -16,6 +16,7 @@ import { headingOf } from "../../base/finding.js";
 import type { FindingsReport } from "../findings-report.js";
 import { memberSilentMs } from "../limits.js";
 import type { PendingOperation } from "../pending-operations.js";
+import { runInSlicesIfLong } from "../slicer.js";
 import { roleOf } from "../timeline/member-events.js";
 import { changedSettingKeys, restorableTombstones } from "./changes.js";
 import { lostZones } from "./zone-map.js";
@@ -23,11 +24,12 @@ import type { HttpDeps } from "../rest/route.js";
 import type { Leadership, Master, Overview, Pending, Summary } from "./responses.js";
 import { dataNodeRows, nodeTotals } from "./data-nodes.js";
 import type { NodeStatsById } from "../rest/stats.js";
-import type { DashboardStats } from "./dashboard-stats.js";
+import type { DashboardStats, Reported } from "./dashboard-stats.js";
 import {
+  figuresAgeMsMax,
   responseTtlMs,
   leadersKeptCount,
-  pendingListedMax,
+  pendingListedCountMax,
   overviewWaitersMax,
   overviewWaitMs,
   overviewLeaderWaitMs,
@@ -134,7 +136,7 @@ export class OverviewFeed {
   }
 
   async #collect(): Promise<Content> {
-    const { controlPlane, memberAdmin } = this.#deps;
+    const { clock, controlPlane, memberAdmin } = this.#deps;
     const stats = this.#stats;
     const [members, nodes, intents] = await Promise.all([
       this.#orLastIfLate(stats.of(stats.members), stats.members.last),
@@ -142,13 +144,14 @@ export class OverviewFeed {
       this.#orLastIfLate(stats.of(stats.intents), stats.intents.last),
       this.#updateFindings(),
     ]);
+    const reported: NodeStatsById = nodes?.value ?? new Map();
+    const reports = { nodes: reported, intents: intents?.value ?? [] };
+    const rows = await runInSlicesIfLong(dataNodeRows(controlPlane.local().state, reports), clock);
     const findings = this.#report?.findings ?? [];
     const { state, leader } = controlPlane.local();
     const health = clusterHealth(state);
     const known = memberAdmin?.known();
     const masters = mastersOf(members?.value ?? known, leader.nodeId);
-    const reported: NodeStatsById = nodes?.value ?? new Map();
-    const rows = dataNodeRows(state, { nodes: reported, intents: intents?.value ?? [] });
     return {
       clusterName: state.clusterName,
       clusterUuid: state.clusterUuid,
@@ -161,17 +164,30 @@ export class OverviewFeed {
       lostZones: lostZones(rows),
       leader: this.#leaders.now,
       earlierLeaders: this.#leaders.earlier,
-      figuresAtMs: leader.nodeId === "" ? (nodes?.atMs ?? null) : null,
+      figuresAtMs: this.#timeIfOld(nodes?.atMs, leader),
       masters,
+      isContactKnown: this.#isContactKnown(members, leader),
       shards: copyCounts(state, health),
       nodes: nodeTotals(rows, reported),
     };
   }
 
+  #isContactKnown(
+    members: Reported<MembersView | undefined> | undefined,
+    leader: LeaderView,
+  ): boolean {
+    return members?.value !== undefined && this.#timeIfOld(members.atMs, leader) === null;
+  }
+
+  #timeIfOld(atMs: number | undefined, leader: LeaderView): number | null {
+    if (atMs === undefined) return null;
+    return leader.nodeId === "" || this.#deps.clock.wallMs() - atMs > figuresAgeMsMax ? atMs : null;
+  }
+
   #summary(state: ClusterState): Summary {
     const pending = this.#report?.pending ?? [];
     return {
-      pending: pending.slice(0, pendingListedMax).map(toPending),
+      pending: pending.slice(0, pendingListedCountMax).map(toPending),
       pendingCount: pending.length,
       changedSettingsCount: changedSettingKeys(state).length,
       deletedIndicesCount: restorableTombstones(state).length,

@@ -89,11 +89,13 @@ export interface Overview extends Summary {
   /** Earlier leaders that this master has seen, newest first. */
   readonly earlierLeaders: readonly Leadership[];
   /**
-   * Time at which this master last received statistics of the data nodes, to show their age while
-   * there is no leader. Null while there is a leader, or if no statistics were received.
+   * Time at which this master last received statistics of the data nodes, if they are old: there
+   * is no leader, or it has sent none for `figuresAgeMsMax`. Null if they are current or absent.
    */
   readonly figuresAtMs: number | null;
   readonly masters: readonly Master[];
+  /** False without a current list from the leader. `silentSeconds` of `masters` is then unknown. */
+  readonly isContactKnown: boolean;
   /** Numbers of indices and of shard copies. `wantedCount` is the configured total of copies. */
   readonly shards: {
     readonly indicesCount: number;

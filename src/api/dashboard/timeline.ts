@@ -65,10 +65,10 @@ export function* timelinePage(
       move.atMs <= untilMs &&
       (indexName === "" || move.indexName === indexName) &&
       (nodeId === "" || isAboutNode(move, nodeId)) &&
-      (find === "" || contains(move.indexName, copyEventRow([move]).text, move.origin)),
+      (find === "" || contains(move.indexName, copyEventRow(state, [move]).text, move.origin)),
   );
   for (const group of kind === undefined || kind === "copy" ? groups : []) {
-    if (group !== undefined) add(group[0].atMs, () => copyEventRow(group));
+    if (group !== undefined) add(group[0].atMs, () => copyEventRow(state, group));
     yield;
   }
   const rows = newest.sorted().slice(from);
@@ -152,7 +152,7 @@ const causeWords = { set: "was changed", revert: "was reverted", expiry: "expire
 /** A rollout is stored as settings, of which the first stands for all. */
 function settingRows(
   { atMs, cause, owner, origin }: SettingsRecord,
-  { key, from, to }: ChangedSetting,
+  { key, from, to, fromExpiry, expiresAtMs }: ChangedSetting,
 ): TimelineRow[] {
   const author = owner === "" ? origin : `${owner} (${origin})`;
   if (key === `${recordPrefix}0` && (from === null || to === null)) {
@@ -161,6 +161,12 @@ function settingRows(
   }
   if (key.startsWith(recordPrefix) || isHiddenEntry(key)) return [];
   const short = (value: string | null): string | null => value && shortened(value, valueLengthMax);
-  const text = `${causeWords[cause]} ${valueChangeText(short(from), short(to))}`;
+  const kept = to === null ? "keeps its default" : `keeps the value ${short(to) ?? ""}`;
+  const change =
+    from === to ? kept : `${causeWords[cause]} ${valueChangeText(short(from), short(to))}`;
+  const permanence = from === to && fromExpiry !== undefined ? ", without an expiry" : "";
+  const end =
+    expiresAtMs === undefined ? permanence : `, until ${new Date(expiresAtMs).toISOString()}`;
+  const text = `${change}${end}`;
   return [{ atMs, kind: "setting", subject: key, text, origin: author }];
 }

@@ -41,10 +41,9 @@ export function* zoneMap(
   copies: CopiesByNode,
 ): Steps<Omit<ZoneMap, "nowMs">> {
   const isAwaited = (nodeId: string): boolean => (copies.get(nodeId)?.missingCount ?? 0) > 0;
-  const rows = dataNodeRows(state, reports, isAwaited);
-  yield;
+  const rows = yield* dataNodeRows(state, reports, isAwaited);
   // Zones and their nodes are in the order of their problems, so the limits omit healthy ones.
-  const byZone = Map.groupBy(orderedNodes(rows, "trouble"), ({ zone }) => zone);
+  const byZone = Map.groupBy(yield* orderedNodes(rows, "trouble"), ({ zone }) => zone);
   const shown = [...byZone].slice(0, mapZonesMax);
   const nodesMax = rows.length <= mapNodesMax ? Infinity : Math.floor(mapNodesMax / shown.length);
   const zones: Zone[] = [];

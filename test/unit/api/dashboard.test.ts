@@ -16,6 +16,7 @@ import type {
 } from "../../../src/api/dashboard/responses.js";
 import { withFindings } from "../../../src/api/operations/with-findings.js";
 import { createHttpServer, type HttpServer } from "../../../src/api/http/server.js";
+import { MasterError } from "../../../src/base/errors.js";
 import { featureVersionMax } from "../../../src/state/versions.js";
 import { AllocationSetup } from "../../support/api/allocation-setup.js";
 import { FakeControlPlane } from "../../support/fake-control-plane.js";
@@ -111,6 +112,21 @@ it("docs/pictures contains exactly the pictures that docs/dashboard.md shows", (
 });
 
 describe("the dashboard overview", () => {
+  it("knows which masters respond only while the leader sends its list of members", async () => {
+    const memberAdmin = new FakeMemberAdmin();
+    const own = withFindings({ ...testDeps(controlPlane, clock), memberAdmin }, noOtherMasters);
+    const withMasters = createHttpServer({ host: "127.0.0.1", port: 0 }, own);
+    port = await withMasters.bind();
+    onTestFinished(() => withMasters.stop(1_000));
+    const failure = new MasterError("deadline", "no response");
+    for (const isListed of [false, true, false]) {
+      memberAdmin.members = () =>
+        isListed ? Promise.resolve(memberAdmin.view) : Promise.reject(failure);
+      expect((await get<Overview>("overview")).isContactKnown).toBe(isListed);
+      clock.advanceSync(120_000);
+    }
+  });
+
   it("labels a standby master as 'spare', unlike other Raft learners", async () => {
     const memberAdmin = new FakeMemberAdmin();
     memberAdmin.edit(102, { suffrage: "learner" });

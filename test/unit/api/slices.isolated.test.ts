@@ -15,13 +15,16 @@ const nodesCount = 100;
 /** The round trip always takes a few iterations. */
 const turnsCountMin = 40;
 
+const state = surfacesState(nodesCount, 9_000);
+const [nodeId = ""] = state.nodes.keys();
+
 let server: HttpServer;
 let url: string;
 const clock = new VirtualClock();
 
 beforeAll(async () => {
   const controlPlane = new FakeControlPlane(clock);
-  controlPlane.state = surfacesState(nodesCount, 9_000);
+  controlPlane.state = state;
   const deps = testDeps(controlPlane, clock);
   Object.assign(deps.nodeReports, {
     *shardStats(names: Iterable<string> = controlPlane.state.indices.keys()) {
@@ -68,6 +71,7 @@ it.each([
     "/metrics",
   ],
   ...["/_cluster/allocation/explain", "/_dashboard/indices", "/_dashboard/unassigned"],
+  ...["/_dashboard/map", `/_dashboard/node?node=${nodeId}`, "/_dashboard/timeline"],
 ])("GET %s yields to the event loop on a large cluster", async (path) => {
   expect(await turnsOf(path)).toBeGreaterThan(turnsCountMin);
 });

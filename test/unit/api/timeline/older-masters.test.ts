@@ -1,0 +1,22 @@
+/** Requests events from a master whose release lacks the method ListEvents. */
+import { Server, ServerCredentials } from "@grpc/grpc-js";
+import { expect, it, onTestFinished } from "vitest";
+
+import { GrpcMemberLink } from "../../../../src/api/grpc/grpc-member-link.js";
+import { systemClock } from "../../../../src/host/system-clock.js";
+
+it("a master of a release without a journal gives no events, and causes no error", async () => {
+  const server = new Server();
+  const link = new GrpcMemberLink(systemClock, undefined);
+  onTestFinished(() => {
+    link.close();
+    server.forceShutdown();
+  });
+  const port = await new Promise<number>((resolve, reject) => {
+    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) => {
+      if (error === null) resolve(bound);
+      else reject(error);
+    });
+  });
+  await expect(link.events(`127.0.0.1:${String(port)}`, "", 10_000)).resolves.toBeUndefined();
+});

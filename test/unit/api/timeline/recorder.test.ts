@@ -1,0 +1,178 @@
+/** Tests how a master fills its journal, with a fake control plane and fake other masters. */
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+
+import { EventJournal, type JournalKind } from "../../../../src/api/event-journal.js";
+import { eventsPerPageMax } from "../../../../src/api/limits.js";
+import { EventRecorder, type JournalLink } from "../../../../src/api/timeline/recorder.js";
+import { unknownLeader } from "../../../../src/cluster/control-plane.js";
+import { featureVersionMax } from "../../../../src/state/versions.js";
+import { AllocationSetup } from "../../../support/api/allocation-setup.js";
+import { FakeMemberAdmin } from "../../../support/api/fake-member-admin.js";
+import { FakeLog } from "../../../support/api/grpc-harness.js";
+import { FakeControlPlane } from "../../../support/fake-control-plane.js";
+import {
+  aliasAdd,
+  indexAliases,
+  intentSet,
+  nodeRegister,
+} from "../../../support/state/commands.js";
+import { VirtualClock } from "../../../support/virtual-clock.js";
+
+let clock: VirtualClock;
+let controlPlane: FakeControlPlane;
+let setup: AllocationSetup;
+let journal: EventJournal;
+let recorder: EventRecorder;
+/** The master m2. The master m3 never responds, like one of a release without a journal. */
+let peer: { journal: EventJournal; clusterUuid: string; callsCount: number };
+
+const link: JournalLink = {
+  events: (address, given) => {
+    if (address !== "m2:9301") return Promise.resolve(undefined);
+    peer.callsCount += 1;
+    const { events, cursor, hasMore } = peer.journal.after(given);
+    return Promise.resolve({
+      events: events.map(({ atMs, ...others }) => ({ at_ms: atMs, ...others })),
+      cursor,
+      has_more: hasMore,
+      cluster_uuid: peer.clusterUuid,
+    });
+  },
+};
+
+beforeEach(() => {
+  clock = new VirtualClock();
+  controlPlane = new FakeControlPlane(clock);
+  setup = new AllocationSetup(controlPlane);
+  setup.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+  journal = new EventJournal("own");
+  peer = { journal: new EventJournal("peer"), clusterUuid: "cluster-uuid", callsCount: 0 };
+  const self = { nodeId: "m1", version: "1.2.3" };
+  const memberAdmin = new FakeMemberAdmin();
+  memberAdmin.edit(103, { lastContactMs: 0 });
+  const deps = { controlPlane, memberAdmin, clock, log: new FakeLog(), self, journal };
+  recorder = new EventRecorder(deps, link);
+  recorder.start();
+});
+
+afterEach(() => {
+  recorder.close();
+});
+
+/** In the order of their arrival. */
+function linesOf(kind: JournalKind): string[] {
+  const events = journal.after("").events.filter((event) => event.kind === kind);
+  return events.map(({ subject, text }) => `${subject} ${text}`);
+}
+
+describe("a master records", () => {
+  it("its start", () => {
+    expect(linesOf("master")).toEqual(["m1 started with release 1.2.3"]);
+  });
+
+  it("each election once, and the loss of a leader, without a change of the state", () => {
+    const { state } = controlPlane;
+    const next = { ...unknownLeader, epoch: 2, nodeId: "m2" };
+    const elected = { ...next, electedAtMs: 1_700_000_000_500 };
+    for (const leader of [unknownLeader, next, elected, elected, unknownLeader, elected])
+      controlPlane.setLeader(leader);
+    expect(linesOf("leader")).toEqual([
+      "master-1 became the leader of epoch 1",
+      "m1 has no leader; the last was master-1",
+      "m2 became the leader of epoch 2",
+      "m1 has no leader; the last was m2",
+      "m1 follows the leader m2 again",
+    ]);
+    expect(controlPlane.state).toBe(state);
+  });
+
+  it("the life of a data node from its registration to its removal", () => {
+    setup.commit(nodeRegister("n1", { processUuid: "first" }));
+    setup.loseNode("n1");
+    setup.commit(
+      nodeRegister("n1", { processUuid: "second" }),
+      intentSet("n1"),
+      { kind: "node.unregister", nodeId: "n1" },
+      { kind: "node.remove", nodeId: "n1", incarnation: 0 },
+    );
+    expect(linesOf("node").toSorted()).toEqual([
+      "n1 became offline: silent",
+      "n1 is being drained, at the request of ann: old disks",
+      "n1 is no longer being drained",
+      "n1 joined at 10.0.0.1:9303",
+      "n1 restarted at 10.0.0.1:9303",
+      "n1 stopped",
+      "n1 was removed by an operator",
+    ]);
+  });
+
+  it("the life of an index from its creation to its restoration", () => {
+    setup.registerNodes("n1");
+    setup.createStartedIndex("logs", ["n1"]);
+    const uuid = controlPlane.state.indices.get("logs")?.uuid ?? "";
+    setup.commit(
+      { kind: "index.settings", name: "logs", patch: { numberOfReplicas: 1 } },
+      indexAliases(aliasAdd("logs", "current")),
+      { kind: "index.mappings", name: "logs", mapping: '{"properties":{"a":{"type":"long"}}}' },
+      { kind: "index.state", name: "logs", state: "closed" },
+      { kind: "index.delete", name: "logs" },
+      { kind: "index.undelete", uuid, withoutAliases: false },
+    );
+    expect(linesOf("index")).toEqual([
+      "logs was created with 1 shard",
+      "logs changed index.number_of_replicas from 0 to 1",
+      "logs changed its aliases",
+      "logs changed its mapping",
+      "logs was closed",
+      "logs was deleted",
+      "logs was restored",
+    ]);
+  });
+
+  it("with exactly one new watch after its watch has ended", async () => {
+    controlPlane.endWatches();
+    // Unlike a member, the fake retains a watch that has ended.
+    const endedCount = controlPlane.watchCount;
+    await clock.advance(3_000);
+    expect(controlPlane.watchCount).toBe(endedCount + 1);
+  });
+
+  it("nothing, and calls no other master, after it was closed", async () => {
+    await clock.settle();
+    recorder.close();
+    const [events, { callsCount }] = [journal.all(), peer];
+    setup.registerNodes("n1");
+    controlPlane.setLeader(unknownLeader);
+    await clock.advance(20_000);
+    expect([journal.all(), peer.callsCount]).toEqual([events, callsCount]);
+  });
+});
+
+describe("a master copies from the other masters", () => {
+  const event = { atMs: 5, kind: "index", subject: "logs", text: "was deleted" } as const;
+
+  it("all pages of their events, although one master does not respond", async () => {
+    const count = 2 * eventsPerPageMax + 1;
+    for (let atMs = 0; atMs < count; atMs += 1) peer.journal.add({ ...event, atMs });
+    await clock.advance(7_000);
+    expect(journal.all().filter(({ kind }) => kind === "index")).toHaveLength(count);
+  });
+
+  it("the first events after their restart", async () => {
+    peer.journal.add(event);
+    await clock.advance(7_000);
+    peer.journal = new EventJournal("restarted");
+    peer.journal.add({ ...event, subject: "shop" });
+    await clock.advance(7_000);
+    expect(linesOf("index")).toEqual(["logs was deleted", "shop was deleted"]);
+  });
+
+  it("no events of another cluster", async () => {
+    await clock.settle();
+    peer.clusterUuid = "other";
+    peer.journal.add(event);
+    await clock.advance(7_000);
+    expect(peer.callsCount).toBeGreaterThan(1);
+    expect(linesOf("index")).toEqual([]);
+  });
+});
