@@ -14,7 +14,7 @@ import { onClusterTime } from "./overview.js";
 import { pageName, protectiveHeaders } from "./page-files.js";
 
 /** Query parameters of the lists. Each list ignores those that it does not need. */
-export const listParameters: readonly string[] = [
+const listParameters: readonly string[] = [
   "from",
   "find",
   "order",
