@@ -1,7 +1,7 @@
 /** Lists the operations that have begun and not ended, from the cluster state. */
 import { counted } from "../base/counted.js";
 import { compareStrings } from "../base/sorted.js";
-import { shellWord } from "../base/text.js";
+import { commandLine } from "../base/text.js";
 import type { WaitingMaster } from "../cluster/member.js";
 import type { PendingOperation__Output as PendingOperation } from "../generated/quidditch/master/PendingOperation.js";
 import { isEmptying } from "../placement/rules/node-selection.js";
@@ -63,7 +63,7 @@ function intentOperation(intent: NodeIntent, { intents }: ClusterState): Pending
     owner: intent.owner,
     since_ms: intent.sinceMs,
     ends_at_ms: intent.expiresAtMs,
-    cancel_command: `node ${isEmptying(intent) ? "undrain" : "include"} ${nodeId}`,
+    cancel_command: commandLine`node ${isEmptying(intent) ? "undrain" : "include"} ${nodeId}`,
   };
 }
 
@@ -80,7 +80,9 @@ function expiringSettings({ settings, settingsHistory }: ClusterState): PendingO
       since_ms: change?.atMs ?? 0,
       ends_at_ms: atMs,
       cancel_command:
-        value === null ? `settings unset ${key}` : `settings set ${shellWord(`${key}=${value}`)}`,
+        value === null
+          ? commandLine`settings unset ${key}`
+          : commandLine`settings set ${key}=${value}`,
     };
   });
 }

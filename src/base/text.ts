@@ -40,7 +40,18 @@ export function unicodeEscape(character: string): string {
 
 /** Quotes `text` if a shell would not read it as one literal word. */
 export function shellWord(text: string): string {
-  return /^[\w.,:=%/@+-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
+  return /^[\p{L}\p{N}_.,:=%/@+-]+$/u.test(text)
+    ? text
+    : `'${text.replaceAll("'", String.raw`'\''`)}'`;
+}
+
+/** Template tag for a command that an operator may paste into a shell. Empty values stay empty. */
+export function commandLine(
+  parts: TemplateStringsArray,
+  ...values: readonly (string | number)[]
+): string {
+  const words = values.map((value) => (value === "" ? "" : shellWord(String(value))));
+  return parts.map((part, at) => `${part}${words[at] ?? ""}`).join("");
 }
 
 /** Cuts `text` to `lengthMax` characters, of which the last one is an ellipsis. */

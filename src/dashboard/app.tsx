@@ -13,7 +13,7 @@ import { IndexPage } from "./indices/index-page.js";
 import { RecoveriesSection } from "./indices/recoveries.js";
 import { ShardPage } from "./indices/shard-page.js";
 import { UnassignedSection } from "./indices/unassigned.js";
-import { isDenial, useOverview } from "./live.js";
+import { isDenial, useOverview, useRunningTime } from "./live.js";
 import { NodesPage } from "./nodes/node-list.js";
 import { NodePage } from "./nodes/node-page.js";
 import { HealthSection, showInTab } from "./overview/health.js";
@@ -25,6 +25,7 @@ import { nameOf, oldDataText, TopBar } from "./top-bar.js";
 export function App(): JSX.Element {
   const [attempt, setAttempt] = useState(0);
   const live = useOverview(attempt);
+  const overview = useRunningTime(live);
   const address = useAddress();
   const main = useRef<HTMLElement>(null);
   const { value, failure } = live;
@@ -57,13 +58,13 @@ export function App(): JSX.Element {
             {oldText}
           </p>
         )}
-        {value === undefined ? (
+        {overview === undefined ? (
           <p class="quiet" aria-busy={failure === undefined}>
             {failure?.message ?? "Loading …"}
           </p>
         ) : (
           <IsOld.Provider value={oldText !== ""}>
-            <Page key={address.visit} address={address} overview={value} />
+            <Page key={address.visit} address={address} overview={overview} />
           </IsOld.Provider>
         )}
       </main>

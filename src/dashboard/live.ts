@@ -166,3 +166,18 @@ async function reasonOf(response: Response): Promise<string> {
     return fallback;
   }
 }
+
+/**
+ * Returns the overview with its time moved on, and renders again every second. Otherwise, ages
+ * would stand still until the master has something new to send.
+ */
+export function useRunningTime({ value, atMs }: Live<Overview>): Overview | undefined {
+  const [, setTick] = useState(0);
+  useEffect(() => {
+    const timer = setInterval(setTick, 1_000, (count: number) => count + 1);
+    return () => {
+      clearInterval(timer);
+    };
+  }, []);
+  return value && { ...value, nowMs: value.nowMs + Date.now() - atMs };
+}

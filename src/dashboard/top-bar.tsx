@@ -1,6 +1,5 @@
 /** The bar above every page, and the warning that the data is old. */
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
 
 import type { Overview } from "../api/dashboard/responses.js";
 import { durationText } from "../base/text.js";
@@ -46,16 +45,7 @@ export function TopBar(props: {
 
 function Connection({ live }: { readonly live: Live<Overview> }): JSX.Element {
   const { value, failure, atMs } = live;
-  const [, setTick] = useState(0);
-  const isDown = failure !== undefined;
-  useEffect(() => {
-    if (!isDown) return undefined;
-    const timer = setInterval(setTick, 1_000, (count: number) => count + 1);
-    return () => {
-      clearInterval(timer);
-    };
-  }, [isDown]);
-  if (isDown) {
+  if (failure !== undefined) {
     const age = atMs === 0 ? "" : ` for ${durationText(Date.now() - atMs)}`;
     return <Status health="red" text={`No response from this master${age}; retrying`} />;
   }

@@ -28,19 +28,7 @@ export function startBrowser(): Promise<Browser> {
   return chromium.launch({ executablePath, args: ["--no-sandbox"] });
 }
 
-/** Opens an address such as `#/nodes`, and waits until each section of the page has its data. */
-export async function visit(page: Page, address: string): Promise<void> {
-  await page.evaluate(async (hash) => {
-    if (location.hash === hash) return;
-    const changed = new Promise((resolve) => {
-      addEventListener("hashchange", resolve, { once: true });
-    });
-    location.hash = hash;
-    await changed;
-  }, address);
-  await untilLoaded(page);
-}
-
+/** Waits until each section of the page has its data. */
 export async function untilLoaded(page: Page): Promise<void> {
   await page.locator("main:not(:has([aria-busy=true]))").waitFor();
 }

@@ -6,8 +6,9 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
 import { parseAdminArguments } from "../../src/cli/command-line/arguments.js";
-import { noBrowser, openDashboard, startBrowser, visit, type WatchedPage } from "./browser.js";
+import { noBrowser, openDashboard, startBrowser, type WatchedPage } from "./browser.js";
 import { DashboardScene } from "./dashboard-scene.js";
+import { visit } from "./navigation.js";
 
 /** Time limit for an operation on a busy machine. */
 const patienceMs = 60_000;

@@ -15,10 +15,10 @@ import {
   openDashboard,
   startBrowser,
   untilLoaded,
-  visit,
   type WatchedPage,
 } from "./browser.js";
 import { DashboardScene } from "./dashboard-scene.js";
+import { visit } from "./navigation.js";
 import { accessibilityProblems, cutOffElements, oddTimes } from "./page-checks.js";
 import { fillShop, loseZone } from "./shop-cluster.js";
 

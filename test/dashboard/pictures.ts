@@ -7,8 +7,9 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 
-import { openDashboard, startBrowser, visit } from "./browser.js";
+import { openDashboard, startBrowser } from "./browser.js";
 import { DashboardScene } from "./dashboard-scene.js";
+import { visit } from "./navigation.js";
 import { fillShop, loseZone } from "./shop-cluster.js";
 
 const pictures = {

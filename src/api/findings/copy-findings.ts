@@ -6,7 +6,7 @@
  */
 import { type Finding, newFinding } from "../../base/finding.js";
 import { compareStrings } from "../../base/sorted.js";
-import { durationText } from "../../base/text.js";
+import { commandLine, durationText } from "../../base/text.js";
 import { allocationSettings } from "../../state/settings/allocation-settings.js";
 import { clusterSettings } from "../../state/settings/settings-table.js";
 import type { ClusterFacts } from "./facts.js";
@@ -83,7 +83,7 @@ export function isAnyUnusable(groups: readonly CauseGroup[]): boolean {
 }
 
 export function explainCommand({ example }: CauseGroup): string {
-  return `shard explain ${example.indexName} ${String(example.shard)}`;
+  return commandLine`shard explain ${example.indexName} ${example.shard}`;
 }
 
 type CauseText = Pick<Finding, "kind" | "text" | "advice" | "commands">;
@@ -108,7 +108,7 @@ const causeTexts: Readonly<
     kind: "copy_failed",
     text: `Copies failed too often: ${group.detail === "" ? "no reason was reported" : group.detail}`,
     advice: "Fix the cause, then retry",
-    commands: [`shard retry ${group.example.indexName} ${String(group.example.shard)}`],
+    commands: [commandLine`shard retry ${group.example.indexName} ${group.example.shard}`],
   }),
   too_few_nodes: (group, { state }) => {
     const names = [...group.indices.keys()];
@@ -119,7 +119,7 @@ const causeTexts: Readonly<
       kind: "too_few_nodes",
       text: `There are too few data nodes for ${counted(replicasMax, "replica")} of a shard`,
       advice: "Add data nodes, or reduce number_of_replicas",
-      commands: [`index settings ${names[0] ?? ""} number_of_replicas=N`, "node list"],
+      commands: [commandLine`index settings ${names[0] ?? ""} number_of_replicas=N`, "node list"],
     };
   },
   unassigned: (group, { advice }) => {
@@ -204,6 +204,6 @@ function allocationDisabledText({ state, nowMs }: ClusterFacts): CauseText {
     kind: "allocation_disabled",
     text: `Allocation is switched off: ${enableKey} is ${allocationEnable}`,
     advice,
-    commands: [`settings unset ${enableKey}`],
+    commands: [commandLine`settings unset ${enableKey}`],
   };
 }

@@ -3,6 +3,7 @@
  * for example after an old backup was restored.
  */
 import { type Finding, newFinding } from "../../base/finding.js";
+import { commandLine } from "../../base/text.js";
 import { indexNamesOfAlias } from "../../state/health.js";
 import type { ClusterState } from "../../state/model/model.js";
 import type { ClusterFacts, DanglingShards, UnusedCopy } from "./facts.js";
@@ -55,7 +56,7 @@ export function danglingFindings({ dangling, state }: ClusterFacts): Finding[] {
       subjects: [indexName],
       text: `Data nodes hold ${copies} not in use, such as shard ${String(shard)} of index ${indexName} on ${nodeId}`,
       consequences: ["They can have documents that the copies in use lack"],
-      commands: [`shard explain ${indexName} ${String(shard)}`],
+      commands: [commandLine`shard explain ${indexName} ${shard}`],
     }),
   );
   return findings;
@@ -91,13 +92,13 @@ function remedyFor(
   }
   return {
     advice: `To use its documents again, adopt an index with the number of shards that it had. Otherwise, ${removal}`,
-    commands: [`index adopt ${name} --shards N`, ...discards],
+    commands: [commandLine`index adopt ${name} --shards N`, ...discards],
   };
 }
 
 /** A UUID can begin with a hyphen, like a flag. */
 function discardCommand(index: string): string {
   return index.startsWith("-")
-    ? `index discard --accept-data-loss -- ${index}`
-    : `index discard ${index} --accept-data-loss`;
+    ? commandLine`index discard --accept-data-loss -- ${index}`
+    : commandLine`index discard ${index} --accept-data-loss`;
 }

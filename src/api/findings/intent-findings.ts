@@ -4,7 +4,7 @@
  */
 import type { FindingKind } from "../../base/finding-kinds.js";
 import { type Finding, newFinding } from "../../base/finding.js";
-import { durationText } from "../../base/text.js";
+import { commandLine, durationText } from "../../base/text.js";
 import { isEmptying } from "../../placement/rules/node-selection.js";
 import { isRemoved } from "../../state/model/absence.js";
 import type { NodeIntent, NodeIntentKind } from "../../state/model/model.js";
@@ -66,7 +66,11 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
     advice: needsAction
       ? `This was requested ${durationText(ageMs)} ago. If the node should stay in the cluster, cancel the intent`
       : "",
-    commands: [isEmptying(intent) ? `node undrain ${nodeId}` : `node include ${nodeId}`],
+    commands: [
+      isEmptying(intent)
+        ? commandLine`node undrain ${nodeId}`
+        : commandLine`node include ${nodeId}`,
+    ],
     ...retirementAdvice(facts, intent),
     startedMs: sinceMs,
   });
@@ -83,7 +87,7 @@ function retirementAdvice(
     return undefined;
   return {
     advice: "If the node will not return, remove it. Otherwise, cancel the intent",
-    commands: [`node remove ${nodeId}`, `node undrain ${nodeId}`],
+    commands: [commandLine`node remove ${nodeId}`, commandLine`node undrain ${nodeId}`],
   };
 }
 

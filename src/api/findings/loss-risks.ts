@@ -4,6 +4,7 @@
  */
 import { MasterError } from "../../base/errors.js";
 import { type Finding, newFinding } from "../../base/finding.js";
+import { commandLine } from "../../base/text.js";
 import { historyDaysMax, type Usage } from "../../placement/explain/growth.js";
 import type { Loss, LossReport, LossRisk } from "../../placement/explain/loss-check.js";
 import type { ClusterView } from "../../placement/view/cluster-view.js";
@@ -172,7 +173,9 @@ function riskFinding(risk: LossRisk, { checkedMs, forecastDays }: LossResult): F
     ],
     advice: adviceFor(risk),
     commands: [
-      isZone ? `plan --remove-zone ${label}=${name}` : `plan --remove-node ${name}`,
+      isZone
+        ? commandLine`plan --remove-zone ${label}=${name}`
+        : commandLine`plan --remove-node ${name}`,
       "node list",
     ],
   });

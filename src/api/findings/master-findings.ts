@@ -10,6 +10,7 @@ import { hasFlag } from "../../base/finding-kinds.js";
 import { type Finding, newFinding } from "../../base/finding.js";
 import type { OldMaster, WaitingMaster } from "../../cluster/member.js";
 import { compareStrings } from "../../base/sorted.js";
+import { commandLine } from "../../base/text.js";
 import type { ClusterFacts, MasterFacts } from "./facts.js";
 import { refusalKind } from "../refused-nodes.js";
 import { counted, listed } from "../words.js";
@@ -132,7 +133,7 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
         : lostMasterAdvice(facts, master),
       commands:
         isReplaceable(facts, master) && !isReplacedSoon(facts, master)
-          ? ["member list", `member replace ${nodeId} HOST:9300`]
+          ? ["member list", commandLine`member replace ${nodeId} HOST:9300`]
           : ["member list"],
     });
   });
@@ -159,7 +160,10 @@ function emptyDiskFinding({ nodeId, untilMs }: WaitingMaster): Omit<Finding, "co
     severity: "warning",
     text: `Master ${nodeId} runs with an empty disk, and has no vote`,
     advice: `If the disk is only unmounted, stop ${nodeId}${isManual ? ". Otherwise, restart it with --join, and replace it" : ""}`,
-    commands: ["member list", ...(isManual ? [`member replace ${nodeId} HOST:9300`] : [])],
+    commands: [
+      "member list",
+      ...(isManual ? [commandLine`member replace ${nodeId} HOST:9300`] : []),
+    ],
   };
 }
 

@@ -3,7 +3,7 @@
  * that do not open, and full disks. `facts.missing` has the missing copies in groups, one for each
  * lost node or other cause.
  */
-import { durationText } from "../../base/text.js";
+import { commandLine, durationText } from "../../base/text.js";
 import { timeText } from "./time-text.js";
 import type { FindingKind } from "../../base/finding-kinds.js";
 import { type Finding, newFinding } from "../../base/finding.js";
@@ -95,12 +95,12 @@ function adviceToEndDelay(state: ClusterState): Pick<Finding, "advice" | "comman
   // `--expires` is not available until an upgrade has enabled the history of settings.
   if (!isEnabled(state, "settingsHistory")) {
     const later = `When the copies are built, restore it with 'quidditch-admin settings unset ${key}'`;
-    return { advice: `${advice}. ${later}`, commands: [`settings set ${key}=0`] };
+    return { advice: `${advice}. ${later}`, commands: [commandLine`settings set ${key}=0`] };
   }
   // The suggested command sets the delay to 0 for a limited time, which must not end before the
   // configured delay would have ended.
   const minutes = Math.ceil(massLossDelayMs(state.settings) / 60_000);
-  return { advice, commands: [`settings set ${key}=0 --expires ${String(minutes)}m`] };
+  return { advice, commands: [commandLine`settings set ${key}=0 --expires ${minutes}m`] };
 }
 
 function restartIntentOf({ state }: ClusterFacts, nodeId: string): NodeIntent | undefined {

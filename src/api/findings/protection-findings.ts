@@ -1,5 +1,6 @@
 /** Findings about a read-only cluster, and about protective settings that have no effect yet. */
 import { type Finding, newFinding } from "../../base/finding.js";
+import { commandLine } from "../../base/text.js";
 import type { ClusterState } from "../../state/model/model.js";
 import { changeBlock, unenforcedKeys } from "../../state/settings/protections.js";
 import { replicaRangeOf } from "../../state/indices/replica-expansion.js";
@@ -22,7 +23,7 @@ function readOnlyFindings(state: ClusterState): Finding[] {
     newFinding("cluster_read_only", {
       text: "The cluster is read-only",
       consequences: ["Clients cannot change documents, indices, templates and settings"],
-      commands: [`settings unset ${String(key)}`],
+      commands: [commandLine`settings unset ${String(key)}`],
     }),
   ];
 }
@@ -33,7 +34,7 @@ function clusterFindings(state: ClusterState): Finding[] {
       subjects: [key],
       text: `An earlier release stored a setting without an effect: ${key}`,
       advice,
-      commands: [`settings set ${key}=${state.settings[key] ?? ""}`],
+      commands: [commandLine`settings set ${key}=${state.settings[key] ?? ""}`],
     }),
   );
 }
@@ -53,7 +54,8 @@ function expansionFindings({ indices }: ClusterState): Finding[] {
       consequences: [`The replicas of ${listed(shown, names.length - shown.length)} do not expand`],
       advice,
       commands: shown.map(
-        (name) => `index settings ${name} ${key}=${indices.get(name)?.settings.custom[key] ?? ""}`,
+        (name) =>
+          commandLine`index settings ${name} ${key}=${indices.get(name)?.settings.custom[key] ?? ""}`,
       ),
     }),
   ];

@@ -4,6 +4,7 @@
  */
 import { Cache } from "../../base/cache.js";
 import type { Clock } from "../../base/clock.js";
+import { commandLine } from "../../base/text.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
 import { clusterHealth } from "../../state/health.js";
 import type { ExplainShardResponse__Output } from "../../generated/quidditch/master/ExplainShardResponse.js";
@@ -84,6 +85,6 @@ function toAdvice({
   return {
     reason,
     advice: mentionsSetting ? remedy : [remedy, `Setting: ${setting}`].filter(Boolean).join(". "),
-    commands: commands.length > 0 ? commands : [`shard explain ${index} ${String(shard)}`],
+    commands: commands.length > 0 ? commands : [commandLine`shard explain ${index} ${shard}`],
   };
 }

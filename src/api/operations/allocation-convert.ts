@@ -12,6 +12,7 @@ import type { Advice } from "../../placement/explain/advice.js";
 import type { Decision } from "../../placement/rules/decision.js";
 import { counted } from "../../base/counted.js";
 import { invalidField, MasterError } from "../../base/errors.js";
+import { commandLine } from "../../base/text.js";
 import type {
   ClusterState,
   IndexRecord,
@@ -164,25 +165,26 @@ function changeText(change: Change, { indexName }: ShardName, why: Decision): st
 
 /** Arguments for `quidditch-admin`, or empty if no command makes the change. */
 function commandLineOf(change: Change, ref: ShardName): string {
-  const shard = `${ref.indexName} ${String(ref.shard)}`;
   switch (change.kind) {
     case "retry":
-      return `shard retry ${shard}`;
+      return commandLine`shard retry ${ref.indexName} ${ref.shard}`;
     case "clear_intent":
-      return `node ${clearingVerbs[change.intent]} ${change.nodeId}`;
+      return commandLine`node ${clearingVerbs[change.intent]} ${change.nodeId}`;
     case "setting": {
       const { key, to, scope } = change;
-      if (scope === "index") return `index settings ${ref.indexName} ${key}=${to ?? ""}`;
-      return to === null ? `settings unset ${key}` : `settings set ${key}=${to}`;
+      if (scope === "index") return commandLine`index settings ${ref.indexName} ${key}=${to ?? ""}`;
+      return to === null
+        ? commandLine`settings unset ${key}`
+        : commandLine`settings set ${key}=${to}`;
     }
     case "replicas":
-      return `index settings ${ref.indexName} index.number_of_replicas=${String(change.to)}`;
+      return commandLine`index settings ${ref.indexName} index.number_of_replicas=${change.to}`;
     case "accept_data_loss": {
       const { action, nodeId } = change;
       const verb = action === "stalePrimary" ? "allocate-stale-primary" : "allocate-empty-primary";
       // The operator must add this node first, and chooses its ID.
       const target = nodeId.startsWith(hypotheticalNodePrefix) ? "NEW_NODE" : nodeId;
-      return `shard ${verb} ${shard} ${target} --accept-data-loss`;
+      return commandLine`shard ${verb} ${ref.indexName} ${ref.shard} ${target} --accept-data-loss`;
     }
     case "raise_max_shards":
     case "free_disk":

@@ -34,6 +34,7 @@ import { writeOptions } from "./indices.js";
 import type { AtLeader, LeaderContext } from "./leader-calls.js";
 import { requireCount, requireText } from "./convert.js";
 import { sortedStrings } from "../../base/sorted.js";
+import { commandLine } from "../../base/text.js";
 import { indexFields, indexSettings } from "../../state/settings/settings-table.js";
 import type { LastingChange } from "../../generated/quidditch/master/LastingChange.js";
 
@@ -313,7 +314,8 @@ function lastingChanges(
   const changes: LastingChange[] = [];
   for (const [what, to] of sortedChanges(settings)) {
     const from = state.settings[what] ?? "";
-    const undo = from === "" ? `settings unset ${what}` : `settings set ${what}=${from}`;
+    const undo =
+      from === "" ? commandLine`settings unset ${what}` : commandLine`settings set ${what}=${from}`;
     changes.push({ what, of: "", from, to: to ?? "", undo });
   }
   for (const name of sortedStrings(Object.keys(ofIndices))) {
@@ -324,14 +326,14 @@ function lastingChanges(
         of: name,
         from,
         to: to ?? "",
-        undo: `index settings ${name} ${what}=${from}`,
+        undo: commandLine`index settings ${name} ${what}=${from}`,
       });
     }
   }
   const effective = changes.filter(({ from, to }) => from !== to);
   const drains = drain
     .filter((nodeId) => !state.intents.has(intentKey("drain", nodeId)))
-    .map((of) => ({ what: "drain", of, from: "", to: "", undo: `node undrain ${of}` }));
+    .map((of) => ({ what: "drain", of, from: "", to: "", undo: commandLine`node undrain ${of}` }));
   return [...effective, ...drains];
 }
 

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 
 import type { DeletedIndexRow, Overview, Page, SettingRow } from "../../api/dashboard/responses.js";
-import { durationText, shellWord } from "../../base/text.js";
+import { commandLine, durationText } from "../../base/text.js";
 import { linkTo, withQuery } from "../address.js";
 import { counted, readable } from "../format.js";
 import { Find, usePages } from "../parts/paging.js";
@@ -37,7 +37,7 @@ const settingColumns: readonly Column<SettingRow>[] = [
             <small>then: {readable(expiry.value) || "not set"}</small>,
           ],
   },
-  { head: "To reset", cell: ({ name }) => <Command line={`settings unset ${shellWord(name)}`} /> },
+  { head: "To reset", cell: ({ name }) => <Command line={commandLine`settings unset ${name}`} /> },
 ];
 
 const deletedColumns: readonly Column<DeletedIndexRow>[] = [

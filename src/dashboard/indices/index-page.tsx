@@ -10,7 +10,7 @@ import type {
   ShardColumn,
   ShardGrid,
 } from "../../api/dashboard/responses.js";
-import { shellWord } from "../../base/text.js";
+import { commandLine } from "../../base/text.js";
 import { linkTo, withQuery } from "../address.js";
 import { HistorySection } from "../cluster/timeline.js";
 import { bytes, number } from "../format.js";
@@ -40,7 +40,7 @@ export function IndexPage(props: {
       <Section
         id="index"
         title={`Index ${name}`}
-        command={`index show ${shellWord(name)}`}
+        command={commandLine`index show ${name}`}
         live={live}
       >
         {isNotFound(failure) && (
@@ -58,7 +58,7 @@ export function IndexPage(props: {
           <Section
             id="index-settings"
             title="Settings"
-            command={`index settings ${shellWord(name)}`}
+            command={commandLine`index settings ${name}`}
           >
             <ValueTable caption="Settings" heads={["Setting", "Value"]} rows={index.settings} />
           </Section>
@@ -66,7 +66,7 @@ export function IndexPage(props: {
           <AliasesSection index={index} />
         </>
       )}
-      <HistorySection subject={{ index: name }} command={`shard moves ${shellWord(name)}`} />
+      <HistorySection subject={{ index: name }} command={commandLine`shard moves ${name}`} />
     </>
   );
 }
@@ -89,12 +89,13 @@ function IndexFacts({ index }: Props): JSX.Element {
 }
 
 function actionsOf({ name, isOpen, replicasCount }: IndexDetails): (readonly [string, string])[] {
-  const word = shellWord(name);
   const replicas = `index.number_of_replicas=${String(replicasCount + 1)}`;
   return [
-    ["Add a replica", `index settings ${word} ${replicas}`],
-    isOpen ? ["Close it", `index close ${word}`] : ["Open it", `index open ${word}`],
-    ["Delete it", `index delete ${word}`],
+    ["Add a replica", commandLine`index settings ${name} ${replicas}`],
+    isOpen
+      ? ["Close it", commandLine`index close ${name}`]
+      : ["Open it", commandLine`index open ${name}`],
+    ["Delete it", commandLine`index delete ${name}`],
   ];
 }
 
@@ -110,7 +111,7 @@ function ShardsSection({ index: { name } }: Props): JSX.Element {
     },
   ];
   return (
-    <Section id="shards" title="Shards" command={`index show ${shellWord(name)}`} live={live}>
+    <Section id="shards" title="Shards" command={commandLine`index show ${name}`} live={live}>
       <PagedTable caption="Shards" live={live} columns={columns} empty="The index has no shards." />
     </Section>
   );
@@ -161,5 +162,5 @@ function AliasesSection({ index: { name, aliases, aliasesCount } }: Props): JSX.
 }
 
 function restCommand(indexName: string, part: string): string {
-  return `api get ${shellWord(linkTo(indexName, part).slice("#".length))}`;
+  return commandLine`api get ${linkTo(indexName, part).slice("#".length)}`;
 }

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 
 import type { Explanation, NamedValue, WaitingCopy } from "../../api/dashboard/responses.js";
-import { capitalized, durationText, shellWord } from "../../base/text.js";
+import { capitalized, commandLine, durationText } from "../../base/text.js";
 import { withQuery } from "../address.js";
 import { counted, readable, sentences } from "../format.js";
 import { useList } from "../live.js";
@@ -24,7 +24,7 @@ export function ShardPage(props: {
     intervalMs,
   );
   const { copies = [], unassigned = [], advice, problem = "", nowMs = 0 } = live.value ?? {};
-  const command = `shard explain ${shellWord(indexName)} ${shellWord(shard)}`;
+  const command = commandLine`shard explain ${indexName} ${shard}`;
   return (
     <Section id="shard" title={`Shard ${shard} of ${indexName}`} command={command} live={live}>
       <p>
@@ -54,7 +54,7 @@ export function ShardPage(props: {
 
 const columns: readonly Column<NamedValue>[] = [
   { head: "Node", cell: ({ name }) => <NodeLink nodeId={name} /> },
-  { head: "Decision", cell: ({ value }) => readable(value) },
+  { head: "Decision", cell: ({ value }) => readable(value) || "can take the copy" },
 ];
 
 function Reasons({

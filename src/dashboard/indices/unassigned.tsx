@@ -2,7 +2,7 @@
 import { Fragment, type JSX } from "preact";
 
 import type { Page, UnassignedGroup } from "../../api/dashboard/responses.js";
-import { shellWord } from "../../base/text.js";
+import { commandLine } from "../../base/text.js";
 import { counted, number, readable } from "../format.js";
 import { useList } from "../live.js";
 import { Section } from "../parts/section.js";
@@ -58,7 +58,7 @@ function Examples({ group: { role, copiesCount, examples } }: Props): JSX.Elemen
 function Advice({ group: { advice, examples } }: Props): JSX.Element {
   const explain = examples
     .slice(0, 1)
-    .map(({ indexName, shard }) => `shard explain ${shellWord(indexName)} ${String(shard)}`);
+    .map(({ indexName, shard }) => commandLine`shard explain ${indexName} ${shard}`);
   return (
     <>
       {readable(advice?.text ?? "")}

@@ -7,7 +7,7 @@ import type {
   NodeDetails,
   Overview,
 } from "../../api/dashboard/responses.js";
-import { shellWord } from "../../base/text.js";
+import { commandLine } from "../../base/text.js";
 import { HistorySection } from "../cluster/timeline.js";
 import { bytes, number } from "../format.js";
 import { Copy } from "../indices/copy.js";
@@ -107,17 +107,17 @@ function isDown({ status }: DataNodeRow): boolean {
 
 /** The commands that fit the state of the node. */
 function actionsOf(node: DataNodeRow): (readonly [string, string])[] {
-  const name = shellWord(node.nodeId);
+  const { nodeId: name } = node;
   const kinds = node.intents.map(({ kind }) => kind);
   const isEmptied = kinds.includes("drain") || kinds.includes("replace");
   const isExcluded = kinds.includes("exclude") || kinds.includes("restart");
   const actions = [
-    [isEmptied, "Stop emptying it", `node undrain ${name}`],
-    [isExcluded, "Let it receive copies again", `node include ${name}`],
-    [isDown(node), "Remove it, if it will not return", `node remove ${name}`],
-    [!isDown(node) && !isEmptied, "Move all its copies away", `node drain ${name}`],
-    [!isDown(node), "Check if it can be stopped", `node safe-to-restart ${name}`],
-    [!isDown(node) && !isExcluded, "Announce a restart", `node restart ${name}`],
+    [isEmptied, "Stop emptying it", commandLine`node undrain ${name}`],
+    [isExcluded, "Let it receive copies again", commandLine`node include ${name}`],
+    [isDown(node), "Remove it, if it will not return", commandLine`node remove ${name}`],
+    [!isDown(node) && !isEmptied, "Move all its copies away", commandLine`node drain ${name}`],
+    [!isDown(node), "Check if it can be stopped", commandLine`node safe-to-restart ${name}`],
+    [!isDown(node) && !isExcluded, "Announce a restart", commandLine`node restart ${name}`],
   ] as const;
   return actions.flatMap(([fits, purpose, line]) => (fits ? [[purpose, line] as const] : []));
 }

@@ -15,7 +15,7 @@ import { eventually, freePorts } from "../../support/processes.js";
 import { nodeFlagsOf } from "../../support/tooling/launcher-flags.js";
 import type { Run } from "../compare.js";
 import { fillWith } from "../scale.js";
-import { surfacesState } from "./large-state.js";
+import { surfacesState, withFullHistory } from "./large-state.js";
 
 const ownDist = fileURLToPath(new URL("../../../dist", import.meta.url));
 const probeFile = new URL("./loop-probe.mjs", import.meta.url).href;
@@ -49,6 +49,7 @@ export interface LoopReport {
 export interface Daemon {
   readonly pid: number;
   readonly grpcAddress: string;
+  readonly httpUrl: string;
   readonly loop: () => Promise<LoopReport>;
   /** Writes for the given number of ms, and reports the duration of each write. */
   readonly writer: ChildProcess;
@@ -69,7 +70,7 @@ export async function startDaemon(
   const nodes = started(run, fork(nodesProgram, [String(nodesCount)]));
   const { port } = await told<{ readonly port: number }>(nodes);
   run.say("filling a master with their copies");
-  const dataDir = await fillWith(run, surfacesState(nodesCount, port), memoryDisk);
+  const dataDir = await fillWith(run, withFullHistory(surfacesState(nodesCount, port)), memoryDisk);
   const [raftPort = 0, grpcPort = 0, httpPort = 0] = await freePorts(3);
   const args = [
     ...["--node-id", "m1", "--bind-addr", "127.0.0.1", "--data-dir", dataDir, "--peers", ""],
@@ -96,6 +97,7 @@ export async function startDaemon(
   return {
     pid: assertDefined(daemon.pid, "it runs"),
     grpcAddress,
+    httpUrl,
     loop: () => {
       const answer = told<LoopReport>(daemon);
       daemon.send("report");

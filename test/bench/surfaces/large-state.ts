@@ -3,9 +3,16 @@
  * node may hold, so that there is something to explain. The data nodes' program builds the same
  * state to find each node's copies.
  */
-import { assert } from "../../../src/base/assert.js";
+import { assert, assertDefined } from "../../../src/base/assert.js";
 import { PersistentMap } from "../../../src/base/persistent-map.js";
-import type { ClusterState, NodeRecord, ShardRecord } from "../../../src/state/model/model.js";
+import { limits } from "../../../src/state/limits.js";
+import {
+  type ClusterState,
+  moveKey,
+  type MoveRecord,
+  type NodeRecord,
+  type ShardRecord,
+} from "../../../src/state/model/model.js";
 import { largeState } from "../large-cluster.js";
 
 const stuckIndexName = "nowhere";
@@ -39,6 +46,29 @@ export function surfacesState(nodesCount: number, port: number): ClusterState {
     nodes: PersistentMap.from(nodes),
     indices: state.indices.set(stuckIndexName, stuck),
   };
+}
+
+/** Fills the history of copies, which the dashboard's timeline reads. */
+export function withFullHistory(state: ClusterState): ClusterState {
+  const indices = state.indices.sortedValues();
+  const moves = Array.from(
+    { length: limits.moveRecordsCountMax },
+    (_, at): [string, MoveRecord] => {
+      const { name, uuid, shards } = assertDefined(
+        indices[at % indices.length],
+        "there are indices",
+      );
+      const { slot, allocationId, nodeId } = assertDefined(shards[0]?.copies[0], "it has a copy");
+      const seq = at + 1;
+      const copy = { indexName: name, indexUuid: uuid, shard: 0, slot, allocationId };
+      const decision = { reason: "index created", plan: "", origin: "planner" };
+      const event = { event: "assigned", fromNode: "", toNode: nodeId, ...decision } as const;
+      return [moveKey(seq), { seq, version: seq, atMs: seq, previous: 0, ...copy, ...event }];
+    },
+  );
+  const { length } = moves;
+  const version = Math.max(state.version, length);
+  return { ...state, version, moves: PersistentMap.from(moves), lastMoveSeq: length };
 }
 
 /** The loopback network has an address for each node. */

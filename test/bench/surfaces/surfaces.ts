@@ -8,6 +8,7 @@ import { forgetPeak, residentOf } from "../memory.js";
 import { formatMs, formatTable, type Part } from "../report.js";
 import { median, percentile } from "../statistics.js";
 import { startDaemon, told, type Daemon, type LoopReport } from "./daemon.js";
+import { measurePages } from "./pages.js";
 import type { Served } from "./users.js";
 
 const nodesCount = 1_000;
@@ -45,6 +46,7 @@ export async function benchSurfaces(run: Run): Promise<Part> {
     run.say(`  p99 ${formatMs(p99([quiet]))} ms alone, ${formatMs(p99([busy]))} ms in use`);
   }
   const { peakMib } = residentOf(daemon.pid);
+  const pages = await measurePages(run, daemon.httpUrl);
   // Six of a round's writes decide its p99, so those of all rounds are taken together. The two
   // kinds of rounds alternate, so that changes in machine load affect both equally.
   const times = p99(used) / p99(alone);
@@ -61,6 +63,7 @@ export async function benchSurfaces(run: Run): Promise<Part> {
       "",
       ...formatTable(["read meanwhile", "answers", "MiB", "longest ms", "refused"], rowsOf(served)),
       ...new Set(served.flatMap((one) => Object.values(one).flatMap(({ refusals }) => refusals))),
+      ...pages.lines,
     ],
     verdicts: [
       {
@@ -78,6 +81,7 @@ export async function benchSurfaces(run: Run): Promise<Part> {
         measured: `${(peakMib - beforeMib).toFixed(0)} MiB, to ${peakMib.toFixed(0)} MiB at most`,
         met: peakMib - beforeMib < memoryGrowthMibMax,
       },
+      ...pages.verdicts,
     ],
   };
 }

@@ -36,16 +36,20 @@ const tools: Readonly<Record<string, Tool>> = {
     usersCount: 5,
     pauseMs: 3_000,
     looks: [
+      ["map", "moves"],
+      ["nodes?order=trouble&from=0", "nodes?find=n1&order=disk&from=15"],
+      ["node?node=n007&from=0", "timeline?node=n007&from=0"],
+      ["indices?from=0", "indices?find=9&from=30"],
       [
-        ...["/_dashboard/nodes?find=&order=trouble&from=0", "/_dashboard/indices?find=&from=0"],
-        ...["/_dashboard/shards?index=&from=0", "/_dashboard/moves", "/_dashboard/unassigned"],
-        ...["/_dashboard/history?find=&from=0", "/_dashboard/latency"],
+        "index?index=index-7",
+        "shards?index=index-7&order=trouble&from=0",
+        "fields?index=index-7",
+        "timeline?index=index-7&from=0",
       ],
-      [
-        ...["/_dashboard/nodes?find=n1&order=disk&from=15", "/_dashboard/indices?find=9&from=30"],
-        ...["/_dashboard/shards?index=index-7&from=20", "/_dashboard/history?find=index-7&from=0"],
-      ],
-    ],
+      ["unassigned", "moves", "explanation?index=nowhere&shard=0"],
+      ["timeline?from=0", "timeline?find=index-7&from=0"],
+      ["settings", "deleted", "latency"],
+    ].map((routes) => routes.map((route) => `/_dashboard/${route}`)),
   },
   elasticvue: {
     usersCount: 2,
@@ -133,8 +137,15 @@ function note(tool: string, { answersCount, bytes, longestMs, refusals }: Served
   });
 }
 
-async function use(name: string, { looks, pauseMs }: Tool, url: string): Promise<void> {
-  for (let turn = 0; isRunning; turn += 1) {
+/** Each user starts with another refresh, so that short rounds include all of them. */
+async function use(
+  name: string,
+  { looks, pauseMs, usersCount }: Tool,
+  url: string,
+  user: number,
+): Promise<void> {
+  const first = Math.floor((user * looks.length) / usersCount);
+  for (let turn = first; isRunning; turn += 1) {
     const paths = assertDefined(looks[turn % looks.length], "a tool looks at something");
     await Promise.all(paths.map((path) => look(name, `${url}${path}`)));
     await pause(pauseMs);
@@ -185,7 +196,7 @@ async function begin(httpUrl: string, grpcAddress: string): Promise<void> {
   const users = [() => administrate(grpcAddress)];
   for (const [name, tool] of Object.entries(tools)) {
     for (let i = 0; i < tool.usersCount; i += 1) {
-      users.push(() => use(name, tool, httpUrl));
+      users.push(() => use(name, tool, httpUrl, i));
       if (name === "dashboard: lists") users.push(() => follow(httpUrl));
     }
   }
