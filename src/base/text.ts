@@ -39,7 +39,7 @@ export function unicodeEscape(character: string): string {
 }
 
 /** Quotes `text` if a shell would not read it as one literal word. */
-export function shellWord(text: string): string {
+function shellWord(text: string): string {
   return /^[\p{L}\p{N}_.,:=%/@+-]+$/u.test(text)
     ? text
     : `'${text.replaceAll("'", String.raw`'\''`)}'`;
@@ -52,6 +52,11 @@ export function commandLine(
 ): string {
   const words = values.map((value) => (value === "" ? "" : shellWord(String(value))));
   return parts.map((part, at) => `${part}${words[at] ?? ""}`).join("");
+}
+
+/** Appends a name to a command. Node IDs and UUIDs can begin with a hyphen, like a flag. */
+export function commandFor(command: string, name: string): string {
+  return `${command} ${name.startsWith("-") ? "-- " : ""}${shellWord(name)}`;
 }
 
 /** Cuts `text` to `lengthMax` characters, of which the last one is an ellipsis. */

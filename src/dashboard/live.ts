@@ -9,6 +9,8 @@ import type { Overview } from "../api/dashboard/responses.js";
 
 const retryMs = 1_000;
 const listIntervalMs = 3_000;
+/** A long poll ends after 15 s. A master that takes much longer is frozen or cut off. */
+const responseMsMax = 20_000;
 
 export interface Live<T> {
   readonly value: T | undefined;
@@ -140,7 +142,11 @@ export class Refusal extends Error {
 async function fetchJson<T>(path: string, signal: AbortSignal): Promise<T> {
   const token = sessionStorage.getItem(tokenKey);
   const headers = token === null ? {} : { authorization: `Bearer ${token}` };
-  const response = await fetch(`_dashboard/${path}`, { headers, signal, cache: "no-store" });
+  const response = await fetch(`_dashboard/${path}`, {
+    headers,
+    signal: AbortSignal.any([signal, AbortSignal.timeout(responseMsMax)]),
+    cache: "no-store",
+  });
   if (!response.ok) throw new Refusal(response.status, await reasonOf(response));
   return (await response.json()) as T;
 }

@@ -69,11 +69,13 @@ export function oldDataText({ value, failure }: Live<Overview>): string {
       figuresAtMs === null
         ? "Disks, load and sizes are not known."
         : `Disks and load are from ${timeText(figuresAtMs)}.`;
-    return `Old data: this master has had no leader since ${timeText(leader.sinceMs)}, and shows the cluster as it was then. ${figures}`;
+    return `Old data: this master has had no leader since ${timeText(leader.sinceMs)}, and shows the cluster as it last knew it. ${figures}`;
   }
   if (findings.some(({ kind }) => kind === "no_leader"))
     return "Old data: the leader cannot reach a majority of the masters.";
-  return isBehind
-    ? "Old data: the disk of this master is full, so it receives no changes. Open the page of another master."
-    : "";
+  if (isBehind)
+    return "Old data: the disk of this master is full, so it receives no changes. Open the page of another master.";
+  return figuresAtMs === null
+    ? ""
+    : `Old data: the leader has sent no disks and load since ${timeText(figuresAtMs)}.`;
 }

@@ -127,6 +127,22 @@ it("after a failed long poll, the page retries with an ordinary request", async 
   await page.close();
 }, 120_000);
 
+it("the page marks its data as old if the master never responds again", async (context) => {
+  if (noBrowser !== undefined) context.skip(noBrowser);
+  const page = await browser.newPage();
+  await page.addInitScript(() => {
+    const timeout = AbortSignal.timeout.bind(AbortSignal);
+    AbortSignal.timeout = (ms) => timeout(ms / 10);
+  });
+  await page.goto(`http://127.0.0.1:${String(scene.cluster.config(0).httpPort)}/`);
+  await page.locator("#health").waitFor();
+  await page.route(/_dashboard\/overview/, () => undefined);
+  await expect
+    .poll(() => page.locator(".old-data").innerText(), { timeout: patienceMs })
+    .toContain("this master does not respond");
+  await page.close();
+}, 120_000);
+
 it("the token that a user enters after a 401 survives a page reload", async (context) => {
   if (noBrowser !== undefined) context.skip(noBrowser);
   const page = await browser.newPage();

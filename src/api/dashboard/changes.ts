@@ -1,7 +1,7 @@
 /** Lists the changes that an operator may want to undo: cluster settings and deleted indices. */
 import { sortedStrings, sortSteps } from "../../base/sorted.js";
 import type { Steps } from "../../base/steps.js";
-import { shellWord, shortened } from "../../base/text.js";
+import { commandFor, shortened } from "../../base/text.js";
 import { countUnavailableShards, restorableIndex } from "../../placement/explain/last-copies.js";
 import type { ClusterState, Tombstone } from "../../state/model/model.js";
 import { recordPrefix } from "../../state/model/rollout-record.js";
@@ -61,7 +61,7 @@ export function* deletedIndexPage(
       deletedAtMs,
       keptUntilMs: deletedAtMs + keepMs,
       unavailableCount: index === undefined ? 0 : countUnavailableShards(state, index),
-      restoreCommand: `index undelete ${shellWord(isNameShared ? uuid : name)}`,
+      restoreCommand: commandFor("index undelete", isNameShared ? uuid : name),
     });
     yield;
   }

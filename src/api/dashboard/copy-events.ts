@@ -10,7 +10,6 @@ import {
   type MoveRecord,
 } from "../../state/model/model.js";
 import { counted, listed } from "../words.js";
-import { exampleShardsMax } from "./limits.js";
 import type { TimelineRow } from "./responses.js";
 
 type Group = [MoveRecord, ...MoveRecord[]];
@@ -78,13 +77,13 @@ export function copyEventRow(state: ClusterState, group: Readonly<Group>): Timel
   };
   const subject = shared((move) => move.indexName);
   const nameOf = ({ indexName, shard }: MoveRecord): string => `${indexName}/${String(shard)}`;
-  const examples = group.slice(0, exampleShardsMax).map(nameOf);
+  const shards = [...new Set(group.map(nameOf))];
   const count = counted(group.length, "copy", "copies");
   const qualifier = mayBeIncomplete(state, first) ? "at least " : "";
   const copies =
     group.length === 1
       ? `copy of shard ${String(first.shard)}`
-      : `${qualifier}${count} (${listed(examples, group.length - examples.length)})`;
+      : `${qualifier}${count} (${listed(shards)})`;
   const reason = shared((move) => move.reason);
   return {
     atMs: first.atMs,

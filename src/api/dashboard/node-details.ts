@@ -26,6 +26,7 @@ export function* nodeDetails(
   const reported = isRunning ? reports.nodes.get(nodeId) : undefined;
   return {
     node: rowMaker(state, reports)(node),
+    canHoldCopies: node.nodeType === "data" && absence?.cause !== "removed",
     attributes: attributesOf(node),
     sinceMs: isRunning ? node.joinedAtMs : (absence?.sinceMs ?? null),
     searchPerSec: reported?.search_per_sec ?? null,

@@ -316,6 +316,8 @@ export interface NodeCopy extends CopyCell, Pick<ShardColumn, "docsCount" | "byt
 /** A data node, and a page of its copies. Those that are not started come first. */
 export interface NodeDetails extends Page<NodeCopy> {
   readonly node: DataNodeRow;
+  /** False for a removed node, and for one that is not a data node. */
+  readonly canHoldCopies: boolean;
   /** Labels, and other values with which the node has registered. */
   readonly attributes: readonly NamedValue[];
   /** Time at which the node joined or, if it is offline or stopped, left. Null if unknown. */

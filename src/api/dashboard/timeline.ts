@@ -53,7 +53,8 @@ export function* timelinePage(
     newest.add({ atMs, position: count, row });
   };
   for (const row of otherRows(state, journal)) {
-    if (isSelected(row, selection) && contains(row.subject, row.text, row.origin))
+    // The page shows the subject and the text as one sentence.
+    if (isSelected(row, selection) && contains(`${row.subject} ${row.text}`, row.origin))
       add(row.atMs, () => row);
     yield;
   }

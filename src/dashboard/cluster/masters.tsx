@@ -26,18 +26,18 @@ export function MastersSection({ overview }: { readonly overview: Overview }): J
           </>
         )}
       </p>
-      <Table caption="Masters" rows={masters} columns={columnsOf(leader.nodeId !== "")} />
+      <Table caption="Masters" rows={masters} columns={columnsOf(overview.isContactKnown)} />
     </Section>
   );
 }
 
-function columnsOf(isLed: boolean): Column<Master>[] {
+function columnsOf(isKnown: boolean): Column<Master>[] {
   const lagOf = ({ role, lagEntriesCount }: Master): string =>
     role === "leader" ? "–" : counted(lagEntriesCount, "entry", "entries");
   return [
     { head: "Master", cell: ({ nodeId }) => nodeId },
     { head: "Role", cell: ({ role }) => role },
-    { head: "State", cell: (master) => <MasterState master={master} isLed={isLed} /> },
+    { head: "State", cell: (master) => <MasterState master={master} isKnown={isKnown} /> },
     { head: "Disk", cell: ({ disk }) => <Status {...diskStates[disk]} /> },
     { head: "Behind", isNumber: true, cell: lagOf },
     { head: "Applied", isNumber: true, cell: ({ appliedPosition }) => number(appliedPosition) },
@@ -52,9 +52,9 @@ const diskStates = {
   full: { health: "red", text: "full" },
 } as const;
 
-function MasterState(props: { readonly master: Master; readonly isLed: boolean }): JSX.Element {
+function MasterState(props: { readonly master: Master; readonly isKnown: boolean }): JSX.Element {
   const { silentSeconds } = props.master;
-  if (!props.isLed) return <Status health="unknown" text="not known without a leader" />;
+  if (!props.isKnown) return <Status health="unknown" text="only the leader knows" />;
   if (silentSeconds === 0) return <Status health="green" text="responding" />;
   const since = silentSeconds === null ? "" : ` for ${durationText(silentSeconds * 1_000)}`;
   return <Status health="red" text={`no response${since}`} />;

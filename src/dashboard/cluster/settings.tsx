@@ -112,6 +112,8 @@ function DeletedSection(): JSX.Element {
 
 function BackupSection({ overview }: { readonly overview: Overview }): JSX.Element {
   const { lastBackup, version, nowMs } = overview;
+  // Recording the backup is itself a change.
+  const changesCount = version - (lastBackup?.version ?? 0) - 1;
   return (
     <Section id="backup" title="Last backup" command="backup create DIR">
       {lastBackup === null ? (
@@ -119,8 +121,7 @@ function BackupSection({ overview }: { readonly overview: Overview }): JSX.Eleme
       ) : (
         <p>
           <When atMs={lastBackup.atMs} nowMs={nowMs} />, {durationText(nowMs - lastBackup.atMs)}{" "}
-          ago. Since then, the cluster state has had{" "}
-          {counted(version - lastBackup.version, "change")}.
+          ago. Since then, the cluster state has had {counted(changesCount, "change")}.
         </p>
       )}
       <p class="quiet">A backup has the cluster state, but no documents.</p>

@@ -7,7 +7,7 @@ import type {
   NodeDetails,
   Overview,
 } from "../../api/dashboard/responses.js";
-import { commandLine } from "../../base/text.js";
+import { commandFor } from "../../base/text.js";
 import { HistorySection } from "../cluster/timeline.js";
 import { bytes, number } from "../format.js";
 import { Copy } from "../indices/copy.js";
@@ -44,7 +44,7 @@ export function NodePage(props: {
       <Section id="node" title={`Node ${nodeId}`} command="node list" live={live}>
         {value !== undefined && <NodeFacts details={value} />}
         <Findings findings={findings} nowMs={overview.nowMs} />
-        {value !== undefined && <Actions actions={actionsOf(value.node)} />}
+        {value !== undefined && <Actions actions={actionsOf(value)} />}
       </Section>
       {value !== undefined && <CopiesAndAttributes live={live} details={value} />}
       <HistorySection subject={{ node: nodeId }} command="shard moves" />
@@ -106,18 +106,20 @@ function isDown({ status }: DataNodeRow): boolean {
 }
 
 /** The commands that fit the state of the node. */
-function actionsOf(node: DataNodeRow): (readonly [string, string])[] {
-  const { nodeId: name } = node;
+function actionsOf({ node, canHoldCopies }: NodeDetails): (readonly [string, string])[] {
   const kinds = node.intents.map(({ kind }) => kind);
   const isEmptied = kinds.includes("drain") || kinds.includes("replace");
   const isExcluded = kinds.includes("exclude") || kinds.includes("restart");
+  const isUp = canHoldCopies && !isDown(node);
   const actions = [
-    [isEmptied, "Stop emptying it", commandLine`node undrain ${name}`],
-    [isExcluded, "Let it receive copies again", commandLine`node include ${name}`],
-    [isDown(node), "Remove it, if it will not return", commandLine`node remove ${name}`],
-    [!isDown(node) && !isEmptied, "Move all its copies away", commandLine`node drain ${name}`],
-    [!isDown(node), "Check if it can be stopped", commandLine`node safe-to-restart ${name}`],
-    [!isDown(node) && !isExcluded, "Announce a restart", commandLine`node restart ${name}`],
+    [isEmptied, "Stop emptying it", "node undrain"],
+    [isExcluded, "Let it receive copies again", "node include"],
+    [canHoldCopies && !isUp, "Remove it, if it will not return", "node remove"],
+    [isUp && !isEmptied, "Move all its copies away", "node drain"],
+    [isUp, "Check if it can be stopped", "node safe-to-restart"],
+    [isUp && !isExcluded, "Announce a restart", "node restart"],
   ] as const;
-  return actions.flatMap(([fits, purpose, line]) => (fits ? [[purpose, line] as const] : []));
+  return actions
+    .filter(([fits]) => fits)
+    .map(([, purpose, command]) => [purpose, commandFor(command, node.nodeId)]);
 }

@@ -33,25 +33,26 @@ export function OverviewPage({ overview }: { readonly overview: Overview }): JSX
 }
 
 function Summary({ overview }: { readonly overview: Overview }): JSX.Element {
-  const { leader, masters, changedSettingsCount, deletedIndicesCount, lastBackup, nowMs } =
-    overview;
-  const respondingCount = masters.filter(({ silentSeconds }) => silentSeconds === 0).length;
-  const mastersText =
-    leader.nodeId === ""
-      ? "no leader"
-      : `${number(respondingCount)} of ${number(masters.length)} respond, ${leader.nodeId} leads`;
+  const { changedSettingsCount, deletedIndicesCount, lastBackup, nowMs } = overview;
   const backupText = lastBackup === null ? "none" : `${durationText(nowMs - lastBackup.atMs)} ago`;
   const toSettings = (text: string): JSX.Element => <a href={linkTo("settings")}>{text}</a>;
   return (
     <Facts
       facts={[
-        ["Masters", <a href={linkTo("masters")}>{mastersText}</a>],
+        ["Masters", <a href={linkTo("masters")}>{mastersText(overview)}</a>],
         ["Changed settings", toSettings(counted(changedSettingsCount, "setting"))],
         ["Deleted indices", toSettings(`${number(deletedIndicesCount)} restorable`)],
         ["Last backup", toSettings(backupText)],
       ]}
     />
   );
+}
+
+function mastersText({ leader, masters, isContactKnown }: Overview): string {
+  if (leader.nodeId === "") return "no leader";
+  if (!isContactKnown) return `${leader.nodeId} leads`;
+  const respondingCount = masters.filter(({ silentSeconds }) => silentSeconds === 0).length;
+  return `${leader.nodeId} leads, ${number(respondingCount)} of ${number(masters.length)} up`;
 }
 
 function PendingSection({ overview }: { readonly overview: Overview }): JSX.Element {

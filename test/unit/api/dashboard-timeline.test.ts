@@ -41,6 +41,7 @@ describe("the dashboard's timeline", () => {
   it.each([
     ["kind=index", ["b was created with 1 shard", "a was created with 1 shard"]],
     ["node=n1", ["n1 joined"]],
+    ["find=n2+became", ["n2 became offline: silent"]],
     ["find=BECAME", ["n2 became offline: silent"]],
     ["index=a&find=lost", ["a copy of shard 0 lost on n2: node n2 is offline: silent"]],
     ["node=constructor", []],

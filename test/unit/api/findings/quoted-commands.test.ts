@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 
-import { commandLine } from "../../../../src/base/text.js";
+import { commandFor, commandLine } from "../../../../src/base/text.js";
 
 it("a shell reads each value in a suggested command as one unchanged word", () => {
   const unit = fc.constantFrom(...Array.from("ab é$(`'\"\\;&|<>*?~#!{}[]=\n"));
@@ -20,6 +20,10 @@ it("a shell reads each value in a suggested command as one unchanged word", () =
 it("a suggested command has no quotes around ordinary names and empty values", () => {
   const line = commandLine`index settings ${"bücher-1.a"} ${"index.blocks.write"}=${""} ${3}`;
   expect(line).toBe("index settings bücher-1.a index.blocks.write= 3");
+});
+
+it("a suggested command separates a name with a leading hyphen from the flags", () => {
+  expect(commandFor("node drain", "-x;")).toBe("node drain -- '-x;'");
 });
 
 it("the API builds every suggested command that contains a value with `commandLine`", () => {
