@@ -15,19 +15,28 @@ export class MemberEvents {
 
   /** Returns the events since the previous call. Followers call it, too, as they may be elected. */
   next(view: MembersView, leader: LeaderView, nowMs: number): JournalEvent[] {
-    const members = view.members.filter(({ memberId }) => !isPlaceholderId(memberId));
+    const changes = this.changes(view, nowMs);
+    const members = realMembers(view);
+    for (const id of this.#silentIds)
+      if (!leader.isSelf || this.#members?.has(id) !== true) this.#silentIds.delete(id);
+    if (!leader.isSelf) return [];
+    const silentMs = memberSilentMs[view.backend ?? "raft"];
+    return [
+      ...changes,
+      ...members.flatMap((member) => this.#contactEvents(member, leader, { nowMs, silentMs })),
+    ];
+  }
+
+  /** Returns the changes of the list of members since the previous view, and remembers this one. */
+  changes(view: MembersView, nowMs: number): JournalEvent[] {
+    const members = realMembers(view);
     const after = new Map(members.map((member) => [member.memberId, member]));
     const before = this.#members ?? after;
     this.#members = after;
-    for (const id of this.#silentIds)
-      if (!leader.isSelf || !after.has(id)) this.#silentIds.delete(id);
-    if (!leader.isSelf) return [];
     const removed = [...before.values()].filter(({ memberId }) => !after.has(memberId));
-    const silentMs = memberSilentMs[view.backend ?? "raft"];
     return [
       ...removed.map((member) => eventOf(member, "was removed from the cluster", nowMs)),
       ...members.map((one) => eventOf(one, changeText(before.get(one.memberId), one), nowMs)),
-      ...members.flatMap((member) => this.#contactEvents(member, leader, { nowMs, silentMs })),
     ].filter(({ text }) => text !== "");
   }
 
@@ -44,6 +53,10 @@ export class MemberEvents {
     this.#silentIds.add(memberId);
     return [eventOf(member, `does not respond to the leader ${leader.nodeId}`, nowMs)];
   }
+}
+
+function realMembers({ members }: MembersView): MemberView[] {
+  return members.filter(({ memberId }) => !isPlaceholderId(memberId));
 }
 
 function eventOf({ nodeId }: MemberView, text: string, atMs: number): JournalEvent {

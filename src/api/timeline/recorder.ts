@@ -124,6 +124,7 @@ export class EventRecorder {
   #onLeader(leader: LeaderView): void {
     const { nodeId, epoch, electedAtMs: atMs } = leader;
     const previousId = this.#leader.nodeId;
+    if (leader.isSelf !== this.#leader.isSelf) this.#onOwnLeadership(leader.isSelf);
     this.#leader = leader;
     if (nodeId === "") {
       if (previousId !== "") this.#recordOwn("leader", `has no leader; the last was ${previousId}`);
@@ -134,6 +135,18 @@ export class EventRecorder {
       const text = `became the leader of epoch ${String(epoch)}`;
       this.#deps.journal.add({ atMs, kind: "leader", subject: nodeId, text });
     }
+  }
+
+  /**
+   * A leader reports only the changes of members that it applies while it leads. Earlier ones may
+   * have an event of the previous leader, whose time would differ.
+   */
+  #onOwnLeadership(isElected: boolean): void {
+    const { controlPlane, memberAdmin, journal } = this.#deps;
+    const view = memberAdmin?.known();
+    if (view === undefined) return;
+    const changes = this.#memberEvents.changes(view, controlPlane.nowMs());
+    if (!isElected) for (const event of changes) journal.add(event);
   }
 
   #recordOwn(kind: "leader" | "master", text: string): void {
