@@ -3,6 +3,7 @@
  * happened. The names are those that the simulation passes to `Coverage.count`.
  */
 import { type FaultKind, lossKinds } from "./fault-kinds.js";
+import { requiredOfJournals } from "./journal/journals.js";
 
 /** Counter of each kind of fault. A fault only counts if it had a target or an effect. */
 export const seenAs: Readonly<Record<FaultKind, string>> = {
@@ -75,6 +76,7 @@ export const requiredOfLostMasters: readonly string[] = [
 export const requiredOfRaft: readonly string[] = [
   ...Object.values(seenAs).filter((name) => !seenLosses.includes(name)),
   ...requiredOfNewIndices,
+  ...requiredOfJournals,
   "leader elected",
   "epoch begun",
   "leadership transfer asked",

@@ -68,6 +68,8 @@ export function requestNoOf(origin: string): number | undefined {
 export class Reference {
   /** Receives changes of shards in the order of the log. */
   onShard: ((change: ShardChange) => void) | undefined;
+  /** Receives each committed entry, with the state after it. */
+  onApplied: ((applied: AppliedEntry, state: Machine["state"]) => void) | undefined;
   readonly #findings: Findings;
   readonly #coverage: Coverage;
   readonly #catalogue: CatalogueChecker;
@@ -181,6 +183,7 @@ export class Reference {
       this.#checkChange(applied.delta, logIndex);
     }
     this.#noteRequest(entry, applied);
+    this.onApplied?.(applied, machine.state);
   }
 
   #switch(logIndex: number, membership: Membership): void {

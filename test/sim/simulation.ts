@@ -4,6 +4,7 @@ import type { MemberOptions } from "../../src/cluster/raft-backend/member-option
 import { drawConfig, type ReplacementConfig, type SwarmConfig } from "./config.js";
 import type { FaultKind } from "./fault-kinds.js";
 import { Faults } from "./faults.js";
+import { Journals } from "./journal/journals.js";
 import { LostIndices } from "./lost-indices.js";
 import { drawLostMastersConfig, drawLostMastersPlan } from "./lost-masters/config.js";
 import { Losses } from "./lost-masters/losses.js";
@@ -51,6 +52,7 @@ class Simulation extends StormRun<SwarmConfig, SimMaster, FaultKind> {
   readonly #raft: RaftChecker;
   readonly #members: MemberChanges;
   readonly #lost: LostIndices;
+  readonly #journals: Journals;
   /** Undefined if no master is lost for good. */
   readonly #losses: Losses | undefined;
   readonly #votes: VoteChecker | undefined;
@@ -68,6 +70,7 @@ class Simulation extends StormRun<SwarmConfig, SimMaster, FaultKind> {
     this.#script = script;
     this.#raft = new RaftChecker(checked);
     masters.push(...this.#makeMasters());
+    this.#journals = new Journals({ ...checked, seed, network, masters });
     this.#lost = new LostIndices(seed, world, { ...checked, nodes, routes, masterAddresses });
     this.documents.remember(this.#lost.acknowledged);
     this.#members = new MemberChanges({ world, coverage, masters, reference });
@@ -161,9 +164,11 @@ class Simulation extends StormRun<SwarmConfig, SimMaster, FaultKind> {
 
   protected checkMaster(master: SimMaster): void {
     const standing = master.standing();
-    if (standing === undefined) return;
-    this.#raft.check(master.place, standing);
-    this.#votes?.check(master.place, standing);
+    if (standing !== undefined) {
+      this.#raft.check(master.place, standing);
+      this.#votes?.check(master.place, standing);
+    }
+    this.#journals.step(master, standing?.role === "leader");
   }
 
   protected async calm(): Promise<void> {
@@ -203,6 +208,7 @@ class Simulation extends StormRun<SwarmConfig, SimMaster, FaultKind> {
     await this.until("every watch has delivered the last version", () =>
       this.areWatchesDone(all()),
     );
+    if (!this.findings.isFailed()) await this.#journals.finish(all());
   }
 
   /**

@@ -10,6 +10,7 @@ import { raftMutants } from "./raft-mutants.js";
 import { replicationMutants } from "./replication-mutants.js";
 import { shellMutants } from "./shell-mutants.js";
 import { systemMutants } from "./system-mutants.js";
+import { timelineMutants } from "./timeline-mutants.js";
 
 export const allMutants: readonly Mutant[] = [
   ...shellMutants,
@@ -22,4 +23,5 @@ export const allMutants: readonly Mutant[] = [
   ...chartMutants,
   ...systemMutants,
   ...replicationMutants,
+  ...timelineMutants,
 ];

@@ -21,6 +21,7 @@ import { ControllerRun } from "../controller-run.js";
 import type { Fault } from "../plan.js";
 import { pick } from "../seeded.js";
 import type { SystemConfig } from "./config.js";
+import { DashboardChecker } from "./dashboard.js";
 import { Delays } from "./delays.js";
 import { Kinds } from "./kinds.js";
 import { type Excuse, LibraryClients } from "./library-clients.js";
@@ -51,6 +52,7 @@ export class Scene extends ControllerRun<SystemConfig> {
   readonly delays: Delays = new Delays(this);
   readonly clients: LibraryClients = new LibraryClients(this);
   readonly kinds: Kinds = new Kinds(this);
+  readonly dashboard: DashboardChecker = new DashboardChecker(this);
   readonly excuses: Excuse[] = [];
   /** By shard, as `uuid/number`: documents that are written until this time may be lost. */
   readonly #excusedUntilMs = new Map<string, number>();

@@ -11,6 +11,7 @@ import { followAdvice, requiredOfAdvice } from "./advice.js";
 import { claimActions, requiredOfClaims } from "./claims.js";
 import { requiredOfClients, writeUntil } from "./clients.js";
 import { drawSystem, type SystemConfig } from "./config.js";
+import { requiredOfDashboard } from "./dashboard.js";
 import { massLossDelayMs } from "./delays.js";
 import { drills, libraryDrills, requiredOfDrills } from "./drills/table.js";
 import { faultActions } from "./faults.js";
@@ -62,6 +63,7 @@ export const systemMode: SimMode = {
     ...requiredOfOperator,
     ...requiredOfClaims,
     ...requiredOfStatus,
+    ...requiredOfDashboard,
     ...requiredOfAdvice,
     ...requiredOfClients,
     ...requiredOfDrills,
@@ -94,6 +96,7 @@ async function simulate(seed: number, dropped: ReadonlySet<number>): Promise<Out
   }
   if (!findings.isFailed()) await finish(scene, seed);
   scene.clients.checkHistories();
+  scene.dashboard.finish();
   rolloutOf(scene)?.kill();
   return scene.outcome(cluster.plane.appliedCommands.length);
 }
@@ -123,6 +126,7 @@ function watch(scene: Scene): void {
       scene.delays.onDelta(delta);
       scene.memory.onDelta(delta);
       scene.kinds.onDelta(delta);
+      scene.dashboard.onDelta(delta);
       checkProtections(scene, delta);
       for (const change of delta.changes) {
         if (change.kind === "index" && change.before?.uuid !== change.after?.uuid)

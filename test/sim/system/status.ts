@@ -1,4 +1,4 @@
-/** Compares `status` and `node list` with the truth. */
+/** Compares `status`, `node list` and the dashboard with the truth. */
 import type { FindingsReport } from "../../../src/api/findings-report.js";
 import { headingOf } from "../../../src/base/finding.js";
 import type { ListDataNodesResponse__Output } from "../../../src/generated/quidditch/master/ListDataNodesResponse.js";
@@ -16,6 +16,7 @@ export const requiredOfStatus: readonly string[] = [
 export async function checkStatus(scene: Scene): Promise<void> {
   const { state, masters } = scene;
   const { isOneEmpty } = masters;
+  scene.dashboard.check();
   if (!scene.hasLeader) return;
   const report = await scene.status();
   const nodes = await scene.call<ListDataNodesResponse__Output>("ListDataNodes", {});

@@ -1,0 +1,47 @@
+/** Bugs of the journal of events, the timeline and the map. */
+import type { Mutant } from "./mutant.js";
+
+export const timelineMutants: readonly Mutant[] = [
+  {
+    name: "journal-copies-nothing",
+    file: "api/timeline/recorder.ts",
+    find: "    this.#copyFromPeers(view);\n",
+    replace: "",
+    foundBy: "complete journals",
+    seedsMax: 10,
+  },
+  {
+    name: "journal-uses-the-local-time",
+    file: "api/timeline/recorder.ts",
+    find: "delta.atMs ?? controlPlane.nowMs()",
+    replace: "controlPlane.nowMs()",
+    foundBy: "true events",
+    seedsMax: 10,
+  },
+  {
+    name: "journal-keeps-duplicates",
+    file: "api/event-journal.ts",
+    find: "    if (this.#keys.has(key)) return;\n",
+    replace: "",
+    foundBy: "events once",
+    seedsMax: 10,
+  },
+  {
+    name: "timeline-repeats-the-records",
+    mode: "system",
+    file: "api/dashboard/timeline.ts",
+    find: "if (!recorded.has(keyOf(event))) ",
+    replace: "",
+    foundBy: "timeline",
+    seedsMax: 10,
+  },
+  {
+    name: "zone-of-offline-nodes-is-not-lost",
+    mode: "system",
+    file: "api/dashboard/zone-map.ts",
+    find: "new Set(rows.filter(isDown)",
+    replace: 'new Set(rows.filter(({ status }) => status === "stopped")',
+    foundBy: "dashboard: the lost zones",
+    seedsMax: 40,
+  },
+];
