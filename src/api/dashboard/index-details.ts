@@ -8,8 +8,8 @@ import type { ExplainShardResponse__Output } from "../../generated/quidditch/mas
 import { whyUnassigned } from "../../state/health.js";
 import { mappingTreeSteps, propertiesOf, typeOf } from "../../state/mappings/mapping.js";
 import type { IndexRecord, ShardRecord, UnassignedCopy } from "../../state/model/model.js";
-import { flatSettingsOf } from "../operations/flat-settings.js";
 import type { KnownStats } from "../rest/stats.js";
+import { settingsOf } from "../timeline/state-events.js";
 import { aliasesListedMax, valueLengthMax } from "./limits.js";
 import { reasonText, toCell, toIndexRow } from "./lists.js";
 import { type ListSelection, pageOf, type Rows } from "./paging.js";
@@ -17,7 +17,7 @@ import type { Explanation, FieldRow, IndexDetails, NamedValue, WaitingCopy } fro
 
 export function indexDetails(index: IndexRecord, known: KnownStats): Omit<IndexDetails, "nowMs"> {
   const aliases = sortedStrings(Object.keys(index.aliases));
-  const settings = sortedBy(Object.entries(flatSettingsOf(index)), ([name]) => name);
+  const settings = sortedBy(settingsOf(index), ([name]) => name);
   return {
     ...toIndexRow(index, known),
     createdAtMs: index.createdAtMs,

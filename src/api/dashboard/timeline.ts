@@ -161,10 +161,9 @@ function settingRows(
     return [{ atMs, kind: "node", subject: "", text, origin: author }];
   }
   if (key.startsWith(recordPrefix) || isHiddenEntry(key)) return [];
-  const short = (value: string | null): string | null => value && shortened(value, valueLengthMax);
-  const kept = to === null ? "keeps its default" : `keeps the value ${short(to) ?? ""}`;
-  const change =
-    from === to ? kept : `${causeWords[cause]} ${valueChangeText(short(from), short(to))}`;
+  const kept =
+    to === null ? "keeps its default" : `keeps the value ${shortened(to, valueLengthMax)}`;
+  const change = from === to ? kept : `${causeWords[cause]} ${valueChangeText(from, to)}`;
   const permanence = from === to && fromExpiry !== undefined ? ", without an expiry" : "";
   const end =
     expiresAtMs === undefined ? permanence : `, until ${new Date(expiresAtMs).toISOString()}`;

@@ -12,6 +12,8 @@ export class MemberEvents {
   #members: ReadonlyMap<number, MemberView> | undefined;
   /** IDs of the members that this master has reported as silent during its leadership. */
   readonly #silentIds = new Set<number>();
+  /** Time at which the last member was added, which needs a moment for its first message. */
+  #lastAddedMs = 0;
 
   /** Returns the events since the previous call. Followers call it, too, as they may be elected. */
   next(view: MembersView, leader: LeaderView, nowMs: number): JournalEvent[] {
@@ -33,6 +35,7 @@ export class MemberEvents {
     const after = new Map(members.map((member) => [member.memberId, member]));
     const before = this.#members ?? after;
     this.#members = after;
+    if (members.some(({ memberId }) => !before.has(memberId))) this.#lastAddedMs = nowMs;
     const removed = [...before.values()].filter(({ memberId }) => !after.has(memberId));
     return [
       ...removed.map((member) => eventOf(member, "was removed from the cluster", nowMs)),
@@ -46,10 +49,10 @@ export class MemberEvents {
     { nowMs, silentMs }: { readonly nowMs: number; readonly silentMs: number },
   ): JournalEvent[] {
     const { memberId, isLeader, lastContactMs } = member;
-    const silenceMs = lastContactMs ?? nowMs - leader.electedAtMs;
-    if (isLeader || silenceMs < silentMs)
+    if (isLeader || (lastContactMs ?? Infinity) < silentMs)
       return this.#silentIds.delete(memberId) ? [eventOf(member, "responds again", nowMs)] : [];
-    if (this.#silentIds.has(memberId)) return [];
+    const silenceMs = lastContactMs ?? nowMs - Math.max(leader.electedAtMs, this.#lastAddedMs);
+    if (silenceMs < silentMs || this.#silentIds.has(memberId)) return [];
     this.#silentIds.add(memberId);
     return [eventOf(member, `does not respond to the leader ${leader.nodeId}`, nowMs)];
   }

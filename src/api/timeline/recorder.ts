@@ -114,10 +114,13 @@ export class EventRecorder {
     const { controlPlane, journal } = this.#deps;
     let count = 0;
     for (const event of eventsOfDelta(delta, delta.atMs ?? controlPlane.nowMs())) {
-      journal.add(event);
       count += 1;
       // One entry can change 10,000 indices, and this runs while the entry is applied.
-      if (count === eventsPerKindMax) return;
+      if (count === eventsPerKindMax) {
+        journal.add({ ...event, subject: "", text: "had more changes at once than are listed" });
+        return;
+      }
+      journal.add(event);
     }
   }
 

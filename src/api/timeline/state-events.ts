@@ -1,11 +1,15 @@
 /** Describes the changes of data nodes and indices as events for the journal. */
 import { counted } from "../../base/counted.js";
+import { shortened } from "../../base/text.js";
 import type { Change, StateDelta } from "../../state/changes.js";
 import { isRemoved } from "../../state/model/absence.js";
 import type { ClusterState, IndexRecord, NodeIntent, NodeRecord } from "../../state/model/model.js";
 import { addressOf } from "../../state/nodes/node-attributes.js";
 import type { JournalEvent } from "../event-journal.js";
 import { flatSettingsOf } from "../operations/flat-settings.js";
+
+/** A long old value must leave space for the new one in the text of an event. */
+const valueLengthMax = 150;
 
 type ChangeOf<Kind> = Extract<Change, { readonly kind: Kind }>;
 
@@ -48,7 +52,7 @@ function nodeChange(
 }
 
 function registrationText({ before, after }: ChangeOf<"node">): string {
-  if (after === undefined) return "stopped";
+  if (after === undefined) return before?.nodeType === "data" ? "stopped" : "left";
   if (before === undefined) return `joined at ${addressOf(after)}`;
   if (after.processUuid !== before.processUuid) return `restarted at ${addressOf(after)}`;
   if (after.incarnation !== before.incarnation) return `registered again at ${addressOf(after)}`;
@@ -79,7 +83,7 @@ export function intentText({ kind, owner, reason }: NodeIntent): string {
 function indexChangeText({ before, after }: ChangeOf<"index">, earlier: ClusterState): string {
   if (after === undefined) return "was deleted";
   if (before?.uuid !== after.uuid)
-    return earlier.tombstones.has(after.uuid) ? "was restored" : creationText(after);
+    return earlier.tombstones.has(after.uuid) ? "was restored" : newIndexText(after);
   return [
     ...(before.state === after.state ? [] : [after.state === "open" ? "was opened" : "was closed"]),
     ...(before.settings === after.settings ? [] : settingChanges(before, after)),
@@ -88,13 +92,28 @@ function indexChangeText({ before, after }: ChangeOf<"index">, earlier: ClusterS
   ].join("; ");
 }
 
+function newIndexText(index: IndexRecord): string {
+  const copy = index.shards[0]?.copies[0];
+  const isAdopted = copy?.state === "UNASSIGNED" && copy.reason === "index_adopted";
+  return isAdopted ? `${creationText(index)}, from adopted files` : creationText(index);
+}
+
 export function creationText({ shards }: IndexRecord): string {
   return `was created with ${counted(shards.length, "shard")}`;
 }
 
+/** Includes the rules for tiers, which have no name in OpenSearch. */
+export function settingsOf(index: IndexRecord): Map<string, string> {
+  const rules = Object.entries(index.settings.tiering.tierRules);
+  return new Map([
+    ...Object.entries(flatSettingsOf(index)),
+    ...rules.map(([name, tier]) => [`tier rule ${name}`, tier] as const),
+  ]);
+}
+
 function settingChanges(before: IndexRecord, after: IndexRecord): string[] {
-  const old = new Map(Object.entries(flatSettingsOf(before)));
-  const now = new Map(Object.entries(flatSettingsOf(after)));
+  const old = settingsOf(before);
+  const now = settingsOf(after);
   return [...new Set([...old.keys(), ...now.keys()])]
     .filter((key) => old.get(key) !== now.get(key))
     .sort()
@@ -103,5 +122,7 @@ function settingChanges(before: IndexRecord, after: IndexRecord): string[] {
 
 /** Null and undefined both mean that the setting is not set. */
 export function valueChangeText(from?: string | null, to?: string | null): string {
-  return `from ${from ?? "its default"} to ${to ?? "its default"}`;
+  const textOf = (value?: string | null): string =>
+    shortened(value ?? "its default", valueLengthMax);
+  return `from ${textOf(from)} to ${textOf(to)}`;
 }

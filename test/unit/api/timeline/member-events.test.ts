@@ -68,3 +68,17 @@ it("a new leader waits before it reports a member that has sent no message", () 
   expect(nextLines({ nowMs: nowMs - 1 })).toEqual([]);
   expect(nextLines({ nowMs })).toEqual(["m3 does not respond to the leader m1"]);
 });
+
+it("the leader waits before it reports a new member that has sent no message", async () => {
+  admin.edit(103, { lastContactMs: 0 });
+  nextLines();
+  await admin.administer(
+    { kind: "add", peerAddress: "m4:9300", suffrage: "voter" },
+    { deadlineMs: undefined },
+  );
+  admin.edit(201, { lastContactMs: undefined });
+  expect(nextLines({ nowMs: 60_000 })).toEqual(["m4 was added as a learner"]);
+  expect(nextLines({ nowMs: 60_000 + memberSilentMs.raft })).toEqual([
+    "m4 does not respond to the leader m1",
+  ]);
+});
