@@ -58,15 +58,14 @@ export function App(): JSX.Element {
             {oldText}
           </p>
         )}
-        {overview === undefined ? (
+        {overview === undefined && (
           <p class="quiet" aria-busy={failure === undefined}>
             {failure?.message ?? "Loading …"}
           </p>
-        ) : (
-          <IsOld.Provider value={oldText !== ""}>
-            <Page key={address.visit} address={address} overview={overview} />
-          </IsOld.Provider>
         )}
+        <IsOld.Provider value={oldText !== ""}>
+          <Page key={address.visit} address={address} overview={overview} />
+        </IsOld.Provider>
       </main>
       <footer class="quiet">
         Times are in the time zone {Intl.DateTimeFormat().resolvedOptions().timeZone}. This page
@@ -76,27 +75,33 @@ export function App(): JSX.Element {
   );
 }
 
-function Page(props: { readonly address: Address; readonly overview: Overview }): JSX.Element {
+/** The pages that need no overview load their data at the same time as it. */
+function Page(props: {
+  readonly address: Address;
+  readonly overview: Overview | undefined;
+}): JSX.Element | undefined {
   const { address, overview } = props;
   const [page = "", name, shard] = address.parts;
   // Empty lists would suggest that the cluster has lost its nodes and indices.
-  if (overview.clusterUuid === "") return <HealthSection overview={overview} />;
+  if (overview?.clusterUuid === "") return <HealthSection overview={overview} />;
+  if (page === "nodes" && name !== undefined) return <NodePage nodeId={name} />;
+  if (page === "timeline") return <TimelinePage query={address.query} />;
+  if (page !== "indices") return overview && <PageOfCluster page={page} overview={overview} />;
+  if (name === undefined) return <IndicesPage />;
+  return shard === undefined ? (
+    <IndexPage name={name} />
+  ) : (
+    <ShardPage indexName={name} shard={shard} />
+  );
+}
+
+function PageOfCluster(props: { readonly page: string; readonly overview: Overview }): JSX.Element {
+  const { page, overview } = props;
   switch (page) {
     case "":
       return <OverviewPage overview={overview} />;
     case "nodes":
-      return name === undefined ? (
-        <NodesPage totals={overview.nodes} />
-      ) : (
-        <NodePage nodeId={name} overview={overview} />
-      );
-    case "indices":
-      if (name === undefined) return <IndicesPage />;
-      return shard === undefined ? (
-        <IndexPage name={name} overview={overview} />
-      ) : (
-        <ShardPage indexName={name} shard={shard} />
-      );
+      return <NodesPage totals={overview.nodes} />;
     case "recoveries":
       return (
         <>
@@ -111,8 +116,6 @@ function Page(props: { readonly address: Address; readonly overview: Overview })
           <LatencySection totals={overview.nodes} />
         </>
       );
-    case "timeline":
-      return <TimelinePage query={address.query} />;
     case "settings":
       return <SettingsPage overview={overview} />;
     default:

@@ -45,6 +45,10 @@ export function readable(text: string): string {
     .replace(/(?<=^|=)(\d+000)ms\b/g, (_, ms: string) => timeValueText(Number(ms)));
 }
 
+/** A first word with a digit is a name, such as `m3`, and keeps its case. */
 export function sentences(texts: readonly string[]): string {
-  return texts.map((text) => `${capitalized(readable(text)).replace(/\.$/, "")}.`).join(" ");
+  return texts
+    .map((text) => (/^\S*\d/.test(text) ? text : capitalized(text)))
+    .map((text) => `${readable(text).replace(/\.$/, "")}.`)
+    .join(" ");
 }

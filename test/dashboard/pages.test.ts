@@ -194,7 +194,10 @@ describe("the dashboard of a cluster that has lost a zone", () => {
   browserTest("explains an unassigned copy after a click on it", async () => {
     await visit(page, "#/indices/orders");
     await page.locator("#shards a.unassigned").first().click();
-    await shows("#shard", /Replica unassigned, because its node left \(node-[25]\).*What to do/s);
+    await shows(
+      "#shard",
+      /Replica unassigned for.*because its node left \(node-[25]\).*What to do/s,
+    );
     await checkViews("lost-zone-unassigned");
   });
 

@@ -22,7 +22,9 @@ import type { HttpDeps } from "../rest/route.js";
 import type { ExplainShardResponse__Output } from "../../generated/quidditch/master/ExplainShardResponse.js";
 import type { NodeReports } from "./data-nodes.js";
 import {
+  figuresAgeMsMax,
   nodesExplainedMax,
+  overviewLeaderWaitMs,
   statsTtlMs,
   leaderBudgetMs,
   movesListedMax,
@@ -109,12 +111,12 @@ export class DashboardStats {
   }
 
   async nodeReports(): Promise<NodeReports> {
-    const [nodes, intents] = await Promise.all([this.of(this.nodes), this.of(this.intents)]);
+    const [nodes, intents] = await Promise.all([this.#soon(this.nodes), this.#soon(this.intents)]);
     return { nodes: nodes?.value ?? new Map(), intents: intents?.value ?? [] };
   }
 
   async shardStats(): Promise<KnownStats> {
-    const shards = await this.of(this.#shards);
+    const shards = await this.#soon(this.#shards);
     return { stats: shards?.value ?? new Map(), nowMs: this.#deps.clock.wallMs() };
   }
 
@@ -134,6 +136,14 @@ export class DashboardStats {
   close(): void {
     this.#subscription.close();
     this.#leaderAborter.abort();
+  }
+
+  /** Like {@link of}, but does not wait long if there is a value that is not old. */
+  #soon<T>(value: LeaderValue<T>): Promise<Reported<T> | undefined> {
+    const { clock } = this.#deps;
+    const { last } = value;
+    const isUsable = last !== undefined && clock.wallMs() - last.atMs <= figuresAgeMsMax;
+    return isUsable ? orLastIfLate(clock, this.of(value), last) : this.of(value);
   }
 
   #onLeaderChange({ nodeId, movedTo }: LeaderView): void {
@@ -158,4 +168,19 @@ export class DashboardStats {
       callerDeadlineMs: undefined,
     };
   }
+}
+
+/**
+ * Returns `last` if `pending` takes longer than `overviewLeaderWaitMs`. The late value then appears
+ * in the next response.
+ */
+export function orLastIfLate<T>(clock: Clock, pending: Promise<T>, last: T): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = clock.after(overviewLeaderWaitMs, () => {
+      resolve(last);
+    });
+    pending.then(resolve, reject).finally(() => {
+      timer.cancel();
+    });
+  });
 }

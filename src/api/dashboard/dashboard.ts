@@ -79,11 +79,15 @@ export class Dashboard {
 
   async node(query: Query): Promise<object> {
     const selection = { from: selectionOf(query).from, nodeId: query["node"] ?? "" };
-    const [reports, known] = await Promise.all([
+    const [reports, known, findings] = await Promise.all([
       this.#stats.nodeReports(),
       this.#stats.shardStats(),
+      this.overview.findingsAbout(selection.nodeId),
     ]);
-    return this.#runSliced(nodeDetails(this.#state, selection, reports, known));
+    return {
+      ...(await this.#runSliced(nodeDetails(this.#state, selection, reports, known))),
+      findings,
+    };
   }
 
   async indices(query: Query): Promise<object> {
@@ -92,8 +96,11 @@ export class Dashboard {
   }
 
   async index({ index: name = "" }: Query): Promise<object> {
-    const known = await this.#stats.shardStats();
-    return indexDetails(this.#index(name), known);
+    const [known, findings] = await Promise.all([
+      this.#stats.shardStats(),
+      this.overview.findingsAbout(name),
+    ]);
+    return { ...indexDetails(this.#index(name), known), findings };
   }
 
   fields(query: Query): Promise<object> {

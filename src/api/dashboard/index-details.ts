@@ -15,7 +15,10 @@ import { reasonText, toCell, toIndexRow } from "./lists.js";
 import { type ListSelection, pageOf, type Rows } from "./paging.js";
 import type { Explanation, FieldRow, IndexDetails, NamedValue, WaitingCopy } from "./responses.js";
 
-export function indexDetails(index: IndexRecord, known: KnownStats): Omit<IndexDetails, "nowMs"> {
+export function indexDetails(
+  index: IndexRecord,
+  known: KnownStats,
+): Omit<IndexDetails, "nowMs" | "findings"> {
   const aliases = sortedStrings(Object.keys(index.aliases));
   const settings = sortedBy(settingsOf(index), ([name]) => name);
   return {

@@ -19,6 +19,7 @@ export const exampleShardsMax = 5;
 export const filterTextLengthMax = 256;
 export const eventsListedCount = 40;
 export const pendingListedCountMax = 20;
+export const findingsPerKindMax = 5;
 export const aliasesListedMax = 50;
 /** Longer values of settings, filters of aliases and parameters of fields are shortened. */
 export const valueLengthMax = 300;
@@ -35,7 +36,7 @@ export const cachedResponsesCountMax = 128;
  * Maximum time that a long poll for the overview (the summary of the cluster) waits for a change.
  */
 export const overviewWaitMs: number = 15_000;
-/** Maximum time that the overview waits for the leader's data before it uses the last values. */
+/** Maximum time that a page waits for the leader's data before it uses the last values. */
 export const overviewLeaderWaitMs: number = 300;
 export const overviewWaitersMax = 256;
 

@@ -17,7 +17,7 @@ export function* nodeDetails(
   selection: { readonly nodeId: string; readonly from: number },
   reports: NodeReports,
   known: KnownStats,
-): Steps<Omit<NodeDetails, "nowMs">> {
+): Steps<Omit<NodeDetails, "nowMs" | "findings">> {
   const { nodeId } = selection;
   const absence = state.absences.get(nodeId);
   const node = state.nodes.get(nodeId) ?? (absence && asNodeRecord(absence));

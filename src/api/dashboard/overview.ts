@@ -24,7 +24,7 @@ import type { HttpDeps } from "../rest/route.js";
 import type { Leadership, Master, Overview, Pending, Summary } from "./responses.js";
 import { dataNodeRows, nodeTotals } from "./data-nodes.js";
 import type { NodeStatsById } from "../rest/stats.js";
-import type { DashboardStats, Reported } from "./dashboard-stats.js";
+import { type DashboardStats, orLastIfLate, type Reported } from "./dashboard-stats.js";
 import {
   figuresAgeMsMax,
   responseTtlMs,
@@ -32,7 +32,7 @@ import {
   pendingListedCountMax,
   overviewWaitersMax,
   overviewWaitMs,
-  overviewLeaderWaitMs,
+  findingsPerKindMax,
 } from "./limits.js";
 import type { Clock } from "../../base/clock.js";
 
@@ -95,6 +95,14 @@ export class OverviewFeed {
     }
   }
 
+  /** Returns the findings about a node or an index, including those that the overview omits. */
+  async findingsAbout(subject: string): Promise<Overview["findings"]> {
+    await this.#updateFindings();
+    return firstOfEachKind(
+      this.#report?.findings.filter(({ subjects }) => subjects.includes(subject)) ?? [],
+    ).findings;
+  }
+
   close(): void {
     this.#subscription.close();
     for (const wake of [...this.#wakers]) wake();
@@ -139,9 +147,9 @@ export class OverviewFeed {
     const { clock, controlPlane, memberAdmin } = this.#deps;
     const stats = this.#stats;
     const [members, nodes, intents] = await Promise.all([
-      this.#orLastIfLate(stats.of(stats.members), stats.members.last),
-      this.#orLastIfLate(stats.of(stats.nodes), stats.nodes.last),
-      this.#orLastIfLate(stats.of(stats.intents), stats.intents.last),
+      orLastIfLate(clock, stats.of(stats.members), stats.members.last),
+      orLastIfLate(clock, stats.of(stats.nodes), stats.nodes.last),
+      orLastIfLate(clock, stats.of(stats.intents), stats.intents.last),
       this.#updateFindings(),
     ]);
     const reported: NodeStatsById = nodes?.value ?? new Map();
@@ -159,7 +167,7 @@ export class OverviewFeed {
       answeredBy: known?.seenBy ?? "",
       health: state.clusterUuid === "" ? "unknown" : healthWords[health.status],
       heading: headingOf(findings),
-      findings,
+      ...firstOfEachKind(findings),
       ...this.#summary(state),
       lostZones: lostZones(rows),
       leader: this.#leaders.now,
@@ -205,27 +213,12 @@ export class OverviewFeed {
     const update = this.#deps.findings(false).then((report) => {
       this.#report = report;
     });
-    await this.#orLastIfLate(update, undefined);
+    await orLastIfLate(this.#deps.clock, update, undefined);
     const { state, leader } = this.#deps.controlPlane.local();
     const isCritical = leader.nodeId === "" || clusterHealth(state).status === "RED";
     const isCriticalReported =
       this.#report !== undefined && headingOf(this.#report.findings) === "act now";
     if (this.#report === undefined || (isCritical && !isCriticalReported)) await update;
-  }
-
-  /**
-   * Returns `last` if `pending` takes longer than `overviewLeaderWaitMs`. The late value then
-   * appears in the next overview.
-   */
-  #orLastIfLate<T>(pending: Promise<T>, last: T): Promise<T> {
-    return new Promise((resolve, reject) => {
-      const timer = this.#deps.clock.after(overviewLeaderWaitMs, () => {
-        resolve(last);
-      });
-      pending.then(resolve, reject).finally(() => {
-        timer.cancel();
-      });
-    });
   }
 
   async #waitForNextCheck(signal: CancelSignal): Promise<void> {
@@ -241,6 +234,19 @@ export class OverviewFeed {
       signal.addEventListener("abort", wake, { once: true });
     });
   }
+}
+
+/** An operator can give thousands of nodes an intent, and each has a finding. */
+function firstOfEachKind(
+  all: Overview["findings"],
+): Pick<Overview, "findings" | "omittedFindingsCount"> {
+  const counts = new Map<string, number>();
+  const findings = all.filter(({ kind }) => {
+    const count = (counts.get(kind) ?? 0) + 1;
+    counts.set(kind, count);
+    return count <= findingsPerKindMax;
+  });
+  return { findings, omittedFindingsCount: all.length - findings.length };
 }
 
 function toPending(operation: PendingOperation): Pending {

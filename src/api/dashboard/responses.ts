@@ -81,8 +81,9 @@ export interface Overview extends Summary {
   readonly answeredBy: string;
   readonly health: Health;
   readonly heading: Heading;
-  /** Problems of the cluster, most important first. */
+  /** Problems of the cluster, most important first. Only the first few of each kind are listed. */
   readonly findings: readonly TimedFinding[];
+  readonly omittedFindingsCount: number;
   /** Names of the first zones in which no data node runs. */
   readonly lostZones: readonly string[];
   readonly leader: Leadership;
@@ -314,7 +315,7 @@ export interface NodeCopy extends CopyCell, Pick<ShardColumn, "docsCount" | "byt
 }
 
 /** A data node, and a page of its copies. Those that are not started come first. */
-export interface NodeDetails extends Page<NodeCopy> {
+export interface NodeDetails extends Page<NodeCopy>, Pick<Overview, "findings"> {
   readonly node: DataNodeRow;
   /** False for a removed node, and for one that is not a data node. */
   readonly canHoldCopies: boolean;
@@ -329,7 +330,7 @@ export interface NodeDetails extends Page<NodeCopy> {
   readonly indexingPerSec: number | null;
 }
 
-export interface IndexDetails extends IndexRow {
+export interface IndexDetails extends IndexRow, Pick<Overview, "findings"> {
   readonly nowMs: number;
   readonly createdAtMs: number;
   readonly replicasCount: number;

@@ -8,7 +8,7 @@ import { noClusterYetPrefix } from "../../cluster/member.js";
 import { clusterHealth } from "../../state/health.js";
 import { copyFindings } from "./copy-findings.js";
 import type { ClusterFacts } from "./facts.js";
-import { indexFindings } from "./index-findings.js";
+import { blockFindings, purgeFindings } from "./index-findings.js";
 import { intentFindings } from "./intent-findings.js";
 import { nodeFindings } from "./node-findings.js";
 import { hasHappened, lossFindings } from "./loss-risks.js";
@@ -26,11 +26,12 @@ export function clusterFindings(facts: ClusterFacts): Finding[] {
   if (state.clusterUuid === "") return [noClusterFinding(facts)];
   const findings = [
     ...masterFindings(facts),
+    ...blockFindings(state),
     ...nodeFindings(facts),
     ...nodeAccessFindings(facts),
     ...copyFindings(facts),
     ...intentFindings(facts),
-    ...indexFindings(facts),
+    ...purgeFindings(state, facts.nowMs),
     ...protectionFindings(state),
     ...lossFindings(facts.losses, (loss) => hasHappened(loss, state)),
     ...backupFindings(facts),

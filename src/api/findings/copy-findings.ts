@@ -198,7 +198,7 @@ function allocationDisabledText({ state, nowMs }: ClusterFacts): CauseText {
   const expiry = state.settingsHistory.expiries[enableKey];
   const advice =
     expiry === undefined
-      ? ""
+      ? permanentChangeText(state, nowMs)
       : `It expires in ${durationText(expiry.atMs - nowMs)}, and is then ${expiry.value ?? "all"}`;
   return {
     kind: "allocation_disabled",
@@ -206,4 +206,15 @@ function allocationDisabledText({ state, nowMs }: ClusterFacts): CauseText {
     advice,
     commands: [commandLine`settings unset ${enableKey}`],
   };
+}
+
+/** The author and the age help an operator to decide if the maintenance is over. */
+function permanentChangeText({ settingsHistory }: ClusterFacts["state"], nowMs: number): string {
+  const change = settingsHistory.records.findLast(({ changes }) =>
+    changes.some(({ key }) => key === enableKey),
+  );
+  if (change === undefined) return "";
+  const author = change.owner || change.origin;
+  const age = durationText(nowMs - change.atMs);
+  return `It was set${author && ` by ${author}`} ${age} ago, and does not expire. If it is no longer needed, unset it`;
 }

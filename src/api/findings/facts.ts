@@ -12,6 +12,7 @@ import type { ShardAdvice } from "./shard-advice.js";
 
 export interface MasterFacts {
   readonly nodeId: string;
+  readonly peerAddress?: string;
   readonly isVoter: boolean;
   /**
    * True for a spare: a learner that is kept to replace a lost voter automatically. False for a

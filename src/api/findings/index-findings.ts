@@ -10,21 +10,11 @@ import { counted, listed } from "../words.js";
 const purgeShownMs = 24 * 3_600_000;
 const namedIndicesMax = 20;
 
-export function indexFindings({
-  state,
-  nowMs,
-}: {
-  readonly state: ClusterState;
-  readonly nowMs: number;
-}): Finding[] {
-  return [...blockFindings(state), ...purgeFindings(state, nowMs)];
-}
-
 export function purgeText({ atMs, reason }: PurgeRecord): string {
   return `purged at ${timeText(atMs)} (${reason})`;
 }
 
-function blockFindings({ indices }: ClusterState): Finding[] {
+export function blockFindings({ indices }: ClusterState): Finding[] {
   const names: string[] = [];
   for (const { name, settings } of indices.values()) {
     if (settings.custom[floodBlockSetting] === "true") names.push(name);
@@ -36,13 +26,14 @@ function blockFindings({ indices }: ClusterState): Finding[] {
     newFinding("indices_blocked", {
       subjects,
       text: `${counted(names.length, "index rejects", "indices reject")} documents because of a full disk: ${shown}`,
-      advice: "The block ends when all disks of the index are below the high watermark",
+      advice:
+        "The block ends automatically, some seconds after all disks of the index are below the high watermark",
       commands: ["node list"],
     }),
   ];
 }
 
-function purgeFindings({ purges }: ClusterState, nowMs: number): Finding[] {
+export function purgeFindings({ purges }: ClusterState, nowMs: number): Finding[] {
   const early = purges.filter(({ isEarly, atMs }) => isEarly && nowMs - atMs < purgeShownMs);
   const last = early.at(-1);
   if (last === undefined) return [];

@@ -13,6 +13,7 @@ import { compareStrings } from "../../base/sorted.js";
 import { commandLine } from "../../base/text.js";
 import type { ClusterFacts, MasterFacts } from "./facts.js";
 import { refusalKind } from "../refused-nodes.js";
+import { timeText } from "./time-text.js";
 import { counted, listed } from "../words.js";
 import type { ServerDeps } from "../deps.js";
 import { replaceLostMastersAfterMs } from "../../state/settings/allocation-settings.js";
@@ -120,7 +121,7 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
     const { nodeId, isPlaceholder, isSpare } = master;
     const consequences = cannotLoseVoter && !isSpare ? [consequence] : [];
     const waiting = facts.waitingMasters?.find((one) => one.nodeId === nodeId);
-    if (waiting !== undefined) return { ...emptyDiskFinding(waiting), consequences };
+    if (waiting !== undefined) return { ...emptyDiskFinding(waiting, master), consequences };
     return newFinding(isPlaceholder ? "master_not_restored" : "master_lost", {
       subjects: [nodeId],
       severity: isSpare ? "info" : "warning",
@@ -152,17 +153,24 @@ function lostMasterFindings(facts: ClusterFacts): Finding[] {
   ];
 }
 
-function emptyDiskFinding({ nodeId, untilMs }: WaitingMaster): Omit<Finding, "consequences"> {
+function emptyDiskFinding(
+  { nodeId, untilMs }: WaitingMaster,
+  { peerAddress = "HOST:9300" }: MasterFacts,
+): Omit<Finding, "consequences"> {
   const isManual = untilMs === undefined;
+  const remedy = isManual
+    ? "restart it with --join, and replace it"
+    : `wait until it rejoins at ${timeText(untilMs)}, or replace it now`;
   return {
     kind: "master_lost",
     subjects: [nodeId],
     severity: "warning",
     text: `Master ${nodeId} runs with an empty disk, and has no vote`,
-    advice: `If the disk is only unmounted, stop ${nodeId}${isManual ? ". Otherwise, restart it with --join, and replace it" : ""}`,
+    advice: `If the disk is only unmounted, stop ${nodeId}. Otherwise, ${remedy}`,
+    // A master that rejoins automatically has its old address.
     commands: [
       "member list",
-      ...(isManual ? [commandLine`member replace ${nodeId} HOST:9300`] : []),
+      commandLine`member replace ${nodeId} ${isManual ? "HOST:9300" : peerAddress}`,
     ],
   };
 }

@@ -279,6 +279,7 @@ export class FindingsMonitor {
     const isResponding = isSelf || hasRecentContact || (isLeader && seenBy === undefined);
     return {
       nodeId,
+      peerAddress: member.peerAddress,
       lagEntriesCount,
       isResponding,
       isVoter: suffrage === "voter",

@@ -37,9 +37,11 @@ const copyProblemAgeMinMs = 10_000;
  * data node checks the masters one after the other, so it notices late that a master has returned.
  */
 const masterProblemAgeMinMs = 60_000;
+/** Up to this many nodes without heartbeats each have their own finding. */
+const separateFindingsMax = 3;
 
 export function nodeAccessFindings(facts: NodeAccessFacts): Finding[] {
-  const findings = dataNodesOf(facts).flatMap((node) => heartbeatFindings(facts, node));
+  const findings = allHeartbeatFindings(facts);
   const reportedNodeIds = new Set(findings.flatMap(({ subjects }) => subjects));
   return [...findings, ...refusalFindings(facts, reportedNodeIds), ...copyAccessFindings(facts)];
 }
@@ -73,6 +75,32 @@ export function unreachableAdvice(
 function dataNodesOf({ state }: NodeAccessFacts): NodeRecord[] {
   const nodes = [...state.nodes.values()].filter((node) => node.nodeType === "data");
   return sortedBy(nodes, ({ nodeId }) => nodeId);
+}
+
+/** Many nodes without heartbeats, and without a known reason, share one finding. */
+function allHeartbeatFindings(facts: NodeAccessFacts): Finding[] {
+  const nodes = dataNodesOf(facts);
+  const isUnexplained = ({ nodeId, statusReason }: NodeRecord): boolean => {
+    const access = facts.dataNodes.get(nodeId)?.access;
+    if (access?.isReachable !== true || statusReason.startsWith("wrong_process")) return false;
+    const problems = access.connectionProblems.filter(({ isMaster }) => isMaster);
+    const isLate = (access.heartbeatAgeMs ?? 0) > heartbeatAgeMaxMs;
+    return isLate && causeOf(facts, nodeId, problems).reason === "";
+  };
+  const unexplained = nodes.filter(isUnexplained).map(({ nodeId }) => nodeId);
+  const shared = new Set(unexplained.length > separateFindingsMax ? unexplained : []);
+  const others = nodes.filter(({ nodeId }) => !shared.has(nodeId));
+  const findings = others.flatMap((node) => heartbeatFindings(facts, node));
+  if (shared.size === 0) return findings;
+  const finding = warning("node_cannot_report", unexplained, {
+    text: `Data nodes ${listed(unexplained)} answer the leader, but send no heartbeats`,
+    consequences: [
+      "Writes to their primaries fail as long as one of their replicas is lost",
+      "If they restart, they cannot register",
+    ],
+    advice: "Read the reason in the log of one of them (event register-failed)",
+  });
+  return [finding, ...findings];
 }
 
 function heartbeatFindings(

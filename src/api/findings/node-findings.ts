@@ -91,7 +91,7 @@ function massLossFindings({ state, missing, massLossEndsMs, nowMs }: ClusterFact
 
 function adviceToEndDelay(state: ClusterState): Pick<Finding, "advice" | "commands"> {
   const { key } = clusterSettings.massLossDelay;
-  const advice = "If the nodes will not return, end the delay now";
+  const advice = "If the nodes will not return, remove them, or end the delay now";
   // `--expires` is not available until an upgrade has enabled the history of settings.
   if (!isEnabled(state, "settingsHistory")) {
     const later = `When the copies are built, restore it with 'quidditch-admin settings unset ${key}'`;
@@ -267,7 +267,9 @@ function diskFindings(facts: ClusterFacts): Finding[] {
     ...finding("data_disk_nearly_full", full, {
       text: "The disk is nearly full on data node",
       consequences: ["Copies are moved to other nodes, and no copies are added there"],
-      advice: "Delete data or add data nodes",
+      advice: full.every(({ copiesCount }) => copiesCount === 0)
+        ? "No copies are left there, so delete other files on that disk, or enlarge it"
+        : "Delete data or add data nodes",
     }),
   ];
 }

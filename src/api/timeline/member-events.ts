@@ -38,7 +38,7 @@ export class MemberEvents {
     if (members.some(({ memberId }) => !before.has(memberId))) this.#lastAddedMs = nowMs;
     const removed = [...before.values()].filter(({ memberId }) => !after.has(memberId));
     return [
-      ...removed.map((member) => eventOf(member, "was removed from the cluster", nowMs)),
+      ...removed.map((member) => eventOf(member, removalText(member, members), nowMs)),
       ...members.map((one) => eventOf(one, changeText(before.get(one.memberId), one), nowMs)),
     ].filter(({ text }) => text !== "");
   }
@@ -64,6 +64,13 @@ function realMembers({ members }: MembersView): MemberView[] {
 
 function eventOf({ nodeId }: MemberView, text: string, atMs: number): JournalEvent {
   return { atMs, kind: "master", subject: nodeId, text };
+}
+
+function removalText({ nodeId }: MemberView, remaining: readonly MemberView[]): string {
+  const isReplaced = remaining.some((one) => one.nodeId === nodeId);
+  return isReplaced
+    ? "was removed under its previous identity, and has a new one"
+    : "was removed from the cluster";
 }
 
 function changeText(before: MemberView | undefined, after: MemberView): string {

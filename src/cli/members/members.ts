@@ -309,7 +309,7 @@ async function waitUntilVoter(
     // replaced member in the meantime, the new member becomes a spare instead of a voter.
     const isSpare = replaced !== 0 && member.spare;
     if ((isVoter(member) || isSpare) && !view.is_joint && !isOldListed) {
-      const removed = command.name === "replace" ? `; removed ${command.member} permanently` : "";
+      const removed = command.name === "replace" ? removalText(command.member, member) : "";
       say(`${nameOf(member)} is now a ${isSpare ? "spare" : "voter"}${removed}`, context);
       return view;
     }
@@ -360,4 +360,8 @@ function stepOf(member: Member__Output): { readonly kind: string; readonly text:
 
 function memberIn(view: Members__Output, memberId: number): Member__Output | undefined {
   return view.members.find((member) => member.member_id === memberId);
+}
+
+function removalText(oldName: string, { node_id: newName }: { readonly node_id: string }): string {
+  return `; removed ${oldName === newName ? "its previous identity" : oldName} permanently`;
 }

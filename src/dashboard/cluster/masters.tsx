@@ -1,5 +1,5 @@
 /** Dashboard section that lists the masters with their role and lag, and the recent leaders. */
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 
 import type { Leadership, Master, Overview } from "../../api/dashboard/responses.js";
 import { durationText } from "../../base/text.js";
@@ -26,20 +26,23 @@ export function MastersSection({ overview }: { readonly overview: Overview }): J
           </>
         )}
       </p>
-      <Table caption="Masters" rows={masters} columns={columnsOf(overview.isContactKnown)} />
+      <Table caption="Masters" rows={masters} columns={columnsOf(overview)} />
     </Section>
   );
 }
 
-function columnsOf(isKnown: boolean): Column<Master>[] {
+function columnsOf(overview: Overview): Column<Master>[] {
+  // The last report of a silent master says nothing about its disk and its log now.
+  const ifResponding = (cell: (master: Master) => ComponentChildren) => (master: Master) =>
+    master.silentSeconds === 0 ? cell(master) : "–";
   const lagOf = ({ role, lagEntriesCount }: Master): string =>
     role === "leader" ? "–" : counted(lagEntriesCount, "entry", "entries");
   return [
     { head: "Master", cell: ({ nodeId }) => nodeId },
     { head: "Role", cell: ({ role }) => role },
-    { head: "State", cell: (master) => <MasterState master={master} isKnown={isKnown} /> },
-    { head: "Disk", cell: ({ disk }) => <Status {...diskStates[disk]} /> },
-    { head: "Behind", isNumber: true, cell: lagOf },
+    { head: "State", cell: (master) => <MasterState master={master} overview={overview} /> },
+    { head: "Disk", cell: ifResponding(({ disk }) => <Status {...diskStates[disk]} />) },
+    { head: "Behind", isNumber: true, cell: ifResponding(lagOf) },
     { head: "Applied", isNumber: true, cell: ({ appliedPosition }) => number(appliedPosition) },
     { head: "Address", cell: ({ address }) => address || "–" },
   ];
@@ -52,9 +55,12 @@ const diskStates = {
   full: { health: "red", text: "full" },
 } as const;
 
-function MasterState(props: { readonly master: Master; readonly isKnown: boolean }): JSX.Element {
-  const { silentSeconds } = props.master;
-  if (!props.isKnown) return <Status health="unknown" text="only the leader knows" />;
+function MasterState(props: { readonly master: Master; readonly overview: Overview }): JSX.Element {
+  const { nodeId, silentSeconds } = props.master;
+  const { isContactKnown, pending } = props.overview;
+  if (pending.some(({ kind, subject }) => kind === "master_return" && subject === nodeId))
+    return <Status health="red" text="runs with an empty disk, and cannot vote" />;
+  if (!isContactKnown) return <Status health="unknown" text="only the leader knows" />;
   if (silentSeconds === 0) return <Status health="green" text="responding" />;
   const since = silentSeconds === null ? "" : ` for ${durationText(silentSeconds * 1_000)}`;
   return <Status health="red" text={`no response${since}`} />;

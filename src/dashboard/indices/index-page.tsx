@@ -5,7 +5,6 @@ import { useState } from "preact/hooks";
 import type {
   FieldRow,
   IndexDetails,
-  Overview,
   Page,
   ShardColumn,
   ShardGrid,
@@ -27,14 +26,9 @@ interface Props {
   readonly index: IndexDetails;
 }
 
-export function IndexPage(props: {
-  readonly name: string;
-  readonly overview: Overview;
-}): JSX.Element {
-  const { name, overview } = props;
+export function IndexPage({ name }: { readonly name: string }): JSX.Element {
   const live = useList<IndexDetails>(withQuery("index", { index: name }));
   const { value: index, failure } = live;
-  const findings = overview.findings.filter(({ subjects }) => subjects.includes(name));
   return (
     <>
       <Section
@@ -49,7 +43,7 @@ export function IndexPage(props: {
           </p>
         )}
         {index !== undefined && <IndexFacts index={index} />}
-        <Findings findings={findings} nowMs={overview.nowMs} />
+        {index !== undefined && <Findings findings={index.findings} nowMs={index.nowMs} />}
         {index !== undefined && <Actions actions={actionsOf(index)} />}
       </Section>
       {index !== undefined && (

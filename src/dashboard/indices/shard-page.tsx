@@ -68,12 +68,13 @@ function Reasons({
   return (
     <>
       <h3>
-        {capitalized(role)} unassigned, because {reason}
+        {capitalized(role)} unassigned for {durationText(nowMs - sinceMs)}
       </h3>
+      {next !== "" && <p>{sentences([next])}</p>}
       <small>
-        Since <When atMs={sinceMs} nowMs={nowMs} />, for {durationText(nowMs - sinceMs)}
+        It became unassigned at <When atMs={sinceMs} nowMs={nowMs} />, because {reason}
+        {detail !== "" && `: ${detail}`}
       </small>
-      <p>{sentences([detail, next].filter((text) => text !== ""))}</p>
       {nodes.length > 0 && (
         <Table caption="Decision for each node" columns={columns} rows={nodes} />
       )}

@@ -1,12 +1,7 @@
 /** The page of one data node: its state, findings, commands, copies, attributes and history. */
 import type { JSX } from "preact";
 
-import type {
-  DataNodeRow,
-  NodeCopy,
-  NodeDetails,
-  Overview,
-} from "../../api/dashboard/responses.js";
+import type { DataNodeRow, NodeCopy, NodeDetails } from "../../api/dashboard/responses.js";
 import { commandFor } from "../../base/text.js";
 import { HistorySection } from "../cluster/timeline.js";
 import { bytes, number } from "../format.js";
@@ -31,19 +26,14 @@ const columns: readonly Column<NodeCopy>[] = [
   { head: "Size", isNumber: true, cell: (copy) => bytes(copy.bytes) },
 ];
 
-export function NodePage(props: {
-  readonly nodeId: string;
-  readonly overview: Overview;
-}): JSX.Element {
-  const { nodeId, overview } = props;
+export function NodePage({ nodeId }: { readonly nodeId: string }): JSX.Element {
   const live = usePages<NodeDetails>("node", { node: nodeId });
   const { value } = live;
-  const findings = overview.findings.filter(({ subjects }) => subjects.includes(nodeId));
   return (
     <>
       <Section id="node" title={`Node ${nodeId}`} command="node list" live={live}>
         {value !== undefined && <NodeFacts details={value} />}
-        <Findings findings={findings} nowMs={overview.nowMs} />
+        {value !== undefined && <Findings findings={value.findings} nowMs={value.nowMs} />}
         {value !== undefined && <Actions actions={actionsOf(value)} />}
       </Section>
       {value !== undefined && <CopiesAndAttributes live={live} details={value} />}

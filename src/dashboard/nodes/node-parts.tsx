@@ -79,7 +79,7 @@ export const intentWords: Readonly<Record<Intent["kind"], string>> = {
   drain: "being emptied",
   replace: "being replaced",
   exclude: "receives no more copies",
-  restart: "restarting",
+  restart: "marked for a restart",
 };
 
 function IntentText(props: { readonly intent: Intent; readonly nowMs: number }): JSX.Element {

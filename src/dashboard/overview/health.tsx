@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import type { Health, Overview } from "../../api/dashboard/responses.js";
 import { capitalized, durationText } from "../../base/text.js";
 import { copies, counted, number, sentences } from "../format.js";
-import { Command, Status } from "../parts/widgets.js";
+import { Command, NodeLink, Status } from "../parts/widgets.js";
 
 type Finding = Overview["findings"][number];
 
@@ -13,6 +13,9 @@ const severities: Readonly<Record<Finding["severity"], { health: Health; text: s
   warning: { health: "yellow", text: "Attention" },
   info: { health: "unknown", text: "Information" },
 };
+
+/** The page of a node has the commands for it, such as the one that removes it. */
+const linkedNodesMax = 5;
 
 export function HealthSection({ overview }: { readonly overview: Overview }): JSX.Element {
   const { heading, health, findings, shards, lostZones, nowMs } = overview;
@@ -26,7 +29,8 @@ export function HealthSection({ overview }: { readonly overview: Overview }): JS
         </h2>
         <Command line="status" />
       </header>
-      <p class="headline" role="status">
+      {/* Screen readers announce the top finding. Others see it in the list below. */}
+      <p class={condition === "" ? "headline" : "headline unseen"} role="status">
         {headlineOf(overview)}
       </p>
       {lostZones.length > 0 && (
@@ -45,6 +49,12 @@ export function HealthSection({ overview }: { readonly overview: Overview }): JS
         {shards.unassignedCount > 0 && `, ${number(shards.unassignedCount)} unassigned`}
       </p>
       <Findings findings={findings} nowMs={nowMs} />
+      {overview.omittedFindingsCount > 0 && (
+        <p class="quiet">
+          <code>quidditch-admin status</code> lists{" "}
+          {counted(overview.omittedFindingsCount, "more finding")} of these kinds.
+        </p>
+      )}
     </section>
   );
 }
@@ -77,6 +87,8 @@ function FindingItem(props: { readonly finding: Finding; readonly nowMs: number 
   const { kind, severity, text, consequences, advice, commands, sinceMs, isOlder } = props.finding;
   const { health, text: word } = severities[severity];
   const age = durationText(props.nowMs - sinceMs);
+  const isAboutNodes = /^(node|data_disk|old_node)_/.test(kind);
+  const nodeIds = isAboutNodes ? props.finding.subjects.slice(0, linkedNodesMax) : [];
   return (
     <li>
       {severity === "info" ? (
@@ -94,6 +106,7 @@ function FindingItem(props: { readonly finding: Finding; readonly nowMs: number 
         ))}
         <small>
           {isOlder ? `For at least ${age}` : `For ${age}`} · <code>{kind}</code>
+          {nodeIds.map((nodeId) => [" · ", <NodeLink key={nodeId} nodeId={nodeId} />])}
         </small>
       </div>
     </li>

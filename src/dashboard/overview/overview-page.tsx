@@ -95,6 +95,15 @@ function PendingItem(props: { readonly operation: Pending; readonly nowMs: numbe
         {cancelCommand !== "" && ". To cancel it:"}
       </small>
       {cancelCommand !== "" && <Command line={cancelCommand} />}
+      {operation.kind === "rollout" && (
+        <>
+          <small>
+            To continue it, start the nodes that are down, and give the command that restarts a
+            node:
+          </small>
+          <Command line="node rollout -- RESTART_COMMAND {node}" />
+        </>
+      )}
     </li>
   );
 }

@@ -9,6 +9,7 @@ import type {
   DataNodeRow,
   HistoryRow,
   IndexRow,
+  NodeDetails,
   Overview,
   Page,
   ShardGrid,
@@ -112,6 +113,27 @@ it("docs/pictures contains exactly the pictures that docs/dashboard.md shows", (
 });
 
 describe("the dashboard overview", () => {
+  it("lists five findings of a kind, and leaves the others to the page of their node", async () => {
+    const nodeIds = Array.from({ length: 8 }, (_, at) => `n${String(at)}`);
+    scene.registerNodes(...nodeIds);
+    for (const nodeId of nodeIds) scene.commit({ ...intentSet(nodeId), intent: "exclude" });
+    const { findings, omittedFindingsCount } = await get<Overview>("overview");
+    expect([findings.length, omittedFindingsCount]).toEqual([5, 3]);
+    for (const nodeId of nodeIds) {
+      const details = await get<NodeDetails>(`node?node=${nodeId}`);
+      expect(details.findings.map(({ subjects }) => subjects)).toEqual([[nodeId]]);
+    }
+  });
+
+  it("names the operator who switched allocation off", async () => {
+    scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
+    scene.registerNodes("n1");
+    const changes = { "cluster.routing.allocation.enable": "none" };
+    scene.commit({ kind: "cluster.settings", changes, author: { owner: "bob", origin: "test" } });
+    const { findings } = await get<Overview>("overview");
+    expect(findings[0]?.advice).toMatch(/^It was set by bob .* ago, and does not expire/);
+  });
+
   it("knows which masters respond only while the leader sends its list of members", async () => {
     const memberAdmin = new FakeMemberAdmin();
     const own = withFindings({ ...testDeps(controlPlane, clock), memberAdmin }, noOtherMasters);

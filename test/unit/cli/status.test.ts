@@ -110,7 +110,7 @@ describe("the status command", () => {
       expect(text).toMatch(/^Master m3 runs with an empty disk, and has no vote.* \[attention\]$/m);
       expect(text).toContain("If the disk is only unmounted, stop m3");
       expect(text).not.toContain("does not answer");
-      expect(text.includes("member replace m3")).toBe(isManual);
+      expect(text).toContain(`member replace m3 ${isManual ? "HOST" : "m3"}:9300`);
       expect(text.split("\npending:\n")[1]).toMatch(line);
       expect(text).not.toContain("to cancel: quidditch-admin");
     },

@@ -208,3 +208,15 @@ describe("the warning that two data nodes cannot connect", () => {
     expect(findings(facts)).toEqual([]);
   });
 });
+
+it("a thousand data nodes without heartbeats share one finding, unless a reason is known", () => {
+  const nodes = Array.from({ length: 1_000 }, (_, at) => node(`n${String(at)}`));
+  const late = { heartbeatAgeMs: 60_000 };
+  const access = Object.fromEntries(nodes.map(({ nodeId }) => [nodeId, late]));
+  const found = findings({
+    nodes,
+    access: { ...access, n1: { ...late, connectionProblems: [problem({})] } },
+  });
+  expect(found.map(({ subjects }) => subjects.length)).toEqual([999, 1]);
+  expect(found[1]?.text).toContain("requires TLS");
+});
