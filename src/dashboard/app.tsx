@@ -8,6 +8,7 @@ import { LatencySection } from "./cluster/latency.js";
 import { MastersSection } from "./cluster/masters.js";
 import { SettingsPage } from "./cluster/settings.js";
 import { TimelinePage } from "./cluster/timeline.js";
+import { timeZoneText } from "./format.js";
 import { IndicesPage } from "./indices/index-list.js";
 import { IndexPage } from "./indices/index-page.js";
 import { RecoveriesSection } from "./indices/recoveries.js";
@@ -68,8 +69,8 @@ export function App(): JSX.Element {
         </IsOld.Provider>
       </main>
       <footer class="quiet">
-        Times are in the time zone {Intl.DateTimeFormat().resolvedOptions().timeZone}. This page
-        changes nothing: it shows the command for each action.
+        Times are in the time zone of this browser, which is now {timeZoneText()}. This page changes
+        nothing: it shows the command for each action.
       </footer>
     </>
   );

@@ -1,8 +1,11 @@
 /** Formats numbers, sizes and times for the dashboard. A dash stands for an unknown value. */
 import { capitalized, timeValueText } from "../base/text.js";
 
+/** `toLocaleString` would take a third of a second for the map of a thousand nodes. */
 export function number(value: number | null): string {
-  return value?.toLocaleString("en-US", { maximumFractionDigits: value < 10 ? 1 : 0 }) ?? "–";
+  if (value === null) return "–";
+  if (value < 10) return String(Math.round(value * 10) / 10);
+  return value.toFixed(0).replace(/\B(?=(\d{3})+$)/g, ",");
 }
 
 export function counted(count: number, one: string, many: string = `${one}s`): string {
@@ -51,4 +54,11 @@ export function sentences(texts: readonly string[]): string {
     .map((text) => (/^\S*\d/.test(text) ? text : capitalized(text)))
     .map((text) => `${readable(text).replace(/\.$/, "")}.`)
     .join(" ");
+}
+
+/** The current offset of the browser's time zone, such as `UTC+05:30`. */
+export function timeZoneText(): string {
+  const eastMinutes = -new Date().getTimezoneOffset();
+  const offset = new Date(Math.abs(eastMinutes) * 60_000).toISOString().slice(11, 16);
+  return eastMinutes === 0 ? "UTC" : `UTC${eastMinutes > 0 ? "+" : "−"}${offset}`;
 }

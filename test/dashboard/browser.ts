@@ -28,9 +28,18 @@ export function startBrowser(): Promise<Browser> {
   return chromium.launch({ executablePath, args: ["--no-sandbox"] });
 }
 
-/** Waits until each section of the page has its data. */
+/**
+ * Waits until each section of the page has its data, and is painted. It checks in each frame,
+ * because Playwright's own checks pause for up to half a second.
+ */
 export async function untilLoaded(page: Page): Promise<void> {
-  await page.locator("main:not(:has([aria-busy=true]))").waitFor();
+  await page.evaluate(async () => {
+    const nextFrame = (): Promise<number> =>
+      new Promise((resolve) => requestAnimationFrame(resolve));
+    do await nextFrame();
+    while (document.querySelector("main:not(:has([aria-busy=true]))") === null);
+    await nextFrame();
+  });
 }
 
 /** Opens the dashboard of one master. */

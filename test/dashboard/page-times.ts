@@ -11,6 +11,8 @@ import { statsTtlMs } from "../../src/api/limits.js";
 import { startBrowser, untilLoaded } from "./browser.js";
 
 const roundsCount = 3;
+/** Time for the processes of a new tab to start. */
+const newTabMs = 500;
 const { SCREENSHOTS: screenshotFolder } = globalThis.process.env;
 
 const [url = "", ...addresses] = process.argv.slice(2);
@@ -23,7 +25,7 @@ try {
     for (const [at, address] of addresses.entries()) {
       const page = await browser.newPage({ viewport: { width: 1400, height: 900 } });
       // In the first round, the reports that the master has cached expire before each page.
-      if (round === 0) await pause(statsTtlMs);
+      await pause(round === 0 ? statsTtlMs : newTabMs);
       const startMs = performance.now();
       await page.goto(`${url}/${address}`, { waitUntil: "commit" });
       await untilLoaded(page);

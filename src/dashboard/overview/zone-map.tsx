@@ -3,6 +3,7 @@
  * load. In a large zone, each node is a square, and only a few with problems have a card.
  */
 import type { JSX } from "preact";
+import { useMemo } from "preact/hooks";
 
 import type {
   CopyCounts,
@@ -27,14 +28,18 @@ const noBreakSpace = "\u00a0";
 export function MapSection({ totals }: { readonly totals: NodeTotals }): JSX.Element {
   const live = useList<ZoneMap>("map");
   const { zones = [], zonesCount = 0, label = "" } = live.value ?? {};
+  // The page is rendered every second, but a thousand squares only when they change.
+  const boxes = useMemo(
+    () =>
+      zones.map((zone) => (
+        <ZoneBox key={zone.name} zone={zone} title={titleOf(zone, label, zonesCount)} />
+      )),
+    [live.value],
+  );
   return (
     <Section id="map" title="Zones and nodes" command="node list" live={live}>
       <p class="quiet">{totalsText(totals)}</p>
-      <div class="zones">
-        {zones.map((zone) => (
-          <ZoneBox key={zone.name} zone={zone} title={titleOf(zone, label, zonesCount)} />
-        ))}
-      </div>
+      <div class="zones">{boxes}</div>
       {zones.some(({ nodesCount }) => nodesCount > cardsPerZoneMax) && (
         <p class="quiet">
           Each square is a node, filled like its disk. ✕ is down or full, ! needs attention, ↓
