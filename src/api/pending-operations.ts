@@ -1,7 +1,7 @@
 /** Lists the operations that have begun and not ended, from the cluster state. */
 import { counted } from "../base/counted.js";
 import { compareStrings } from "../base/sorted.js";
-import { commandLine } from "../base/text.js";
+import { commandFor, commandLine } from "../base/text.js";
 import type { WaitingMaster } from "../cluster/member.js";
 import type { PendingOperation__Output as PendingOperation } from "../generated/quidditch/master/PendingOperation.js";
 import { isEmptying } from "../placement/rules/node-selection.js";
@@ -63,7 +63,7 @@ function intentOperation(intent: NodeIntent, { intents }: ClusterState): Pending
     owner: intent.owner,
     since_ms: intent.sinceMs,
     ends_at_ms: intent.expiresAtMs,
-    cancel_command: commandLine`node ${isEmptying(intent) ? "undrain" : "include"} ${nodeId}`,
+    cancel_command: commandFor(isEmptying(intent) ? "node undrain" : "node include", nodeId),
   };
 }
 

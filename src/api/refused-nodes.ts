@@ -5,7 +5,7 @@
 import type { Clock } from "../base/clock.js";
 import { type Finding, newFinding } from "../base/finding.js";
 import { sortedStrings } from "../base/sorted.js";
-import { capitalized } from "../base/text.js";
+import { capitalized, commandFor } from "../base/text.js";
 import { hasCapability, type NodeRecord } from "../state/model/model.js";
 import { listed } from "./words.js";
 import type { ControlPlane } from "../cluster/control-plane.js";
@@ -139,7 +139,7 @@ function findingFor(refusal: RefusedNode, nodes: readonly NodeRecord[]): Finding
     text: `${what} of data node ${nodeId} at ${host} is rejected: ${reason}`,
     consequences: ["It cannot register or send heartbeats"],
     advice: capitalized(remedy ?? ""),
-    commands: cause === "certificate" ? [`tls issue node ${nodeId}`] : [],
+    commands: cause === "certificate" ? [commandFor("tls issue node", nodeId)] : [],
   });
 }
 

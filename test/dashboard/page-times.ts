@@ -1,6 +1,6 @@
 /**
- * A program that measures how long pages of the dashboard take to appear in Chromium, with all their
- * data. Each load uses a new tab with an empty cache. It prints the times of each page as JSON.
+ * A program that measures how long pages of the dashboard take to appear in Chromium, with all
+ * their data. Each load uses a new tab with an empty cache. It prints the times as JSON.
  *
  * Usage: page-times.ts URL ADDRESS...
  */

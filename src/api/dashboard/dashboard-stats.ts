@@ -111,12 +111,12 @@ export class DashboardStats {
   }
 
   async nodeReports(): Promise<NodeReports> {
-    const [nodes, intents] = await Promise.all([this.#soon(this.nodes), this.#soon(this.intents)]);
+    const [nodes, intents] = await Promise.all([this.soon(this.nodes), this.soon(this.intents)]);
     return { nodes: nodes?.value ?? new Map(), intents: intents?.value ?? [] };
   }
 
   async shardStats(): Promise<KnownStats> {
-    const shards = await this.#soon(this.#shards);
+    const shards = await this.soon(this.#shards);
     return { stats: shards?.value ?? new Map(), nowMs: this.#deps.clock.wallMs() };
   }
 
@@ -139,7 +139,7 @@ export class DashboardStats {
   }
 
   /** Like {@link of}, but does not wait long if there is a value that is not old. */
-  #soon<T>(value: LeaderValue<T>): Promise<Reported<T> | undefined> {
+  soon<T>(value: LeaderValue<T>): Promise<Reported<T> | undefined> {
     const { clock } = this.#deps;
     const { last } = value;
     const isUsable = last !== undefined && clock.wallMs() - last.atMs <= figuresAgeMsMax;

@@ -82,7 +82,7 @@ export class Dashboard {
     const [reports, known, findings] = await Promise.all([
       this.#stats.nodeReports(),
       this.#stats.shardStats(),
-      this.overview.findingsAbout(selection.nodeId),
+      this.overview.findingsAbout("node", selection.nodeId),
     ]);
     return {
       ...(await this.#runSliced(nodeDetails(this.#state, selection, reports, known))),
@@ -98,7 +98,7 @@ export class Dashboard {
   async index({ index: name = "" }: Query): Promise<object> {
     const [known, findings] = await Promise.all([
       this.#stats.shardStats(),
-      this.overview.findingsAbout(name),
+      this.overview.findingsAbout("index", name),
     ]);
     return { ...indexDetails(this.#index(name), known), findings };
   }

@@ -43,6 +43,13 @@ interface TaggedContent {
   readonly content: Content;
 }
 
+/** The kinds of findings whose subjects can be data nodes, and those that can be about indices. */
+const subjectKinds = {
+  node: /^(?:node_|old_node_|data_disk_|copying_delayed|copies_not_opened|unused_copies|dangling_)/,
+  index:
+    /^(?:ind(?:ex|ices)_|cop(?:y|ies)_(?!not_opened)|unused_copies|dangling_|too_few_|allocation_|setting_)/,
+};
+
 export class OverviewFeed {
   readonly #deps: HttpDeps;
   readonly #stats: DashboardStats;
@@ -95,12 +102,13 @@ export class OverviewFeed {
     }
   }
 
-  /** Returns the findings about a node or an index, including those that the overview omits. */
-  async findingsAbout(subject: string): Promise<Overview["findings"]> {
+  /** Includes those that the overview omits. A node, an index and a master may share a name. */
+  async findingsAbout(type: "node" | "index", name: string): Promise<Overview["findings"]> {
     await this.#updateFindings();
-    return firstOfEachKind(
-      this.#report?.findings.filter(({ subjects }) => subjects.includes(subject)) ?? [],
-    ).findings;
+    const found = this.#report?.findings.filter(
+      ({ kind, subjects }) => subjects.includes(name) && subjectKinds[type].test(kind),
+    );
+    return firstOfEachKind(found ?? []).findings;
   }
 
   close(): void {
@@ -147,9 +155,9 @@ export class OverviewFeed {
     const { clock, controlPlane, memberAdmin } = this.#deps;
     const stats = this.#stats;
     const [members, nodes, intents] = await Promise.all([
-      orLastIfLate(clock, stats.of(stats.members), stats.members.last),
-      orLastIfLate(clock, stats.of(stats.nodes), stats.nodes.last),
-      orLastIfLate(clock, stats.of(stats.intents), stats.intents.last),
+      stats.soon(stats.members),
+      stats.soon(stats.nodes),
+      stats.soon(stats.intents),
       this.#updateFindings(),
     ]);
     const reported: NodeStatsById = nodes?.value ?? new Map();

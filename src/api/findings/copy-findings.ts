@@ -213,7 +213,7 @@ function permanentChangeText({ settingsHistory }: ClusterFacts["state"], nowMs: 
   const change = settingsHistory.records.findLast(({ changes }) =>
     changes.some(({ key }) => key === enableKey),
   );
-  if (change === undefined) return "";
+  if (change === undefined || change.cause === "expiry") return "";
   const author = change.owner || change.origin;
   const age = durationText(nowMs - change.atMs);
   return `It was set${author && ` by ${author}`} ${age} ago, and does not expire. If it is no longer needed, unset it`;

@@ -4,7 +4,7 @@
  */
 import type { FindingKind } from "../../base/finding-kinds.js";
 import { type Finding, newFinding } from "../../base/finding.js";
-import { commandLine, durationText } from "../../base/text.js";
+import { commandFor, durationText } from "../../base/text.js";
 import { isEmptying } from "../../placement/rules/node-selection.js";
 import { isRemoved } from "../../state/model/absence.js";
 import type { NodeIntent, NodeIntentKind } from "../../state/model/model.js";
@@ -67,9 +67,7 @@ function intentFinding(facts: ClusterFacts, intent: NodeIntent): Finding {
       ? `This was requested ${durationText(ageMs)} ago. If the node should stay in the cluster, cancel the intent`
       : "",
     commands: [
-      isEmptying(intent)
-        ? commandLine`node undrain ${nodeId}`
-        : commandLine`node include ${nodeId}`,
+      isEmptying(intent) ? commandFor("node undrain", nodeId) : commandFor("node include", nodeId),
     ],
     ...retirementAdvice(facts, intent),
     startedMs: sinceMs,
@@ -87,7 +85,7 @@ function retirementAdvice(
     return undefined;
   return {
     advice: "If the node will not return, remove it. Otherwise, cancel the intent",
-    commands: [commandLine`node remove ${nodeId}`, commandLine`node undrain ${nodeId}`],
+    commands: [commandFor("node remove", nodeId), commandFor("node undrain", nodeId)],
   };
 }
 

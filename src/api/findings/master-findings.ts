@@ -10,7 +10,7 @@ import { hasFlag } from "../../base/finding-kinds.js";
 import { type Finding, newFinding } from "../../base/finding.js";
 import type { OldMaster, WaitingMaster } from "../../cluster/member.js";
 import { compareStrings } from "../../base/sorted.js";
-import { commandLine } from "../../base/text.js";
+import { commandFor, commandLine } from "../../base/text.js";
 import type { ClusterFacts, MasterFacts } from "./facts.js";
 import { refusalKind } from "../refused-nodes.js";
 import { timeText } from "./time-text.js";
@@ -98,7 +98,7 @@ function certificateRemedy({
   if (rejected.length + silent.length === 0) return undefined;
   const renewals = [
     ...rejected.flatMap(({ commands }) => commands),
-    ...silent.map(({ nodeId }) => `tls issue master ${nodeId}`),
+    ...silent.map(({ nodeId }) => commandFor("tls issue master", nodeId)),
   ];
   return {
     advice: rejected[0]?.advice ?? "Renew the certificates of these masters",

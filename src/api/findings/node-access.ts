@@ -84,8 +84,7 @@ function allHeartbeatFindings(facts: NodeAccessFacts): Finding[] {
     const access = facts.dataNodes.get(nodeId)?.access;
     if (access?.isReachable !== true || statusReason.startsWith("wrong_process")) return false;
     const problems = access.connectionProblems.filter(({ isMaster }) => isMaster);
-    const isLate = (access.heartbeatAgeMs ?? 0) > heartbeatAgeMaxMs;
-    return isLate && causeOf(facts, nodeId, problems).reason === "";
+    return isHeartbeatLate(access) && causeOf(facts, nodeId, problems).reason === "";
   };
   const unexplained = nodes.filter(isUnexplained).map(({ nodeId }) => nodeId);
   const shared = new Set(unexplained.length > separateFindingsMax ? unexplained : []);
@@ -101,6 +100,10 @@ function allHeartbeatFindings(facts: NodeAccessFacts): Finding[] {
     advice: "Read the reason in the log of one of them (event register-failed)",
   });
   return [finding, ...findings];
+}
+
+function isHeartbeatLate({ heartbeatAgeMs }: NonNullable<DataNodeFacts["access"]>): boolean {
+  return (heartbeatAgeMs ?? 0) > heartbeatAgeMaxMs;
 }
 
 function heartbeatFindings(
@@ -122,10 +125,9 @@ function heartbeatFindings(
     ];
   }
   if (!access.isReachable) return [];
-  const ageMs = access.heartbeatAgeMs ?? 0;
-  if (ageMs <= heartbeatAgeMaxMs) return partialAccessFindings(facts, nodeId, problems);
+  if (!isHeartbeatLate(access)) return partialAccessFindings(facts, nodeId, problems);
   const { reason, advice } = causeOf(facts, nodeId, problems);
-  const age = durationText(ageMs);
+  const age = durationText(access.heartbeatAgeMs ?? 0);
   return [
     warning("node_cannot_report", [nodeId], {
       text: `Data node ${nodeId} answers the leader, but has sent no heartbeat for ${age}${reason}`,

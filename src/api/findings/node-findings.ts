@@ -268,7 +268,7 @@ function diskFindings(facts: ClusterFacts): Finding[] {
       text: "The disk is nearly full on data node",
       consequences: ["Copies are moved to other nodes, and no copies are added there"],
       advice: full.every(({ copiesCount }) => copiesCount === 0)
-        ? "No copies are left there, so delete other files on that disk, or enlarge it"
+        ? "No copies are assigned there. Free space outside the node's data directory, or enlarge the disk"
         : "Delete data or add data nodes",
     }),
   ];

@@ -12,7 +12,7 @@ import type { Advice } from "../../placement/explain/advice.js";
 import type { Decision } from "../../placement/rules/decision.js";
 import { counted } from "../../base/counted.js";
 import { invalidField, MasterError } from "../../base/errors.js";
-import { commandLine } from "../../base/text.js";
+import { commandFor, commandLine } from "../../base/text.js";
 import type {
   ClusterState,
   IndexRecord,
@@ -169,7 +169,7 @@ function commandLineOf(change: Change, ref: ShardName): string {
     case "retry":
       return commandLine`shard retry ${ref.indexName} ${ref.shard}`;
     case "clear_intent":
-      return commandLine`node ${clearingVerbs[change.intent]} ${change.nodeId}`;
+      return commandFor(`node ${clearingVerbs[change.intent]}`, change.nodeId);
     case "setting": {
       const { key, to, scope } = change;
       if (scope === "index") return commandLine`index settings ${ref.indexName} ${key}=${to ?? ""}`;

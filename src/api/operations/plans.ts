@@ -34,7 +34,7 @@ import { writeOptions } from "./indices.js";
 import type { AtLeader, LeaderContext } from "./leader-calls.js";
 import { requireCount, requireText } from "./convert.js";
 import { sortedStrings } from "../../base/sorted.js";
-import { commandLine } from "../../base/text.js";
+import { commandFor, commandLine } from "../../base/text.js";
 import { indexFields, indexSettings } from "../../state/settings/settings-table.js";
 import type { LastingChange } from "../../generated/quidditch/master/LastingChange.js";
 
@@ -333,7 +333,7 @@ function lastingChanges(
   const effective = changes.filter(({ from, to }) => from !== to);
   const drains = drain
     .filter((nodeId) => !state.intents.has(intentKey("drain", nodeId)))
-    .map((of) => ({ what: "drain", of, from: "", to: "", undo: commandLine`node undrain ${of}` }));
+    .map((of) => ({ what: "drain", of, from: "", to: "", undo: commandFor("node undrain", of) }));
   return [...effective, ...drains];
 }
 

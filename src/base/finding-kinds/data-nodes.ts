@@ -103,7 +103,9 @@ export const dataNodeKinds: Section<DataNodeKind> = {
     cause:
       "The disk of a data node is above the [high watermark](settings.md#cluster-settings). " +
       "Copies move to other nodes, and the node gets no new ones.",
-    remedy: "Delete data, or add data nodes.",
+    remedy:
+      "Delete data, or add data nodes. If the node has no copies left, free space outside its " +
+      "data directory.",
   },
   node_address_changed: {
     severities: ["warning"],

@@ -22,6 +22,7 @@ import {
 import { adviceLines, decisionText } from "../shards/explain-view.js";
 import { indicesPerPageCount } from "../limits.js";
 import { counted } from "../../base/counted.js";
+import { commandLine } from "../../base/text.js";
 import type { ShardCopy__Output } from "../../generated/quidditch/master/ShardCopy.js";
 import type { ShardRouting__Output } from "../../generated/quidditch/master/ShardRouting.js";
 import { orDash, renderTable, right, timeText } from "../output/table.js";
@@ -142,7 +143,7 @@ async function warnOfUnassigned(name: string, context: CommandContext): Promise<
     terminal.err(`warning: ${what} cannot be allocated: ${decisionText(advice.why)}`);
     for (const line of adviceLines(advice)) terminal.err(line);
     if (placed.length === 0) return true;
-    const fewer = `index settings ${name} ${replicasKey}=${String(placed.length - 1)}`;
+    const fewer = commandLine`index settings ${name} ${replicasKey}=${String(placed.length - 1)}`;
     terminal.err(`or use fewer replicas:\n  quidditch-admin ${fewer}`);
     return true;
   } catch (thrown) {
@@ -236,7 +237,7 @@ function renderIndex(
       ? []
       : [
           "",
-          `For the reason and a solution: quidditch-admin shard explain ${name} ${String(missing.shard_id)}`,
+          commandLine`For the reason and a solution: quidditch-admin shard explain ${name} ${String(missing.shard_id)}`,
         ]),
   ];
 }

@@ -23,6 +23,7 @@ import { orDash, renderTable, right, sizeText, span, timeText } from "../output/
 import type { ListDataNodesResponse__Output } from "../../generated/quidditch/master/ListDataNodesResponse.js";
 import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
 import { counted } from "../../base/counted.js";
+import { commandFor, commandLine } from "../../base/text.js";
 import type { NodeIntentStatus__Output } from "../../generated/quidditch/master/NodeIntentStatus.js";
 import type { LastCopy__Output } from "../../generated/quidditch/master/LastCopy.js";
 import type { DrainProgress__Output } from "../../generated/quidditch/master/DrainProgress.js";
@@ -76,8 +77,8 @@ export async function setIntent(command: IntentOptions, context: CommandContext)
     return;
   }
   context.terminal.interruptNote =
-    `the ${intent} continues. To see its progress: quidditch-admin node intents ${nodeId}. ` +
-    `To cancel it: quidditch-admin node undrain ${nodeId}`;
+    `the ${intent} continues. To see its progress: ${commandFor("quidditch-admin node intents", nodeId)}. ` +
+    commandLine`To cancel it: quidditch-admin node undrain ${nodeId}`;
   say(sentence, context);
   await followDrain(command, context);
 }
@@ -173,7 +174,7 @@ async function followDrain(command: IntentOptions, context: CommandContext): Pro
   const state = last?.progress ? ` (${progressText(last.progress)})` : "";
   const text =
     `${nodeId} is not empty after ${span(clock.monotonicMs() - startMs)}${state}. ` +
-    `The ${intent} continues. To see its progress: quidditch-admin node intents ${nodeId}`;
+    `The ${intent} continues. To see its progress: ${commandFor("quidditch-admin node intents", nodeId)}`;
   throw new FatalError(exitCode.temporary, text);
 }
 

@@ -1,5 +1,6 @@
 /** Renders the output of `shard explain`, and allocation advice for other commands. */
 import { counted } from "../../base/counted.js";
+import { commandLine } from "../../base/text.js";
 import type { AllocationAdvice__Output } from "../../generated/quidditch/master/AllocationAdvice.js";
 import type { AllocationDecision__Output } from "../../generated/quidditch/master/AllocationDecision.js";
 import type { CopyExplanation__Output } from "../../generated/quidditch/master/CopyExplanation.js";
@@ -57,10 +58,10 @@ function danglingLines(
   return [
     `dangling: node ${nodeId} returned with a copy after the cluster had replaced it. It ${count}${other}`,
     "  to use it instead, and lose all later documents:",
-    `    quidditch-admin shard allocate-stale-primary ${index} ${String(shard)} ${nodeId} ` +
+    commandLine`    quidditch-admin shard allocate-stale-primary ${index} ${String(shard)} ${nodeId} ` +
       "--replace-active --accept-data-loss",
     "  to delete it:",
-    `    quidditch-admin index discard ${index} ${nodeId} --accept-data-loss`,
+    commandLine`    quidditch-admin index discard ${index} ${nodeId} --accept-data-loss`,
   ];
 }
 

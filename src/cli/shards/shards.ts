@@ -17,6 +17,7 @@ import { listedRowsMax } from "../limits.js";
 import type { ListRecoveriesResponse__Output } from "../../generated/quidditch/master/ListRecoveriesResponse.js";
 import { orDash, renderTable, right, sizeText, timeText } from "../output/table.js";
 import { FatalError, refusedExit } from "../../base/errors.js";
+import { commandLine } from "../../base/text.js";
 import type { RerouteRequest } from "../../generated/quidditch/master/RerouteRequest.js";
 import type { RerouteCommand } from "../../generated/quidditch/master/RerouteCommand.js";
 import type { RerouteAnswer__Output } from "../../generated/quidditch/master/RerouteAnswer.js";
@@ -244,7 +245,7 @@ export async function rerouteCopy(options: RerouteOptions, given: CommandContext
 }
 
 function checkCommandOf({ indexName, shard }: RerouteOptions): string {
-  return `shard explain ${indexName} ${String(shard)}`;
+  return commandLine`shard explain ${indexName} ${String(shard)}`;
 }
 
 /** Asks for confirmation, and names the nodes that can still return with a complete copy. */

@@ -14,6 +14,7 @@ import {
   type GoNodeReport,
 } from "./go-cluster.js";
 import { hostPortText } from "../../base/host-port.js";
+import { commandLine } from "../../base/text.js";
 import type { HostPort } from "../../config/model.js";
 import type { NodeInfo__Output } from "../../generated/quidditch/master/NodeInfo.js";
 
@@ -38,7 +39,7 @@ export async function planIndex(index: GoIndex, sources: IndexSources): Promise<
     if (metadata.index_uuid === "" || metadata.index_uuid === known) return { action: "here" };
     const problem =
       `another index ${name} already exists here. Delete one of them, on the Go master or here: ` +
-      `quidditch-admin index delete ${name}`;
+      commandLine`quidditch-admin index delete ${name}`;
     return { action: "refused", problem };
   }
   const problem = nameOrShardsProblem(index);

@@ -7,6 +7,7 @@ import { counted } from "../../base/counted.js";
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
 import { hostPortText } from "../../base/host-port.js";
 import { sortedStrings } from "../../base/sorted.js";
+import { commandLine } from "../../base/text.js";
 import { upgradeNeeded } from "../../state/versions.js";
 import {
   callBudgetMs,
@@ -288,7 +289,7 @@ function warnOfDeleted(
     terminal.err(
       `warning: index ${name} was deleted on the Go master after its import. To delete it here:`,
     );
-    terminal.err(`  quidditch-admin index delete ${name}`);
+    terminal.err(commandLine`  quidditch-admin index delete ${name}`);
   }
 }
 

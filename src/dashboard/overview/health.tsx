@@ -87,7 +87,7 @@ function FindingItem(props: { readonly finding: Finding; readonly nowMs: number 
   const { kind, severity, text, consequences, advice, commands, sinceMs, isOlder } = props.finding;
   const { health, text: word } = severities[severity];
   const age = durationText(props.nowMs - sinceMs);
-  const isAboutNodes = /^(node|data_disk|old_node)_/.test(kind);
+  const isAboutNodes = /^(node|data_disk|old_node)_/.test(kind) && kind !== "node_cannot_register";
   const nodeIds = isAboutNodes ? props.finding.subjects.slice(0, linkedNodesMax) : [];
   return (
     <li>

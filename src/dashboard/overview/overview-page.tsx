@@ -99,7 +99,7 @@ function PendingItem(props: { readonly operation: Pending; readonly nowMs: numbe
         <>
           <small>
             To continue it, start the nodes that are down, and give the command that restarts a
-            node:
+            node. Repeat its earlier flags, such as --limit:
           </small>
           <Command line="node rollout -- RESTART_COMMAND {node}" />
         </>

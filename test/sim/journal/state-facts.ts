@@ -55,7 +55,11 @@ function keyOf({ atMs, kind, subject }: Moment): string {
   return `${String(atMs)} ${kind} ${subject}`;
 }
 
-function factOf(change: Change, before: ClusterState, after: ClusterState): Omit<Fact, "atMs"> | undefined {
+function factOf(
+  change: Change,
+  before: ClusterState,
+  after: ClusterState,
+): Omit<Fact, "atMs"> | undefined {
   if (change.kind === "index") {
     const words = indexWords(change.name, before, after);
     const isRequired = words !== undefined;
@@ -68,10 +72,16 @@ function factOf(change: Change, before: ClusterState, after: ClusterState): Omit
   }
   if (change.kind !== "node" && change.kind !== "absence") return undefined;
   const words = (change.kind === "node" ? nodeWords : removalWords)(change.nodeId, before, after);
-  return words === undefined ? undefined : { kind: "node", subject: change.nodeId, words, isRequired: true };
+  return words === undefined
+    ? undefined
+    : { kind: "node", subject: change.nodeId, words, isRequired: true };
 }
 
-function removalWords(nodeId: string, before: ClusterState, after: ClusterState): string | undefined {
+function removalWords(
+  nodeId: string,
+  before: ClusterState,
+  after: ClusterState,
+): string | undefined {
   const [old, now] = [before, after].map(({ absences }) => absences.get(nodeId)?.cause);
   return now === "removed" && old !== "removed" ? "was removed" : undefined;
 }

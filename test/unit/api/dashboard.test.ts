@@ -125,6 +125,14 @@ describe("the dashboard overview", () => {
     }
   });
 
+  it("does not show the findings of a node on the page of an index with the same name", async () => {
+    scene.registerNodes("logs");
+    scene.createStartedIndex("logs", ["logs"]);
+    scene.commit({ ...intentSet("logs"), intent: "exclude" });
+    expect((await get<NodeDetails>("node?node=logs")).findings).toHaveLength(1);
+    expect((await get<NodeDetails>("index?index=logs")).findings).toEqual([]);
+  });
+
   it("names the operator who switched allocation off", async () => {
     scene.commit({ kind: "cluster.upgrade", featureVersion: featureVersionMax });
     scene.registerNodes("n1");

@@ -35,6 +35,7 @@ it("the API builds every suggested command that contains a value with `commandLi
     "settings (?:set|unset)",
     "member replace",
     "plan --",
+    "tls issue",
   ];
   const template = new RegExp(
     `(commandLine)?(?<![\\\\}])\`(?:${commands.join("|")})[^\`]*\\$\\{`,
@@ -45,6 +46,6 @@ it("the API builds every suggested command that contains a value with `commandLi
       ([text]) => `${text} in ${file}`,
     ),
   );
-  expect(found.length).toBeGreaterThan(20);
+  expect(found.length).toBeGreaterThan(15);
   expect(found.filter((text) => !text.startsWith("commandLine"))).toEqual([]);
 });
