@@ -1,4 +1,4 @@
-/** Lists the changes that an operator may want to undo: cluster settings and deleted indices. */
+/** Lists the changes that an operator can undo: cluster settings and deleted indices. */
 import { sortedStrings, sortSteps } from "../../base/sorted.js";
 import type { Steps } from "../../base/steps.js";
 import { commandFor, shortened } from "../../base/text.js";

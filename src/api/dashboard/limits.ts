@@ -25,7 +25,7 @@ export const aliasesListedMax = 50;
 export const valueLengthMax = 300;
 /** Maximum number of nodes whose decisions the explanation of a copy lists. */
 export const nodesExplainedMax = 10;
-/** Maximum numbers of zones and of nodes on the map. Those with problems are preferred. */
+/** Maximum numbers of zones and of nodes on the map. It prefers those with problems. */
 export const mapZonesMax = 24;
 export const mapNodesMax = 1_200;
 

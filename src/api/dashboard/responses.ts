@@ -314,7 +314,7 @@ export interface NodeCopy extends CopyCell, Pick<ShardColumn, "docsCount" | "byt
   readonly shard: number;
 }
 
-/** A data node, and a page of its copies. Those that are not started come first. */
+/** A data node, and a page of its copies, with the started ones last. */
 export interface NodeDetails extends Page<NodeCopy>, Pick<Overview, "findings"> {
   readonly node: DataNodeRow;
   /** False for a removed node, and for one that is not a data node. */
