@@ -222,7 +222,7 @@ async function runInVirtualTime(
 }
 
 describe("--timeout", () => {
-  // `status` has its own test; a restore needs a backup, see restore.test.ts.
+  // `status` has its own test; a restore needs a backup, see restore.slow.test.ts.
   const timed = commands.filter(
     ({ group, name, flags }) =>
       flags.includes("timeout") && group !== "status" && name !== "restore",
