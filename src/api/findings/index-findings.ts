@@ -27,7 +27,7 @@ export function blockFindings({ indices }: ClusterState): Finding[] {
       subjects,
       text: `${counted(names.length, "index rejects", "indices reject")} documents because of a full disk: ${shown}`,
       advice:
-        "The block ends automatically, some seconds after all disks of the index are below the high watermark",
+        "The block ends within about 30 s once all disks of the index are below the high watermark",
       commands: ["node list"],
     }),
   ];

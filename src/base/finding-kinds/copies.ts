@@ -96,8 +96,8 @@ export const copyKinds: Section<CopyKind> = {
       "Indices reject documents, because `index.blocks.read_only_allow_delete` is set. The " +
       "leader sets it when a disk with one of their copies is full.",
     remedy:
-      "Delete data, or add data nodes. The block ends when all disks of the index are below the " +
-      "high watermark.",
+      "Delete data, or add data nodes. The block ends within about 30 s once all disks of the " +
+      "index are below the high watermark.",
   },
   index_purged_early: {
     severities: ["info"],

@@ -98,10 +98,10 @@ function PendingItem(props: { readonly operation: Pending; readonly nowMs: numbe
       {operation.kind === "rollout" && (
         <>
           <small>
-            To continue it, start the nodes that are down, and give the command that restarts a
-            node. Repeat its earlier flags, such as --limit:
+            To continue it, make sure that its command or script has ended, and start the nodes that
+            are down. Add --limit N if only N nodes may restart at once:
           </small>
-          <Command line="node rollout -- RESTART_COMMAND {node}" />
+          <Command line="node rollout --take-over -- RESTART_COMMAND {node}" />
         </>
       )}
     </li>
