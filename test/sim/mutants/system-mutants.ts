@@ -28,7 +28,7 @@ const bugs: readonly Bug[] = [
   {
     name: "emptied-master-counts-as-silent",
     file: "api/findings/master-findings.ts",
-    find: "if (waiting !== undefined) return { ...emptyDiskFinding(waiting), consequences };",
+    find: "if (waiting !== undefined) return { ...emptyDiskFinding(waiting, master), consequences };",
     replace: "",
     foundBy: "masters",
   },
