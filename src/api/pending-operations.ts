@@ -8,6 +8,7 @@ import { isEmptying } from "../placement/rules/node-selection.js";
 import { type ClusterState, intentKey, type NodeIntent } from "../state/model/model.js";
 import { parseRollout, recordPrefix } from "../state/model/rollout-record.js";
 import { isTransientMark } from "../state/settings/transient-settings.js";
+import { lastChangeOf } from "../state/settings/settings-history.js";
 
 export type { PendingOperation };
 
@@ -68,10 +69,10 @@ function intentOperation(intent: NodeIntent, { intents }: ClusterState): Pending
 }
 
 function expiringSettings({ settings, settingsHistory }: ClusterState): PendingOperation[] {
-  const { expiries, records } = settingsHistory;
+  const { expiries } = settingsHistory;
   const shown = Object.entries(expiries).filter(([key]) => !isTransientMark(key));
   return shown.map(([key, { atMs, value }]) => {
-    const change = records.findLast(({ changes }) => changes.some((one) => one.key === key));
+    const change = lastChangeOf(settingsHistory, key);
     return {
       kind: "expiring_setting",
       subject: key,

@@ -1,12 +1,11 @@
 /** Formats counts and lists of names for the texts that `status` shows. */
+import { withThousands } from "../base/text.js";
 
 const namesMax = 5;
 
 /** Unlike `counted` in base/counted.ts, this function separates thousands: `1,200 shards`. */
 export function counted(count: number, one: string, many: string = `${one}s`): string {
-  // `toLocaleString` would load 5 MiB of locale data into the leader.
-  const digits = String(count).replace(/\B(?=(\d{3})+$)/g, ",");
-  return `${digits} ${count === 1 ? one : many}`;
+  return `${withThousands(count)} ${count === 1 ? one : many}`;
 }
 
 /**

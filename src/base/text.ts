@@ -67,3 +67,11 @@ export function shortened(text: string, lengthMax: number): string {
   // In V8, a slice and a concatenation refer to the whole text, whereas `join` copies.
   return [start, "…"].join("");
 }
+
+/**
+ * Formats a whole number as `1,200`. `toLocaleString` is slow for thousands of numbers, and would
+ * load 5 MiB of locale data into the leader.
+ */
+export function withThousands(value: number): string {
+  return String(value).replace(/\B(?=(\d{3})+$)/g, ",");
+}

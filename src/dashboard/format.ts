@@ -1,11 +1,10 @@
 /** Formats numbers, sizes and times for the dashboard. A dash stands for an unknown value. */
-import { capitalized, timeValueText } from "../base/text.js";
+import { capitalized, timeValueText, withThousands } from "../base/text.js";
 
-/** `toLocaleString` would take a third of a second for the map of a thousand nodes. */
 export function number(value: number | null): string {
   if (value === null) return "–";
   if (value < 10) return String(Math.round(value * 10) / 10);
-  return value.toFixed(0).replace(/\B(?=(\d{3})+$)/g, ",");
+  return withThousands(Math.round(value));
 }
 
 export function counted(count: number, one: string, many: string = `${one}s`): string {

@@ -7,6 +7,7 @@ import type { ClusterState, Tombstone } from "../../state/model/model.js";
 import { recordPrefix } from "../../state/model/rollout-record.js";
 import { keepDeletedMs } from "../../state/settings/allocation-settings.js";
 import { isHiddenEntry } from "../../state/settings/transient-settings.js";
+import { lastChangeOf } from "../../state/settings/settings-history.js";
 import { toSettings } from "../operations/cluster-settings.js";
 import { valueLengthMax } from "./limits.js";
 import { type ListSelection, pageOf, type Rows } from "./paging.js";
@@ -20,10 +21,9 @@ export function changedSettingKeys({ settings, settingsHistory }: ClusterState):
 
 export function settingPage(state: ClusterState, { from, find }: ListSelection): Rows<SettingRow> {
   const keys = sortedStrings(changedSettingKeys(state).filter((key) => key.includes(find)));
-  const { records } = state.settingsHistory;
   return pageOf(toSettings(keys, state), from, (setting) => {
     const { key: name, expires_at_ms: atMs, value_after_expiry: later = "" } = setting;
-    const record = records.findLast(({ changes }) => changes.some(({ key }) => key === name));
+    const record = lastChangeOf(state.settingsHistory, name);
     return {
       name,
       value: shortened(setting.value, valueLengthMax),

@@ -9,6 +9,7 @@ import { compareStrings } from "../../base/sorted.js";
 import { commandLine, durationText } from "../../base/text.js";
 import { allocationSettings } from "../../state/settings/allocation-settings.js";
 import { clusterSettings } from "../../state/settings/settings-table.js";
+import { lastChangeOf } from "../../state/settings/settings-history.js";
 import type { ClusterFacts } from "./facts.js";
 import type { Cause, CauseGroup, MissingOfIndex, OtherIndices } from "./missing-copies.js";
 import { counted, listed } from "../words.js";
@@ -208,11 +209,9 @@ function allocationDisabledText({ state, nowMs }: ClusterFacts): CauseText {
   };
 }
 
-/** The author and the age help an operator to decide if the maintenance is over. */
+/** The author and the age help an operator to decide if the maintenance has ended. */
 function permanentChangeText({ settingsHistory }: ClusterFacts["state"], nowMs: number): string {
-  const change = settingsHistory.records.findLast(({ changes }) =>
-    changes.some(({ key }) => key === enableKey),
-  );
+  const change = lastChangeOf(settingsHistory, enableKey);
   if (change === undefined || change.cause === "expiry") return "";
   const author = change.owner || change.origin;
   const age = durationText(nowMs - change.atMs);

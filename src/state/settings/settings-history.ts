@@ -101,3 +101,11 @@ export function permanentSettings(state: {
   }
   return Object.fromEntries(settings);
 }
+
+/** Returns undefined if the history does not reach back to a change of this setting. */
+export function lastChangeOf(
+  { records }: SettingsHistory,
+  key: string,
+): SettingsRecord | undefined {
+  return records.findLast(({ changes }) => changes.some((change) => change.key === key));
+}
