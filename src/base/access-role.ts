@@ -1,7 +1,7 @@
-/** Roles of callers, tokens and certificates. `security/access/` defines what each role may do. */
-export type AccessRole = "admin" | "operator" | "coordination" | "node" | "reader" | "metrics";
-
-/** The role with the most permissions comes first. */
-export const accessRoles: readonly AccessRole[] = [
-  ...(["admin", "operator", "coordination", "node", "reader", "metrics"] as const),
-];
+/**
+ * Roles of callers, tokens and certificates. `security/access/` defines what each role may do. The
+ * role with the most permissions comes first.
+ */
+const roles = ["admin", "operator", "coordination", "node", "reader", "metrics"] as const;
+export type AccessRole = (typeof roles)[number];
+export const accessRoles: readonly AccessRole[] = roles;

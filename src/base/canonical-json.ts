@@ -2,12 +2,11 @@
  * Canonical JSON: objects have sorted keys, so equal values have equal texts. The state stores,
  * compares and hashes these texts. Numbers keep their digits, so 1 and 1.0 differ.
  */
-import { filterSteps } from "../base/steps.js";
 import { compareKeys } from "./canonical-text.js";
 import { ExactNumber } from "./exact-number.js";
 import { entriesOf, isLongerThan, keysOf, smallJsonLength } from "./large-json.js";
 import { sortSteps } from "./sorted.js";
-import type { Steps } from "./steps.js";
+import { filterSteps, type Steps } from "./steps.js";
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 

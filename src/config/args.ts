@@ -41,7 +41,7 @@ export const usageText: string = `usage: quidditch-master [flags]               
        quidditch-master health [flags]         exit with status 0 if a running master is ready
        quidditch-master config check [flags]   show the configuration and its errors, then exit
 
-${flagLines([configFlag, ...settingFlags])}
+${flagLines(flagHelps.ofDaemon)}
   ${"--version".padEnd(flagWidth)} show the version
   ${"--help, -h".padEnd(flagWidth)} show this help
 

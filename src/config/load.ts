@@ -8,7 +8,7 @@ import { hostPortText, isLoopback } from "../base/host-port.js";
 import { missingFile, readFailure } from "../base/files.js";
 import { parseArgs, usageText } from "./args.js";
 import type { CommandLine, FlagValues } from "./command-line.js";
-import { unsecuredBindWarnings, pickAudit, Picker, pickPlainTextRoles, pickTls } from "./picker.js";
+import { unsecuredBindText, pickAudit, Picker, pickPlainTextRoles, pickTls } from "./picker.js";
 import { parseFile, type KeyTable } from "./file.js";
 import {
   httpSettings,
@@ -18,6 +18,7 @@ import {
   settings,
   topics,
 } from "./settings.js";
+import type { AnySetting } from "./setting.js";
 import * as limits from "./limits.js";
 import type { ConfigWarning, HealthTarget, Invocation, MasterConfig } from "./model.js";
 import { nearestKey } from "../base/edit-distance.js";
@@ -179,7 +180,11 @@ function checkCombinations(config: MasterConfig, picker: Picker, warnings: Confi
     const text = "grpc_server has no effect: there is only one gRPC server now. Remove the setting";
     warnings.push({ event: "config-key-without-effect", origin, text });
   }
-  warnings.push(...unsecuredBindWarnings(config, picker));
+  const warn = (setting: AnySetting, text: string): void => {
+    warnings.push({ event: "config-doubtful", origin: picker.originOf(setting), text });
+  };
+  const unsecured = unsecuredBindText(config);
+  if (unsecured !== undefined) warn(settings.bindAddr, unsecured);
   const { electionTimeoutMs, heartbeatIntervalMs } = config.raft;
   const hasInvalidTiming = [raftSettings.electionTimeoutMs, raftSettings.heartbeatIntervalMs].some(
     (setting) => picker.isWrong(setting),
@@ -210,21 +215,15 @@ function checkCombinations(config: MasterConfig, picker: Picker, warnings: Confi
     });
   }
   const remotePeer = config.peers.map(hostPortText).find((address) => !isLoopback(address));
-  const peersOrigin = picker.originOf(peersSetting(config.raftPort));
+  const peers = peersSetting(config.raftPort);
   if (!config.bindAddrExplicit && remotePeer !== undefined) {
-    warnings.push({
-      event: "config-doubtful",
-      origin: peersOrigin,
-      text: `peers: this member only listens on ${loopback}, so ${remotePeer} cannot reach it. Set bind_addr`,
-    });
+    const text = `peers: this member only listens on ${loopback}, so ${remotePeer} cannot reach it. Set bind_addr`;
+    warn(peers, text);
   }
   checkJoin(config, picker);
   if (!config.join && config.peers.length > 0 && config.peers.length % 2 === 0) {
-    warnings.push({
-      event: "config-doubtful",
-      origin: peersOrigin,
-      text: `peers: ${config.peers.length} masters tolerate no more failures than ${config.peers.length - 1}`,
-    });
+    const text = `peers: ${config.peers.length} masters tolerate no more failures than ${config.peers.length - 1}`;
+    warn(peers, text);
   }
 }
 

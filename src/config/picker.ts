@@ -240,12 +240,6 @@ export function pickPlainTextRoles(
   return rolesDefault.off;
 }
 
-export function unsecuredBindWarnings(config: MasterConfig, picker: Picker): ConfigWarning[] {
-  const text = unsecuredBindText(config);
-  if (text === undefined) return [];
-  return [{ event: "config-doubtful", origin: picker.originOf(settings.bindAddr), text }];
-}
-
 export function unsecuredBindText({
   bindAddr,
   bindAddrExplicit,

@@ -33,10 +33,12 @@ export function localMasterConfig(): { readonly dataDir: string; readonly nodeId
   return { dataDir: "", nodeId: hostname() };
 }
 
-/** Returns the possible absolute paths of the admin socket of a master on this machine. */
+/** Returns the possible absolute paths of the local admin socket, in the order that clients try. */
 export function localSockets(): readonly string[] {
-  const paths = localSocketPaths(localMasterConfig().dataDir, runtimeDirectory());
-  return paths.filter((candidate) => candidate.startsWith("/"));
+  const { dataDir } = localMasterConfig();
+  const directories = [runtimeDirectory() ?? systemdDirectory, systemdDirectory, dataDir];
+  const paths = new Set(directories.map((directory) => join(directory, socketName)));
+  return [...paths].filter((candidate) => candidate.startsWith("/"));
 }
 
 function readFileIfPresent(path: string): string | undefined {
@@ -64,13 +66,4 @@ const systemdDirectory = "/run/quidditch";
 
 export function localSocketOf(dataDir: string, runtimeDirectory: string | undefined): string {
   return join(runtimeDirectory ?? dataDir, socketName);
-}
-
-/** Returns the paths in the order in which clients try them. */
-function localSocketPaths(
-  dataDir: string,
-  runtimeDirectory: string | undefined,
-): readonly string[] {
-  const directories = [runtimeDirectory ?? systemdDirectory, systemdDirectory, dataDir];
-  return [...new Set(directories.map((directory) => join(directory, socketName)))];
 }

@@ -483,7 +483,7 @@ export const topics: readonly Topic[] = [
     settings: [...Object.values<AnySetting>({ ...common }), settings.plainTextRoles],
     ofOnePort: Object.values(own).flatMap((table) => Object.values<AnySetting>({ ...table })),
   },
-  { title: "Audit log", settings: Object.values<AnySetting>({ ...auditSettings }) },
-  { title: "Raft", settings: Object.values<AnySetting>({ ...raftSettings }) },
-  { title: "Kubernetes API", settings: Object.values<AnySetting>({ ...kubernetesSettings }) },
+  { title: "Audit log", settings: Object.values(auditSettings) },
+  { title: "Raft", settings: Object.values(raftSettings) },
+  { title: "Kubernetes API", settings: Object.values(kubernetesSettings) },
 ];

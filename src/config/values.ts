@@ -5,7 +5,7 @@
 import { isIP } from "node:net";
 
 import { comparableAddress, hostPortText } from "../base/host-port.js";
-import { unicodeEscape } from "../base/text.js";
+import { timeValueText, unicodeEscape } from "../base/text.js";
 import * as limits from "./limits.js";
 import type { ControlPlaneMode, HostPort, LogLevel } from "./model.js";
 import { decoded } from "./encoding.js";
@@ -109,23 +109,7 @@ export function durationMs(min: number, max: number): Parser<number> {
 }
 
 export function durationText(ms: number): string {
-  if (ms === 0) return "0s";
-  const [unit, unitMs] = largestUnit(ms, {
-    ms: 1,
-    s: 1000,
-    m: 60_000,
-    h: 3_600_000,
-    d: 86_400_000,
-  });
-  return `${String(ms / unitMs)}${unit}`;
-}
-
-function largestUnit(
-  amount: number,
-  units: Readonly<Record<string, number>>,
-): readonly [string, number] {
-  const largestFirst = Object.entries(units).sort(([, a], [, b]) => b - a);
-  return largestFirst.find(([, size]) => amount % size === 0) ?? ["", 1];
+  return ms === 0 ? "0s" : timeValueText(ms);
 }
 
 /**
@@ -153,7 +137,8 @@ export function sizeBytes(min: number, max: number): Parser<number> {
 }
 
 export function sizeText(bytes: number): string {
-  const [unit, unitBytes] = largestUnit(bytes, { KiB: 1024, MiB: 1024 ** 2, GiB: 1024 ** 3 });
+  const units = { GiB: 1024 ** 3, MiB: 1024 ** 2, KiB: 1024 };
+  const [unit, unitBytes] = Object.entries(units).find(([, one]) => bytes % one === 0) ?? ["", 1];
   return `${String(bytes / unitBytes)}${unit}`;
 }
 
@@ -314,7 +299,7 @@ function parseHostPort(text: string, portDefault: number): HostPort | undefined 
 export function hostPort(portDefault: number): Parser<HostPort> {
   return scalar(
     `host:port with a port from ${limits.portMin} to ${limits.portMax} (IPv6 as [::1]:${portDefault})`,
-    (text) => parseHostPort(text.trim(), portDefault),
+    (text) => parseHostPort(text, portDefault),
   );
 }
 
