@@ -1,7 +1,7 @@
 /** Checks and normalizes the top-level parameters of a mapping, such as `dynamic` and `_source`. */
 import { isJsonObject, type JsonObject } from "../../base/canonical-json.js";
 import { dateFormatProblem } from "./date-formats.js";
-import { booleanOf, mappingError, unsupported } from "./field-types.js";
+import { booleanOf, illegalArgument, mappingError, unsupported } from "./field-types.js";
 import { MasterError } from "../../base/errors.js";
 import { keysOf } from "../../base/large-json.js";
 import { mapSteps, type Steps } from "../../base/steps.js";
@@ -29,9 +29,9 @@ const checks: Readonly<Record<string, (value: unknown, name: string) => unknown>
  * @throws MasterError for an invalid parameter
  */
 export function* checkedRootParameters(given: JsonObject): Steps<JsonObject> {
-  const unknown = keysOf(given).filter((name) => {
-    return name !== "properties" && !Object.hasOwn(checks, name);
-  });
+  const unknown = keysOf(given).filter(
+    (name) => name !== "properties" && !Object.hasOwn(checks, name),
+  );
   const [first] = unknown;
   if (first !== undefined) {
     if (["_id", "_index", "_version", "_seq_no"].includes(first)) {
@@ -53,7 +53,7 @@ function dateFormatsOf(value: unknown): readonly unknown[] {
   const formats: readonly unknown[] = Array.isArray(value) ? value : [value];
   for (const format of formats) {
     const [text, cause] = dateFormatProblem(String(format)) ?? [];
-    if (text !== undefined) throw mappingError(text, "illegal_argument_exception", cause);
+    if (text !== undefined) throw illegalArgument(text, cause);
   }
   return formats;
 }
@@ -72,7 +72,7 @@ export function parseFlagSetting(value: unknown, name: string): boolean {
   } catch (thrown) {
     const { message } = MasterError.from(thrown);
     const text = `Could not convert [${name}] to boolean`;
-    throw mappingError(text, "illegal_argument_exception", message);
+    throw illegalArgument(text, message);
   }
 }
 
@@ -100,7 +100,7 @@ function nonDefaultFlags(
 
 function parametersOf(value: unknown, name: string): JsonObject {
   if (isJsonObject(value)) return value;
-  throw mappingError(`[${name}] must be an object`, "illegal_argument_exception");
+  throw illegalArgument(`[${name}] must be an object`);
 }
 
 function sourceOf(given: unknown, name: string): JsonObject {
@@ -143,24 +143,23 @@ function namedTemplateOf(named: unknown): JsonObject {
 
 function checkedTemplate(name: string, given: unknown): JsonObject {
   const template = objectOf(given, name);
-  const wrong = (text: string): MasterError => mappingError(text, "illegal_argument_exception");
   const unknown = keysOf(template).find((key) => !templateParameters.includes(key));
-  if (unknown !== undefined) throw wrong(`Illegal dynamic template parameter: [${unknown}]`);
+  if (unknown !== undefined)
+    throw illegalArgument(`Illegal dynamic template parameter: [${unknown}]`);
   if (!patternParameters.some((key) => template[key] !== undefined)) {
     const text = "template must have match, path_match or match_mapping_type set";
     throw mappingError(`${text} ${JSON.stringify(template)}`);
   }
   if (template["mapping"] === undefined) throw mappingError("template must have mapping set");
-  const { match_mapping_type: type = "*", match_pattern: pattern = "simple" } = template as {
-    readonly match_mapping_type?: unknown;
-    readonly match_pattern?: unknown;
-  };
+  const { match_mapping_type: type = "*", match_pattern: pattern = "simple" } = template;
   if (type !== "*" && !valueTypes.includes(String(type))) {
     const list = valueTypes.join(", ");
-    throw wrong(`No field type matched on [${String(type)}], possible values are [${list}]`);
+    throw illegalArgument(
+      `No field type matched on [${String(type)}], possible values are [${list}]`,
+    );
   }
   if (pattern !== "simple" && pattern !== "regex") {
-    throw wrong(`No matching pattern matched on [${String(pattern)}]`);
+    throw illegalArgument(`No matching pattern matched on [${String(pattern)}]`);
   }
   const parameters = Object.entries(template);
   return Object.fromEntries(

@@ -18,8 +18,8 @@ const indexed = "index:bool=true doc_values:bool=true store:bool=false";
 const numbers = `${indexed} coerce:bool ignore_malformed:bool`;
 const dates = `${indexed} boost:float=1 format:date_format ignore_malformed:bool=false locale:text`;
 const ranges = `${indexed} boost:float=1 coerce:bool ignore_malformed:bool=false`;
-const texts = `index:bool=true store:bool=false boost:float=1 analyzer:word search_analyzer:word
-  search_quote_analyzer:word similarity:similarity eager_global_ordinals:bool=false
+const texts = `index:bool=true store:bool=false boost:float=1 analyzer:text search_analyzer:text
+  search_quote_analyzer:text similarity:similarity eager_global_ordinals:bool=false
   fielddata:bool=false fielddata_frequency_filter:frequencies index_phrases:bool=false
   index_prefixes:prefixes position_increment_gap:int=-1 term_vector:vectors=no`;
 
@@ -27,17 +27,17 @@ const parameterTexts: Readonly<Record<string, string>> = {
   text: `${texts} norms:bool=true index_options:positions|docs|freqs|offsets=positions`,
   match_only_text: `${texts} norms:bool=false index_options:docs=docs`,
   keyword: `${indexed} boost:float=1 eager_global_ordinals:bool=false ignore_above:int=2147483647
-    index_options:docs|freqs=docs normalizer:word norms:bool=false null_value:text
+    index_options:docs|freqs=docs normalizer:text norms:bool=false null_value:text
     similarity:similarity split_queries_on_whitespace:bool=false`,
   long: `${numbers} null_value:integer`,
   integer: `${numbers} null_value:integer`,
   short: `${numbers} null_value:integer`,
   byte: `${numbers} null_value:integer`,
   unsigned_long: `${numbers} null_value:integer`,
-  double: `${numbers} null_value:decimal`,
-  float: `${numbers} null_value:decimal`,
-  half_float: `${numbers} null_value:decimal`,
-  scaled_float: `${numbers} null_value:decimal scaling_factor:float`,
+  double: `${numbers} null_value:float`,
+  float: `${numbers} null_value:float`,
+  half_float: `${numbers} null_value:float`,
+  scaled_float: `${numbers} null_value:float scaling_factor:float`,
   date: `${dates} null_value:text print_format:text`,
   date_nanos: `${dates} null_value:text print_format:text`,
   date_range: `${ranges} format:date_format locale:text`,
@@ -46,12 +46,12 @@ const parameterTexts: Readonly<Record<string, string>> = {
   double_range: ranges,
   float_range: ranges,
   ip_range: ranges,
-  boolean: `${indexed} boost:float=1 null_value:nullable_bool`,
+  boolean: `${indexed} boost:float=1 null_value:bool`,
   ip: `${indexed} ignore_malformed:bool=false null_value:text`,
   binary: "store:bool=false doc_values:bool=false",
-  completion: `analyzer:word search_analyzer:word preserve_separators:bool
+  completion: `analyzer:text search_analyzer:text preserve_separators:bool
     preserve_position_increments:bool max_input_length:int contexts:any`,
-  wildcard: "doc_values:bool ignore_above:int=2147483647 normalizer:word null_value:text",
+  wildcard: "doc_values:bool ignore_above:int=2147483647 normalizer:text null_value:text",
   geo_point: `${indexed} boost:float=1 ignore_malformed:bool ignore_z_value:bool null_value:any`,
 };
 
@@ -181,11 +181,13 @@ interface ParameterRef extends FieldRef {
   readonly key: string;
 }
 
+const defaultFrequencies = { min: 0, max: 2_147_483_647, min_segment_size: 0 };
+
 /** Defaults for {@link withDefaults}, for parameters without one in {@link parameterTexts}. */
 const impliedValues: JsonObject = {
   coerce: true,
   doc_values: false,
-  fielddata_frequency_filter: { min: 0, max: 2_147_483_647, min_segment_size: 0 },
+  fielddata_frequency_filter: defaultFrequencies,
   format: "strict_date_optional_time||epoch_millis",
   ignore_malformed: false,
   ignore_z_value: true,
@@ -258,32 +260,25 @@ const nullableKinds = new Set(["similarity", "prefixes"]);
 const kinds: Readonly<Record<string, (value: unknown, ref: ParameterRef) => unknown>> = {
   any: (value) => value,
   text: String,
-  word: String,
   date_format: (value, ref) => {
     const problem = dateFormatProblem(String(value));
     if (problem === undefined) return String(value);
     const [invalid = "", cause] = problem;
-    const type = "illegal_argument_exception";
-    if (ref.type === "date_range") throw mappingError(invalid, type, cause);
+    if (ref.type === "date_range") throw illegalArgument(invalid, cause);
     const text = `Error parsing [format] on field [${ref.name}]: ${invalid}`;
-    throw mappingError(text, type, problem.join("\n"));
+    throw illegalArgument(text, problem.join("\n"));
   },
   similarity: String,
   bool: booleanOf,
-  nullable_bool: booleanOf,
   int: numberOf,
   float: numberOf,
   integer: (value) => {
     const number = numberOf(value);
     if (/\.0*[1-9]/.test(String(number))) {
-      throw mappingError(
-        `Value [${String(value)}] has a decimal part`,
-        "illegal_argument_exception",
-      );
+      throw illegalArgument(`Value [${String(value)}] has a decimal part`);
     }
     return number;
   },
-  decimal: numberOf,
   names: (value) => (Array.isArray(value) ? value.map(String) : [String(value)]),
   meta: (value, { name }) => {
     if (!isJsonObject(value)) {
@@ -298,19 +293,14 @@ const kinds: Readonly<Record<string, (value: unknown, ref: ParameterRef) => unkn
   },
   vectors: (value, { key }) => oneOf(termVectors, value, key),
   prefixes: (value, ref) => ({ min_chars: 2, max_chars: 5, ...objectOf(value, ref) }),
-  frequencies: (value, ref) => ({
-    min: 0,
-    max: 2_147_483_647,
-    min_segment_size: 0,
-    ...objectOf(value, ref),
-  }),
+  frequencies: (value, ref) => ({ ...defaultFrequencies, ...objectOf(value, ref) }),
 };
 
 export function booleanOf(value: unknown): boolean {
   if (typeof value === "boolean") return value;
   if (value === "true" || value === "false") return value === "true";
   const text = `Failed to parse value [${String(value)}] as only [true] or [false] are allowed.`;
-  throw mappingError(text, "illegal_argument_exception");
+  throw illegalArgument(text);
 }
 
 function numberOf(value: unknown): unknown {
@@ -362,4 +352,8 @@ export function mappingError(
 ): MasterError {
   const more = cause === undefined ? {} : { cause };
   return new MasterError("invalid_argument", text, { field: "mappings", type, ...more });
+}
+
+export function illegalArgument(text: string, cause?: string): MasterError {
+  return mappingError(text, "illegal_argument_exception", cause);
 }

@@ -1,9 +1,8 @@
 /** Checks a mapping against the settings of its index: analyzers and limits. */
 import type { JsonObject } from "../../base/canonical-json.js";
-import type { MasterError } from "../../base/errors.js";
 import { entriesOf } from "../../base/large-json.js";
 import type { Steps } from "../../base/steps.js";
-import { mappingError, textOf } from "./field-types.js";
+import { illegalArgument, mappingError, textOf, words } from "./field-types.js";
 import { isGroup, type MappingTree, propertiesOf, typeOf } from "./mapping.js";
 
 type Settings = Readonly<Record<string, string>>;
@@ -14,13 +13,12 @@ type Settings = Readonly<Record<string, string>>;
  */
 const builtIn: Readonly<Record<"analyzer" | "normalizer" | "similarity", ReadonlySet<string>>> = {
   analyzer: new Set(
-    `arabic armenian basque bengali brazilian bulgarian catalan chinese cjk classic czech danish
-    default default_search dutch english estonian fingerprint finnish french galician german greek
-    hindi hungarian icu_analyzer indonesian irish italian jieba keyword kuromoji latvian lithuanian
-    multilingual nori norwegian pattern persian polish portuguese romanian russian search simple
-    smartcn snowball sorani spanish standard stop swedish thai turkish ukrainian whitespace`.split(
-      /\s+/,
-    ),
+    words(`arabic armenian basque bengali brazilian bulgarian catalan chinese cjk classic czech
+    danish default default_search dutch english estonian fingerprint finnish french galician german
+    greek hindi hungarian icu_analyzer indonesian irish italian jieba keyword kuromoji latvian
+    lithuanian multilingual nori norwegian pattern persian polish portuguese romanian russian search
+    simple smartcn snowball sorani spanish standard stop swedish thai turkish ukrainian
+    whitespace`),
   ),
   normalizer: new Set(["default", "lowercase"]),
   similarity: new Set(["BM25", "boolean", "default"]),
@@ -32,7 +30,7 @@ interface NamedField {
 }
 
 function* allFields(parent: JsonObject, path = ""): Generator<NamedField, undefined> {
-  const { fields } = parent as { readonly fields?: unknown };
+  const { fields } = parent;
   const own = propertiesOf(parent);
   const children = fields === undefined ? own : { ...own, ...propertiesOf({ properties: fields }) };
   for (const [shortName, field] of entriesOf(children)) {
@@ -40,7 +38,6 @@ function* allFields(parent: JsonObject, path = ""): Generator<NamedField, undefi
     yield { name, field };
     yield* allFields(field, `${name}.`);
   }
-  return undefined;
 }
 
 /** @throws MasterError if a field uses an undefined analyzer, normalizer or similarity. */
@@ -60,12 +57,9 @@ export function* requireDefined(mapping: MappingTree, settings: Settings): Steps
     const unknown = analyzers.map((key) => field[key]).find((one) => !isDefined("analyzer", one));
     if (unknown !== undefined) {
       const text = `analyzer [${textOf(unknown)}] has not been configured in mappings`;
-      throw mappingError(text, "illegal_argument_exception");
+      throw illegalArgument(text);
     }
-    const { normalizer, similarity } = field as {
-      readonly normalizer?: unknown;
-      readonly similarity?: unknown;
-    };
+    const { normalizer, similarity } = field;
     if (typeOf(field) === "keyword" && !isDefined("normalizer", normalizer)) {
       throw mappingError(`normalizer [${textOf(normalizer)}] not found for field [${name}]`);
     }
@@ -83,7 +77,6 @@ export function* requireDefined(mapping: MappingTree, settings: Settings): Steps
 export function* requireWithinLimits(mapping: MappingTree, settings: Settings): Steps<void> {
   const limitOf = (name: string): number =>
     Number(settings[`index.mapping.${name}.limit`] ?? Infinity);
-  const exceeded = (text: string): MasterError => mappingError(text, "illegal_argument_exception");
   const [total, depth, nested, length] = [
     limitOf("total_fields"),
     limitOf("depth"),
@@ -97,18 +90,18 @@ export function* requireWithinLimits(mapping: MappingTree, settings: Settings): 
     yield;
   }
   if (fields.length > total) {
-    throw exceeded(`Limit of total fields [${String(total)}] has been exceeded`);
+    throw illegalArgument(`Limit of total fields [${String(total)}] has been exceeded`);
   }
   const deep = fields.find(({ name, field }) => isGroup(field) && name.split(".").length >= depth);
   if (deep !== undefined) {
     const text = `Limit of mapping depth [${String(depth)}] has been exceeded`;
-    throw exceeded(`${text} due to object field [${deep.name}]`);
+    throw illegalArgument(`${text} due to object field [${deep.name}]`);
   }
   if (fields.filter(({ field }) => typeOf(field) === "nested").length > nested) {
-    throw exceeded(`Limit of nested fields [${String(nested)}] has been exceeded`);
+    throw illegalArgument(`Limit of nested fields [${String(nested)}] has been exceeded`);
   }
   const long = fields.find(({ name }) => name.slice(name.lastIndexOf(".") + 1).length > length);
   if (long === undefined) return;
   const text = `Field name [${long.name}] is longer than the limit of [${String(length)}] characters`;
-  throw exceeded(text);
+  throw illegalArgument(text);
 }

@@ -12,6 +12,7 @@ import {
 import { canonicalMembers, parsedMembers } from "../../base/canonical-text.js";
 import { parseJson, parseJsonSteps } from "../../base/exact-number.js";
 import { entriesOf, objectSteps, smallJsonLength } from "../../base/large-json.js";
+import { ownValue } from "../../base/own-value.js";
 import { lastSteps, runToEnd, type Steps } from "../../base/steps.js";
 import { limits } from "../limits.js";
 import type { FieldMapping, Mappings } from "../model/model.js";
@@ -56,12 +57,12 @@ export function mappingText(tree: MappingTree): string | undefined {
 }
 
 export function propertiesOf(parent: JsonObject): Readonly<Record<string, JsonObject>> {
-  const { properties } = parent as { readonly properties?: unknown };
+  const { properties } = parent;
   return isJsonObject(properties) ? (properties as Readonly<Record<string, JsonObject>>) : {};
 }
 
 export function typeOf(field: JsonObject): string {
-  const { type } = field as { readonly type?: unknown };
+  const { type } = field;
   return typeof type === "string" ? type : "object";
 }
 
@@ -158,7 +159,7 @@ function* mergeGroup(
   const was = propertiesOf(existing);
   const fields = [...entriesOf(was)];
   for (const [name, field] of entriesOf(propertiesOf(added))) {
-    const old = Object.hasOwn(was, name) ? was[name] : undefined;
+    const old = ownValue(was, name);
     const result =
       old === undefined ? { merged: field } : yield* mergeField(old, field, `${path}${name}`);
     if ("problem" in result) return result;

@@ -11,8 +11,16 @@ import {
 } from "../../base/canonical-json.js";
 import { MasterError } from "../../base/errors.js";
 import { entriesOf, keysOf, objectSteps } from "../../base/large-json.js";
+import { ownValue } from "../../base/own-value.js";
 import { filterSteps, mapSteps, type Steps } from "../../base/steps.js";
-import { checkedField, isFieldType, mappingError, textOf, unsupported } from "./field-types.js";
+import {
+  checkedField,
+  illegalArgument,
+  isFieldType,
+  mappingError,
+  textOf,
+  unsupported,
+} from "./field-types.js";
 import { checkedRootParameters, dynamicOf, parseFlagSetting } from "./document-parameters.js";
 import { limits } from "../limits.js";
 import {
@@ -74,7 +82,7 @@ function expandDots(parent: JsonObject): JsonObject {
 }
 
 /** Checks and normalizes the `properties` of a group (the root, an object or a nested field). */
-function* checkedGroup({ properties = {} }: Group, isRoot = false): Steps<JsonObject> {
+function* checkedGroup({ properties = {} }: JsonObject, isRoot = false): Steps<JsonObject> {
   if (Array.isArray(properties) && properties.length === 0) return {};
   if (!isJsonObject(properties)) {
     throw mappingError("properties must be a map type", "parse_exception");
@@ -122,10 +130,6 @@ function* mergedField(path: string, definitions: readonly JsonObject[]): Steps<J
   return mergeDefinitions(path, earlier, yield* mergedField(path, definitions.slice(middle)));
 }
 
-interface Group {
-  readonly properties?: unknown;
-}
-
 export const metadataFields: ReadonlySet<string> = new Set([
   "_data_stream_timestamp",
   "_doc_count",
@@ -142,8 +146,7 @@ export const metadataFields: ReadonlySet<string> = new Set([
 
 function partsOf(name: string): string[] {
   const parts = name.replace(/(?<=[^.])\.+$/, "").split(".", limits.jsonDepthMax);
-  if (parts.includes(""))
-    throw mappingError("name cannot be empty string", "illegal_argument_exception");
+  if (parts.includes("")) throw illegalArgument("name cannot be empty string");
   if (parts.length === limits.jsonDepthMax) throw tooManyDots();
   return parts;
 }
@@ -154,7 +157,7 @@ function nestUnder(field: JsonObject, name: string): JsonObject {
 
 function mergeDefinitions(name: string, known: JsonObject, field: JsonObject): JsonObject {
   const result = mergeMappings(nestUnder(known, name), nestUnder(field, name));
-  if ("problem" in result) throw mappingError(result.problem, "illegal_argument_exception");
+  if ("problem" in result) throw illegalArgument(result.problem);
   return propertiesOf(result.merged)[name] ?? {};
 }
 
@@ -164,7 +167,7 @@ function* checkedProperty(name: string, given: unknown): Steps<JsonObject> {
       `Expected map for property [fields] on field [${name}] but got [${String(given)}]`,
     );
   }
-  const { type: written, fields } = given as FieldHead;
+  const { type: written, fields } = given;
   const isObject = given["properties"] !== undefined || given["enabled"] !== undefined;
   if (written === undefined && !isObject) {
     throw mappingError(`No type specified for field [${name}]`);
@@ -187,11 +190,6 @@ function withoutMultiFields(field: JsonObject): JsonObject {
 /** PHP writes an empty object as an empty list. */
 function isEmptyCollection(value: unknown): boolean {
   return (Array.isArray(value) || isJsonObject(value)) && keysOf(value).length === 0;
-}
-
-interface FieldHead {
-  readonly type?: unknown;
-  readonly fields?: unknown;
 }
 
 const objectParameters = ["dynamic", "enabled", "include_in_parent", "include_in_root"];
@@ -224,17 +222,14 @@ function* checkedMultiFields(name: string, given: unknown): Steps<JsonObject> {
       const text = `Field name [${part}] which is a multi field of [${name}] cannot contain '.'`;
       throw mappingError(text);
     }
-    const { type, copy_to: target } = (isJsonObject(field) ? field : {}) as {
-      readonly type?: unknown;
-      readonly copy_to?: unknown;
-    };
+    const { type, copy_to: target } = isJsonObject(field) ? field : {};
     if (type === undefined) throw mappingError(`no type specified for property [${part}]`);
     if (["object", "nested", "alias"].includes(textOf(type))) {
       throw mappingError(`Type [${textOf(type)}] cannot be used in multi field`);
     }
     if (target !== undefined) {
       const text = `[copy_to] may not be used to copy from a multi-field: [${name}.${part}]`;
-      throw mappingError(text, "illegal_argument_exception");
+      throw illegalArgument(text);
     }
     fields.push([part, yield* checkedProperty(part, field)]);
     yield;
@@ -270,14 +265,13 @@ function* fieldsIn(
     yield [path + name, field];
     yield* fieldsIn(field, `${path}${name}.`);
   }
-  return undefined;
 }
 
 export function fieldAt(
   parent: JsonObject,
   [name = "", ...rest]: readonly string[],
 ): JsonObject | undefined {
-  const { fields = {} } = parent as { readonly fields?: unknown };
+  const { fields = {} } = parent;
   const groups = [propertiesOf(parent), propertiesOf({ properties: fields })];
   const field = groups.find((group) => Object.hasOwn(group, name))?.[name];
   return field === undefined || rest.length === 0 ? field : fieldAt(field, rest);
@@ -298,7 +292,7 @@ function* overlaidGroup(below: JsonObject, above: JsonObject, path: string): Ste
   const lower = propertiesOf(below);
   const fields = [...entriesOf(lower)];
   for (const [name, field] of entriesOf(propertiesOf(above))) {
-    const old = Object.hasOwn(lower, name) ? lower[name] : undefined;
+    const old = ownValue(lower, name);
     fields.push([name, old === undefined ? field : yield* overlaidField(old, field, path + name)]);
     yield;
   }
@@ -315,10 +309,7 @@ function* overlaidField(old: JsonObject, field: JsonObject, path: string): Steps
   throw new MasterError("invalid_argument", text, { field: path });
 }
 
-function* joinedMetaAndTemplates(
-  below: { readonly _meta?: unknown; readonly dynamic_templates?: unknown },
-  above: { readonly _meta?: unknown; readonly dynamic_templates?: unknown },
-): Steps<JsonObject> {
+function* joinedMetaAndTemplates(below: JsonObject, above: JsonObject): Steps<JsonObject> {
   const { _meta: lowerMeta, dynamic_templates: lower } = below;
   const { _meta: upperMeta, dynamic_templates: upper } = above;
   return {
