@@ -7,11 +7,12 @@
 import { assert, assertDefined } from "../base/assert.js";
 import { counted } from "../base/counted.js";
 import type { PersistentMap } from "../base/persistent-map.js";
-import { sortedNumbers } from "../base/sorted.js";
+import { compareStrings, sortedNumbers } from "../base/sorted.js";
 import { isRemoved } from "./model/absence.js";
 import type { AccessToken } from "./model/access-token.js";
 import { keepDeletedMs } from "./settings/allocation-settings.js";
 import type { Change } from "./changes.js";
+import type { ClusterMeta } from "./model/cluster-meta.js";
 import type { HeldBy } from "./nodes/shards-by-node.js";
 import { limits } from "./limits.js";
 import {
@@ -46,6 +47,7 @@ import type { History } from "./indices/shard-copies.js";
 import { sharedMappings } from "./encoding/state-size.js";
 import type { Template } from "./model/template.js";
 import { isEnabled } from "./versions.js";
+import { natural, optional, string, type Fields } from "./encoding/codec.js";
 
 /**
  * Metadata of the log entry that is being applied. The leader writes `nowMs` and `uuid` into the
@@ -77,10 +79,7 @@ interface EditedIndex {
   readonly shards: ShardRecord[];
 }
 
-type Meta = Pick<
-  ClusterState,
-  "clusterUuid" | "clusterName" | "featureVersion" | "home" | "backendMove" | "coordinationCallAtMs"
->;
+type Meta = Omit<ClusterMeta, "version" | "lastMoveSeq">;
 type Metadata = Omit<IndexRecord, "name" | "uuid" | "version" | "createdAtMs" | "shards">;
 
 /** Collects the changes of one command, and cannot be reused for another. */
@@ -429,7 +428,7 @@ export function patchRecord(
 }
 
 export function sortedRecord<V>(entries: Iterable<readonly [string, V]>): Record<string, V> {
-  return Object.fromEntries([...entries].sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0)));
+  return Object.fromEntries([...entries].sort(([a], [b]) => compareStrings(a, b)));
 }
 
 export type Found<T> =
@@ -440,6 +439,10 @@ export interface IndexPrecondition {
   readonly expectedVersion?: number;
   readonly expectedUuid?: string;
 }
+export const preconditionFields: Fields<IndexPrecondition> = {
+  expectedVersion: optional(natural),
+  expectedUuid: optional(string),
+};
 
 export interface IndexTarget extends IndexPrecondition {
   readonly name: string;

@@ -4,6 +4,7 @@
  * index names as directory names without a check, so no name that could be a path is accepted.
  */
 import { counted } from "../base/counted.js";
+import type { IndexTarget } from "./draft.js";
 import { limits } from "./limits.js";
 import type { ShardRef } from "./model/model.js";
 import { rejection, type Rejection } from "./outcome.js";
@@ -14,17 +15,16 @@ export function invalid(label: string, problem: string): Rejection {
   return rejection("invalid_argument", `${label} ${problem}`, { argument: label });
 }
 
-export function firstOf(
-  ...checks: readonly (() => Rejection | undefined)[]
+/** Returns the problem of the first item that has one. */
+export function firstProblem<T>(
+  items: readonly T[],
+  problemOf: (item: T) => Rejection | undefined,
 ): Rejection | undefined {
-  return checks.reduce<Rejection | undefined>(runUnlessFound, undefined);
-}
-
-function runUnlessFound(
-  found: Rejection | undefined,
-  check: () => Rejection | undefined,
-): Rejection | undefined {
-  return found ?? check();
+  for (const item of items) {
+    const problem = problemOf(item);
+    if (problem !== undefined) return problem;
+  }
+  return undefined;
 }
 
 /** Matches ordinary names, which are valid as index names, aliases and keys. */
@@ -54,11 +54,7 @@ export function indexNameProblem(kind: "index" | "alias", name: string): Rejecti
  * Checks a reference to an existing index. The rules for new index names do not apply, because the
  * later lookup rejects an invalid name with "not found".
  */
-export function indexTargetProblem(target: {
-  readonly name: string;
-  readonly expectedVersion?: number;
-  readonly expectedUuid?: string;
-}): Rejection | undefined {
+export function indexTargetProblem(target: IndexTarget): Rejection | undefined {
   const { name, expectedVersion = 0, expectedUuid = "" } = target;
   return (
     wordProblem("index name", name, limits.reportedNameLengthMax) ??
@@ -88,11 +84,7 @@ export function batchProblem<T>(
     const text = `batch has ${counted(items.length, "item")}; send at most ${String(max)} at once`;
     return rejection("limit_exceeded", text, { count: items.length, limit: max });
   }
-  for (const item of items) {
-    const problem = problemOf(item);
-    if (problem !== undefined) return problem;
-  }
-  return undefined;
+  return firstProblem(items, problemOf);
 }
 
 export function nodeIdProblem(nodeId: string): Rejection | undefined {

@@ -6,7 +6,7 @@ import { assertDefined } from "../../base/assert.js";
 import { counted } from "../../base/counted.js";
 import { ownValue } from "../../base/own-value.js";
 import { sortedNumbers } from "../../base/sorted.js";
-import { list, natural, object, string, type Codec } from "../encoding/codec.js";
+import { list, natural, object, string } from "../encoding/codec.js";
 import { findLiveDataNode, noShard, shardRejection, sortedRecord, type Draft } from "../draft.js";
 import { engineKindField, otherKindText, type WithEngineKind } from "../nodes/engine-kind.js";
 import { limits } from "../limits.js";
@@ -31,12 +31,12 @@ import { changeBlock, deletionBlock } from "../settings/protections.js";
 import { copyInSlot, withCopy, withSuperseded } from "../indices/shard-copies.js";
 import {
   allocationIdProblem,
-  firstOf,
+  firstProblem,
   indexTargetProblem,
+  indexUuidProblem,
   invalid,
   naturalProblem,
   nodeIdProblem,
-  wordProblem,
 } from "../validation.js";
 import { introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
@@ -94,12 +94,12 @@ export interface IndexDiscard {
   readonly shards: readonly StrayShard[];
 }
 
-const adoptedShardCodec: Codec<AdoptedShard> = object<AdoptedShard>({
+const adoptedShardCodec = object<AdoptedShard>({
   nodeId: string,
   allocationId: string,
   primaryTerm: natural,
 });
-const strayShardCodec: Codec<StrayShard> = object<StrayShard>({
+const strayShardCodec = object<StrayShard>({
   nodeId: string,
   shard: natural,
   allocationId: string,
@@ -130,46 +130,40 @@ export const adoptionCommands: CommandTable<IndexAdopt | IndexDiscard> = {
 };
 
 function adoptProblem(command: IndexAdopt, featureVersion: number): Rejection | undefined {
-  const { uuid, createdAtMs, shards, settings } = command;
-  return firstOf(
-    () => newIndexProblem(command, featureVersion),
-    () => wordProblem("index uuid", uuid, limits.uuidLengthMax),
-    () => naturalProblem("time of creation", createdAtMs),
-    () => {
-      if (shards.length === settings.numberOfShards) return undefined;
-      const needed = counted(settings.numberOfShards, "shard");
-      const text = `has ${counted(shards.length, "location")} for ${needed}; name a node for each`;
-      return invalid("shards", text);
-    },
-    ...shards.map(
-      ({ nodeId, allocationId, primaryTerm }) =>
-        () =>
-          nodeIdProblem(nodeId) ??
-          allocationIdProblem(allocationId) ??
-          naturalProblem("primary term", primaryTerm),
-    ),
+  return (
+    newIndexProblem(command, featureVersion) ??
+    indexUuidProblem(command.uuid) ??
+    naturalProblem("time of creation", command.createdAtMs) ??
+    adoptedShardsProblem(command)
+  );
+}
+
+function adoptedShardsProblem({ shards, settings }: IndexAdopt): Rejection | undefined {
+  if (shards.length !== settings.numberOfShards) {
+    const needed = counted(settings.numberOfShards, "shard");
+    const text = `has ${counted(shards.length, "location")} for ${needed}; name a node for each`;
+    return invalid("shards", text);
+  }
+  return firstProblem(
+    shards,
+    ({ nodeId, allocationId, primaryTerm }) =>
+      nodeIdProblem(nodeId) ??
+      allocationIdProblem(allocationId) ??
+      naturalProblem("primary term", primaryTerm),
   );
 }
 
 function discardProblem({ name, uuid, shards }: IndexDiscard): Rejection | undefined {
-  const { batchItemsCountMax: countMax } = limits;
-  return firstOf(
-    () => indexTargetProblem({ name }),
-    () => wordProblem("index uuid", uuid, limits.uuidLengthMax),
-    () => {
-      if (shards.length > 0 && shards.length <= countMax) return undefined;
-      return invalid(
-        "shards",
-        `must have 1 to ${String(countMax)} items, not ${String(shards.length)}`,
-      );
-    },
-    ...shards.map(
-      ({ nodeId, shard, allocationId }) =>
-        () =>
-          nodeIdProblem(nodeId) ??
-          naturalProblem("shard", shard) ??
-          allocationIdProblem(allocationId),
-    ),
+  const problem = indexTargetProblem({ name }) ?? indexUuidProblem(uuid);
+  if (problem !== undefined) return problem;
+  const max = limits.batchItemsCountMax;
+  if (shards.length === 0 || shards.length > max) {
+    return invalid("shards", `must have 1 to ${String(max)} items, not ${String(shards.length)}`);
+  }
+  return firstProblem(
+    shards,
+    ({ nodeId, shard, allocationId }) =>
+      nodeIdProblem(nodeId) ?? naturalProblem("shard", shard) ?? allocationIdProblem(allocationId),
   );
 }
 
@@ -278,11 +272,10 @@ function discardConflict(
     const text = `uuid [${uuid}] belongs to index [${other.name}], not to [${name}]`;
     return rejection("wrong_state", text, { index: name, indexUuid: uuid });
   }
-  for (const stray of shards) {
-    const why = strayNodeProblem(draft, name, stray) ?? (index && usedCopyProblem(index, stray));
-    if (why !== undefined) return why;
-  }
-  return undefined;
+  return firstProblem(
+    shards,
+    (stray) => strayNodeProblem(draft, name, stray) ?? (index && usedCopyProblem(index, stray)),
+  );
 }
 
 /**

@@ -3,17 +3,9 @@
  * of each index, then checks the rules that apply across indices, and only then changes the state.
  */
 import { counted } from "../../base/counted.js";
+import { ownValue } from "../../base/own-value.js";
 import type { Steps } from "../../base/steps.js";
-import {
-  boolean,
-  list,
-  object,
-  oneOf,
-  optional,
-  string,
-  union,
-  type Codec,
-} from "../encoding/codec.js";
+import { boolean, list, object, oneOf, optional, string, union } from "../encoding/codec.js";
 import { deleteBlock, sortedRecord, type Draft } from "../draft.js";
 import { indexNamesOfAlias } from "../health.js";
 import { limits } from "../limits.js";
@@ -32,10 +24,17 @@ import {
   type Rejection,
 } from "../outcome.js";
 import { changeBlock } from "../settings/protections.js";
-import { firstOf, indexNameProblem, invalid, recordProblem, wordProblem } from "../validation.js";
+import {
+  firstProblem,
+  indexNameProblem,
+  invalid,
+  recordProblem,
+  wordProblem,
+} from "../validation.js";
 import { aliasLimits, fewAliasLimits, valueLimits } from "../value-limits.js";
 import { isEnabled, upgradeNeeded } from "../versions.js";
 import type { CommandTable } from "./definition.js";
+import type { GivenAlias } from "../indices/requested-aliases.js";
 
 /** Names contain no wildcards: callers have already resolved them. */
 export type AliasAction =
@@ -66,7 +65,7 @@ export interface IndexAliases {
 }
 
 type ActionOf<A extends AliasAction["action"]> = Extract<AliasAction, { readonly action: A }>;
-const actionCodec: Codec<AliasAction> = union<AliasAction, "action">("action", {
+const actionCodec = union<AliasAction, "action">("action", {
   add: object<ActionOf<"add">>({
     action: oneOf("add"),
     indexName: string,
@@ -95,10 +94,10 @@ export const aliasCommands: CommandTable<IndexAliases> = {
     validate: ({ actions }, featureVersion) => {
       if (actions.length === 0) return invalid("actions", "are missing; name at least one");
       const deletionsCount = actions.filter(({ action }) => action === "removeIndex").length;
-      return firstOf(
-        () => aliasChangesProblem(changesCountOf(actions), featureVersion),
-        () => countProblem("deletions of indices", deletionsCount, limits.aliasDeletionsCountMax),
-        ...actions.map((action) => () => actionProblem(action, featureVersion)),
+      return (
+        aliasChangesProblem(changesCountOf(actions), featureVersion) ??
+        countProblem("deletions of indices", deletionsCount, limits.aliasDeletionsCountMax) ??
+        firstProblem(actions, (action) => actionProblem(action, featureVersion))
       );
     },
     apply: changeAliases,
@@ -110,7 +109,7 @@ export const aliasCommands: CommandTable<IndexAliases> = {
   },
 };
 
-function indexNamesOf(action: AliasAction): readonly string[] {
+export function indexNamesOf(action: AliasAction): readonly string[] {
   const others = action.action === "removeIndex" ? undefined : action.otherIndices;
   return [action.indexName, ...(others ?? [])];
 }
@@ -142,12 +141,11 @@ export function optionsOf(
   { aliasOptions }: { readonly aliasOptions?: IndexRecord["aliasOptions"] },
   alias: string,
 ): AliasOptions {
-  const isKnown = aliasOptions !== undefined && Object.hasOwn(aliasOptions, alias);
-  return (isKnown ? aliasOptions[alias] : undefined) ?? noOptions;
+  return (aliasOptions && ownValue(aliasOptions, alias)) ?? noOptions;
 }
 
 export function newAliasesProblem(
-  { name, aliases, aliasOptions = {} }: Pick<IndexRecord, "name" | "aliases" | "aliasOptions">,
+  { name, aliases, aliasOptions = {} }: NamedAliases,
   featureVersion: number,
 ): Rejection | undefined {
   for (const alias of Object.keys(aliases)) {
@@ -203,11 +201,7 @@ function optionsProblem(options: AliasOptions): Rejection | undefined {
   );
 }
 
-interface Alias {
-  readonly filter: string;
-  readonly options: AliasOptions;
-}
-type AliasesOfIndex = Map<string, Alias>;
+type AliasesOfIndex = Map<string, GivenAlias>;
 
 /** Aliases after the command for each index that it affects, or undefined for a deleted index. */
 type Plan = Map<string, AliasesOfIndex | undefined>;
@@ -266,7 +260,7 @@ function workProblem(state: ClusterState, actions: readonly AliasAction[]): Reje
   return undefined;
 }
 
-type NamedAliases = Pick<IndexRecord, "name" | "aliases" | "aliasOptions">;
+export type NamedAliases = Pick<IndexRecord, "name" | "aliases" | "aliasOptions">;
 
 /**
  * Checks the aliases of a new index against those of the other indices. `changed` is an index whose

@@ -6,9 +6,17 @@
  * the copies that their nodes have lost since.
  */
 import { assertDefined } from "../../base/assert.js";
+import { sortedNumbers } from "../../base/sorted.js";
 import { isLeaving, isRemoved, isRunning } from "../model/absence.js";
 import { boolean, list, natural, object, optional, string } from "../encoding/codec.js";
-import { deleteBlock, findIndex, staleEpoch, type Draft, type IndexTarget } from "../draft.js";
+import {
+  deleteBlock,
+  findIndex,
+  preconditionFields,
+  staleEpoch,
+  type Draft,
+  type IndexTarget,
+} from "../draft.js";
 import { limits } from "../limits.js";
 import { absentCopyDetails } from "../nodes/shards-by-node.js";
 import {
@@ -78,7 +86,7 @@ export const deletedIndexCommands: CommandTable<
 > = {
   "index.delete": {
     block: deletionBlock,
-    codec: { name: string, expectedVersion: optional(natural), expectedUuid: optional(string) },
+    codec: { name: string, ...preconditionFields },
     validate: indexTargetProblem,
     apply: (draft, command) => {
       const found = findIndex(draft, command);
@@ -153,7 +161,7 @@ function noteMissing(draft: Draft, command: ShardMissing): CommandResult {
   if (stale !== undefined) return rejected(stale);
   const tombstone = draft.tombstones.get(indexUuid);
   if (tombstone?.kept === undefined || tombstone.deletedAtMs !== deletedAtMs) return done();
-  const sorted = [...new Set(shards)].sort((a, b) => a - b);
+  const sorted = sortedNumbers(new Set(shards));
   if (sorted.join() === missingOn(tombstone, nodeId).join()) return done();
   const { missing = {}, ...rest } = tombstone;
   const entries = Object.entries(missing).filter(([otherId]) => otherId !== nodeId);
@@ -192,8 +200,8 @@ function undelete(draft: Draft, { uuid, withoutAliases }: IndexUndelete): Comman
 }
 
 function restoreConflict(draft: Draft, index: IndexRecord): Rejection | undefined {
-  const { name, settings, mappings, aliases, aliasOptions = {} } = index;
-  const why = newIndexConflict(draft, { name, settings, mappings, aliases: {} });
+  const { name, aliasOptions = {} } = index;
+  const why = newIndexConflict(draft, { ...index, aliases: {}, aliasOptions: {} });
   if (why?.code === "index_already_exists") {
     const advice = "to restore the earlier index, first delete and purge this one";
     return { ...why, message: `${why.message}; ${advice}` };
@@ -207,13 +215,7 @@ function restoreConflict(draft: Draft, index: IndexRecord): Rejection | undefine
     const text = `data nodes still have the files of a later index [${name}]; ${remedy}`;
     return rejection("wrong_state", text, { index: name, indexUuid: later.indexUuid });
   }
-  const aliasConflict = newIndexConflict(draft, {
-    name,
-    settings,
-    mappings,
-    aliases,
-    aliasOptions,
-  });
+  const aliasConflict = newIndexConflict(draft, { ...index, aliasOptions });
   const advice = "or restore the index without its aliases";
   return aliasConflict && { ...aliasConflict, message: `${aliasConflict.message}, ${advice}` };
 }

@@ -18,13 +18,13 @@ import {
   record,
   string,
   stringOrNull,
-  type Codec,
   type Fields,
 } from "../encoding/codec.js";
 import {
   findIndex,
   findLiveDataNode,
   patchRecord,
+  preconditionFields,
   sortedRecord,
   staleEpoch,
   type Draft,
@@ -36,6 +36,7 @@ import { limits } from "../limits.js";
 import {
   aliasOptionsCodec,
   compressionCodec,
+  copiesCountOf,
   indexSettingsCodec,
   indexStateCodec,
   mappingsCodec,
@@ -81,7 +82,12 @@ import {
 } from "../validation.js";
 import { valueLimits } from "../value-limits.js";
 import { exactNumberProblem, isEnabled, type Versioned, upgradeNeeded } from "../versions.js";
-import { newAliasesConflict, newAliasesProblem, recordedOptions } from "./aliases.js";
+import {
+  newAliasesConflict,
+  newAliasesProblem,
+  recordedOptions,
+  type NamedAliases,
+} from "./aliases.js";
 import type { CommandTable } from "./definition.js";
 import { mappingsProblem } from "./mappings.js";
 import {
@@ -144,17 +150,13 @@ export const newIndexFields: Fields<NewIndex> = {
   aliases: record(string),
   aliasOptions: optional(record(aliasOptionsCodec)),
 };
-const precondition = {
-  expectedVersion: optional(natural),
-  expectedUuid: optional(string),
-} as const;
-const newCopyPlaceCodec: Codec<NewCopyPlace> = object<NewCopyPlace>({
+const newCopyPlaceCodec = object<NewCopyPlace>({
   shard: natural,
   slot: natural,
   nodeId: string,
   allocationId: string,
 });
-const patchCodec: Codec<IndexSettingsPatch> = object<IndexSettingsPatch>({
+const patchCodec = object<IndexSettingsPatch>({
   numberOfReplicas: optional(natural),
   refreshInterval: optional(string),
   compression: optional(compressionCodec),
@@ -193,7 +195,7 @@ export const indexCommands: CommandTable<IndexCreate | IndexSettingsUpdate | Ind
   },
   "index.settings": {
     block: (state, command) => (isOfLeader(command) ? undefined : changeBlock(state)),
-    codec: { name: string, patch: patchCodec, ...precondition, epoch: optional(natural) },
+    codec: { name: string, patch: patchCodec, ...preconditionFields, epoch: optional(natural) },
     validate: (command, featureVersion) =>
       indexTargetProblem(command) ?? patchProblem(command.patch, featureVersion),
     apply: changeSettings,
@@ -202,7 +204,7 @@ export const indexCommands: CommandTable<IndexCreate | IndexSettingsUpdate | Ind
   },
   "index.state": {
     block: changeBlock,
-    codec: { name: string, state: indexStateCodec, ...precondition },
+    codec: { name: string, state: indexStateCodec, ...preconditionFields },
     validate: indexTargetProblem,
     apply: (draft, command) => {
       const found = findIndex(draft, command);
@@ -221,10 +223,6 @@ export const indexCommands: CommandTable<IndexCreate | IndexSettingsUpdate | Ind
 function isOfLeader({ epoch, patch: { custom = {}, ...fields } }: IndexSettingsUpdate): boolean {
   const keys = [...Object.keys(fields), ...Object.keys(custom)];
   return epoch !== undefined || keys.every((key) => key === floodBlockSetting);
-}
-
-function copiesCountOf({ numberOfShards, numberOfReplicas }: IndexSettings): number {
-  return numberOfShards * (1 + numberOfReplicas);
 }
 
 /**
@@ -376,7 +374,7 @@ function withNoPlaceMark(shard: ShardRecord): ShardRecord {
 export function newIndexConflict(
   draft: Draft,
   index: NewIndex,
-  changed?: Pick<IndexRecord, "name" | "aliases" | "aliasOptions">,
+  changed?: NamedAliases,
 ): Rejection | undefined {
   return (
     nameConflict(draft, index) ??

@@ -8,8 +8,8 @@ import { canonicalMembers, joinedMembers, parsedMembers } from "../../base/canon
 import { entriesOf, keysOf } from "../../base/large-json.js";
 import { lastResult } from "../../base/last-result.js";
 import type { Steps } from "../../base/steps.js";
-import { natural, optional, string } from "../encoding/codec.js";
-import { findIndex, type Draft, type IndexTarget } from "../draft.js";
+import { string } from "../encoding/codec.js";
+import { findIndex, preconditionFields, type Draft, type IndexTarget } from "../draft.js";
 import { limits } from "../limits.js";
 import {
   mappingText,
@@ -41,12 +41,7 @@ const since = introducedBy("mappings", "a change of mappings");
 export const mappingCommands: CommandTable<IndexMappings> = {
   "index.mappings": {
     block: changeBlock,
-    codec: {
-      name: string,
-      mapping: string,
-      expectedVersion: optional(natural),
-      expectedUuid: optional(string),
-    },
+    codec: { name: string, mapping: string, ...preconditionFields },
     validate: (command) => indexTargetProblem(command) ?? mappingsProblem(command.mapping),
     apply: extendMapping,
     since: (state, command) => since(state) ?? exactNumberProblem(state, command.mapping),

@@ -13,7 +13,7 @@ import {
   type NodeIntentKind,
 } from "../model/model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
-import { firstOf, invalid, naturalProblem, nodeIdProblem, textProblem } from "../validation.js";
+import { invalid, naturalProblem, nodeIdProblem, textProblem } from "../validation.js";
 import type { CommandTable } from "./definition.js";
 
 /** Sets an intent, or replaces the node's intent of the same kind. */
@@ -61,13 +61,11 @@ export const nodeIntentCommands: CommandTable<NodeIntentSet | NodeIntentClear | 
       expiresAtMs: natural,
     },
     validate: (command) =>
-      firstOf(
-        () => nodeIdProblem(command.nodeId),
-        () => replacementProblem(command),
-        () => textProblem("owner", command.owner, limits.ownerLengthMax),
-        () => textProblem("reason", command.reason, limits.reasonLengthMax),
-        () => naturalProblem("expiry", command.expiresAtMs),
-      ),
+      nodeIdProblem(command.nodeId) ??
+      replacementProblem(command) ??
+      textProblem("owner", command.owner, limits.ownerLengthMax) ??
+      textProblem("reason", command.reason, limits.reasonLengthMax) ??
+      naturalProblem("expiry", command.expiresAtMs),
     apply: setIntent,
   },
   "node.intentClear": {

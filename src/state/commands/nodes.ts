@@ -30,7 +30,6 @@ import {
   type Rejection,
 } from "../outcome.js";
 import {
-  firstOf,
   integerProblem,
   invalid,
   naturalProblem,
@@ -133,14 +132,12 @@ export const nodeCommands: CommandTable<
       engineKind: optional(string),
     },
     validate: (command) =>
-      firstOf(
-        () => nodeIdProblem(command.nodeId),
-        () => addressProblem(command.bindAddr),
-        () => integerProblem("grpc_port", command.grpcPort, { min: 1, max: limits.portMax }),
-        () => attributesProblem(command.attributes),
-        () => textProblem("process uuid", command.processUuid, limits.uuidLengthMax),
-        () => engineKindProblem(command.engineKind),
-      ),
+      nodeIdProblem(command.nodeId) ??
+      addressProblem(command.bindAddr) ??
+      integerProblem("grpc_port", command.grpcPort, { min: 1, max: limits.portMax }) ??
+      attributesProblem(command.attributes) ??
+      textProblem("process uuid", command.processUuid, limits.uuidLengthMax) ??
+      engineKindProblem(command.engineKind),
     apply: register,
     since: (state, { engineKind }) =>
       engineKind === undefined
@@ -209,15 +206,14 @@ function engineKindProblem(kind: string | undefined): Rejection | undefined {
 
 function attributesProblem(attributes: NodeAttributes): Rejection | undefined {
   const maxShards = { min: 0, max: limits.nodeMaxShardsMax };
-  return firstOf(
-    () => textProblem("storage_tier", attributes.storageTier, limits.wordLengthMax),
-    () => textProblem("version", attributes.version, limits.wordLengthMax),
-    () => integerProblem("max_shards", attributes.maxShards, maxShards),
-    () =>
-      recordProblem("labels", attributes.labels, {
-        count: limits.labelsPerNodeCountMax,
-        valueLength: limits.labelValueLengthMax,
-      }),
+  return (
+    textProblem("storage_tier", attributes.storageTier, limits.wordLengthMax) ??
+    textProblem("version", attributes.version, limits.wordLengthMax) ??
+    integerProblem("max_shards", attributes.maxShards, maxShards) ??
+    recordProblem("labels", attributes.labels, {
+      count: limits.labelsPerNodeCountMax,
+      valueLength: limits.labelValueLengthMax,
+    })
   );
 }
 

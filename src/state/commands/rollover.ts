@@ -11,7 +11,7 @@ import type { AliasOptions, ClusterState, IndexRecord } from "../model/model.js"
 import { rejection, type Rejection } from "../outcome.js";
 import type { RolloverRecord } from "../model/rollover-record.js";
 import { recordProblem, wordProblem } from "../validation.js";
-import { optionsOf, recordedOptions } from "./aliases.js";
+import { optionsOf, recordedOptions, type NamedAliases } from "./aliases.js";
 
 export interface Rollover {
   readonly alias: string;
@@ -74,7 +74,7 @@ interface WithAliases extends Pick<IndexRecord, "aliases"> {
 
 interface AliasesAfter {
   readonly next: WithAliases;
-  readonly previous: Pick<IndexRecord, "name" | "aliases" | "aliasOptions">;
+  readonly previous: NamedAliases;
 }
 
 /**

@@ -12,14 +12,15 @@ import { limits } from "../limits.js";
 import type { ClusterState } from "../model/model.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
 import { isEnforced, isProtectiveKey, settingsBlock } from "../settings/protections.js";
-import type {
-  Author,
-  ChangedSetting,
-  Expiry,
-  SettingsHistory,
-  SettingsRecord,
+import {
+  lastChangeOf,
+  type Author,
+  type ChangedSetting,
+  type Expiry,
+  type SettingsHistory,
+  type SettingsRecord,
 } from "../settings/settings-history.js";
-import { isTransientMark, transientMarkOf } from "../settings/transient-settings.js";
+import { settingNameOf, transientMarkOf } from "../settings/transient-settings.js";
 import {
   integerProblem,
   naturalProblem,
@@ -179,9 +180,8 @@ function revert(draft: Draft, { version, author }: ClusterSettingsRevert): Comma
 }
 
 function changedSince(state: ClusterState, key: string, version: number): Rejection {
-  const { records } = state.settingsHistory;
-  const last = records.findLast(({ changes }) => changes.some((change) => change.key === key));
-  const name = isTransientMark(key) ? key.slice(transientMarkOf("").length) : key;
+  const last = lastChangeOf(state.settingsHistory, key);
+  const name = settingNameOf(key);
   const text =
     `setting [${name}] was changed again in version ${String(last?.version)}; revert that ` +
     `change before version ${String(version)}, or set the value directly`;

@@ -15,7 +15,6 @@ import {
   optional,
   string,
   union,
-  type Codec,
   type Fields,
 } from "../encoding/codec.js";
 import {
@@ -75,7 +74,6 @@ import {
 import {
   allocationIdProblem,
   batchProblem,
-  firstOf,
   naturalProblem,
   nodeIdProblem,
   shardRefProblem,
@@ -153,7 +151,7 @@ const decision: Fields<CopyDecision> = {
 };
 const placeDecision: Fields<PlaceDecision> = { ...decision, nodeId: string, allocationId: string };
 const forceDecision: Fields<ForceDecision> = { ...placeDecision, acceptDataLoss: boolean };
-const assignmentCodec: Codec<Assignment> = union<Assignment, "action">("action", {
+const assignmentCodec = union<Assignment, "action">("action", {
   assign: object<AssignmentOf<"assign">>({
     action: oneOf("assign"),
     ...placeDecision,
@@ -205,12 +203,12 @@ export const shardAssignCommands: CommandTable<ShardAssign> = {
 };
 
 function assignmentProblem(item: Assignment): Rejection | undefined {
-  return firstOf(
-    () => shardRefProblem(item),
-    () => naturalProblem("slot", item.slot),
-    () => naturalProblem("expected shard version", item.expectedShardVersion),
-    () => ("nodeId" in item ? nodeIdProblem(item.nodeId) : undefined),
-    () => ("allocationId" in item ? allocationIdProblem(item.allocationId) : undefined),
+  return (
+    shardRefProblem(item) ??
+    naturalProblem("slot", item.slot) ??
+    naturalProblem("expected shard version", item.expectedShardVersion) ??
+    ("nodeId" in item ? nodeIdProblem(item.nodeId) : undefined) ??
+    ("allocationId" in item ? allocationIdProblem(item.allocationId) : undefined)
   );
 }
 

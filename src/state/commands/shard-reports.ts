@@ -12,7 +12,6 @@ import {
   oneOf,
   optional,
   string,
-  type Codec,
   type Fields,
 } from "../encoding/codec.js";
 import {
@@ -161,12 +160,12 @@ const copyFields: Fields<ShardRef & { readonly allocationId: string }> = {
   allocationId: string,
 };
 const processCodec = object<ReportingProcess>({ nodeId: string, processUuid: string });
-const startedItemCodec: Codec<ShardStartedItem> = object<ShardStartedItem>({
+const startedItemCodec = object<ShardStartedItem>({
   ...copyFields,
   primaryTerm: natural,
   process: optional(processCodec),
 });
-const failedItemCodec: Codec<ShardFailedItem> = object<ShardFailedItem>({
+const failedItemCodec = object<ShardFailedItem>({
   ...copyFields,
   reason: oneOf("allocation_failed", "copy_missing", "primary_failed"),
   detail: string,
@@ -178,7 +177,7 @@ const failedItemCodec: Codec<ShardFailedItem> = object<ShardFailedItem>({
   ),
   process: optional(processCodec),
 });
-const noPlaceItemCodec: Codec<NoPlaceItem> = object<NoPlaceItem>({
+const noPlaceItemCodec = object<NoPlaceItem>({
   ...shardRefFields,
   expectedShardVersion: natural,
   hasPlace: boolean,

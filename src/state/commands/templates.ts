@@ -14,7 +14,7 @@ import {
   type Template,
   type TemplateKind,
 } from "../model/template.js";
-import { invalid, wordProblem } from "../validation.js";
+import { firstProblem, invalid, wordProblem } from "../validation.js";
 import { exactNumberProblem, introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
@@ -78,11 +78,9 @@ function namesProblem({ names }: TemplateDelete): Rejection | undefined {
   if (names.length > limits.templatesCountMax) {
     return invalid("template names", `are more than ${String(limits.templatesCountMax)}`);
   }
-  for (const name of names) {
-    const problem = wordProblem("template name", name, limits.templateNameLengthMax);
-    if (problem !== undefined) return problem;
-  }
-  return undefined;
+  return firstProblem(names, (name) =>
+    wordProblem("template name", name, limits.templateNameLengthMax),
+  );
 }
 
 function setTemplate(draft: Draft, command: TemplateSet): CommandResult {

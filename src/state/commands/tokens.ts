@@ -5,7 +5,7 @@ import { natural, string } from "../encoding/codec.js";
 import type { Draft } from "../draft.js";
 import { limits } from "../limits.js";
 import { done, rejected, rejection, type CommandResult, type Rejection } from "../outcome.js";
-import { firstOf, invalid, naturalProblem, textProblem, wordProblem } from "../validation.js";
+import { invalid, naturalProblem, textProblem, wordProblem } from "../validation.js";
 import { introducedBy } from "../versions.js";
 import type { CommandTable } from "./definition.js";
 
@@ -39,13 +39,11 @@ export const tokenCommands: CommandTable<TokenSet | TokenDelete> = {
       formerUntilMs: natural,
     },
     validate: (command) =>
-      firstOf(
-        () => nameProblem(command.name),
-        () => hashProblem(command.hash),
-        () => textProblem("creator", command.createdBy, limits.ownerLengthMax),
-        () => naturalProblem("expiry", command.expiresAtMs),
-        () => naturalProblem("expiry of the former secret", command.formerUntilMs),
-      ),
+      nameProblem(command.name) ??
+      hashProblem(command.hash) ??
+      textProblem("creator", command.createdBy, limits.ownerLengthMax) ??
+      naturalProblem("expiry", command.expiresAtMs) ??
+      naturalProblem("expiry of the former secret", command.formerUntilMs),
     apply: setToken,
     since,
   },

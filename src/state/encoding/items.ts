@@ -63,7 +63,6 @@ const purgesKey = "purges";
 
 export function* itemsOf(state: ClusterState): Generator<Item, undefined> {
   for (const [key, text] of lazyItemsOf(state)) yield [key, text()];
-  return undefined;
 }
 
 /** The items of a state without the long texts, which placement does not read. */
@@ -95,7 +94,6 @@ export function* lazyItemsOf(
   for (const token of state.tokens.values()) yield tokenItem(token);
   for (const template of state.templates.values()) yield templateItem(template);
   for (const move of state.moves.values()) yield moveItem(move);
-  return undefined;
 }
 
 /** Undefined on the side on which the item does not exist. */
@@ -264,7 +262,7 @@ function tombstoneItem(tombstone: Tombstone): LazyItem {
 }
 
 function intentItem(intent: NodeIntent): LazyItem {
-  return [`intent/${intentKey(intent.kind, intent.nodeId)}`, () => intentCodec.text(intent)];
+  return [`intent/${keyOfIntent(intent)}`, () => intentCodec.text(intent)];
 }
 
 function tokenItem(token: AccessToken): LazyItem {

@@ -1,6 +1,6 @@
 /** Estimates how much a command enlarges the state, in the units of state-size.ts. */
 import type { Command } from "../commands.js";
-import { type IndexAliases, optionsOf } from "../commands/aliases.js";
+import { type IndexAliases, indexNamesOf, optionsOf } from "../commands/aliases.js";
 import type { IndexSettingsUpdate } from "../commands/indices.js";
 import type { IndexMappings } from "../commands/mappings.js";
 import type { AliasOptions, ClusterState, IndexRecord } from "../model/model.js";
@@ -81,7 +81,7 @@ function aliasGrowth(state: ClusterState, { actions }: IndexAliases): number {
   const counted = new Set<string>();
   for (const one of actions) {
     if (one.action === "removeIndex") continue;
-    const names = [one.indexName, ...(one.otherIndices ?? [])];
+    const names = indexNamesOf(one);
     if (one.action === "add")
       bytes += names.length * bytesOfAlias(one.alias, one.filter, one.options);
     for (const name of names) {

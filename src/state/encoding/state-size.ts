@@ -4,12 +4,13 @@
  */
 import type { Steps } from "../../base/steps.js";
 import type { Change } from "../changes.js";
-import type {
-  AliasOptions,
-  ClusterState,
-  IndexRecord,
-  Mappings,
-  Tombstone,
+import {
+  copiesCountOf,
+  type AliasOptions,
+  type ClusterState,
+  type IndexRecord,
+  type Mappings,
+  type Tombstone,
 } from "../model/model.js";
 import { bytesOfMappings, bytesOfText, MappingPool } from "../mappings/shared-mappings.js";
 
@@ -118,7 +119,6 @@ export function* purgedBytes(
     if (kept !== undefined) pool = pool.without(kept.mappings);
     yield bytesOfMetadata(kept) + bytes - pool.bytes;
   }
-  return undefined;
 }
 
 /** The bytes of an index without its mapping. */
@@ -127,7 +127,7 @@ export function bytesOfMetadata(index: Metadata | undefined): number {
   const { settings, aliases, aliasOptions, rollovers } = index;
   return (
     indexBytes +
-    settings.numberOfShards * (1 + settings.numberOfReplicas) * copyBytes +
+    copiesCountOf(settings) * copyBytes +
     bytesOfRecord(settings.custom) +
     bytesOfRecord(settings.tiering.tierRules) +
     bytesOfRecord(aliases) +

@@ -184,15 +184,12 @@ interface CopiesBound {
   readonly why: string;
 }
 
-export function replicaWarnings(
-  state: ClusterState,
-  index: KindSubject & { readonly name: string },
-): string[] {
+export function replicaWarnings(state: ClusterState, index: NewIndex): string[] {
   const { name, settings } = index;
   const { numberOfReplicas: replicas, numberOfShards: shards } = settings;
   if (replicas === 0) return [];
-  const engineKind = engineKindFor(state, index);
-  const copyingCount = copyingNodesCount(state, engineKind);
+  const ofKind = nodesOfTier(state.nodes, tierKey(engineKindFor(state, index), ""));
+  const copyingCount = ofKind.nodes.length - ofKind.withoutRecovery.length;
   if (!hasAllocationRules(state, settings) && replicas < copyingCount) return [];
   const dataNodes = [...state.nodes.values()].filter((node) => node.nodeType === "data");
   if (dataNodes.length === 0) return [];
@@ -238,22 +235,6 @@ function hasAllocationRules(state: ClusterState, ofIndex: IndexSettings): boolea
     own.totalShardsPerNode > 0 ||
     (own.allocationEnable ?? cluster.allocationEnable) !== "all"
   );
-}
-
-/** Data nodes that can copy shards by engine kind, cached because each index creation reads it. */
-const copyingNodesCounts = new WeakMap<ClusterState["nodes"], Map<string | undefined, number>>();
-
-function copyingNodesCount({ nodes }: ClusterState, engineKind: string | undefined): number {
-  let counts = copyingNodesCounts.get(nodes);
-  if (counts === undefined) {
-    counts = new Map();
-    for (const node of nodes.values()) {
-      if (node.nodeType !== "data" || !hasCapability(node, "peer_recovery")) continue;
-      counts.set(node.engineKind, (counts.get(node.engineKind) ?? 0) + 1);
-    }
-    copyingNodesCounts.set(nodes, counts);
-  }
-  return counts.get(engineKind) ?? 0;
 }
 
 function disabledBy({ settings }: ClusterState, ofIndex: IndexSettings): string | undefined {

@@ -4,18 +4,10 @@
  * changed rule needs a feature version (versions.ts).
  */
 import { limits } from "../limits.js";
-import {
-  type ClusterState,
-  type IndexRecord,
-  type IndexSettings,
-  isActive,
-  primaryOf,
-} from "../model/model.js";
+import { type IndexRecord, type IndexSettings, isActive, primaryOf } from "../model/model.js";
 import type { ReplicaRange } from "../settings/setting-values.js";
 import { indexSettings } from "../settings/settings-table.js";
-import { isEnabled } from "../versions.js";
-
-type Versioned = Pick<ClusterState, "featureVersion">;
+import { isEnabled, type Versioned } from "../versions.js";
 
 const { key, form } = indexSettings.autoExpandReplicas;
 

@@ -1,6 +1,6 @@
 /** Parses the aliases of requests and templates from OpenSearch's format. */
 import { isDeeper, isJsonObject, type JsonObject } from "../../base/canonical-json.js";
-import { MasterError } from "../../base/errors.js";
+import { MasterError, throwIfRejected } from "../../base/errors.js";
 import { isJsonNumber } from "../../base/exact-number.js";
 import { keysOf } from "../../base/large-json.js";
 import type { AliasOptions, ClusterState } from "../model/model.js";
@@ -68,10 +68,7 @@ export function requireExactFilters(
   filters: readonly string[],
   state: Pick<ClusterState, "featureVersion">,
 ): void {
-  for (const filter of filters) {
-    const why = exactNumberProblem(state, filter);
-    if (why !== undefined) throw new MasterError(why.code, why.message, why.details);
-  }
+  for (const filter of filters) throwIfRejected(exactNumberProblem(state, filter));
 }
 
 function filterOf(name: string, { filter }: { readonly filter?: unknown }): string {

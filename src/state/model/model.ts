@@ -7,6 +7,7 @@
  * A change of a codec is therefore a change of the format, and needs a feature version
  * (versions.ts).
  */
+import { ownValue } from "../../base/own-value.js";
 import { PersistentMap } from "../../base/persistent-map.js";
 import type { AccessToken } from "./access-token.js";
 import type { BackendMove } from "./backend-move-record.js";
@@ -40,7 +41,7 @@ import { limits } from "../limits.js";
 import type { PurgeRecord } from "./purge-record.js";
 import { type RolloverRecord, rolloverRecordCodec } from "./rollover-record.js";
 import { noSettingsHistory, type SettingsHistory } from "../settings/settings-history.js";
-import { type DanglingShard, type ShardRef, shardRefCodec } from "./shard-ref.js";
+import { type DanglingShard, type ShardRef, shardRefCodec, shardRefFields } from "./shard-ref.js";
 import type { Template } from "./template.js";
 
 /** The backend that stores the replicated log: the Raft members, or the Kubernetes API. */
@@ -288,13 +289,13 @@ interface CopyBase {
    */
   readonly slot: number;
   readonly role: CopyRole;
+  readonly nodeId: string;
+  readonly allocationId: string;
 }
 
 /** A copy without a node. `nodeId` and `allocationId` are from its last assignment, or empty. */
 export interface UnassignedCopy extends CopyBase {
   readonly state: "UNASSIGNED";
-  readonly nodeId: string;
-  readonly allocationId: string;
   readonly reason: UnassignedReason;
   readonly sinceMs: number;
   /** Number of consecutive failures. */
@@ -309,8 +310,6 @@ export interface UnassignedCopy extends CopyBase {
 
 export interface InitializingCopy extends CopyBase {
   readonly state: "INITIALIZING";
-  readonly nodeId: string;
-  readonly allocationId: string;
   readonly source: RecoverySource;
   /** Slot of the copy that this relocation target replaces. -1 if it is not a target. */
   readonly relocatesSlot: number;
@@ -333,8 +332,6 @@ export interface FormerPrimary {
 
 export interface StartedCopy extends CopyBase {
   readonly state: "STARTED";
-  readonly nodeId: string;
-  readonly allocationId: string;
 }
 
 /**
@@ -342,20 +339,18 @@ export interface StartedCopy extends CopyBase {
  */
 export interface RelocatingCopy extends CopyBase {
   readonly state: "RELOCATING";
-  readonly nodeId: string;
-  readonly allocationId: string;
   readonly targetSlot: number;
 }
 
 export type ShardCopy = UnassignedCopy | InitializingCopy | StartedCopy | RelocatingCopy;
 
+function copyFields<State>(state: Codec<State>): Fields<CopyBase> & { state: Codec<State> } {
+  return { slot: natural, role: roleCodec, state, nodeId: string, allocationId: string };
+}
+
 const copyCodec: Codec<ShardCopy> = union<ShardCopy, "state">("state", {
   UNASSIGNED: object<UnassignedCopy>({
-    slot: natural,
-    role: roleCodec,
-    state: oneOf("UNASSIGNED"),
-    nodeId: string,
-    allocationId: string,
+    ...copyFields(oneOf("UNASSIGNED")),
     reason: unassignedReasonCodec,
     sinceMs: natural,
     failedAttempts: natural,
@@ -363,11 +358,7 @@ const copyCodec: Codec<ShardCopy> = union<ShardCopy, "state">("state", {
     noPlace: optional(trueCodec),
   }),
   INITIALIZING: object<InitializingCopy>({
-    slot: natural,
-    role: roleCodec,
-    state: oneOf("INITIALIZING"),
-    nodeId: string,
-    allocationId: string,
+    ...copyFields(oneOf("INITIALIZING")),
     source: recoverySourceCodec,
     relocatesSlot: integer,
     sinceMs: natural,
@@ -380,21 +371,8 @@ const copyCodec: Codec<ShardCopy> = union<ShardCopy, "state">("state", {
       }),
     ),
   }),
-  STARTED: object<StartedCopy>({
-    slot: natural,
-    role: roleCodec,
-    state: oneOf("STARTED"),
-    nodeId: string,
-    allocationId: string,
-  }),
-  RELOCATING: object<RelocatingCopy>({
-    slot: natural,
-    role: roleCodec,
-    state: oneOf("RELOCATING"),
-    nodeId: string,
-    allocationId: string,
-    targetSlot: natural,
-  }),
+  STARTED: object<StartedCopy>(copyFields(oneOf("STARTED"))),
+  RELOCATING: object<RelocatingCopy>({ ...copyFields(oneOf("RELOCATING")), targetSlot: natural }),
 });
 
 /** A replaced copy whose files its node may delete. */
@@ -467,7 +445,7 @@ export const tombstoneCodec: TextCodec<Tombstone> = withText(
 
 /** Returns the shards of a deleted index that this node should have, but lacks. */
 export function missingOn({ missing = {} }: Tombstone, nodeId: string): readonly number[] {
-  return Object.hasOwn(missing, nodeId) ? (missing[nodeId] ?? []) : [];
+  return ownValue(missing, nodeId) ?? [];
 }
 
 const nodeIntentKinds = ["drain", "exclude", "restart", "replace"] as const;
@@ -561,9 +539,7 @@ export const moveCodec: TextCodec<MoveRecord> = withText(
     seq: natural,
     version: natural,
     atMs: natural,
-    indexName: string,
-    indexUuid: string,
-    shard: natural,
+    ...shardRefFields,
     slot: natural,
     allocationId: string,
     event: oneOf(...moveEvents),
@@ -660,6 +636,10 @@ export function intentKey(kind: NodeIntentKind, nodeId: string): string {
 
 export function moveKey(seq: number): string {
   return String(seq % limits.moveRecordsCountMax);
+}
+
+export function copiesCountOf({ numberOfShards, numberOfReplicas }: IndexSettings): number {
+  return numberOfShards * (1 + numberOfReplicas);
 }
 
 export function isActive(copy: ShardCopy): copy is StartedCopy | RelocatingCopy {

@@ -24,13 +24,9 @@ const { joinDelayMs, returnDelayMsMax, activeMs, recordGapMs } = coordinationTim
 
 type Basis = Pick<ClusterState, "settings" | "coordinationCallAtMs">;
 
-function modeOf({ settings }: Basis): "auto" | "on" | "off" {
-  return settingValue(settings, clusterSettings.coordinationDelays);
-}
-
 /** Returns the wall-clock time until which the delays apply, which is 0 if they are off. */
 export function delaysEndMs(state: Basis): number {
-  const mode = modeOf(state);
+  const mode = settingValue(state.settings, clusterSettings.coordinationDelays);
   if (mode === "on") return Infinity;
   const { coordinationCallAtMs: callAtMs } = state;
   return mode === "off" || callAtMs === undefined ? 0 : callAtMs + recordGapMs + activeMs;

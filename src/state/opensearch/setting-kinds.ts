@@ -33,7 +33,7 @@ const checks: Readonly<Record<string, Check>> = {
     /\._(host_|publish_)?ip$/.test(key) ? addressProblem(key, text) : undefined,
   group: () => undefined,
   bool: ({ key, text }) => {
-    if (text === "true" || text === "false") return undefined;
+    if (isBoolean(text)) return undefined;
     return {
       reason: `Failed to parse value [${text}] as only [true] or [false] are allowed. Setting: [${key}]`,
     };

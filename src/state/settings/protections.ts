@@ -5,11 +5,11 @@
  */
 import { counted } from "../../base/counted.js";
 import { clusterHealth } from "../health.js";
-import type { ClusterState } from "../model/model.js";
+import { copiesCountOf, type ClusterState } from "../model/model.js";
 import { rejection, type Rejection } from "../outcome.js";
 import { recordPrefix } from "../model/rollout-record.js";
 import { type OwnedSetting, protectiveSettings, settingValue } from "./settings-table.js";
-import { transientMarkOf } from "./transient-settings.js";
+import { settingNameOf } from "./transient-settings.js";
 import { isExclusionKey } from "./voting-exclusions.js";
 
 type WithSettings = Pick<ClusterState, "settings" | "settingsHistory">;
@@ -66,10 +66,7 @@ export function creationBlock(state: WithSettings): Rejection | undefined {
  * request that changes a read-only block may change other settings, too, as a reset of `*` does.
  */
 export function settingsBlock(state: WithSettings, keys: readonly string[]): Rejection | undefined {
-  const markPrefix = transientMarkOf("");
-  const names = keys.map((key) =>
-    key.startsWith(markPrefix) ? key.slice(markPrefix.length) : key,
-  );
+  const names = keys.map(settingNameOf);
   const isAllowed =
     names.some((name) => name === readOnly.key || name === readOnlyAllowDelete.key) ||
     names.every(
@@ -93,7 +90,7 @@ export function shardLimitProblem(state: ClusterState, addedCount: number): Reje
   if (numberOfDataNodes === 0 || totalShards + addedCount <= limit) return undefined;
   let count = 0;
   for (const { state: indexState, settings } of state.indices.values()) {
-    if (indexState === "open") count += settings.numberOfShards * (1 + settings.numberOfReplicas);
+    if (indexState === "open") count += copiesCountOf(settings);
   }
   if (count + addedCount <= limit) return undefined;
   const text =

@@ -9,7 +9,8 @@
  * others by name in its map `custom`.
  */
 import { counted } from "../../base/counted.js";
-import { MasterError } from "../../base/errors.js";
+import { MasterError, throwIfRejected } from "../../base/errors.js";
+import { sortedBy } from "../../base/sorted.js";
 import {
   clusterSettingProblem,
   delayedTimeoutDefaultMs,
@@ -66,7 +67,7 @@ const indexSettingsAppliedWithoutRow: ReadonlySet<string> = new Set(
 );
 
 export function settingRows(scope: SettingScope): readonly OwnedSetting[] {
-  return [...rows[scope].values()].sort((a, b) => (a.key < b.key ? -1 : 1));
+  return sortedBy(rows[scope].values(), ({ key }) => key);
 }
 
 /** Returns the normalized setting, or a message if its name or value is invalid. */
@@ -178,8 +179,7 @@ function checkChange(name: string, value: string | null, target: Target): NamedS
   }
   const feature = isAddressFilter(key) ? "addressFilters" : featuresOfSettings.get(key);
   if (value !== null && feature !== undefined) {
-    const why = upgradeNeeded({ featureVersion }, feature, `setting [${key}]`);
-    if (why !== undefined) throw new MasterError(why.code, why.message, why.details);
+    throwIfRejected(upgradeNeeded({ featureVersion }, feature, `setting [${key}]`));
   }
   return { name, ...checked, ...withoutEffectYet(row, target) };
 }

@@ -34,7 +34,7 @@ function split(settings: Settings): SettingLayers {
   const persistent: [string, string][] = [];
   const transient: [string, string][] = [];
   for (const [key, value] of Object.entries(settings)) {
-    const markValue = settings[`${markPrefix}${key}`];
+    const markValue = settings[transientMarkOf(key)];
     if (isHiddenEntry(key)) continue;
     if (markValue === undefined) persistent.push([key, value]);
     else transient.push([key, value]);
@@ -45,10 +45,10 @@ function split(settings: Settings): SettingLayers {
 
 /** True for the entries of the record that clients do not see as settings. */
 export function isHiddenEntry(key: string): boolean {
-  return isMark(key) || isExclusionKey(key);
+  return isTransientMark(key) || isExclusionKey(key);
 }
 
-function isMark(key: string): boolean {
+export function isTransientMark(key: string): boolean {
   return key.startsWith(markPrefix);
 }
 
@@ -71,7 +71,7 @@ export function layeredChanges(
     const persistent = valueAfter(changes.persistent, layers.persistent, name);
     const transient = valueAfter(changes.transient, layers.transient, name);
     const markValue = persistent === null ? "" : `${valuePrefix}${persistent}`;
-    const mark = `${markPrefix}${name}`;
+    const mark = transientMarkOf(name);
     if (transient !== null)
       return [
         [name, transient],
@@ -98,15 +98,18 @@ function valueAfter(changes: Changes, settings: Settings, name: string): string 
  */
 export function overridingTransient(settings: Settings, changes: Changes): Changes {
   const marks = Object.keys(changes)
-    .map((name) => `${markPrefix}${name}`)
+    .map(transientMarkOf)
     .filter((mark) => Object.hasOwn(settings, mark) && !Object.hasOwn(changes, mark));
   return marks.length === 0
     ? changes
     : { ...changes, ...Object.fromEntries(marks.map((mark) => [mark, null])) };
 }
 
-export { isMark as isTransientMark };
-
 export function transientMarkOf(name: string): string {
   return `${markPrefix}${name}`;
+}
+
+/** Returns the name of the setting for its mark. Any other key is returned unchanged. */
+export function settingNameOf(key: string): string {
+  return isTransientMark(key) ? key.slice(markPrefix.length) : key;
 }
