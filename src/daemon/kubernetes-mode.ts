@@ -5,24 +5,19 @@
  */
 import type { ServerDeps, MemberStatus } from "../api/deps.js";
 import { MemoryGuard } from "../api/memory-guard.js";
-import { hostPortText } from "../base/host-port.js";
 import type { MasterConfig } from "../config/model.js";
 import { programVersion } from "../config/environment.js";
-import {
-  KubernetesMember,
-  type KubernetesMemberDeps,
-  type KubernetesMemberOptions,
-} from "../kubernetes/log/kubernetes-member.js";
+import { KubernetesMember } from "../kubernetes/log/kubernetes-member.js";
 import { leaseRenewMs } from "../kubernetes/limits.js";
 import { KubeClient } from "../kubernetes/client/client.js";
-import { randomClusterUuid, randomId, randomShortUuid } from "../host/entropy.js";
 import { systemClock } from "../host/system-clock.js";
 import {
-  type KubernetesLocation,
   type ModeDeps,
   type OpenedMember,
   ownPod,
   placeOf,
+  apiAddresses,
+  memberDepsOf,
 } from "./mode.js";
 import type { Audit } from "../security/audit/audit-log.js";
 import type { Controller } from "../data-nodes/controller.js";
@@ -33,8 +28,13 @@ import type { FindingsMonitor } from "../api/findings/monitor.js";
 import type { ProcessLogger } from "../host/logger.js";
 
 export function openKubernetesMember(config: MasterConfig, deps: ModeDeps): OpenedMember {
-  const place = placeOf(config, ownPod());
-  const member = new KubernetesMember(optionsOf(config, place, deps), depsOf(place, deps));
+  const { access, namespace, cluster } = placeOf(config, ownPod());
+  const { nodeId, clusterUuid } = config;
+  const addresses = apiAddresses(config, deps.advertiseHost);
+  const member = new KubernetesMember(
+    { namespace, cluster, nodeId, clusterUuid, ...addresses, release: programVersion() },
+    { ...memberDepsOf(deps, "kubernetes"), kube: new KubeClient(access, systemClock) },
+  );
   return {
     member,
     moveAdmin: member.move,
@@ -50,40 +50,6 @@ export function openKubernetesMember(config: MasterConfig, deps: ModeDeps): Open
       joined: listening.then(() => member.join()),
     }),
     stopBackgroundTasks: () => undefined,
-  };
-}
-
-function optionsOf(
-  config: MasterConfig,
-  { namespace, cluster }: KubernetesLocation,
-  { advertiseHost: host }: ModeDeps,
-): KubernetesMemberOptions {
-  const { nodeId, grpcPort, httpPort, clusterUuid } = config;
-  return {
-    namespace,
-    cluster,
-    nodeId,
-    clusterUuid,
-    grpcAddress: hostPortText({ host, port: grpcPort }),
-    httpAddress: hostPortText({ host, port: httpPort }),
-    release: programVersion(),
-  };
-}
-
-function depsOf(
-  { access }: KubernetesLocation,
-  { log, random, soon, onFatal }: ModeDeps,
-): KubernetesMemberDeps {
-  return {
-    kube: new KubeClient(access, systemClock),
-    clock: systemClock,
-    random,
-    logger: log.child({ component: "kubernetes" }),
-    soon,
-    newId: randomId,
-    newUuid: randomShortUuid,
-    newClusterUuid: randomClusterUuid,
-    onFatal,
   };
 }
 

@@ -27,7 +27,10 @@ import type { Random } from "../base/random.js";
 import type { ClusterMember, MoveAdmin } from "../cluster/member.js";
 import type { OpenDeps } from "../cluster/raft-backend/member-options.js";
 import type { ProcessLogger } from "../host/logger.js";
-import type { ServerDeps } from "../api/deps.js";
+import type { ServerDeps, SelfView } from "../api/deps.js";
+import type { MemberDeps } from "../cluster/machine/member-deps.js";
+import { randomClusterUuid, randomId, randomShortUuid } from "../host/entropy.js";
+import { hostPortText } from "../base/host-port.js";
 
 /** The settings and observations of the environment from which `chooseMode` decides. */
 export interface ModeFacts {
@@ -313,4 +316,31 @@ export interface ModeDeps {
   /** Called when this master stops serving clients, shortly before `onFatal`. */
   readonly onUnserving: () => void;
   readonly onWriteStage: (stage: string, seconds: number) => void;
+}
+
+/** Returns the dependencies that a member has in both modes. */
+export function memberDepsOf(
+  { log, random, soon, onFatal }: ModeDeps,
+  component: string,
+): MemberDeps & Pick<OpenDeps, "newId" | "newClusterUuid"> {
+  return {
+    clock: systemClock,
+    random,
+    logger: log.child({ component }),
+    soon,
+    newId: randomId,
+    newUuid: randomShortUuid,
+    newClusterUuid: randomClusterUuid,
+    onFatal,
+  };
+}
+
+export function apiAddresses(
+  { grpcPort, httpPort }: MasterConfig,
+  host: string,
+): Pick<SelfView, "grpcAddress" | "httpAddress"> {
+  return {
+    grpcAddress: hostPortText({ host, port: grpcPort }),
+    httpAddress: hostPortText({ host, port: httpPort }),
+  };
 }

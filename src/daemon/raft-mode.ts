@@ -8,8 +8,8 @@ import { RaftMember } from "../cluster/raft-backend/raft-member.js";
 import type { MemberOptions, OpenDeps } from "../cluster/raft-backend/member-options.js";
 import { WalWatchdog } from "../cluster/raft-backend/replica/disk-watch.js";
 import { addressesOf } from "../host/addresses.js";
-import { randomClusterUuid, randomId, randomShortUuid } from "../host/entropy.js";
-import { systemClock, systemClock as clock } from "../host/system-clock.js";
+import { randomId, randomShortUuid } from "../host/entropy.js";
+import { systemClock as clock } from "../host/system-clock.js";
 import type { RaftStatus } from "../api/deps.js";
 import { createDisk } from "../storage/disk.js";
 import type { DaemonTls } from "./daemon-tls.js";
@@ -20,6 +20,8 @@ import {
   ownPod,
   placeOf,
   type JoinProgress,
+  apiAddresses,
+  memberDepsOf,
 } from "./mode.js";
 import { exitCode, FatalError, MasterError } from "../base/errors.js";
 import type { MasterConfig } from "../config/model.js";
@@ -99,7 +101,7 @@ function startWalWatchdog(
 ): WalWatchdog {
   const { log, onFatal } = deps;
   return new WalWatchdog(member, {
-    clock: systemClock,
+    clock,
     log,
     onFatal,
     electionTimeoutMs: config.raft.electionTimeoutMs,
@@ -108,29 +110,12 @@ function startWalWatchdog(
 }
 
 function openDeps(deps: RaftModeDeps): OpenDeps {
-  const {
-    log,
-    random,
-    soon,
-    onFatal,
-    onUnserving,
-    onInvited,
-    onWriteStage,
-    tls,
-    compareWithDataNodes,
-  } = deps;
+  const { onUnserving, onInvited, onWriteStage, tls, compareWithDataNodes } = deps;
   return {
+    ...memberDepsOf(deps, "raft"),
     disk: createDisk(),
-    clock: systemClock,
-    random,
-    logger: log.child({ component: "raft" }),
-    soon,
-    newId: randomId,
-    newUuid: randomShortUuid,
-    newClusterUuid: randomClusterUuid,
     resolveHost: addressesOf,
     security: tls.of("raft"),
-    onFatal,
     onQuarantine: onUnserving,
     onInvited,
     onWriteStage,
@@ -251,13 +236,12 @@ function openLog(config: MasterConfig, { log, soon, onFatal, advertiseHost }: Mo
       "kubernetes_token_file on every master, or run it as a pod, and restart it";
     throw new MasterError("wrong_state", text);
   }
-  const { nodeId, grpcPort, httpPort } = config;
+  const addresses = apiAddresses(config, advertiseHost);
   const self = {
     memberId: randomId(),
-    nodeId,
+    nodeId: config.nodeId,
     release: programVersion(),
-    grpcAddress: hostPortText({ host: advertiseHost, port: grpcPort }),
-    httpAddress: hostPortText({ host: advertiseHost, port: httpPort }),
+    ...addresses,
   };
   return new ApiLog({ namespace, cluster }, self, {
     kube: new KubeClient(access, clock),

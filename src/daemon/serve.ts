@@ -36,6 +36,7 @@ import {
   type OpenedMember,
   refuseUnnamedPeers,
   type JoinProgress,
+  apiAddresses,
 } from "./mode.js";
 import { openRaftMember, type RaftModeDeps } from "./raft-mode.js";
 import { WhatIfThreads } from "../placement/threads/what-if-threads.js";
@@ -415,8 +416,7 @@ function selfOf(config: MasterConfig, host: string, mode: Mode): SelfView {
   return {
     nodeId: config.nodeId,
     version: programVersion(),
-    grpcAddress: hostPortText({ host, port: config.grpcPort }),
-    httpAddress: hostPortText({ host, port: config.httpPort }),
+    ...apiAddresses(config, host),
     hasHttpTls: config.tls.http.mode !== "off",
     dataDirectory: mode === "raft" ? config.dataDir : undefined,
   };

@@ -67,7 +67,7 @@ export class LineWriter {
 /** `fatal` is for the line with the reason why the process ends. */
 export type LineLevel = "debug" | "info" | "warn" | "error" | "fatal";
 
-const standardError = 2;
+export const standardError = 2;
 
 const priorities: Readonly<Record<LineLevel, string>> = {
   fatal: "<2>",

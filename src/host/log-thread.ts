@@ -5,6 +5,7 @@
 import { Worker } from "node:worker_threads";
 import { logFlushMs, logQueueLengthMax, logStartMs } from "./limits.js";
 import { threadProgram } from "./thread-program.js";
+import { standardError } from "./line-writer.js";
 
 /**
  * Positions of the counters in the array that both threads share. The counters have 32 bits and
@@ -22,8 +23,6 @@ export interface LogThreadOptions {
   readonly shared: SharedArrayBuffer;
   readonly fileDescriptor: number;
 }
-
-const standardError = 2;
 
 /**
  * The log thread continues to write if the main thread fails. Call `flush` before the process ends.
