@@ -16,13 +16,12 @@ import type { PeerAddress } from "../base/members.js";
 import { type Disk, systemCode, writeFailure } from "./disk.js";
 import { type Incarnation, isIncarnation } from "./incarnation.js";
 import {
-  damaged,
-  headerBytes,
   isRecord,
   readSmallFile,
   replaceSmallFile,
   type SmallFileKind,
   writeSmallFile,
+  invalidContent,
 } from "./small-file.js";
 import { parseSegmentName } from "./wal/segment.js";
 
@@ -167,8 +166,7 @@ export function readIdentity(disk: Disk, directory: string): Identity | undefine
     refuseGoMaster(disk, paths);
     return undefined;
   }
-  if (!isIdentity(value))
-    throw damaged(paths.identity, identityKind, headerBytes, "a field has an invalid value");
+  if (!isIdentity(value)) throw invalidContent(paths.identity, identityKind);
   assert(value.memberId > 0, "a member id is positive");
   return value;
 }
@@ -229,13 +227,7 @@ export function readBootstrapRecord(
     const text = `formation file ${paths.formation} is missing although ${found} exists; ${remedy}`;
     throw new FatalError(exitCode.dataRefused, text, { file: paths.formation });
   }
-  if (!isBootstrapRecord(value))
-    throw damaged(
-      paths.formation,
-      bootstrapRecordKind,
-      headerBytes,
-      "a field has an invalid value",
-    );
+  if (!isBootstrapRecord(value)) throw invalidContent(paths.formation, bootstrapRecordKind);
   return value;
 }
 
@@ -270,6 +262,10 @@ export function replaceIncarnation(disk: Disk, directory: string, incarnation: I
   writeSmallFile(disk, path, bootstrapRecordKind, { ...bootstrapRecord, incarnation });
 }
 
+export function recordedAddresses({ hints, members }: StoredBootstrapRecord): readonly string[] {
+  return hints ?? members.map(({ address }) => address);
+}
+
 /**
  * Records the current addresses of the members, so that this member can find them even if its log
  * is damaged. Calls must not overlap.
@@ -284,7 +280,7 @@ export async function noteAddresses(
     readBootstrapRecord(disk, directory),
     "a member is in a cluster",
   );
-  const known = bootstrapRecord.hints ?? bootstrapRecord.members.map(({ address }) => address);
+  const known = recordedAddresses(bootstrapRecord);
   if (isDeepStrictEqual(sortedStrings(known), sortedStrings(addresses))) return;
   const { formation: path } = dataPaths(directory);
   assert(disk.stat(path) !== undefined, "addresses are recorded only after the formation");

@@ -30,7 +30,7 @@ import {
   recordLength,
   type WalRecord,
 } from "./wal/record.js";
-import { MasterError } from "../base/errors.js";
+import { hasErrorCode } from "../base/errors.js";
 import type { SnapshotHeader } from "./snapshot/format.js";
 import { readSnapshot } from "./snapshot/snapshot-reader.js";
 import { snapshotId } from "./snapshot/snapshot-store.js";
@@ -384,20 +384,16 @@ function describeBatch(batch: DecodedBatch, context: BatchContext): InspectedBat
     bytes: context.bytes,
     recordCount: batch.recordCount,
     lastLogIndex: batch.lastLogIndex,
-    entries: first === undefined || last === undefined ? undefined : { ...first, ...endOf(last) },
+    entries:
+      first === undefined || last === undefined
+        ? undefined
+        : { ...first, lastLogIndex: last.lastLogIndex, lastTerm: last.lastTerm },
     vote: lastOf(({ vote }) => vote),
     commit: lastOf(({ commit }) => commit),
     snapshot: lastOf(({ snapshot }) => snapshot),
     floorLogIndex: lastOf(({ floorLogIndex }) => floorLogIndex),
     isChained: context.isChained,
   };
-}
-
-function endOf({
-  lastLogIndex,
-  lastTerm,
-}: EntryRange): Pick<EntryRange, "lastLogIndex" | "lastTerm"> {
-  return { lastLogIndex, lastTerm };
 }
 
 function recordsOf(
@@ -486,7 +482,7 @@ export async function verifySnapshot(disk: Disk, file: string): Promise<readonly
 const newLine = 0x0a;
 
 function findingOf(file: string, error: unknown): Finding {
-  if (!(error instanceof MasterError) || error.code !== "corrupt") throw error;
+  if (!hasErrorCode(error, "corrupt")) throw error;
   const offset = Number(error.details["offset"] ?? 0);
   const text = error.message;
   const actual = text.slice(text.indexOf(": ") + 2);

@@ -26,16 +26,16 @@ import {
   readBootstrapRecord,
   readIdentity,
   writeIdentity,
+  recordedAddresses,
 } from "./data-directory.js";
 import { isNewerMaster } from "./incarnation.js";
 import { setAsideCountMax } from "./limits.js";
 import {
-  damaged,
-  headerBytes,
   isRecord,
   readSmallFile,
   type SmallFileKind,
   writeSmallFile,
+  invalidContent,
 } from "./small-file.js";
 
 /** Reason for a new identity: the member restarts a cluster from its own data. */
@@ -107,13 +107,7 @@ export function finishIdentityReplacement(disk: Disk, directory: string): void {
   const paths = dataPaths(directory);
   const plan = readPlan(disk, paths);
   if (plan === undefined) return;
-  const target = join(paths.setAside, plan.name);
-  disk.makeDirectory(target);
-  disk.syncDirectory(directory);
-  disk.syncDirectory(paths.setAside);
-  for (const path of partsOf(paths)) moveInto(disk, path, target);
-  disk.syncDirectory(target);
-  disk.syncDirectory(directory);
+  moveAside(disk, paths, plan.name, partsOf(paths));
   const { memberId } = plan.identity;
   if (disk.stat(paths.identity) === undefined) writeIdentity(disk, directory, plan.identity);
   assert(readIdentity(disk, directory)?.memberId === memberId, "the new identity is in place");
@@ -129,11 +123,27 @@ function partsOf(paths: DataPaths): readonly string[] {
   return parts;
 }
 
+/** Moves `parts` durably into the directory `name` below `set-aside/`. */
+export function moveAside(
+  disk: Disk,
+  paths: DataPaths,
+  name: string,
+  parts: readonly string[],
+): void {
+  const target = join(paths.setAside, name);
+  disk.makeDirectory(target);
+  disk.syncDirectory(paths.directory);
+  disk.syncDirectory(paths.setAside);
+  for (const path of parts) moveInto(disk, path, target);
+  disk.syncDirectory(target);
+  disk.syncDirectory(paths.directory);
+}
+
 /**
  * Moves `path` into the directory `target`, unless it was already moved before a crash. If the name
  * exists in both places, `path` stays, because it already belongs to the new identity.
  */
-export function moveInto(disk: Disk, path: string, target: string): void {
+function moveInto(disk: Disk, path: string, target: string): void {
   const name = path.slice(path.lastIndexOf("/") + 1);
   const to = join(target, name);
   if (disk.stat(path) === undefined || disk.stat(to) !== undefined) return;
@@ -162,12 +172,16 @@ export function unusedName(
   { reason, nowMs }: { readonly reason: string; readonly nowMs: number },
 ): string {
   const taken = namesIn(disk, paths);
-  const time = new Date(nowMs).toISOString().replace(/\..*$/, "Z").replaceAll(":", "-");
-  const base = `${time}-${reason}`;
+  const base = `${fileNameTime(nowMs)}-${reason}`;
   let name = base;
   for (let next = 2; taken.includes(name); next += 1) name = `${base}-${String(next)}`;
   assert(!taken.includes(name), "each previous identity has its own directory");
   return name;
+}
+
+/** Formats a time as `2025-01-31T12-00-00Z`. */
+export function fileNameTime(wallMs: number): string {
+  return new Date(wallMs).toISOString().replace(/\..*$/, "Z").replaceAll(":", "-");
 }
 
 function namesIn(disk: Disk, { setAside }: DataPaths): readonly string[] {
@@ -178,16 +192,11 @@ function readPlan(disk: Disk, paths: DataPaths): StoredPlan | undefined {
   const value = readSmallFile(disk, paths.rejoinPlan, rejoinPlanKind);
   if (value === undefined) return undefined;
   if (!isRecord(value) || !isIdentity(value["identity"])) {
-    throw damaged(paths.rejoinPlan, rejoinPlanKind, headerBytes, "a field has an invalid value");
+    throw invalidContent(paths.rejoinPlan, rejoinPlanKind);
   }
   const { name, identity } = value;
   if (typeof name !== "string" || !isSetAsideName(name)) {
-    throw damaged(
-      paths.rejoinPlan,
-      rejoinPlanKind,
-      headerBytes,
-      "its target directory name is invalid",
-    );
+    throw invalidContent(paths.rejoinPlan, rejoinPlanKind, "its target directory name is invalid");
   }
   assert(identity.memberId > 0, "a member id is positive");
   return { name, identity };
@@ -296,8 +305,8 @@ export function planRevival(
   from: OfflineMemberData & { readonly newMemberId: number; readonly nowMs: number },
 ): string {
   const { identity, bootstrapRecord, newMemberId, nowMs } = from;
-  const { clusterUuid, hints, members } = bootstrapRecord;
-  const addresses = hints ?? members.map((one) => one.address);
+  const { clusterUuid } = bootstrapRecord;
+  const addresses = recordedAddresses(bootstrapRecord);
   assert(newMemberId !== identity.memberId, "the restarted member has another ID");
   const { memberId, nodeId } = identity;
   const replaces = { memberId, reason: revivalReason, clusterUuid, addresses };

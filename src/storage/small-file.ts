@@ -24,7 +24,7 @@ export interface SmallFileKind {
 }
 
 const magic = "QDTSMALL";
-export const headerBytes = 24;
+const headerBytes = 24;
 /** Byte offsets in the header, where `seed` holds the checksum of `SmallFileKind.name`. */
 const fields = { version: 8, length: 12, seed: 16, crc: 20 } as const;
 
@@ -106,14 +106,18 @@ export function readSmallFile(disk: Disk, path: string, kind: SmallFileKind): un
   return decode(path, kind, bytes);
 }
 
-export function damaged(
-  path: string,
-  kind: SmallFileKind,
-  offset: number,
-  problem: string,
-): FatalError {
+function damaged(path: string, kind: SmallFileKind, offset: number, problem: string): FatalError {
   const text = `${kind.name} file ${path} is damaged at byte ${offset}: ${problem}; ${kind.remedy}`;
   return new FatalError(exitCode.dataRefused, text, { file: path, offset });
+}
+
+/** Returns the error for a file with a valid checksum and an invalid value. */
+export function invalidContent(
+  path: string,
+  kind: SmallFileKind,
+  problem = "a field has an invalid value",
+): FatalError {
+  return damaged(path, kind, headerBytes, problem);
 }
 
 /** True if an error of {@link readSmallFile} means a damaged file, not one of a newer version. */

@@ -2,12 +2,11 @@
  * The files of a member that copies a cluster from the Kubernetes API in order to take it over.
  * `Identity.arrives` marks them as an unfinished copy, until the formation file is durable.
  */
-import { join } from "node:path";
 
 import { assert } from "../base/assert.js";
 import { type DataPaths, dataPaths, isFormed, markTakeover } from "./data-directory.js";
 import type { Disk } from "./disk.js";
-import { moveInto, takeoverCopyReason, unusedName } from "./set-aside.js";
+import { takeoverCopyReason, unusedName, moveAside } from "./set-aside.js";
 
 function partsOf({ wal, snapshots, state }: DataPaths): readonly string[] {
   return [wal, snapshots, state];
@@ -25,16 +24,7 @@ export function setAsideTakeoverCopy(disk: Disk, directory: string, nowMs: numbe
     (path) => disk.stat(path) !== undefined && (path !== paths.wal || disk.list(path).length > 0),
   );
   if (parts.length === 0) return;
-  const target = join(
-    paths.setAside,
-    unusedName(disk, paths, { reason: takeoverCopyReason, nowMs }),
-  );
-  disk.makeDirectory(target);
-  disk.syncDirectory(directory);
-  disk.syncDirectory(paths.setAside);
-  for (const path of parts) moveInto(disk, path, target);
-  disk.syncDirectory(target);
-  disk.syncDirectory(directory);
+  moveAside(disk, paths, unusedName(disk, paths, { reason: takeoverCopyReason, nowMs }), parts);
 }
 
 export function beginTakeoverCopy(disk: Disk, directory: string): void {

@@ -3,8 +3,9 @@ import { join } from "node:path";
 
 import { type Disk, type FileId, systemCode } from "../../storage/disk.js";
 import { backupSyncEveryBytes } from "../limits.js";
-import { exitCode, type ExitCode, FatalError, MasterError } from "../../base/errors.js";
+import { exitCode, type ExitCode, FatalError, hasErrorCode } from "../../base/errors.js";
 import { type BackupHead, readBackupHead } from "./backup-reader.js";
+import { fileNameTime } from "../../storage/set-aside.js";
 
 export interface WritingProcess {
   readonly hostName: string;
@@ -121,8 +122,7 @@ export function backupName(of: {
   readonly version: number;
 }): string {
   const cluster = of.clusterName.replace(/[^A-Za-z0-9._-]/g, "_").replace(/^\.+/, "") || "cluster";
-  const time = new Date(of.takenAtMs).toISOString().replace(/\..*$/, "Z").replaceAll(":", "-");
-  return `${cluster}-${time}-v${String(of.version)}.backup`;
+  return `${cluster}-${fileNameTime(of.takenAtMs)}-v${String(of.version)}.backup`;
 }
 
 /**
@@ -176,7 +176,7 @@ export async function removeOldBackups(
       const head = await readBackupHead(disk, path);
       if (head.clusterUuid === clusterUuid) own.push({ path, head });
     } catch (thrown) {
-      const isDamaged = thrown instanceof MasterError && thrown.code === "corrupt";
+      const isDamaged = hasErrorCode(thrown, "corrupt");
       if (isDamaged) left.push({ path, why: "is damaged" });
       else if (!isNotFound(thrown)) left.push({ path, why: `cannot be read (${codeOf(thrown)})` });
     }

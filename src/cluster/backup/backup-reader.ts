@@ -9,6 +9,7 @@ import type { Item } from "../../state/encoding/items.js";
 import type { Disk } from "../../storage/disk.js";
 import { readSnapshot } from "../../storage/snapshot/snapshot-reader.js";
 import { closeReading } from "../../storage/snapshot/snapshot-store.js";
+import { fieldsOf, jsonOrUndefined } from "../machine/stored-json.js";
 
 export interface BackupHead {
   readonly clusterUuid: string;
@@ -103,21 +104,13 @@ export function addFacts(meta: string, facts: BackupFacts): string {
 }
 
 function readFacts(meta: string): BackupFacts | undefined {
-  let value: unknown;
-  try {
-    value = (JSON.parse(meta) as { readonly backup?: unknown } | null)?.backup;
-  } catch {
-    return undefined;
-  }
-  if (typeof value !== "object" || value === null) return undefined;
-  const { takenAtMs, masters } = value as Readonly<Record<string, unknown>>;
+  const { takenAtMs, masters } = fieldsOf(fieldsOf(jsonOrUndefined(meta))["backup"]);
   if (!Number.isSafeInteger(takenAtMs) || !Array.isArray(masters)) return undefined;
   const known = masters as readonly unknown[];
   return { takenAtMs: takenAtMs as number, masters: known.filter(isMaster) };
 }
 
 function isMaster(value: unknown): value is BackupMaster {
-  if (typeof value !== "object" || value === null) return false;
-  const { nodeId, grpcAddress } = value as Readonly<Record<string, unknown>>;
+  const { nodeId, grpcAddress } = fieldsOf(value);
   return typeof nodeId === "string" && typeof grpcAddress === "string";
 }

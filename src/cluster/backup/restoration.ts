@@ -19,7 +19,7 @@ import { settledAt } from "../../state/backend-move.js";
 import type { ClusterState } from "../../state/model/model.js";
 import { dataPaths, writeBootstrapRecord, writeIdentity } from "../../storage/data-directory.js";
 import type { Disk } from "../../storage/disk.js";
-import { restoreReason } from "../../storage/set-aside.js";
+import { restoreReason, fileNameTime } from "../../storage/set-aside.js";
 import {
   SnapshotStore,
   snapshotId,
@@ -55,8 +55,7 @@ export async function restoreInto(
   const self = { memberId, nodeId, address: `${nodeId}:9300` };
   const former = members.find((one) => one.nodeId === nodeId) ?? self;
   const formerMembers = members.length === 0 ? [self] : members;
-  const time = new Date(nowMs).toISOString().replace(/\..*$/, "Z").replaceAll(":", "-");
-  const folderName = `${time}-${restoreReason}`;
+  const folderName = `${fileNameTime(nowMs)}-${restoreReason}`;
   const addresses = formerMembers.map((one) => one.address);
   disk.makeDirectory(directory);
   writeIdentity(disk, directory, {

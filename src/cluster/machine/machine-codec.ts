@@ -40,6 +40,7 @@ import {
 } from "../limits.js";
 import { indexHealth } from "../../state/health.js";
 import { Holdings } from "../../state/nodes/shards-by-node.js";
+import { fieldsOf, jsonOrUndefined } from "./stored-json.js";
 
 /** The stored form of a machine state, without the items of the cluster state. */
 export interface MachineMeta {
@@ -124,14 +125,7 @@ export function decodeMeta(
   text: string,
   founders: readonly PeerAddress[],
 ): MachineMeta | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-  if (typeof value !== "object" || value === null) return undefined;
-  const raw = value as Record<string, unknown>;
+  const raw = fieldsOf(jsonOrUndefined(text));
   const membership = readMembership(raw["membership"]);
   const leader = readEpochLeader(raw["leader"]);
   const { clusterUuid, timeMs, hash, version } = raw;
@@ -150,8 +144,7 @@ function readDirectory(
   founders: readonly PeerAddress[],
 ): Directory | undefined {
   if (value === undefined) return ifValid({ ...foundingDirectory(founders), membership });
-  if (typeof value !== "object" || value === null) return undefined;
-  const raw = value as Record<string, unknown>;
+  const raw = fieldsOf(value);
   const removed = readIds(raw["removed"]);
   const members = readRecords(raw["members"]);
   if (removed === undefined || members === undefined) return undefined;
@@ -164,18 +157,12 @@ function ifValid(directory: Directory): Directory | undefined {
 
 function readRecords(value: unknown): MemberRecord[] | undefined {
   if (!Array.isArray(value)) return undefined;
-  const records: MemberRecord[] = [];
-  for (const one of value as unknown[]) {
-    const record = readRecord(one);
-    if (record === undefined) return undefined;
-    records.push(record);
-  }
-  return records;
+  const records = value.map(readRecord);
+  return records.every((record) => record !== undefined) ? records : undefined;
 }
 
 function readMembership(value: unknown): Membership | undefined {
-  if (typeof value !== "object" || value === null) return undefined;
-  const raw = value as Record<string, unknown>;
+  const raw = fieldsOf(value);
   const voters = readIds(raw["voters"]);
   const votersOutgoing = readIds(raw["votersOutgoing"]);
   const learners = readIds(raw["learners"]);
@@ -198,12 +185,7 @@ export function encodeItemLine(item: Item): string {
 }
 
 export function decodeItemLine(line: string): Item | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(line);
-  } catch {
-    return undefined;
-  }
+  const value = jsonOrUndefined(line);
   if (!Array.isArray(value) || value.length !== 2) return undefined;
   const [key, text] = value as unknown[];
   return typeof key === "string" && typeof text === "string" ? [key, text] : undefined;

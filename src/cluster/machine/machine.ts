@@ -8,7 +8,7 @@ import { applySteps, type Command, undecodableReason } from "../../state/command
 import { type Applied } from "../../state/draft.js";
 import { type CommandResult, clusterMovedRejection } from "../../state/outcome.js";
 import { assert } from "../../base/assert.js";
-import { exitCode, FatalError, MasterError } from "../../base/errors.js";
+import { exitCode, FatalError, type MasterError, rejectionError } from "../../base/errors.js";
 import type { Entry, MemberId } from "../../raft/types.js";
 import type { StateDelta } from "../../state/changes.js";
 import type { StateHash, TextHash } from "../../state/encoding/hash.js";
@@ -32,6 +32,7 @@ import { paceAheadPercent, preparedBytesMax } from "../limits.js";
 import { type HashReader, type ItemSink, RollingHash, type Slicing } from "./rolling-hash.js";
 import type { Clock } from "../../base/clock.js";
 import { runToEnd, type Steps } from "../../base/steps.js";
+import { fieldsOf, jsonOrUndefined } from "./stored-json.js";
 
 /** Leader of an epoch (like a Raft term), as the first entry of that epoch records it. */
 export interface EpochLeader extends WithBackend {
@@ -324,19 +325,11 @@ export function encodeLeader(leader: EpochLeader): Uint8Array {
 }
 
 function decodeLeader(envelope: Envelope): EpochLeader | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(payloadText(envelope));
-  } catch {
-    return undefined;
-  }
-  return readEpochLeader(value);
+  return readEpochLeader(jsonOrUndefined(payloadText(envelope)));
 }
 
 export function readEpochLeader(value: unknown): EpochLeader | undefined {
-  if (typeof value !== "object" || value === null) return undefined;
-  const raw = value as Record<string, unknown>;
-  const { epoch, memberId, nodeId, grpcAddress, electedAtMs, home } = raw;
+  const { epoch, memberId, nodeId, grpcAddress, electedAtMs, home } = fieldsOf(value);
   const valid =
     (home === undefined || home === "kubernetes") &&
     Number.isSafeInteger(epoch) &&
@@ -450,8 +443,7 @@ export function moveFinishedTo(
 }
 
 export function movedError(backend: Backend): MasterError {
-  const { code, message, details } = clusterMovedRejection(backend);
-  return new MasterError(code, message, details);
+  return rejectionError(clusterMovedRejection(backend));
 }
 
 /**

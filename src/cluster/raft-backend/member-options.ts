@@ -10,6 +10,7 @@ import type { PeerAddress, PeerHandlers, Transport } from "../../net/peers/types
 import type { ClusterState } from "../../state/model/model.js";
 import type { MachineState } from "../machine/machine.js";
 import type { MemberDeps } from "../machine/member-deps.js";
+import type { OnWriteStage } from "./replica/write-timer.js";
 
 /**
  * A snapshot is due once the log has grown by `entriesCount` entries or by `logBytes` since the
@@ -81,7 +82,7 @@ export interface OpenDeps extends MemberDeps {
    * one.
    */
   readonly onInvited?: (founders: readonly string[]) => void;
-  readonly onWriteStage?: (stage: "log" | "commit" | "apply", seconds: number) => void;
+  readonly onWriteStage?: OnWriteStage;
   /**
    * Keeps a copy of a cluster that runs on the Kubernetes API, and takes the cluster over when it
    * moves to Raft. If absent, the member searches for a Raft cluster.

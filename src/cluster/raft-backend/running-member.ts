@@ -292,7 +292,7 @@ function wireUp(
 function createReplica(
   parts: WiringParts,
   { diskWatch, upgrades }: Pick<RunningMember, "diskWatch" | "upgrades">,
-  events: ReturnType<typeof memberEvents>,
+  events: ReplicaEvents,
 ): Replica {
   const { identity, options, deps, transport, hub, wal, machine, node } = parts;
   const { controlPlane, logEnd } = parts;

@@ -29,7 +29,7 @@ import { encodeHeaders, type HeaderField } from "../http2/hpack.js";
 import type { ClientMethod } from "../protocol/grpc-client.js";
 import { connectMsMax, firstResponseMsMax } from "./limits.js";
 import { MessageError, MessageReader, type MessageRules, prefixOf } from "./messages.js";
-import { type CallStatus, refusalIn, statusIn, statusOfRequestFailure } from "./status.js";
+import { type CallStatus, refusalIn, statusIn, statusOfRequestFailure, okCode } from "./status.js";
 
 export interface UnaryClientOptions<Failure> {
   /** Address of the server for requests, as `host:port`. */
@@ -244,8 +244,6 @@ interface CallParts {
   readonly settle: (end: CallResult, stage: CallStage) => void;
 }
 
-const okCode: number = grpcCodes.OK;
-
 /** A call ends once: with the response, at the deadline, on abort, or when its connection fails. */
 class ClientCall implements ResponseListener {
   readonly parts: CallParts;
@@ -268,7 +266,7 @@ class ClientCall implements ResponseListener {
   }
 
   cancel(): void {
-    this.end({ code: grpcCodes.CANCELLED, details: "Cancelled on client" });
+    this.end(cancelled);
   }
 
   end(end: CallResult): void {

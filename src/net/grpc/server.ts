@@ -159,7 +159,7 @@ export class GrpcServer {
   }
 
   /** A server without methods is still starting. UNAVAILABLE makes the callers repeat the call. */
-  #unknownMethod(path: string): { readonly code: number; readonly details: string } {
+  #unknownMethod(path: string): CallStatus {
     if (this.#methods.size === 0) {
       return { code: grpcCodes.UNAVAILABLE, details: "The server is starting" };
     }

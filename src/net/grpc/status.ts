@@ -14,7 +14,7 @@ export interface CallStatus {
 
 export type Outcome = Required<HttpMessage> | CallStatus;
 
-const okCode: number = grpcCodes.OK;
+export const okCode: number = grpcCodes.OK;
 const head: readonly Header[] = [
   [":status", "200"],
   ["content-type", "application/grpc+proto"],

@@ -39,17 +39,18 @@ import { encodeMessage } from "./message-codec.js";
 import { PeerAddresses } from "./peer-addresses.js";
 import { DirectLink } from "./direct/link.js";
 import { directTokenKey, directVersion, directVersionKey } from "./direct/records.js";
-import type {
-  DataFacts,
-  ForwardRequest,
-  ForwardResult,
-  PeerAddress,
-  PeerBoot,
-  Refusal,
-  RefusalCode,
-  SnapshotId,
-  StateReport,
-  PeerFacts,
+import {
+  type DataFacts,
+  type ForwardRequest,
+  type ForwardResult,
+  type PeerAddress,
+  type PeerBoot,
+  type Refusal,
+  type RefusalCode,
+  type SnapshotId,
+  type StateReport,
+  type PeerFacts,
+  refusalCodes,
 } from "./types.js";
 
 /** Data about this member, which it sends in each hello. */
@@ -460,18 +461,6 @@ export class PeerLink {
     this.#backoffMs = Math.min(this.#backoffMs * 2, reconnectBackoffMaxMs);
   }
 }
-
-const refusalCodes: readonly RefusalCode[] = [
-  "noCluster",
-  "otherCluster",
-  "wrongReceiver",
-  "unknown",
-  "removed",
-  "bootRegress",
-  "outdated",
-  "superseded",
-  "malformed",
-];
 
 function refusalOf(error: ServiceError): RefusalCode | undefined {
   const [text] = error.metadata.get(refusalKey);

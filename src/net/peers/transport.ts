@@ -52,15 +52,10 @@ import type {
   TransportStats,
 } from "./types.js";
 
-export interface GrpcTransportOptions {
+export interface GrpcTransportOptions extends PeerFacts {
   readonly memberId: MemberId;
-  readonly nodeId: string;
   /** Address to listen on, as `host:port`. */
   readonly listenAddress: string;
-  /** Address for connections from peers, as `host:port`. */
-  readonly peerAddress: string;
-  /** Address of the MasterService of this member, as `host:port`. */
-  readonly grpcAddress: string;
   /**
    * Random for each process. If the response to a probe (the call with which masters find each
    * other) contains this value, the member has called its own address.
@@ -69,8 +64,6 @@ export interface GrpcTransportOptions {
   readonly boot: PeerBoot;
   /** Highest feature version (level of commands and rules) that this program supports. */
   readonly featureVersion: number;
-  readonly release?: string | undefined;
-  readonly zone?: string | undefined;
   /** Set to false to disable direct connections, which carry messages without gRPC. */
   readonly direct?: boolean;
 }
@@ -289,21 +282,10 @@ export class GrpcTransport implements Transport {
   }
 
   #openLink(peer: PeerAddress): void {
-    const { memberId, nodeId, grpcAddress, peerAddress, boot } = this.#options;
-    const { featureVersion, release, zone } = this.#options;
-    const clusterUuid = this.#cluster?.clusterUuid ?? "";
-    const opensDirect = this.#options.direct !== false;
     const self = {
-      clusterUuid,
-      memberId,
-      nodeId,
-      grpcAddress,
-      peerAddress,
-      boot,
-      featureVersion,
-      release,
-      zone,
-      opensDirect,
+      ...this.#options,
+      clusterUuid: this.#cluster?.clusterUuid ?? "",
+      opensDirect: this.#options.direct !== false,
       describeData: () => this.#handlers.describeData(),
     };
     const events = {

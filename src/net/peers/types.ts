@@ -147,25 +147,28 @@ export interface PeerBoot {
   readonly nonces: readonly number[];
 }
 
-export type RefusalCode =
-  | "noCluster"
-  | "otherCluster"
+export const refusalCodes = [
+  "noCluster",
+  "otherCluster",
   /**
    * The receiver is not the member that the hello, the first message on a connection, is meant for.
    */
-  | "wrongReceiver"
+  "wrongReceiver",
   /**
    * The sender is not a member, and the receiver is already connected to too many unknown members.
    */
-  | "unknown"
-  | "removed"
+  "unknown",
+  "removed",
   /** The data directory of the sender is older than the one that the receiver knows. */
-  | "bootRegress"
+  "bootRegress",
   /** The release of the sender does not support the feature version of the cluster. */
-  | "outdated"
+  "outdated",
   /** The data of the sender is from before a revival or a restore. */
-  | "superseded"
-  | "malformed";
+  "superseded",
+  "malformed",
+] as const;
+
+export type RefusalCode = (typeof refusalCodes)[number];
 
 export interface Refusal {
   readonly code: RefusalCode;
@@ -224,14 +227,16 @@ export interface AdministerCall {
   readonly budgetMs: number;
 }
 
-/** A rejection has an error code of MasterError. */
+export interface Rejection {
+  readonly accepted: false;
+  /** An error code of MasterError. */
+  readonly code: string;
+  readonly message: string;
+}
+
 export type AdministerResult =
-  | {
-      readonly accepted: true;
-      readonly memberId: MemberId;
-      readonly after: MembersDescription;
-    }
-  | { readonly accepted: false; readonly code: string; readonly message: string };
+  | { readonly accepted: true; readonly memberId: MemberId; readonly after: MembersDescription }
+  | Rejection;
 
 /** Identifies a proposal, so that its sender recognizes the entry when it is applied. */
 export interface ProposalTag {
@@ -250,13 +255,8 @@ export interface ForwardRequest {
   readonly origin: string;
 }
 
-/**
- * `accepted` means that the leader has appended the proposal. A rejection has an error code of
- * MasterError.
- */
-export type ForwardResult =
-  | { readonly accepted: true }
-  | { readonly accepted: false; readonly code: string; readonly message: string };
+/** `accepted` means that the leader has appended the proposal. */
+export type ForwardResult = { readonly accepted: true } | Rejection;
 
 export interface PeerFacts {
   readonly nodeId: string;

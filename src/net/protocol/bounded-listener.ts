@@ -88,15 +88,12 @@ const refusalLogIntervalMs = 60_000;
 
 export class HostLimit {
   readonly #bounds: ConnectionBounds;
-  readonly #deps: { readonly clock: Pick<Clock, "monotonicMs">; readonly log: Logger };
+  readonly #deps: ListenerDeps;
   readonly #perHost = new Map<string, number>();
   #refusedCount = 0;
   #loggedMs = -Infinity;
 
-  constructor(
-    bounds: ConnectionBounds,
-    deps: { readonly clock: Pick<Clock, "monotonicMs">; readonly log: Logger },
-  ) {
+  constructor(bounds: ConnectionBounds, deps: ListenerDeps) {
     this.#bounds = bounds;
     this.#deps = deps;
   }

@@ -223,8 +223,8 @@ export class SnapshotEncoder {
     assert(this.#bodyBytes >= this.#chunkCount, "no chunk is empty");
     const last = this.#addToHash(encodeEndOfChunks());
     const sha256 = this.#hash.digest();
-    const { chunkCount, bodyBytes } = { chunkCount: this.#chunkCount, bodyBytes: this.#bodyBytes };
-    return [last, encodeFooter({ chunkCount, bodyBytes, sha256 })];
+    const footer = { chunkCount: this.#chunkCount, bodyBytes: this.#bodyBytes, sha256 };
+    return [last, encodeFooter(footer)];
   }
 
   #addToHash(bytes: Uint8Array): Uint8Array {

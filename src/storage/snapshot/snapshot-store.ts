@@ -5,7 +5,7 @@
  */
 import { dirname, join } from "node:path";
 import { assert } from "../../base/assert.js";
-import { MasterError } from "../../base/errors.js";
+import { MasterError, hasErrorCode } from "../../base/errors.js";
 import { hex64, parseHex64 } from "../bytes.js";
 import { type Disk, type FileId, systemCode, writeFailure } from "../disk.js";
 import {
@@ -179,7 +179,7 @@ export class SnapshotStore {
     try {
       this.#checkIdentity(await verifySnapshot(this.#options.disk, path), id, path);
     } catch (error) {
-      if (error instanceof MasterError && error.code === "corrupt") this.#usableIds.delete(id);
+      if (hasErrorCode(error, "corrupt")) this.#usableIds.delete(id);
       throw error;
     }
   }

@@ -1,6 +1,7 @@
 /** Finds the result of a membership change whose response was lost, from the list of members. */
 import type { MemberRequest, MembersDescription } from "../../../net/peers/types.js";
 import { type MemberId, noMember } from "../../../raft/types.js";
+import type { MemberView } from "../../../base/members.js";
 
 export interface StateBefore {
   /** Leader that received the operation. */
@@ -15,7 +16,7 @@ export function isGoalReached(
   after: MembersDescription,
   { firstLeader, before }: StateBefore,
 ): boolean {
-  const find = (memberId: MemberId): MembersDescription["members"][number] | undefined =>
+  const find = (memberId: MemberId): MemberView | undefined =>
     after.members.find((member) => member.memberId === memberId);
   switch (request.kind) {
     case "list":
@@ -39,7 +40,7 @@ export function isGoalReached(
   }
 }
 
-function isPromoted(member: MembersDescription["members"][number] | undefined): boolean {
+function isPromoted(member: MemberView | undefined): boolean {
   return member?.suffrage === "voter" || (member?.promotes === true && member.spare !== true);
 }
 
@@ -57,7 +58,7 @@ function newcomersAt(
   address: string,
   { members }: MembersDescription,
   before: ReadonlySet<MemberId>,
-): MembersDescription["members"] {
+): MemberView[] {
   return members.filter((one) => one.peerAddress === address && !before.has(one.memberId));
 }
 

@@ -7,6 +7,11 @@ import type { WaitingMaster } from "../../member.js";
 /** A waiting master repeats its request much more often than this. */
 const forgottenAfterMs = 10_000;
 
+export interface Absence {
+  readonly lostAfterChecks: number;
+  readonly awayChecks: number;
+}
+
 export class EmptyDisks {
   readonly #clock: Clock;
   readonly #byNodeId = new Map<string, WaitingMaster & { readonly seenMs: number }>();
@@ -19,10 +24,7 @@ export class EmptyDisks {
   onRequest(
     directory: { readonly members: readonly MemberRecord[] },
     { memberId, nodeId }: { readonly memberId: number; readonly nodeId: string },
-    {
-      lostAfterChecks,
-      awayChecks,
-    }: { readonly lostAfterChecks: number; readonly awayChecks: number },
+    { lostAfterChecks, awayChecks }: Absence,
   ): void {
     if (!directory.members.some((one) => one.memberId === memberId && one.nodeId === nodeId))
       return;

@@ -22,6 +22,7 @@ import { administerBudgetMs, administerRetryMs } from "../../limits.js";
 import { stoppingText } from "../replica/raft-control-plane.js";
 import type { Replica } from "../replica/replica.js";
 import { isGoalReached, subjectOf, type StateBefore } from "./change-results.js";
+import { rejection, transientCodes } from "../replica/proposals.js";
 
 /** Parts that exist once the member has a cluster. */
 export interface AdminParts {
@@ -31,10 +32,7 @@ export interface AdminParts {
   readonly clusterUuid: string;
 }
 
-type Refused = Extract<AdministerResult, { accepted: false }>;
 type Accepted = Extract<AdministerResult, { accepted: true }>;
-
-const transientCodes: ReadonlySet<string> = new Set<ErrorCode>(["not_leader", "no_leader"]);
 
 export class RaftMemberAdmin implements MemberAdmin {
   readonly #clock: Clock;
@@ -158,16 +156,14 @@ export class RaftMemberAdmin implements MemberAdmin {
     deadlineMs: number,
   ): Promise<AdministerResult | "expired"> {
     const parts = this.#parts();
-    if (parts === undefined) {
-      return noLeader("this member has no cluster yet");
-    }
+    if (parts === undefined) return rejection("no_leader", "this member has no cluster yet");
     const { replica, leaderAdmin, transport, clusterUuid } = parts;
     const { leader, term } = replica.driver.softState;
     // Prefers the address of the open connection: the leader may have moved, and another member may
     // now use its recorded address.
     const address = transport.connectedAt(leader) ?? replica.roster.addressOf(leader);
     if (leader !== replica.identity.memberId && address === undefined) {
-      return noLeader("no leader is known");
+      return rejection("no_leader", "no leader is known");
     }
     const response = await budget.wait<AdministerResult>((resolve) => {
       const call =
@@ -179,7 +175,7 @@ export class RaftMemberAdmin implements MemberAdmin {
               budgetMs: Math.max(1, deadlineMs - this.#clock.monotonicMs()),
             });
       const lost = (message: string): void => {
-        resolve({ accepted: false, code: "leader_lost", message });
+        resolve(rejection("leader_lost", message));
       };
       call.then(resolve, (thrown: unknown) => {
         lost(MasterError.from(thrown).message);
@@ -197,8 +193,4 @@ export class RaftMemberAdmin implements MemberAdmin {
 
 function isOutcomeUnknown(response: AdministerResult | "expired"): boolean {
   return response === "expired" || (!response.accepted && response.code === "leader_lost");
-}
-
-function noLeader(message: string): Refused {
-  return { accepted: false, code: "no_leader", message };
 }

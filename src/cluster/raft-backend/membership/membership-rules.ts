@@ -30,6 +30,7 @@ import {
   recordOf,
 } from "../../machine/member-directory.js";
 import { followsRestart, isPlaceholderId } from "../../member.js";
+import { assert } from "../../../base/assert.js";
 
 export type Plan =
   | {
@@ -47,6 +48,8 @@ export type Plan =
   | { readonly kind: "refuse"; readonly code: ErrorCode; readonly message: string };
 
 export type ChangePlan = Extract<Plan, { kind: "change" }>;
+
+type Refusal = Extract<Plan, { kind: "refuse" }>;
 
 export interface PlanView {
   readonly directory: Directory;
@@ -84,7 +87,7 @@ export function planAdd(
   const { spare = false, suffrage } = request;
   const { featureVersion = 1 } = view;
   const upgrade = spare && upgradeNeeded({ featureVersion }, "spares", "a spare");
-  if (upgrade) return { kind: "refuse", code: upgrade.code, message: upgrade.message };
+  if (upgrade) return refuse(upgrade.code, upgrade.message);
   const add = {
     ...recordFor(view, newcomer, request.peerAddress),
     promotes: suffrage === "voter" && !spare,
@@ -117,7 +120,7 @@ export function planReplace(
   const earlier = view.directory.members.find((member) => member.replaces === old.memberId);
   if (earlier !== undefined) {
     const message = `${labelOf(view.directory, earlier.memberId)} already replaces ${old.nodeId}: remove it first`;
-    return { kind: "refuse", code: "wrong_state", message };
+    return refuse("wrong_state", message);
   }
   return planToReplace(view, old, recordFor(view, newcomer, address));
 }
@@ -143,22 +146,21 @@ export function planRejoin(
   if (old === undefined) return unknownMember(directory, request.memberId);
   const { memberId } = old;
   const namesake = directory.members.find((one) => one.nodeId === nodeId && !isSamePlace(one, old));
-  if (namesake !== undefined)
-    return { kind: "refuse", code: "invalid_argument", message: nameTakenText(namesake) };
+  if (namesake !== undefined) return refuse("invalid_argument", nameTakenText(namesake));
   const hasMoved = !isSame(old.address, peerAddress);
   if (hasMoved && isOldRunning) {
-    return { kind: "refuse", code: "wrong_state", message: copyText(old, peerAddress) };
+    return refuse("wrong_state", copyText(old, peerAddress));
   }
   if (hasMoved && !isKeptPlace(directory, { ...request, memberId })) {
     const message = `${labelOf(directory, memberId)} is at ${old.address}, not at ${peerAddress}: replace it with \`quidditch-admin member replace\``;
-    return { kind: "refuse", code: "wrong_state", message };
+    return refuse("wrong_state", message);
   }
   if (directory.removed.includes(newMemberId)) return removedNewcomer(newMemberId, peerAddress);
   const outdated = refuseOutdated(view, newcomer, peerAddress);
   if (outdated !== undefined) return outdated;
   if (newcomer.memberId !== newMemberId) {
     const message = `the member at ${peerAddress} has ID ${String(newcomer.memberId)}, not ${String(newMemberId)}`;
-    return { kind: "refuse", code: "wrong_state", message };
+    return refuse("wrong_state", message);
   }
   const add = recordFor(view, { ...newcomer, nodeId }, peerAddress);
   // An earlier rejoin may have added a learner that is not promoted yet. If it has the same
@@ -167,7 +169,7 @@ export function planRejoin(
   if (earlier === undefined) return planToReplace(view, old, add);
   if (isSame(earlier.address, peerAddress)) return planToReplace(view, earlier, add);
   const message = `${labelOf(directory, earlier.memberId)} at ${earlier.address} already replaces ${old.nodeId}`;
-  return { kind: "refuse", code: "wrong_state", message };
+  return refuse("wrong_state", message);
 }
 
 /** Two restores of one backup can give the same placeholder ID to different masters. */
@@ -208,24 +210,21 @@ export function planPromote(
   if (record === undefined) return unknownMember(directory, memberId);
   const label = labelOf(directory, memberId);
   if (!directory.membership.learners.includes(memberId)) {
-    return { kind: "refuse", code: "wrong_state", message: `${label} is already a voter` };
+    return refuse("wrong_state", `${label} is already a voter`);
   }
   if (record.promotes && record.spare !== true) return { kind: "done", memberId };
   if (!progress.isReachable) {
     const message = `${label} cannot be promoted: it is not reachable`;
-    return { kind: "refuse", code: "wrong_state", message };
+    return refuse("wrong_state", message);
   }
   if (progress.lagEntriesCount > lagEntriesMax) {
     const behind = `${counted(progress.lagEntriesCount, "entry", "entries")} behind`;
     const message = `${label} cannot be promoted yet: it is ${behind}, at most ${String(lagEntriesMax)} are allowed`;
-    return { kind: "refuse", code: "wrong_state", message };
+    return refuse("wrong_state", message);
   }
   const what = `promoting ${label}`;
   const set = [{ memberId, promotes: true, ...(record.spare && { spare: false }) }];
-  const context = noteFor(view, what, { set });
-  const steps: MembershipStep[] = [{ kind: "update", member: memberId }];
-  const change = { transition: "auto", steps, context } as const;
-  return { kind: "change", change, memberId, what };
+  return planChange(view, { what, memberId, steps: [{ kind: "update", member: memberId }], set });
 }
 
 export function planUpdate(
@@ -242,12 +241,11 @@ export function planUpdate(
   if (atNewAddress.memberId !== memberId) {
     const who = `${atNewAddress.nodeId} (id ${String(atNewAddress.memberId)})`;
     const message = `the member at ${address} is ${who}, not ${label}`;
-    return { kind: "refuse", code: "invalid_argument", message };
+    return refuse("invalid_argument", message);
   }
   const what = `moving ${label} from ${record.address} to ${address}`;
-  const context = noteFor(view, what, { set: [{ memberId, address }] });
-  const steps: MembershipStep[] = [{ kind: "update", member: memberId }];
-  return { kind: "change", change: { transition: "auto", steps, context }, memberId, what };
+  const set = [{ memberId, address }];
+  return planChange(view, { what, memberId, steps: [{ kind: "update", member: memberId }], set });
 }
 
 export function planRemove(view: PlanView, memberId: MemberId): Plan {
@@ -257,13 +255,11 @@ export function planRemove(view: PlanView, memberId: MemberId): Plan {
   const label = labelOf(directory, memberId);
   if (voters.includes(memberId) && voters.length === 1) {
     const message = `${label} is the only voter, and a cluster needs at least one: add another member first`;
-    return { kind: "refuse", code: "wrong_state", message };
+    return refuse("wrong_state", message);
   }
   if (memberId === selfId) return { kind: "handOver" };
   const what = `removing ${label}`;
-  const steps: MembershipStep[] = [{ kind: "remove", member: memberId }];
-  const change = { transition: "auto", steps, context: noteFor(view, what) } as const;
-  return { kind: "change", change, memberId, what };
+  return planChange(view, { what, memberId, steps: [{ kind: "remove", member: memberId }] });
 }
 
 /**
@@ -280,25 +276,12 @@ export function planPromotion(view: PlanView, record: MemberRecord): Plan {
   const old = voters.includes(replaces) ? undefined : recordOf(directory, replaces);
   if (old !== undefined) return takePlace(view, record, old);
   if (!voters.includes(replaces)) {
-    const what = `promoting ${label}`;
-    const context = noteFor(view, what);
-    return {
-      kind: "change",
-      change: { transition: "auto", steps: [addVoter], context },
-      memberId,
-      what,
-    };
+    return planChange(view, { what: `promoting ${label}`, memberId, steps: [addVoter] });
   }
   if (replaces === selfId && voters.length > 1) return { kind: "handOver" };
   const what = `replacing ${labelOf(directory, replaces)} by ${label}`;
   const steps: MembershipStep[] = [addVoter, { kind: "remove", member: replaces }];
-  const context = noteFor(view, what);
-  return {
-    kind: "change",
-    change: { transition: "jointImplicit", steps, context },
-    memberId,
-    what,
-  };
+  return planChange(view, { what, memberId, steps, transition: "jointImplicit" });
 }
 
 /**
@@ -308,9 +291,9 @@ function takePlace(view: PlanView, { memberId }: MemberRecord, old: MemberRecord
   const { promotes, replaces, spare = false } = old;
   const [from, to] = [old.memberId, memberId].map((id) => labelOf(view.directory, id));
   const what = `replacing ${from ?? ""} by ${to ?? ""}`;
-  const context = noteFor(view, what, { set: [{ memberId, promotes, replaces, spare }] });
+  const set = [{ memberId, promotes, replaces, spare }];
   const steps: MembershipStep[] = [{ kind: "remove", member: old.memberId }];
-  return { kind: "change", change: { transition: "auto", steps, context }, memberId, what };
+  return planChange(view, { what, memberId, steps, set });
 }
 
 /**
@@ -319,7 +302,7 @@ function takePlace(view: PlanView, { memberId }: MemberRecord, old: MemberRecord
  */
 export function quorumProblem(
   directory: Directory,
-  planned: Extract<Plan, { kind: "change" }>,
+  planned: ChangePlan,
   isReachable: (member: MemberId) => boolean,
 ): string | undefined {
   const outcome = changeMembership(directory.membership, planned.change);
@@ -357,27 +340,23 @@ function refuseOutdated(
   { featureVersion = 1, requiredVersion = featureVersion }: PlanView,
   { nodeId, featureVersion: supported = 1 }: PeerProbeResponse,
   address: string,
-): Extract<Plan, { kind: "refuse" }> | undefined {
+): Refusal | undefined {
   if (supported >= requiredVersion) return undefined;
   const message =
     `${nodeId} at ${address} supports feature versions up to ${String(supported)}, ` +
     `but this cluster has ${String(requiredVersion)}: start it with the release of the other members`;
-  return { kind: "refuse", code: "wrong_state", message };
+  return refuse("wrong_state", message);
 }
 
 function refuseNewcomer(
   view: PlanView,
   newcomer: PeerProbeResponse,
   at: { readonly address: string; readonly old?: MemberRecord },
-): Extract<Plan, { kind: "refuse" }> | undefined {
+): Refusal | undefined {
   const { directory, clusterUuid } = view;
   const { address, old } = at;
   const { memberId, nodeId, bootstrapRecord } = newcomer;
-  const refuse = (code: ErrorCode, message: string): Extract<Plan, { kind: "refuse" }> => ({
-    kind: "refuse",
-    code,
-    message,
-  });
+
   if (recordOf(directory, memberId) !== undefined) {
     return refuse(
       "invalid_argument",
@@ -448,37 +427,51 @@ function planToReplace(
     { kind: "addLearner", member: newcomer.memberId },
     { kind: "remove", member: old.memberId },
   ];
-  const context = noteFor(view, what, { add });
-  const change = { transition: "jointImplicit", steps, context } as const;
-  return { kind: "change", change, memberId: newcomer.memberId, what };
+  return planChange(view, {
+    what,
+    memberId: add.memberId,
+    steps,
+    add,
+    transition: "jointImplicit",
+  });
 }
 
 function addLearner(view: PlanView, add: MemberRecord, what: string): Plan {
   const steps: MembershipStep[] = [{ kind: "addLearner", member: add.memberId }];
-  const context = noteFor(view, what, { add });
-  const change = { transition: "auto", steps, context } as const;
-  return { kind: "change", change, memberId: add.memberId, what };
+  return planChange(view, { what, memberId: add.memberId, steps, add });
 }
 
-/** Encodes the changes of the member records, which the Raft change carries as its `context`. */
-export function noteFor(
+interface PlannedChange extends Pick<MembershipNote, "add" | "set"> {
+  readonly what: string;
+  readonly memberId: MemberId;
+  readonly steps: readonly MembershipStep[];
+  readonly transition?: MembershipChange["transition"];
+}
+
+/** The Raft change carries the changes of the member records (`add`, `set`) as its `context`. */
+export function planChange(
   { origin = "leader" }: PlanView,
-  what: string,
-  more: Pick<MembershipNote, "add" | "set"> = {},
-): Uint8Array {
-  return encodeNote({ ...more, what, origin });
+  { what, memberId, steps, transition = "auto", ...records }: PlannedChange,
+): ChangePlan {
+  assert(steps.length > 0, "a plan changes something");
+  const context = encodeNote({ ...records, what, origin });
+  return { kind: "change", change: { transition, steps, context }, memberId, what };
+}
+
+function refuse(code: ErrorCode, message: string): Refusal {
+  return { kind: "refuse", code, message };
 }
 
 function unknownMember({ removed }: Directory, memberId: MemberId): Plan {
   const message = removed.includes(memberId)
     ? `member ${String(memberId)} was already removed`
     : `there is no member ${String(memberId)}`;
-  return { kind: "refuse", code: "node_not_found", message };
+  return refuse("node_not_found", message);
 }
 
-function removedNewcomer(memberId: MemberId, address: string): Extract<Plan, { kind: "refuse" }> {
+function removedNewcomer(memberId: MemberId, address: string): Refusal {
   const message = `member ${String(memberId)} at ${address} was removed from this cluster: give it an empty data directory, and start it with --join`;
-  return { kind: "refuse", code: "wrong_state", message };
+  return refuse("wrong_state", message);
 }
 
 /**

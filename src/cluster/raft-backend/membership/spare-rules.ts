@@ -6,20 +6,15 @@
  * "suspended vote" belongs to a former voter that is now a spare with `promotes`: that member
  * becomes a voter again when it is back and has caught up.
  */
-import { assert } from "../../../base/assert.js";
 import { counted } from "../../../base/counted.js";
 import { type MemberId, type MembershipStep, noMember } from "../../../raft/types.js";
 import { isEnabled } from "../../../state/versions.js";
 import { replaceLostMastersAfterMs } from "../../../state/settings/allocation-settings.js";
 import type { ClusterState } from "../../../state/model/model.js";
-import {
-  type Directory,
-  type MemberRecord,
-  type RecordChange,
-  recordOf,
-} from "../../machine/member-directory.js";
+import { type Directory, type MemberRecord, recordOf } from "../../machine/member-directory.js";
 import { clusterMembersMax, memberCheckIntervalMs } from "../../limits.js";
-import { type ChangePlan, labelOf, noteFor, type PlanView } from "./membership-rules.js";
+import { type ChangePlan, labelOf, type PlanView, planChange } from "./membership-rules.js";
+import type { Absence } from "./empty-disks.js";
 
 /**
  * Moves the vote of `from` to the spare `to`, and makes `from` a spare that keeps its data. If `to`
@@ -33,7 +28,7 @@ export function planSwap(view: PlanView, from: MemberRecord, to: MemberRecord): 
     { kind: "addLearner", member: from.memberId },
   ];
   const set = [{ memberId: from.memberId, spare: true, promotes: to.promotes }];
-  return planOf(view, { what, steps, set, subject: to });
+  return planChange(view, { what, steps, set, memberId: to.memberId });
 }
 
 /**
@@ -60,7 +55,7 @@ export function planDemotion(view: PlanView, lost: readonly MemberRecord[]): Cha
   const what = `suspending the votes of ${namesOf(view, lost)}`;
   const steps = lost.map(({ memberId }) => ({ kind: "addLearner", member: memberId }) as const);
   const set = lost.map(({ memberId }) => ({ memberId, spare: true, promotes: true }));
-  return planOf(view, { what, steps, set, subject: lost[0] });
+  return planChange(view, { what, steps, set, memberId: lost[0]?.memberId ?? noMember });
 }
 
 export function planPassOn(view: PlanView, lost: MemberRecord, spare: MemberRecord): ChangePlan {
@@ -70,13 +65,13 @@ export function planPassOn(view: PlanView, lost: MemberRecord, spare: MemberReco
     { memberId: lost.memberId, promotes: false, spare: true },
     { memberId: spare.memberId, promotes: true },
   ];
-  return planOf(view, { what, steps, set, subject: spare });
+  return planChange(view, { what, steps, set, memberId: spare.memberId });
 }
 
 export function planReturn(view: PlanView, returned: readonly MemberRecord[]): ChangePlan {
   const what = `restoring the votes of ${namesOf(view, returned)}`;
   const steps = returned.map(({ memberId }) => ({ kind: "addVoter", member: memberId }) as const);
-  return planOf(view, { what, steps, set: [], subject: returned[0] });
+  return planChange(view, { what, steps, memberId: returned[0]?.memberId ?? noMember });
 }
 
 /**
@@ -99,7 +94,7 @@ export function planZones(
   const what = `recording the ${changed.length === 1 ? "zone" : "zones"} of ${namesOf(view, changed)}`;
   const steps = [{ kind: "update", member: subject.memberId }] as const;
   const set = changed.map(({ memberId }) => ({ memberId, zone: zoneOf(memberId) ?? "" }));
-  return planOf(view, { what, steps, set, subject });
+  return planChange(view, { what, steps, set, memberId: subject.memberId });
 }
 
 /** True if a process with an empty disk can replace a lost member automatically. */
@@ -114,7 +109,7 @@ export function takesEmptyDisks(state: Pick<ClusterState, "featureVersion" | "se
 export function emptyDiskProblem(
   { directory }: PlanView,
   request: { readonly memberId: MemberId; readonly nodeId: string },
-  absence: { readonly lostAfterChecks: number; readonly awayChecks: number },
+  absence: Absence,
 ): string | undefined {
   const { memberId, nodeId } = request;
   const { lostAfterChecks, awayChecks } = absence;
@@ -137,24 +132,4 @@ export function timeText(checks: number): string {
 
 function namesOf({ directory }: PlanView, records: readonly MemberRecord[]): string {
   return records.map(({ memberId }) => labelOf(directory, memberId)).join(" and ");
-}
-
-function planOf(
-  view: PlanView,
-  {
-    what,
-    steps,
-    set,
-    subject,
-  }: {
-    readonly what: string;
-    readonly steps: readonly MembershipStep[];
-    readonly set: readonly RecordChange[];
-    readonly subject: MemberRecord | undefined;
-  },
-): ChangePlan {
-  assert(steps.length > 0, "a plan changes something");
-  const context = noteFor(view, what, { set });
-  const memberId = subject?.memberId ?? noMember;
-  return { kind: "change", change: { transition: "auto", steps, context }, memberId, what };
 }

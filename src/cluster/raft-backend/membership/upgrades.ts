@@ -4,10 +4,10 @@
  * members before it appends the command `cluster.upgrade`, because a member that does not support
  * an entry must stop. {@link RaftUpgradeAdmin} proposes that command for an operator.
  */
-import { MasterError, type ErrorCode } from "../../../base/errors.js";
+import { MasterError, hasErrorCode, rejectionError } from "../../../base/errors.js";
 import type { Logger } from "../../../base/log.js";
 import type { MemberId } from "../../../raft/types.js";
-import type { AdmittedHello, ForwardResult, Transport } from "../../../net/peers/types.js";
+import type { AdmittedHello, Transport, Rejection } from "../../../net/peers/types.js";
 import {
   type AdministerOptions,
   type UpgradeAdmin,
@@ -17,6 +17,7 @@ import {
 import type { ControlPlane } from "../../control-plane.js";
 import type { Replica } from "../replica/replica.js";
 import { labelOf } from "./membership-rules.js";
+import { rejection } from "../replica/proposals.js";
 
 export interface UpgradesDeps {
   readonly replica: () => Replica;
@@ -70,9 +71,7 @@ export class Upgrades {
     const { clusterUuid, featureVersion } = this.#replica.local(true).state;
     // The first command of a new cluster sets its version.
     if (clusterUuid === "") return { featureVersion, newest: featureVersion, waitsFor: [] };
-    const known = this.#memberVersions().flatMap(({ knows }) =>
-      knows === undefined ? [] : [knows],
-    );
+    const known = this.#memberVersions().flatMap(({ knows }) => knows ?? []);
     const newest = Math.max(this.#activeVersion, ...known);
     const waitsFor = newest === this.#activeVersion ? [] : this.#membersWithout(newest);
     return { featureVersion: this.#activeVersion, newest, waitsFor };
@@ -82,15 +81,7 @@ export class Upgrades {
    * Returns a rejection, or undefined if the leader may activate `featureVersion`. In the second
    * case, this method raises {@link required}, because the caller appends the command next.
    */
-  refuse(featureVersion: number): Extract<ForwardResult, { accepted: false }> | undefined {
-    const rejection = (
-      code: ErrorCode,
-      message: string,
-    ): Extract<ForwardResult, { accepted: false }> => ({
-      accepted: false,
-      code,
-      message,
-    });
+  refuse(featureVersion: number): Rejection | undefined {
     // Until its first entry is applied, a leader may not know all members.
     if (!this.#replica.leader().isSelf)
       return rejection("not_leader", "this member does not lead yet");
@@ -152,10 +143,10 @@ export class RaftUpgradeAdmin implements UpgradeAdmin {
     const command = { kind: "cluster.upgrade", featureVersion: newest } as const;
     try {
       const { result } = await this.#controlPlane.propose(command, { ...limits, origin });
-      if (!result.ok) throw new MasterError(result.code, result.message, result.details);
+      if (!result.ok) throw rejectionError(result);
     } catch (thrown) {
       // A leader with an older release only reports that it does not know the command.
-      if (!(thrown instanceof MasterError) || thrown.code !== "unimplemented") throw thrown;
+      if (!hasErrorCode(thrown, "unimplemented")) throw thrown;
       throw new MasterError("wrong_state", cannotActivate(newest, waitsFor));
     }
     return this.#view();

@@ -135,9 +135,7 @@ export class Persistence {
   #startSnapshot(): void {
     if (this.#snapshotJob !== undefined || this.#deps.clock.monotonicMs() < this.#nextTryMs) return;
     this.#snapshotJob = this.#takeSnapshot()
-      .catch((thrown: unknown) => {
-        this.#deps.onError(thrown);
-      })
+      .catch(this.#deps.onError)
       .finally(() => {
         this.#snapshotJob = undefined;
       });
@@ -168,9 +166,7 @@ export class Persistence {
     const { state, mark } = installed;
     this.#writer
       .replaceAll(() => this.#deps.store.replaceAll(itemsOf(state.cluster), mark))
-      .catch((thrown: unknown) => {
-        this.#deps.onError(thrown);
-      });
+      .catch(this.#deps.onError);
   }
 
   /** No snapshot starts once this has resolved. */
@@ -233,7 +229,7 @@ export class Persistence {
   }
 }
 
-function markOf(state: MachineState, meta: MachineMeta): AppliedState {
+export function markOf(state: MachineState, meta: MachineMeta): AppliedState {
   const { logIndex, term, hash } = state;
   return { logIndex, term, hash, meta: encodeMeta(meta) };
 }

@@ -24,7 +24,6 @@ import {
   type CollectedState,
   collectState,
   decodeMeta,
-  encodeMeta,
   type MachineMeta,
   pauseBy,
 } from "../../machine/machine-codec.js";
@@ -39,6 +38,7 @@ import {
 import { threadProgram } from "../../../host/thread-program.js";
 import type { AppliedRecord, ItemPass } from "../../../storage/sealed-items.js";
 import { readingYoungMegabytesMax } from "../../limits.js";
+import { markOf } from "./persistence.js";
 
 export interface SavedStates {
   /** State of the state store, if it is intact. */
@@ -109,9 +109,7 @@ export class Stores {
     stored: MachineState | undefined,
   ): Promise<void> {
     if (stored === state) return;
-    const { logIndex, term, hash } = state;
-    const mark = { logIndex, term, hash, meta: encodeMeta(meta) };
-    await this.store.replaceAll(itemsOf(state.cluster), mark);
+    await this.store.replaceAll(itemsOf(state.cluster), markOf(state, meta));
   }
 
   close(): Promise<void> {

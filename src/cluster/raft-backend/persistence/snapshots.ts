@@ -3,7 +3,13 @@
  * (key-value pair) of the state as a line of JSON. A snapshot is used only after its content
  * matches the recorded hash.
  */
-import { exitCode, FatalError, MasterError, replaceMemberAdvice } from "../../../base/errors.js";
+import {
+  exitCode,
+  FatalError,
+  MasterError,
+  replaceMemberAdvice,
+  hasErrorCode,
+} from "../../../base/errors.js";
 import type { ClusterState } from "../../../state/model/model.js";
 import {
   closeReading,
@@ -177,7 +183,7 @@ async function* piecesOf(
   try {
     await snapshots.verify(name);
   } catch (thrown) {
-    if (thrown instanceof MasterError && thrown.code === "corrupt") onDamaged(thrown);
+    if (hasErrorCode(thrown, "corrupt")) onDamaged(thrown);
     throw thrown;
   }
   for (let offset = 0; ;) {
@@ -223,7 +229,7 @@ export class SnapshotReceiver {
           return;
         }
         const { snapshot, from } = message;
-        const isDamage = thrown instanceof MasterError && thrown.code === "corrupt";
+        const isDamage = hasErrorCode(thrown, "corrupt");
         const reason = isDamage
           ? `the received data is damaged: ${thrown.message}`
           : String(thrown);

@@ -125,9 +125,7 @@ export class StoreWriter {
     const batch = this.#nextBatch();
     this.#writing = Promise.all([batch, this.#writing])
       .then(([taken]) => taken && this.#store.write(taken, options))
-      .catch((thrown: unknown) => {
-        this.#onError(thrown);
-      });
+      .catch(this.#onError);
   }
 
   /** Resolves with undefined if a snapshot has replaced the state while it was hashed. */

@@ -21,7 +21,7 @@ import type { MemberId, Message } from "../../../raft/types.js";
 import { type Disk, isDiskFullError } from "../../../storage/disk.js";
 import { dataPaths } from "../../../storage/data-directory.js";
 import {
-  damaged,
+  invalidContent,
   isRecord,
   readSmallFile,
   replaceSmallFile,
@@ -85,7 +85,7 @@ export class BootLedger {
     const path = dataPaths(directory).boots;
     const value = readSmallFile(deps.disk, path, bootsKind) ?? { count: 0, nonces: [], peers: [] };
     const known = readBoots(value);
-    if (known === undefined) throw damaged(path, bootsKind, 24, "a field has an invalid value");
+    if (known === undefined) throw invalidContent(path, bootsKind);
     const { count, nonces, peers } = known;
     const own = { count: count + 1, nonces: [nonce, ...nonces].slice(0, bootNoncesMax) };
     writeSmallFile(deps.disk, path, bootsKind, { ...own, peers });

@@ -91,6 +91,9 @@ export interface FormingMember extends PeerAddress {
   readonly clusterUuid: string | undefined;
 }
 
+/** Response of a peer that belongs to a cluster. */
+type MemberResponse = PeerProbeResponse & { readonly bootstrapRecord: BootstrapRecord };
+
 /** The step that follows from the response of one peer that belongs to a cluster. */
 interface PeerVerdict {
   readonly address: string;
@@ -138,13 +141,8 @@ function verdictsOf(probed: readonly ProbedAddress[], self: MemberWithAddresses)
     if (response?.bootstrapRecord === undefined || (response.leavesIfInvited && !self.joining))
       return [];
     const { bootstrapRecord } = response;
-    return [
-      {
-        address,
-        bootstrapRecord,
-        step: decideForCluster(address, { ...response, bootstrapRecord }, self),
-      },
-    ];
+    const step = decideForCluster(address, { ...response, bootstrapRecord }, self);
+    return [{ address, bootstrapRecord, step }];
   });
 }
 
@@ -218,7 +216,7 @@ function severalClusters(verdicts: readonly PeerVerdict[]): BootstrapStep {
  */
 function decideForCluster(
   address: string,
-  response: PeerProbeResponse & { readonly bootstrapRecord: BootstrapRecord },
+  response: MemberResponse,
   self: MemberWithAddresses,
 ): BootstrapStep {
   const { bootstrapRecord, members, removed } = response;
@@ -258,10 +256,7 @@ function decideForCluster(
   return decideForForeignCluster(address, response, self);
 }
 
-function withJoinTerm({
-  bootstrapRecord,
-  lineage,
-}: PeerProbeResponse & { readonly bootstrapRecord: BootstrapRecord }): BootstrapRecord {
+function withJoinTerm({ bootstrapRecord, lineage }: MemberResponse): BootstrapRecord {
   return lineage === undefined
     ? bootstrapRecord
     : { ...bootstrapRecord, joinTerm: lineage.logTerm };
@@ -270,7 +265,7 @@ function withJoinTerm({
 /** Decides for a member that the cluster does not list and that was started without --join. */
 function decideForForeignCluster(
   address: string,
-  response: PeerProbeResponse & { readonly bootstrapRecord: BootstrapRecord },
+  response: MemberResponse,
   self: FormingMember,
 ): BootstrapStep {
   const { clusterUuid } = response.bootstrapRecord;
@@ -294,7 +289,7 @@ function decideForForeignCluster(
  * the same node ID replaces.
  */
 function findPlaceholder(
-  { bootstrapRecord, members }: PeerProbeResponse & { readonly bootstrapRecord: BootstrapRecord },
+  { bootstrapRecord, members }: MemberResponse,
   { nodeId }: MemberWithAddresses,
 ): BootstrapStep | undefined {
   const placeholder = members.find((one) => isPlaceholderId(one.memberId) && one.nodeId === nodeId);
@@ -309,7 +304,7 @@ function findPlaceholder(
 
 /** Finds a member with the same node ID and address, whose disk was probably erased. */
 function findPreviousIdentity(
-  response: PeerProbeResponse & { readonly bootstrapRecord: BootstrapRecord },
+  response: MemberResponse,
   { nodeId, address, addresses: own }: MemberWithAddresses,
 ): BootstrapStep | undefined {
   const { bootstrapRecord, members, takesEmptyDisks } = response;

@@ -23,6 +23,7 @@ import {
   readBootstrapRecord,
   readIdentity,
   writeIdentity,
+  recordedAddresses,
 } from "../../../storage/data-directory.js";
 import { isDamage } from "../../../storage/small-file.js";
 import type { MemberId, RaftView } from "../../../raft/types.js";
@@ -178,8 +179,7 @@ function knownIdOf(identity: Identity, disk: Disk, dataDir: string): MemberId {
 function otherAddresses(options: MemberOptions, identity: Identity, disk: Disk): readonly string[] {
   const bootstrapRecord = readBootstrapRecord(disk, options.dataDir);
   if (bootstrapRecord === undefined && identity.replaces === undefined) return [];
-  const known =
-    bootstrapRecord?.hints ?? bootstrapRecord?.members.map((member) => member.address) ?? [];
+  const known = bootstrapRecord === undefined ? [] : recordedAddresses(bootstrapRecord);
   const all = new Set([...known, ...(identity.replaces?.addresses ?? []), ...options.peers]);
   // This member's own address in the cluster record must be excluded too, and may differ from
   // `peerAddress`.

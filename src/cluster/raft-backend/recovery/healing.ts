@@ -65,14 +65,10 @@ export function decideHealing(probed: readonly ProbedAddress[], old: DamagedMemb
     const addresses = sortedStrings(response.members.map((member) => member.address));
     return { kind: "heal", leader: address, memberId, addresses, processes: support.processes };
   }
-  const responding =
-    respondingAddresses.length === 0
-      ? "no member of its cluster responds"
-      : respondingAddresses.join(", ");
   const status =
     respondingAddresses.length === 0
-      ? responding
-      : (unsupported ?? `${responding} responded, but none is the leader`);
+      ? "no member of its cluster responds"
+      : (unsupported ?? `${respondingAddresses.join(", ")} responded, but none is the leader`);
   const silence = noResponseText(probed);
   return { kind: "wait", why: silence === "" ? status : `${status}; ${silence}` };
 }

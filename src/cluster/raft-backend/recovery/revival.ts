@@ -67,7 +67,7 @@ import {
   metaOf,
   pauseBy,
 } from "../../machine/machine-codec.js";
-import type { MemberOptions, OpenDeps } from "../member-options.js";
+import type { MemberOptions, OpenDeps, Waiting } from "../member-options.js";
 import { salvageLog } from "../../../storage/wal/salvage.js";
 import type { LogMarker } from "../../../storage/wal/types.js";
 import { openStores, type StoresDeps } from "../persistence/restore.js";
@@ -75,16 +75,12 @@ import { SnapshotStore } from "../../../storage/snapshot/snapshot-store.js";
 import { openLog } from "../../../storage/wal/recovery.js";
 import { writeSnapshot } from "../persistence/snapshots.js";
 
-export interface RevivalDeps extends Pick<
-  OpenDeps,
-  "disk" | "clock" | "logger" | "soon" | "newId"
-> {
+export interface RevivalDeps
+  extends Waiting, Pick<OpenDeps, "disk" | "clock" | "logger" | "soon" | "newId"> {
   readonly openKeyValue: OpenKeyValue;
   readonly transport: Pick<Transport, "probe">;
   readonly incarnations: Pick<IncarnationWatch, "learn" | "newer">;
   readonly compareWithDataNodes?: OpenDeps["compareWithDataNodes"];
-  readonly onWait: (why: string) => void;
-  readonly signal: AbortSignal;
 }
 
 interface RestartSource {

@@ -11,7 +11,7 @@ import { compareNumbers } from "../../../base/sorted.js";
 import { allMembers } from "../../../raft/membership.js";
 import type { MemberId, Membership, RaftView } from "../../../raft/types.js";
 import type { DurablePosition, StateReport, Transport } from "../../../net/peers/types.js";
-import type { DiskWatch } from "../replica/disk-watch.js";
+import type { DiskWatch, DiskReport } from "../replica/disk-watch.js";
 import {
   comparedChangesMax,
   comparedRecordLength,
@@ -42,8 +42,6 @@ export interface SelfCheckDeps {
   readonly onSuspicion: (suspicion: Suspicion) => void;
 }
 
-type MemberDisk = Pick<StateReport, "diskLow" | "diskCritical">;
-
 /**
  * Once per second, updates the disk status and sends log positions and the state hash to the peers,
  * which compare that hash with their own.
@@ -66,7 +64,7 @@ export class SelfCheck {
     checksCount: 0,
   };
   #hasDiverged = false;
-  readonly #disks = new Map<MemberId, MemberDisk>();
+  readonly #disks = new Map<MemberId, DiskReport>();
 
   constructor(position: ComparablePosition, deps: SelfCheckDeps) {
     this.#deps = deps;
@@ -105,7 +103,7 @@ export class SelfCheck {
     this.#compareAt(report.hashLogIndex);
   }
 
-  diskOf(member: MemberId): Partial<MemberDisk> {
+  diskOf(member: MemberId): Partial<DiskReport> {
     const { disk, view } = this.#deps;
     if (member !== view().memberId) return this.#disks.get(member) ?? {};
     return { diskLow: disk.isLow, diskCritical: disk.isCritical };
@@ -179,11 +177,9 @@ export class SelfCheck {
 
   #forgetRemoved(members: readonly MemberId[]): void {
     this.#hashes.retain(members);
-    for (const known of [...this.#disks.keys()]) {
-      if (!members.includes(known)) this.#disks.delete(known);
-    }
-    for (const set of [this.#differing, this.#outvoted]) {
-      for (const known of [...set]) if (!members.includes(known)) set.delete(known);
+    for (const perMember of [this.#disks, this.#differing, this.#outvoted]) {
+      for (const known of [...perMember.keys()])
+        if (!members.includes(known)) perMember.delete(known);
     }
   }
 

@@ -35,7 +35,7 @@ export interface DiskWatchDeps {
   readonly onFallingBehind: () => void;
 }
 
-type DiskReport = Pick<StateReport, "diskLow" | "diskCritical">;
+export type DiskReport = Pick<StateReport, "diskLow" | "diskCritical">;
 
 /**
  * Advice in errors about full disks. The path of the data directory is not enough to identify the

@@ -25,6 +25,7 @@ import type {
   ForwardResult,
   ProposalTag,
   Transport,
+  Rejection,
 } from "../../../net/peers/types.js";
 import { Budget, isExpired, unknownOutcome } from "../../machine/budget.js";
 import {
@@ -57,8 +58,6 @@ export type TaggedProposal = Omit<ForwardRequest, "from">;
 
 export type ProposalRoute = Pick<LeaderRoute, "leader" | "tagOf" | "append" | "forward">;
 
-type Rejection = Extract<ForwardResult, { accepted: false }>;
-
 /** "unknown" means that the leader may have appended the proposal. */
 type SendResult = "accepted" | "unknown" | Rejection;
 
@@ -80,7 +79,7 @@ interface WaitingCall {
   notify: ((outcome: Outcome) => void) | undefined;
 }
 
-const transientCodes: ReadonlySet<string> = new Set<ErrorCode>(["not_leader", "no_leader"]);
+export const transientCodes: ReadonlySet<string> = new Set<ErrorCode>(["not_leader", "no_leader"]);
 
 export class Proposals {
   readonly #clock: Clock;
@@ -482,7 +481,7 @@ export class LeaderRoute {
   }
 }
 
-function rejection(code: ErrorCode, message: string): Rejection {
+export function rejection(code: ErrorCode, message: string): Rejection {
   return { accepted: false, code, message };
 }
 

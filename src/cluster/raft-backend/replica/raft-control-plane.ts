@@ -3,7 +3,7 @@
  * write or linearizable read waits, up to its deadline, until the member has found its cluster.
  */
 import type { Clock } from "../../../base/clock.js";
-import { MasterError } from "../../../base/errors.js";
+import { MasterError, hasErrorCode } from "../../../base/errors.js";
 import type { Command } from "../../../state/commands.js";
 import type { ClusterState } from "../../../state/model/model.js";
 import { CommandBytes } from "../../machine/log-entry.js";
@@ -146,7 +146,7 @@ export class RaftControlPlane implements ControlPlane {
       return await this.proposals.propose(bytes, options);
     } catch (thrown) {
       // The call may have ended because this member started to drop log entries (nearly full disk).
-      if (thrown instanceof MasterError && thrown.code === "no_leader") {
+      if (hasErrorCode(thrown, "no_leader")) {
         this.#throwIfBehind();
         const text = `${this.#noClusterReason()}; nothing was proposed`;
         if (this.#joined === undefined) throw new MasterError("no_leader", text);
