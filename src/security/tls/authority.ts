@@ -18,6 +18,7 @@ import { join } from "node:path";
 import { exitCode, FatalError } from "../../base/errors.js";
 import { comparableAddress, hostPortText } from "../../base/host-port.js";
 import { identityUri, isUriHost, type Role } from "./identity.js";
+import { dayMs } from "./limits.js";
 
 export const fileNames = {
   authority: "ca.crt",
@@ -53,7 +54,6 @@ interface Inventory {
   readonly certificates: readonly IssuedCertificate[];
 }
 
-const dayMs = 86_400_000;
 const authorityDays = 3650;
 /** Certificates are backdated by this much, because the clocks of other machines may be behind. */
 const skewMs = 3_600_000;

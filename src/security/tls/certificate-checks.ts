@@ -9,7 +9,8 @@
 import type { X509Certificate } from "node:crypto";
 
 import type { FindingKind } from "../../base/finding-kinds.js";
-import { comparableSerial, renewalOf } from "./identity.js";
+import { isRevoked, renewalOf } from "./identity.js";
+import { dayMs } from "./limits.js";
 import {
   type FileProblem,
   type TlsFiles,
@@ -107,13 +108,14 @@ function handshakeProblem(code: string): Problem {
 }
 
 function missingUsageText(
-  [leaf, ...cas]: readonly X509Certificate[],
+  certificates: readonly X509Certificate[],
   usages: readonly Usage[],
 ): string | undefined {
-  for (const certificate of leaf === undefined ? [] : [leaf, ...cas]) {
+  for (const certificate of certificates) {
     const missing = usages.filter((usage) => !hasUsage(certificate, usage));
     if (missing.length === 0) continue;
-    const owner = certificate === leaf ? "the certificate" : `its CA ${nameOf(certificate)}`;
+    const owner =
+      certificate === certificates[0] ? "the certificate" : `its CA ${nameOf(certificate)}`;
     return `${owner} lacks the extended key usage ${missing.join(" and ")}`;
   }
   return undefined;
@@ -258,7 +260,6 @@ export interface ValidityProblem extends FileProblem {
   readonly startedMs?: number;
 }
 
-const dayMs = 86_400_000;
 const warningPeriodMsMax = 30 * dayMs;
 const ifClockIsRight = "if the clock of this machine is right, ";
 
@@ -275,17 +276,16 @@ export function validityProblems(
   tlsFiles: TlsFiles,
   nowMs: number,
 ): ValidityProblem[] {
-  const { chain, cas, identity, revokedSerials } = tlsFiles;
+  const { chain, cas, identity } = tlsFiles;
   if (chain === undefined) return [];
   const [certificate, ...issuers] = pathToCa(chain, cas, nowMs).certificates;
   const own = {
     path: paths.cert ?? "",
     commands: identity === undefined ? [] : [renewalOf(identity)],
   };
-  const isRevoked = revokedSerials.has(comparableSerial(certificate.serialNumber));
   return [
     ...ownProblems(own, lifetimeOf(certificate), nowMs),
-    ...(isRevoked
+    ...(isRevoked(certificate, tlsFiles)
       ? [
           {
             ...({ ...own, kind: "certificate_distrusted" } as const),

@@ -15,7 +15,7 @@ import {
   validityProblems,
 } from "./certificate-checks.js";
 import type { RefusedPeer } from "./distrust.js";
-import { expiryWarningDays, filesPollMs } from "./limits.js";
+import { dayMs, expiryWarningDays, filesPollMs } from "./limits.js";
 import {
   type FileProblem,
   parseTlsFiles,
@@ -27,8 +27,6 @@ import {
   type TlsTexts,
   withNewRevocations,
 } from "./tls-files.js";
-
-const dayMs = 86_400_000;
 
 export interface CertificateMisuse {
   readonly listener: string;

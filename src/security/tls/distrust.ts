@@ -118,10 +118,10 @@ interface Distrusted extends Distrust {
  * frequent, so a log line is only written when a reason appears or disappears.
  */
 export class DistrustedPeers {
-  readonly #deps: { readonly clock: Pick<Clock, "monotonicMs">; readonly log: Logger };
+  readonly #deps: Pick<Deps, "clock" | "log">;
   readonly #peers = new Map<string, Distrusted>();
 
-  constructor(deps: { readonly clock: Pick<Clock, "monotonicMs">; readonly log: Logger }) {
+  constructor(deps: Pick<Deps, "clock" | "log">) {
     this.#deps = deps;
   }
 

@@ -1,6 +1,7 @@
 /** Limits for connections with TLS and for certificate files. */
 import type { BucketSize } from "../../base/token-buckets.js";
 
+export const dayMs = 86_400_000;
 export const tlsHandshakeMsMax = 10_000;
 /** Maximum delay of a timer in Node. */
 export const timerMsMax: number = 2 ** 31 - 1;

@@ -249,7 +249,6 @@ class PendingHandshakes {
 interface CertifiedConnection {
   /** Serial number of the certificate, whose connections share a limit. */
   readonly serial: string;
-  readonly endsMs: number;
   timer: TimerHandle;
 }
 
@@ -268,11 +267,7 @@ class CertificateHolders {
     const serial = comparableSerial(certificate.serialNumber);
     const shared = [...this.#connections.values()].filter((one) => one.serial === serial);
     if (shared.length >= connectionsPerHolderMax) return false;
-    this.#connections.set(connection, {
-      serial,
-      endsMs,
-      timer: this.#closeAtExpiry(connection, endsMs),
-    });
+    this.#connections.set(connection, { serial, timer: this.#closeAtExpiry(connection, endsMs) });
     connection.once("close", () => {
       this.#connections.get(connection)?.timer.cancel();
       this.#connections.delete(connection);
