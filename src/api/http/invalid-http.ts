@@ -1,6 +1,7 @@
 /** Handles fastify's client errors: data that is not valid HTTP, too large headers and timeouts. */
 import { type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
+import { errorBody } from "../rest/errors.js";
 
 /** A socket with its response in progress. The types of Node.js do not declare this property. */
 interface WithResponse {
@@ -30,7 +31,7 @@ export function respondToInvalidHttp(error: NodeJS.ErrnoException, socket: Socke
   const status = statuses[code] ?? 400;
   const text = `the request is not valid HTTP: ${message}`;
   const cause = { type: "illegal_argument_exception", reason: text };
-  const body = JSON.stringify({ error: { root_cause: [cause], ...cause }, status });
+  const body = JSON.stringify(errorBody(status, cause));
   const head = [
     `HTTP/1.1 ${String(status)} ${STATUS_CODES[status] ?? ""}`,
     "content-type: application/json; charset=utf-8",

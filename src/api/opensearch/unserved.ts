@@ -219,7 +219,5 @@ const alternativesByPath: ReadonlyMap<string, string> = new Map(
 
 /** Returns advice from `alternatives`. There is none for documents, searches and served paths. */
 function alternativeTo(parts: readonly string[]): string | undefined {
-  const [first = "", ...others] = parts.slice(parts.findIndex((part) => part.startsWith("_")));
-  const below = others.map((part) => alternativesByPath.get(`${first}/${part}`));
-  return below.find((text) => text !== undefined) ?? alternativesByPath.get(first);
+  return alternativesByPath.get(parts.find((part) => part.startsWith("_")) ?? "");
 }

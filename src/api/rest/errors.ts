@@ -69,6 +69,12 @@ export function illegalArgument(reason: string, details?: Details): RestError {
   return new RestError(400, "illegal_argument_exception", reason, details);
 }
 
+/** `given` is the part of a parameter that is not a number. */
+export function invalidNumber(reason: string, given: string): RestError {
+  const cause = { type: "number_format_exception", reason: `For input string: "${given}"` };
+  return illegalArgument(reason, { caused_by: cause });
+}
+
 export function invalidRequest(problem: string): RestError {
   const text = `Validation Failed: 1: ${problem};`;
   return new RestError(400, "action_request_validation_exception", text);

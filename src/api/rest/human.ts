@@ -61,7 +61,7 @@ export const sizeUnits: Units = [
 ];
 
 /** Each unit with its length in milliseconds, largest first. */
-export const durationUnits: Units = [
+const durationUnits: Units = [
   ["d", 86_400_000],
   ["h", 3_600_000],
   ["m", 60_000],
@@ -69,6 +69,9 @@ export const durationUnits: Units = [
   ["ms", 1],
   ["micros", 1e-3],
 ];
+
+/** Units that a request can name. */
+export const timeUnits: Units = [...durationUnits, ["nanos", 1e-6]];
 
 export function sizeText(bytes: number): string {
   return inUnits(bytes, sizeUnits) ?? `${String(bytes)}b`;

@@ -21,16 +21,12 @@ export type Piece = string | Uint8Array;
  */
 export class TextRun {
   readonly members: Iterable<Member>;
-  readonly #line: () => Piece;
+  /** Must return the same single-line text as {@link compactText} does for `members`. */
+  readonly line: () => Piece;
 
-  /** `line` must return the same single-line text as {@link compactText} does for `members`. */
   constructor(members: Iterable<Member>, line: () => Piece) {
     this.members = members;
-    this.#line = line;
-  }
-
-  line(): Piece {
-    return this.#line();
+    this.line = line;
   }
 }
 

@@ -1,7 +1,8 @@
 /** Describes and parses query parameters in the syntax of OpenSearch. */
 import { editDistance } from "../../base/edit-distance.js";
 import { MasterError } from "../../base/errors.js";
-import { illegalArgument, RestError } from "./errors.js";
+import { invalidNumber, RestError } from "./errors.js";
+import { timeUnits } from "./human.js";
 
 /** Parameters of a request. If one is repeated, the last value counts. */
 export type Query = Readonly<Record<string, string>>;
@@ -208,15 +209,7 @@ export function flagOf(query: Query, name: string): boolean {
   return given !== undefined && given !== "false";
 }
 
-const unitMs: Readonly<Record<string, number>> = {
-  nanos: 1e-6,
-  micros: 1e-3,
-  ms: 1,
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
+const unitMs: ReadonlyMap<string, number> = new Map(timeUnits);
 
 /**
  * Parses a duration such as `30s`. Returns milliseconds, or Infinity for -1 (no limit).
@@ -228,7 +221,7 @@ export function durationMsOf(query: Query, name: string): number | undefined {
   if (given === undefined) return undefined;
   const [, count = "", unitName = ""] =
     /^(.*?)\s*(nanos|micros|ms|s|m|h|d)$/.exec(given.trim().toLowerCase()) ?? [];
-  const unit = unitMs[unitName];
+  const unit = unitMs.get(unitName);
   if (given === "0") return 0;
   if (given === "-1" || count === "-1") return Infinity;
   const what = `failed to parse setting [${name}] with value [${given}] as a time value`;
@@ -241,7 +234,5 @@ export function durationMsOf(query: Query, name: string): number | undefined {
   if (/^-\d+$/.test(count)) {
     throw new MasterError("invalid_argument", `${what}: negative durations are not supported`);
   }
-  const cause = { type: "number_format_exception", reason: `For input string: "${count}"` };
-  const text = `${what}: only whole numbers are supported`;
-  throw illegalArgument(text, { caused_by: cause });
+  throw invalidNumber(`${what}: only whole numbers are supported`, count);
 }

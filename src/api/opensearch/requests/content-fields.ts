@@ -2,7 +2,9 @@
  * Checks the types of single fields, for `/_cluster/reroute` and `/_cluster/allocation/explain`.
  * The errors are those of OpenSearch's parser, because clients read the type of the cause.
  */
-import { ExactNumber } from "../../../base/exact-number.js";
+import { isJsonObject, type JsonObject } from "../../../base/canonical-json.js";
+import { isJsonNumber } from "../../../base/exact-number.js";
+import { keysOf } from "../../../base/large-json.js";
 import { shown } from "../../rest/body.js";
 import { RestError, type ErrorCause } from "../../rest/errors.js";
 
@@ -19,13 +21,20 @@ const rootTypes: readonly string[] = [
 ];
 
 export function contentError(reason: string, cause?: ErrorCause): RestError {
-  const root = cause !== undefined && rootTypes.includes(cause.type) ? [cause] : [];
+  if (cause === undefined) return new RestError(400, parserError, reason);
+  const root = { type: cause.type, reason: cause.reason };
   return new RestError(400, parserError, reason, {
-    ...(cause !== undefined && { caused_by: cause }),
-    ...(root.length > 0 && {
-      root_cause: root.map(({ type, reason: text }) => ({ type, reason: text })),
-    }),
+    caused_by: cause,
+    ...(rootTypes.includes(cause.type) && { root_cause: [root] }),
   });
+}
+
+/** @throws RestError unless the body is an object that has only known fields */
+export function bodyFields(body: unknown, known: readonly string[]): JsonObject {
+  if (!isJsonObject(body)) throw contentError(`the body must be an object, not ${shown(body)}`);
+  const unknown = keysOf(body).find((name) => !known.includes(name));
+  if (unknown === undefined) return body;
+  throw contentError(`unknown field [${unknown}] in the request body; use [${known.join(", ")}]`);
 }
 
 /** @throws RestError unless the value is a string or absent */
@@ -42,9 +51,7 @@ export function integerField(value: unknown, path: string): number | undefined {
   if (value === undefined) return undefined;
   const reason = `[${path}] must be a number, not ${shown(value)}`;
   const isText = typeof value === "string";
-  if (!isText && typeof value !== "number" && !(value instanceof ExactNumber)) {
-    throw contentError(reason);
-  }
+  if (!isText && !isJsonNumber(value)) throw contentError(reason);
   const number = isText && !/^[-+]?\d{1,9}$/.test(value) ? NaN : Math.trunc(Number(String(value)));
   if (Number.isSafeInteger(number)) return number;
   throw contentError(reason, { type: "number_format_exception", reason });

@@ -58,15 +58,12 @@ export function selectNames(
   query: Query,
   scope: Pick<SelectionRules, "catalog" | "hasAliases">,
 ): Generator<undefined, readonly string[]> {
-  return select(expression, { ...rulesOf(query), ...scope });
-}
-
-function rulesOf(query: Query): Pick<SelectionRules, "kinds" | "skipsMissing" | "allowsNone"> {
-  return {
+  return select(expression, {
     kinds: expandWildcardsOf(query),
     skipsMissing: flagOf(query, "ignore_unavailable"),
     allowsNone: query["allow_no_indices"] !== "false",
-  };
+    ...scope,
+  });
 }
 
 /**

@@ -47,8 +47,11 @@ export async function selectedOpenIndices(
   const indices = await selectedIndices({ ...request, query }, access);
   const closed = indices.find(({ state }) => state === "closed");
   if (closed === undefined) return indices;
-  const details = { index: closed.name, index_uuid: closed.uuid };
-  throw new RestError(400, "index_closed_exception", "closed", details);
+  throw indexClosed(closed);
+}
+
+export function indexClosed({ name, uuid }: IndexRecord): RestError {
+  return new RestError(400, "index_closed_exception", "closed", { index: name, index_uuid: uuid });
 }
 
 export function withDefaultWildcards<R extends Pick<ReadRequest, "query">>(

@@ -2,6 +2,7 @@
 import type { JsonObject } from "../../../base/canonical-json.js";
 import { MasterError } from "../../../base/errors.js";
 import { entriesOf } from "../../../base/large-json.js";
+import { ownValue } from "../../../base/own-value.js";
 import type { Steps } from "../../../base/steps.js";
 import {
   bestTemplate,
@@ -100,7 +101,7 @@ function* requireParametersFit(
   const overridden = propertiesOf(below);
   for (const [name, field] of entriesOf(propertiesOf(above))) {
     yield;
-    const old = Object.hasOwn(overridden, name) ? overridden[name] : undefined;
+    const old = ownValue(overridden, name);
     if (old === undefined) continue;
     if (isGroup(old) || isGroup(field)) {
       yield* requireParametersFit(old, field, (path) => adviceFor([name, ...path]));

@@ -6,6 +6,7 @@ import { isJsonObject, type JsonObject } from "../../../base/canonical-json.js";
 import { errorTable, MasterError } from "../../../base/errors.js";
 import { isJsonNumber, parseJson } from "../../../base/exact-number.js";
 import { keysOf } from "../../../base/large-json.js";
+import { ownValue } from "../../../base/own-value.js";
 import { shown } from "../../rest/body.js";
 import { illegalArgument, RestError, type ErrorCause } from "../../rest/errors.js";
 
@@ -24,7 +25,7 @@ export function parseObject(name: string, given: unknown, fields: Fields): JsonO
   if (!isJsonObject(given)) throw parseFailure(`[${name}] must be an object, not ${shown(given)}`);
   const entries = keysOf(given).map((key) => {
     const value = given[key];
-    const field = Object.hasOwn(fields, key) ? fields[key] : undefined;
+    const field = ownValue(fields, key);
     if (field === undefined) {
       const known = Object.keys(fields).join(", ");
       throw parseFailure(`[${name}] unknown field [${key}]; use [${known}]`);

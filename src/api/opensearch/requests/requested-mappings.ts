@@ -6,7 +6,7 @@ import { type Steps, withConvertedErrors } from "../../../base/steps.js";
 import { aliasProblem, parseMapping } from "../../../state/mappings/requested-mapping.js";
 import { requireDefined } from "../../../state/mappings/mapping-references.js";
 import type { MappingTree } from "../../../state/mappings/mapping.js";
-import { RestError } from "../../rest/errors.js";
+import { RestError, type ErrorCause } from "../../rest/errors.js";
 
 /**
  * Returns the mapping as JSON text, for a command of the state machine.
@@ -67,7 +67,7 @@ export function mapperParsingError(reason: string): RestError {
 function toRestError({ message, details }: MasterError): RestError {
   const { type = "mapper_parsing_exception", cause = "" } = details;
   const reasons = String(cause).split("\n");
-  const causedBy = reasons.reduceRight<Cause | undefined>(
+  const causedBy = reasons.reduceRight<ErrorCause | undefined>(
     (inner, reason) => ({
       type: "illegal_argument_exception",
       reason,
@@ -77,11 +77,4 @@ function toRestError({ message, details }: MasterError): RestError {
   );
   const more = cause === "" || causedBy === undefined ? {} : { caused_by: causedBy };
   return new RestError(400, String(type), message, more);
-}
-
-interface Cause {
-  readonly [name: string]: unknown;
-  readonly type: string;
-  readonly reason: string;
-  readonly caused_by?: Cause;
 }

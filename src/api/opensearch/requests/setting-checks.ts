@@ -5,6 +5,7 @@
  */
 import { nearestWord } from "../../../base/edit-distance.js";
 import { globOf } from "../../../base/glob.js";
+import { sortedBy } from "../../../base/sorted.js";
 import {
   isAcceptedSetting,
   requireSettingsSize,
@@ -76,7 +77,7 @@ function requireValidSettings(
 ): void {
   requireSettingsSize([...given.keys()]);
   const problems: ValueProblem[] = [];
-  for (const [name, value] of [...given].sort(([a], [b]) => (a < b ? -1 : 1))) {
+  for (const [name, value] of sortedBy(given, ([key]) => key)) {
     const problem = otherProblem(name) ?? indexSettingProblem(name, value);
     if (problem !== undefined) problems.push(problem);
     if (problems.length === listedProblemsMax) break;

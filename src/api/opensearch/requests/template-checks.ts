@@ -5,7 +5,7 @@
  */
 import type { JsonObject } from "../../../base/canonical-json.js";
 import { MasterError } from "../../../base/errors.js";
-import { filterSteps, type Steps } from "../../../base/steps.js";
+import { filterSteps, withConvertedErrors, type Steps } from "../../../base/steps.js";
 import {
   emptyTemplate,
   parsedTemplate,
@@ -29,8 +29,6 @@ import { mappingOf, requireValidReferences, withRestErrors } from "./requested-m
 import { newSettings } from "./setting-checks.js";
 import { readOutlines, TemplateComposer } from "./template-composer.js";
 import { exceededLimit } from "./template-limits.js";
-
-const illegalArgumentType = "illegal_argument_exception";
 
 /** @throws RestError */
 export function requireTemplateName(name: string): void {
@@ -283,12 +281,10 @@ function* succeeds(check: Steps<unknown>): Steps<boolean> {
   }
 }
 
-function* inErrorContext<T>(messageStart: string, check: Steps<T>): Steps<T> {
-  try {
-    return yield* check;
-  } catch (thrown) {
-    throw failureBecauseOf(illegalArgumentType, messageStart, thrown);
-  }
+function inErrorContext<T>(messageStart: string, check: Steps<T>): Steps<T> {
+  return withConvertedErrors(check, (thrown) =>
+    failureBecauseOf("illegal_argument_exception", messageStart, thrown),
+  );
 }
 
 export function* overlappingTemplates(

@@ -9,7 +9,7 @@ import { compareStrings, sortSteps } from "../../../base/sorted.js";
 import { mapSteps, type Steps } from "../../../base/steps.js";
 import { rowsPerRunCount, sortedRowsMax } from "../../limits.js";
 import { RestError } from "../../rest/errors.js";
-import { durationUnits, sizeUnits } from "../../rest/human.js";
+import { durationText, sizeText, sizeUnits, timeUnits } from "../../rest/human.js";
 import { LazyJson, TextRun, type Member } from "../../rest/lazy-json.js";
 import { flagOf, type Query } from "../../rest/parameters.js";
 import {
@@ -151,9 +151,7 @@ export async function tableBody<T>(
   const found = await table.find(request, deps);
   const rows = keys.length === 0 ? found : await slicer.runAll(sortedRows(found(), keys));
   if (format !== undefined) return new LazyJson("[]", rowRuns(rows(), columns, formatQuantity));
-  return new PlainText(
-    textPieces(rows, { columns, amounts: formatQuantity, withHeader: flagOf(query, "v") }),
-  );
+  return new PlainText(textPieces(rows, columns, formatQuantity, flagOf(query, "v")));
 }
 
 function* helpPieces<T>(columns: readonly Column<T>[]): Generator<string, undefined> {
@@ -340,14 +338,11 @@ function* membersOf(rows: readonly object[]): Generator<Member, undefined> {
  */
 function* textPieces<T>(
   rows: Rows<T>,
-  table: {
-    readonly columns: readonly ShownColumn<T>[];
-    readonly amounts: QuantityText;
-    readonly withHeader: boolean;
-  },
+  shown: readonly ShownColumn<T>[],
+  formatQuantity: QuantityText,
+  withHeader: boolean,
 ): Generator<string, undefined> {
-  const { amounts: formatQuantity, withHeader } = table;
-  const columns = table.columns.map(({ column, title }) => {
+  const columns = shown.map(({ column, title }) => {
     return { ...column, title, width: withHeader ? title.length : 0 };
   });
   for (const row of rows()) {
@@ -394,7 +389,6 @@ export class Quantity {
 type QuantityText = (quantity: Quantity) => string;
 
 const byteUnits: typeof sizeUnits = [...sizeUnits, ["b", 1]];
-const timeUnits: typeof durationUnits = [...durationUnits, ["nanos", 1e-6]];
 
 /** If the query names no valid unit, each value uses the largest unit that does not exceed it. */
 function quantityText({ bytes: byteUnit, time: durationUnit }: Query): QuantityText {
@@ -404,14 +398,8 @@ function quantityText({ bytes: byteUnit, time: durationUnit }: Query): QuantityT
   return ({ kind, value }) => {
     const unit = kind === "bytes" ? bytes : durationSize;
     if (unit !== undefined) return String(Math.floor(value / unit));
-    return kind === "bytes" ? inUnits(value, byteUnits, "b") : inUnits(value, timeUnits, "s");
+    return kind === "bytes" ? sizeText(value) : durationText(value);
   };
-}
-
-/** Returns a text such as `1.2kb` or `1.5m`. `fallbackUnit` is the unit for 0. */
-function inUnits(value: number, units: typeof byteUnits, fallbackUnit: string): string {
-  const [name, size] = units.find(([, size]) => value >= size) ?? [fallbackUnit, 1];
-  return `${String(Math.floor((value / size) * 10) / 10)}${name}`;
 }
 
 /** Returns the cells `epoch` (seconds since 1970) and `timestamp` (UTC) for the current time. */

@@ -60,13 +60,11 @@ export const unknownMachine: MachineStats = {
     usageNanos: 0,
     periodMicros: 0,
     quotaMicros: -1,
-    ...{
-      periodsCount: 0,
-      throttledCount: 0,
-      throttledNanos: 0,
-      memoryLimit: "0",
-      memoryUsage: "0",
-    },
+    periodsCount: 0,
+    throttledCount: 0,
+    throttledNanos: 0,
+    memoryLimit: "0",
+    memoryUsage: "0",
   },
 };
 

@@ -191,3 +191,7 @@ function selectionOf(part: string): NodeSelection {
 export function portOf({ address }: ListedNode): number | null {
   return address === "" ? null : splitAddress(address).port;
 }
+
+export function versionOf({ record, isSelf }: ListedNode, self: Deps["self"]): string {
+  return record?.attributes.version ?? (isSelf ? self.version : "unknown");
+}

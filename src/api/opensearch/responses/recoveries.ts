@@ -160,3 +160,7 @@ function recordAt(seq: number, { moves }: ClusterState): MoveRecord | undefined 
 export function bytesToCopy({ source, bytes = 0 }: Recovery): number {
   return source === undefined ? 0 : bytes;
 }
+
+export function percentText(part: number, whole: number): string {
+  return `${(whole === 0 ? 0 : Math.min(100, (100 * part) / whole)).toFixed(1)}%`;
+}

@@ -2,6 +2,7 @@
  * Formats the settings of indices and of the cluster for responses: flat, nested or with defaults.
  * Also has helpers for updates of settings.
  */
+import { sortedBy } from "../../../base/sorted.js";
 import type { IndexRecord } from "../../../state/model/model.js";
 import { knownSettingsOf } from "../../../state/opensearch/known-settings.js";
 import { settingRows } from "../../../state/settings/requested-settings.js";
@@ -25,7 +26,7 @@ export function openSearchSettingsOf(index: IndexRecord): Texts {
 
 export function shownSettings(flat: Texts, query: Query): object {
   if (!flagOf(query, "flat_settings")) return nestedSettings(flat);
-  const entries = Object.entries(flat).sort(([a], [b]) => (a < b ? -1 : 1));
+  const entries = sortedBy(Object.entries(flat), ([name]) => name);
   return Object.fromEntries(entries.map(([name, text]) => [name, listOrText(name, text)]));
 }
 

@@ -18,7 +18,11 @@ import {
   missingAliasNames,
 } from "../requests/alias-checks.js";
 import { selectionParameters } from "../requests/index-expressions.js";
-import { eachIndexInSteps, selectedIndices } from "../requests/index-selection.js";
+import {
+  eachIndexInSteps,
+  selectedIndices,
+  withDefaultWildcards,
+} from "../requests/index-selection.js";
 import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
 import {
   changeRoute,
@@ -173,7 +177,7 @@ async function aliasesResponse(request: ReadRequest): Promise<RouteResponse> {
 
 /** Requests for aliases also match hidden indices, unless `expand_wildcards` excludes them. */
 export function withHiddenIndices<R extends Pick<ReadRequest, "query">>(request: R): R {
-  return { ...request, query: { expand_wildcards: "all", ...request.query } };
+  return withDefaultWildcards(request, "all");
 }
 
 export function* aliasesOf(

@@ -4,7 +4,7 @@
  * `anywhere` is the allocator's decision that applies to all nodes, `remain` its decision about
  * staying on the current node, and `next` its next action.
  */
-import { MasterError } from "../../../base/errors.js";
+import { hasErrorCode, MasterError } from "../../../base/errors.js";
 import { allocationSettings } from "../../../state/settings/allocation-settings.js";
 import { massLossDelayMs } from "../../../state/nodes/mass-loss.js";
 import type { ClusterState } from "../../../state/model/model.js";
@@ -13,10 +13,7 @@ import type { AllocationDecision__Output } from "../../../generated/quidditch/ma
 import type { CopyExplanation__Output } from "../../../generated/quidditch/master/CopyExplanation.js";
 import type { ExplainShardResponse__Output } from "../../../generated/quidditch/master/ExplainShardResponse.js";
 import type { NodeExplanation__Output } from "../../../generated/quidditch/master/NodeExplanation.js";
-import { isJsonObject } from "../../../base/canonical-json.js";
-import { keysOf } from "../../../base/large-json.js";
-import { shown } from "../../rest/body.js";
-import { contentError, flagField, integerField, textField } from "../requests/content-fields.js";
+import { bodyFields, flagField, integerField, textField } from "../requests/content-fields.js";
 import { shownDeciders, decisionWordOf, rebalanceDeciderOf } from "../responses/deciders.js";
 import { RestError } from "../../rest/errors.js";
 import type { NodeStatsById } from "../../rest/stats.js";
@@ -105,8 +102,7 @@ async function explain(request: ReadRequest, deps: HttpDeps): Promise<RouteRespo
   const explained = await deps.api
     .call("ExplainShard", message ?? {}, context)
     .catch((thrown: unknown) => {
-      if (requested !== undefined || !(thrown instanceof MasterError)) throw thrown;
-      if (thrown.code !== "shard_not_found") throw thrown;
+      if (requested !== undefined || !hasErrorCode(thrown, "shard_not_found")) throw thrown;
       const text =
         "unable to find any unassigned shards to explain: " +
         "to explain an assigned one, name [index], [shard] and [primary] in the body";
@@ -149,16 +145,11 @@ interface ExplainContext {
 /** Returns undefined if the body names no copy. @throws RestError */
 function requestedCopy(body: unknown): RequestedCopy | undefined {
   if (body === undefined) return undefined;
-  if (!isJsonObject(body)) throw contentError(`the body must be an object, not ${shown(body)}`);
-  const keys = ["index", "shard", "primary", "current_node"];
-  const unknown = keysOf(body).find((name) => !keys.includes(name));
-  if (unknown !== undefined) {
-    throw contentError(`unknown field [${unknown}] in the request body; use [${keys.join(", ")}]`);
-  }
-  const index = textField(body["index"], "index");
-  const shard = integerField(body["shard"], "shard");
-  const isPrimary = flagField(body["primary"], "primary");
-  const node = textField(body["current_node"], "current_node");
+  const fields = bodyFields(body, ["index", "shard", "primary", "current_node"]);
+  const index = textField(fields["index"], "index");
+  const shard = integerField(fields["shard"], "shard");
+  const isPrimary = flagField(fields["primary"], "primary");
+  const node = textField(fields["current_node"], "current_node");
   if (index !== undefined && shard !== undefined && isPrimary !== undefined) {
     return { index, shard, isPrimary, node };
   }

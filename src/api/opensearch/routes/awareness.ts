@@ -63,8 +63,7 @@ export const awarenessRoutes: readonly ApiRoute[] = [
     summary: "Weights of zones for searches. Always empty",
     response: responseBody("Weights", open),
     respond: ({ part, view: { state } }): RouteResponse => {
-      const problem = attributeProblem(part("attribute"), state);
-      if (problem !== undefined) throw invalidRequest(problem);
+      requireAttribute(part("attribute"), state);
       return { body: {} };
     },
   }),
@@ -78,8 +77,7 @@ export const awarenessRoutes: readonly ApiRoute[] = [
     respond: async ({ part, body, read }) => {
       requireWeights(body);
       const { state } = await read();
-      const problem = attributeProblem(part("attribute"), state);
-      if (problem !== undefined) throw invalidRequest(problem);
+      requireAttribute(part("attribute"), state);
       throw unsupported("coordination nodes distribute searches, and they do not use weights");
     },
   }),
@@ -99,9 +97,9 @@ export const awarenessRoutes: readonly ApiRoute[] = [
   }),
 ];
 
-function attributeProblem(attribute: string, { settings }: ClusterState): string | undefined {
-  if (allocationSettings(settings).awarenessAttributes.includes(attribute)) return undefined;
-  return `invalid awareness attribute ${attribute} requested for weighted routing`;
+function requireAttribute(attribute: string, { settings }: ClusterState): void {
+  if (allocationSettings(settings).awarenessAttributes.includes(attribute)) return;
+  throw invalidRequest(`invalid awareness attribute ${attribute} requested for weighted routing`);
 }
 
 function unsupported(alternative: string): MasterError {

@@ -15,7 +15,13 @@ import {
   type Cell,
   type Column,
 } from "../responses/cat-table.js";
-import { attributesOf, listedNodes, type ListedNode, portOf } from "../responses/node-list.js";
+import {
+  attributesOf,
+  listedNodes,
+  portOf,
+  versionOf,
+  type ListedNode,
+} from "../responses/node-list.js";
 import { measureProcess, type ProcessStats } from "../responses/process-stats.js";
 import type { ApiRoute, HttpDeps } from "../../rest/route.js";
 
@@ -80,9 +86,9 @@ export const catNodes: ApiRoute = tableRoute<NodeRow>({
     left("http_address http: address of the REST API", ({ node, self }) => {
       return node.isSelf ? self.httpAddress : "-";
     }),
-    left("version v: version of the program", versionOf),
+    left("version v: version of the program", ({ node, self }) => versionOf(node, self)),
     left("type t: never set", () => "unknown"),
-    left("build b: version of the program", versionOf),
+    left("build b: version of the program", ({ node, self }) => versionOf(node, self)),
     left("jdk j: never set", () => "unknown"),
     right(
       "disk.total dt diskTotal: size of the disk",
@@ -237,7 +243,3 @@ export const catNodeAttributes: ApiRoute = tableRoute({
 });
 
 const roleLetters: Readonly<Record<string, string>> = { data: "d", ingest: "i", master: "m" };
-
-function versionOf({ node, self }: NodeRow): string {
-  return node.record?.attributes.version ?? (node.isSelf ? self.version : "unknown");
-}

@@ -4,7 +4,7 @@ import { recoveryKey } from "../../rest/stats.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import { selectedIndices } from "../requests/index-selection.js";
 import { flagOf } from "../../rest/parameters.js";
-import { bytesToCopy, recoveriesOf, type Recovery } from "../responses/recoveries.js";
+import { bytesToCopy, percentText, recoveriesOf, type Recovery } from "../responses/recoveries.js";
 import type { ApiRoute } from "../../rest/route.js";
 
 interface RecoveryRow extends Recovery {
@@ -44,8 +44,7 @@ export const catRecovery: ApiRoute = tableRoute<RecoveryRow>({
     left("bytes b: bytes to copy", bytesToCopy),
     left("bytes_recovered br: copied bytes", copiedBytes),
     left("bytes_percent bp: percentage of bytes copied", (recovery) => {
-      const bytes = bytesToCopy(recovery);
-      return `${(bytes === 0 ? 0 : (100 * copiedBytes(recovery)) / bytes).toFixed(1)}%`;
+      return percentText(copiedBytes(recovery), bytesToCopy(recovery));
     }),
     left("bytes_total tb: size of the shard", bytesToCopy),
     left("translog_ops to: translog operations to replay", ({ isDone }) => (isDone ? 0 : -1)),

@@ -9,6 +9,7 @@ import {
   type ShardRecord,
 } from "../../../state/model/model.js";
 import { whyUnassigned } from "../../../state/health.js";
+import { isHidden } from "../requests/index-expressions.js";
 import { statisticColumns } from "../responses/cat-statistics.js";
 import {
   left,
@@ -132,8 +133,7 @@ export async function shardRows(
   const known = { stats: await stats.shards(context), nowMs: controlPlane.nowMs(), state };
   return function* (): Generator<ShardRow, undefined> {
     for (const index of indices) {
-      const isHidden = isAllIndices && index.settings.custom["index.hidden"] === "true";
-      const hasSizes = index.state === "open" && !isHidden;
+      const hasSizes = index.state === "open" && !(isAllIndices && isHidden(index));
       const statsOf = shownStats(index, known);
       for (const shard of index.shards) {
         const sizes = hasSizes ? sizeOf(statsOf(shard.number)) : undefined;

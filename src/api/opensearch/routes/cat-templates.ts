@@ -1,9 +1,9 @@
 /** `/_cat/templates`: index templates and legacy templates. */
 import { ExactNumber, parseJson } from "../../../base/exact-number.js";
-import { globOf } from "../../../base/glob.js";
 import { outlineOf, type Template } from "../../../state/model/template.js";
 import { tableRoute, type Row } from "../responses/cat-table.js";
 import type { ApiRoute } from "../../rest/route.js";
+import { selectedTemplates } from "./templates.js";
 
 export const catTemplates: ApiRoute = tableRoute({
   paths: ["/_cat/templates", "/_cat/templates/:name"],
@@ -16,10 +16,8 @@ export const catTemplates: ApiRoute = tableRoute({
     "composed_of c: component templates",
   ],
   find: ({ view: { state }, part }) => {
-    const isSelected = globOf(part("name") || "*");
-    const all = state.templates.sortedValues();
     const templates = (["legacy", "index"] as const).flatMap((kind) =>
-      all.filter((one) => one.kind === kind && isSelected(one.name)),
+      selectedTemplates(kind, part("name"), state),
     );
     return function* (): Generator<Row, undefined> {
       for (const template of templates) yield templateRow(template);

@@ -171,7 +171,7 @@ async function respondHealth(
   }
   const totals = await slicer.runAll(totalsOf(view.state, scope));
   const nowMs = controlPlane.nowMs();
-  const delayed = await slicer.runAll(countDelayed(view.state, { scope, totals, nowMs }));
+  const delayed = await slicer.runAll(countDelayed(view.state, scope, totals, nowMs));
   const isReadable = flagOf(query, "human");
   const members = healthMembers(view, { totals, delayed, timedOut, isReadable });
   if (level === "indices" || level === "shards") {
@@ -340,11 +340,9 @@ function* totalsOf(state: ClusterState, scope: Scope): Generator<undefined, Shar
  */
 function* countDelayed(
   state: ClusterState,
-  {
-    scope,
-    totals,
-    nowMs,
-  }: { readonly scope: Scope; readonly totals: ShardTotals; readonly nowMs: number },
+  scope: Scope,
+  totals: ShardTotals,
+  nowMs: number,
 ): Generator<undefined, number> {
   let { awaitedShards: remaining } = totals;
   let delayed = 0;
@@ -450,14 +448,15 @@ function shardBody(shard: ShardRecord): object {
   };
 }
 
-interface Counts {
-  active_shards: number;
-  initializing_shards: number;
-  relocating_shards: number;
-  unassigned_shards: number;
-  data_nodes: number;
-  weight: number;
-}
+const noCounts = {
+  active_shards: 0,
+  initializing_shards: 0,
+  relocating_shards: 0,
+  unassigned_shards: 0,
+  data_nodes: 0,
+  weight: 1,
+};
+type Counts = typeof noCounts;
 
 /**
  * Counts copies and data nodes for each value of `attribute` (such as each zone), or of all
@@ -475,7 +474,7 @@ function* awarenessHealth(
       const value = state.nodes.get(nodeId)?.attributes.labels[name];
       const values = found.get(name);
       if (value === undefined || values === undefined) return [];
-      const counts = values.get(value) ?? noCounts();
+      const counts = values.get(value) ?? { ...noCounts };
       values.set(value, counts);
       return [counts];
     });
@@ -495,15 +494,4 @@ function* awarenessHealth(
     yield;
   }
   return Object.fromEntries([...found].map(([name, values]) => [name, Object.fromEntries(values)]));
-}
-
-function noCounts(): Counts {
-  return {
-    active_shards: 0,
-    initializing_shards: 0,
-    relocating_shards: 0,
-    unassigned_shards: 0,
-    data_nodes: 0,
-    weight: 1,
-  };
 }

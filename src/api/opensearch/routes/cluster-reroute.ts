@@ -9,7 +9,13 @@ import type { RerouteAnswer__Output } from "../../../generated/quidditch/master/
 import type { RerouteCommand__Output } from "../../../generated/quidditch/master/RerouteCommand.js";
 import { primaryOf, type ClusterState, type ShardRecord } from "../../../state/model/model.js";
 import { shown } from "../../rest/body.js";
-import { contentError, flagField, integerField, textField } from "../requests/content-fields.js";
+import {
+  bodyFields,
+  contentError,
+  flagField,
+  integerField,
+  textField,
+} from "../requests/content-fields.js";
 import { shownDeciders } from "../responses/deciders.js";
 import { illegalArgument, RestError, type ErrorCause } from "../../rest/errors.js";
 import { LazyJson } from "../../rest/lazy-json.js";
@@ -288,12 +294,7 @@ interface RerouteBody {
 
 /** @throws RestError `x_content_parse_exception` */
 export function* rerouteBodyOf(body: unknown): Steps<RerouteBody> {
-  const fields = body ?? {};
-  if (!isJsonObject(fields)) throw contentError(`the body must be an object, not ${shown(fields)}`);
-  const unknown = keysOf(fields).find((key) => key !== "commands" && key !== "dry_run");
-  if (unknown !== undefined) {
-    throw contentError(`unknown field [${unknown}] in the request body; use [commands, dry_run]`);
-  }
+  const fields = bodyFields(body ?? {}, ["commands", "dry_run"]);
   const isDryRun = flagField(fields["dry_run"], "dry_run") === true;
   const commands = fields["commands"] === undefined ? [] : fields["commands"];
   if (Array.isArray(commands)) {
@@ -347,16 +348,11 @@ function parametersOf(name: CommandName, value: unknown, path: string): CommandP
     const text = `unknown key [${unknown}] in [${path}]; use [${keys.join(", ")}]`;
     throw commandError(invalid, text);
   }
-  const found = keys.map((key) => [key, fieldOf(fields, key, { place: path, isOlder })] as const);
+  const found = keys.map((key) => [key, fieldOf(fields, key, path, isOlder)] as const);
   return Object.fromEntries(found) as unknown as CommandParameters;
 }
 
-interface FieldContext {
-  readonly place: string;
-  readonly isOlder: boolean;
-}
-
-function fieldOf(fields: JsonObject, key: string, { place: path, isOlder }: FieldContext): unknown {
+function fieldOf(fields: JsonObject, key: string, path: string, isOlder: boolean): unknown {
   const where = `${path}.${key}`;
   const missing = isOlder ? "parse_exception" : "illegal_argument_exception";
   try {

@@ -17,7 +17,7 @@ import { permanentSettings } from "../../../state/settings/settings-history.js";
 import { forcePrefix } from "../../../state/settings/settings-table.js";
 import { isEnabled } from "../../../state/versions.js";
 import { isExclusionKey } from "../../../state/settings/voting-exclusions.js";
-import { invalidRequest, parseError } from "../../rest/errors.js";
+import { invalidRequest } from "../../rest/errors.js";
 import { flagOf } from "../../rest/parameters.js";
 import { requireSmallSettings } from "../requests/request-sizes.js";
 import {
@@ -83,7 +83,6 @@ function defaultsFor(settings: Readonly<Record<string, string>>): Record<string,
 
 async function updateSettings(request: ChangeRequest, { api }: HttpDeps): Promise<unknown> {
   const { body, query, context } = request;
-  if (body === undefined) throw parseError("request body is required");
   const { persistent = {}, transient = {} } = isJsonObject(body) ? body : {};
   for (const layer of [transient, persistent])
     await request.slicer.runAll(requireSmallSettings(layer));

@@ -42,22 +42,19 @@ import { shownMapping } from "../responses/shown-mappings.js";
 import { routingNodes, routingTable } from "../responses/shard-routing.js";
 import { shownExclusions } from "./voting-exclusions.js";
 
-type StateMetric =
-  | "version"
-  | "master_node"
-  | "cluster_manager_node"
-  | "blocks"
-  | "nodes"
-  | "metadata"
-  | "routing_table"
-  | "routing_nodes"
-  | "customs";
-
 /** In the order of the response. */
-const metrics: readonly StateMetric[] = [
-  ...(["version", "master_node", "cluster_manager_node", "blocks", "nodes"] as const),
-  ...(["metadata", "routing_table", "routing_nodes", "customs"] as const),
-];
+const metrics = [
+  "version",
+  "master_node",
+  "cluster_manager_node",
+  "blocks",
+  "nodes",
+  "metadata",
+  "routing_table",
+  "routing_nodes",
+  "customs",
+] as const;
+type StateMetric = (typeof metrics)[number];
 
 interface StateSelection {
   readonly metrics: ReadonlySet<StateMetric>;

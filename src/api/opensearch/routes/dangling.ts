@@ -110,7 +110,7 @@ function entryBody(entry: DanglingIndex): object {
   };
 }
 
-async function adopt(change: ChangeRequest, { api: api }: HttpDeps): Promise<unknown> {
+async function adopt(change: ChangeRequest, { api }: HttpDeps): Promise<unknown> {
   const { query, context } = change;
   if (!flagOf(query, "accept_data_loss")) {
     const text =
@@ -129,7 +129,7 @@ async function adopt(change: ChangeRequest, { api: api }: HttpDeps): Promise<unk
   return { acknowledged: true };
 }
 
-async function discard(change: ChangeRequest, { api: api }: HttpDeps): Promise<unknown> {
+async function discard(change: ChangeRequest, { api }: HttpDeps): Promise<unknown> {
   const { query, context } = change;
   if (!flagOf(query, "accept_data_loss")) {
     const text = "accept_data_loss must be set to true: the documents are deleted permanently";

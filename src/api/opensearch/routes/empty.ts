@@ -17,12 +17,10 @@ import {
   text,
 } from "../../rest/schema.js";
 
-const noPendingTasks = "Pending changes. Always empty, because changes are applied immediately";
-
 export const emptyRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: ["/_cluster/pending_tasks"],
-    summary: noPendingTasks,
+    summary: "Pending changes. Always empty, because changes are applied immediately",
     response: responseBody("PendingTasks", object({ tasks: listOf(open) })),
     respond: () => ({ body: { tasks: [] } }),
   }),

@@ -3,9 +3,9 @@
  * such calls, so the routes only count the copies, and warn that they have no effect.
  */
 import { indexHealth } from "../../../state/health.js";
-import { invalidRequest, RestError } from "../../rest/errors.js";
+import { invalidRequest } from "../../rest/errors.js";
 import { selectionParameters } from "../requests/index-expressions.js";
-import { selectedIndices, withDefaultWildcards } from "../requests/index-selection.js";
+import { indexClosed, selectedIndices, withDefaultWildcards } from "../requests/index-selection.js";
 import { flagOf } from "../../rest/parameters.js";
 import {
   readRoute,
@@ -42,8 +42,7 @@ async function countCopies(request: ReadRequest): Promise<RouteResponse> {
   for (const index of await selectedIndices(withDefaultWildcards(request, "open"))) {
     if (index.state === "closed") {
       if (flagOf(query, "ignore_unavailable")) continue;
-      const details = { index: index.name, index_uuid: index.uuid };
-      throw new RestError(400, "index_closed_exception", "closed", details);
+      throw indexClosed(index);
     }
     counts.total += index.shards.length * (index.settings.numberOfReplicas + 1);
     counts.successful += indexHealth(index).activeShards;

@@ -3,14 +3,13 @@ import { MasterError } from "../../../base/errors.js";
 import { invalidRequest } from "../../rest/errors.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import {
-  changeEach,
   requireExplicitIndexNames,
   selectedIndices,
   withDefaultWildcards,
 } from "../requests/index-selection.js";
 import { changeRoute, type ApiRoute, type ChangeRequest, type HttpDeps } from "../../rest/route.js";
 import { flag, listOf, object, responseBody, text } from "../../rest/schema.js";
-import { unchangedSettings } from "./index-settings.js";
+import { writeSettings } from "./index-settings.js";
 
 const blocks = ["delete", "metadata", "read", "read_only", "write"] as const;
 
@@ -42,14 +41,8 @@ async function addBlock(change: ChangeRequest, deps: HttpDeps): Promise<unknown>
     "write",
   );
   const indices = selected.filter(({ settings }) => settings.custom[key] !== "true");
-  const warnings = new Set<string>();
-  await changeEach(indices, deps.clock, async ({ name, uuid }) => {
-    const settings = { ...unchangedSettings, custom: { [key]: "true" } };
-    const request = { index_name: name, expected_index_uuid: uuid, settings };
-    const response = await deps.api.call("UpdateIndexSettings", request, change.context);
-    for (const one of response.warnings) warnings.add(one);
-  });
-  change.warn([...warnings]);
+  const updates = indices.map((index) => ({ index, custom: { [key]: "true" } }));
+  await writeSettings(updates, change, deps);
   return {
     acknowledged: true,
     shards_acknowledged: indices.length > 0,

@@ -9,7 +9,7 @@ import {
   indexSettingsOf,
 } from "../../../state/settings/setting-values.js";
 import type { IndexRecord } from "../../../state/model/model.js";
-import { invalidRequest, parseError } from "../../rest/errors.js";
+import { invalidRequest } from "../../rest/errors.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import {
   changeEach,
@@ -107,26 +107,38 @@ function readableTexts({ createdAtMs }: IndexRecord): Readonly<Record<string, st
   };
 }
 
-/**
- * Base of the `settings` in an `UpdateIndexSettings` request: all fields other than `custom`, with
- * values that change nothing.
- */
-export const unchangedSettings = {
+/** All fields of `settings` in a request except `custom`, with values that change nothing. */
+const unchangedSettings = {
   number_of_shards: 0,
   refresh_interval: "",
   compression: null,
   tiering: null,
 };
 
-interface SettingsRequest {
-  readonly index_name: string;
-  readonly expected_index_uuid: string;
-  readonly settings: typeof unchangedSettings & { readonly custom: Record<string, string> };
+interface SettingsUpdate {
+  readonly index: IndexRecord;
+  readonly custom: Record<string, string>;
+}
+
+/** Calls `UpdateIndexSettings` for each update that is not empty, and passes on the warnings. */
+export async function writeSettings(
+  updates: readonly SettingsUpdate[],
+  change: ChangeRequest,
+  deps: HttpDeps,
+): Promise<void> {
+  const warnings = new Set<string>();
+  await changeEach(updates, deps.clock, async ({ index, custom }) => {
+    if (Object.keys(custom).length === 0) return;
+    const settings = { ...unchangedSettings, custom };
+    const request = { index_name: index.name, expected_index_uuid: index.uuid, settings };
+    const response = await deps.api.call("UpdateIndexSettings", request, change.context);
+    for (const text of response.warnings) warnings.add(text);
+  });
+  change.warn([...warnings]);
 }
 
 async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
-  const { body, query, context } = change;
-  if (body === undefined) throw parseError("request body is required");
+  const { body, query } = change;
   const inner = isJsonObject(body) && isJsonObject(body["settings"]) ? body["settings"] : body;
   await change.slicer.runAll(requireSmallSettings(inner));
   const given = isJsonObject(inner) ? indexSettingsOf(inner, "settings") : new Map();
@@ -143,29 +155,16 @@ async function updateSettings(change: ChangeRequest, deps: HttpDeps): Promise<un
   );
   if (!isChangeOfBlock(given)) requireUnblocked(indices, "write");
   requireClosed(indices, nonDynamicSettingNames(given));
-  const requestFor = (index: IndexRecord): SettingsRequest => {
+  const updates: SettingsUpdate[] = [];
+  for (const index of indices) {
+    if (change.slicer.due()) await change.slicer.pause();
     const custom = withEmptyForNull(settingsFor(given, index, keepsExisting));
     // The changes of all indices are validated before any index is changed.
     const { patch } = changedIndexSettings({ fields: {}, named: custom }, index.settings, state);
     requireEnoughCopies(custom, patch.numberOfReplicas ?? index.settings.numberOfReplicas);
-    return {
-      index_name: index.name,
-      expected_index_uuid: index.uuid,
-      settings: { ...unchangedSettings, custom },
-    };
-  };
-  const changes: SettingsRequest[] = [];
-  for (const index of indices) {
-    if (change.slicer.due()) await change.slicer.pause();
-    changes.push(requestFor(index));
+    updates.push({ index, custom });
   }
-  const warnings = new Set<string>();
-  await changeEach(changes, deps.clock, async (request) => {
-    if (Object.keys(request.settings.custom).length === 0) return;
-    const response = await deps.api.call("UpdateIndexSettings", request, context);
-    for (const text of response.warnings) warnings.add(text);
-  });
-  change.warn([...warnings]);
+  await writeSettings(updates, change, deps);
   return { acknowledged: true };
 }
 

@@ -5,7 +5,6 @@
 import { indexHealth } from "../../../state/health.js";
 import type { IndexRecord } from "../../../state/model/model.js";
 import { joinedMembers } from "../responses/joined-properties.js";
-import { RestError } from "../../rest/errors.js";
 import {
   emptyStats,
   indexTotals,
@@ -14,7 +13,7 @@ import {
   type ShardStatsByIndex,
 } from "../../rest/stats.js";
 import { selectionParameters } from "../requests/index-expressions.js";
-import { selectedIndices } from "../requests/index-selection.js";
+import { indexClosed, selectedIndices } from "../requests/index-selection.js";
 import {
   hasFields,
   indexMetrics,
@@ -140,8 +139,7 @@ async function selectIndicesForStats(request: ReadRequest): Promise<readonly Ind
   const closed = indices.find(({ state }) => state === "closed");
   if (closed === undefined) return indices;
   if (flagOf(query, "ignore_unavailable")) return indices.filter(({ state }) => state === "open");
-  const details = { index: closed.name, index_uuid: closed.uuid };
-  throw new RestError(400, "index_closed_exception", "closed", details);
+  throw indexClosed(closed);
 }
 
 interface Sum extends IndexTotals {

@@ -11,7 +11,7 @@ import {
   type Rows,
   type Table,
 } from "../responses/cat-table.js";
-import { illegalArgument, parseError } from "../../rest/errors.js";
+import { illegalArgument, invalidNumber, parseError } from "../../rest/errors.js";
 import { selectedIndices } from "../requests/index-selection.js";
 import { LazyJson } from "../../rest/lazy-json.js";
 import { flagOf, type Query } from "../../rest/parameters.js";
@@ -47,9 +47,7 @@ const shardPageSizes: PageSizes = { usual: 2_000, least: 2_000, most: 20_000 };
 function pageSizeOf({ size: given }: Query, { usual, least, most }: PageSizes): number {
   if (given === undefined) return usual;
   if (!/^[+-]?\d{1,9}$/.test(given)) {
-    const cause = { type: "number_format_exception", reason: `For input string: "${given}"` };
-    const text = `Failed to parse int parameter [size] with value [${given}]`;
-    throw illegalArgument(text, { caused_by: cause });
+    throw invalidNumber(`Failed to parse int parameter [size] with value [${given}]`, given);
   }
   const size = Number(given);
   if (size >= least && size <= most) return size;

@@ -2,6 +2,7 @@
 import type { JsonObject } from "../../../base/canonical-json.js";
 import { MasterError } from "../../../base/errors.js";
 import { entriesOf } from "../../../base/large-json.js";
+import { ownValue } from "../../../base/own-value.js";
 import type { Steps } from "../../../base/steps.js";
 import { textOf } from "../../../state/mappings/field-types.js";
 import { aliasProblem } from "../../../state/mappings/requested-mapping.js";
@@ -16,7 +17,7 @@ import {
 import { requireDefined, requireWithinLimits } from "../../../state/mappings/mapping-references.js";
 import type { IndexRecord } from "../../../state/model/model.js";
 import { writeOptions } from "../../operations/indices.js";
-import { parseError, RestError } from "../../rest/errors.js";
+import { RestError } from "../../rest/errors.js";
 import { selectionParameters } from "../requests/index-expressions.js";
 import {
   changeEach,
@@ -92,7 +93,6 @@ export const mappingRoutes: readonly ApiRoute[] = [
 ];
 
 async function addFields(change: ChangeRequest, deps: HttpDeps): Promise<unknown> {
-  if (change.body === undefined) throw parseError("request body is required");
   const mapping = await change.slicer.runAll(mappingOf(change.body));
   const added = await change.slicer.runAll(mappingTreeSteps(mapping));
   const view = await change.read();
@@ -168,7 +168,7 @@ function* requireSameObjects(existing: JsonObject, added: JsonObject, path: stri
   const known = propertiesOf(existing);
   for (const [name, field] of entriesOf(propertiesOf(added))) {
     yield;
-    const old = Object.hasOwn(known, name) ? known[name] : undefined;
+    const old = ownValue(known, name);
     if (old === undefined || typeOf(old) !== typeOf(field)) continue;
     requireSameParameters(old, field, `${path}${name}`);
     if (!isGroup(old)) {

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { isJsonObject } from "../../../base/canonical-json.js";
 import { keysOf } from "../../../base/large-json.js";
-import { illegalArgument, RestError } from "../../rest/errors.js";
+import { invalidNumber, RestError } from "../../rest/errors.js";
 import { threadTimes } from "../responses/machine-stats.js";
 import { namedMetrics } from "../requests/metric-selection.js";
 import { listedNodes, selectNodes, type ListedNode } from "../responses/node-list.js";
@@ -14,16 +14,14 @@ import { durationMsOf, type Query } from "../../rest/parameters.js";
 import { PlainText, readRoute, type ApiRoute } from "../../rest/route.js";
 import {
   count,
-  mapOf,
   object,
   open,
   optionalBody,
-  outcomeCountsSchema,
   plainText,
   responseBody,
   text,
 } from "../../rest/schema.js";
-import { nodesResponse } from "./nodes.js";
+import { nodesResponse, nodesSchema } from "./nodes.js";
 
 /** Maximum `interval` of `hot_threads`, so that the client does not time out. */
 const intervalMsMax = 5_000;
@@ -41,11 +39,7 @@ export const nodeActionRoutes: readonly ApiRoute[] = [
     parameters: ["timeout"],
     response: responseBody(
       "NodesUsage",
-      object({
-        _nodes: outcomeCountsSchema,
-        cluster_name: text,
-        nodes: mapOf(object({ timestamp: count, since: count, "rest_actions?": open })),
-      }),
+      nodesSchema({ timestamp: count, since: count, "rest_actions?": open }),
     ),
     respond: (request, deps) => {
       const names = namedMetrics(request.part("metric"));
@@ -103,14 +97,7 @@ export const nodeActionRoutes: readonly ApiRoute[] = [
     summary: "Reloading secure settings has no effect, because there is no keystore",
     parameters: ["timeout"],
     body: optionalBody(object({ "secure_settings_password?": text })),
-    response: responseBody(
-      "ReloadedSettings",
-      object({
-        _nodes: outcomeCountsSchema,
-        cluster_name: text,
-        nodes: mapOf(object({ name: text })),
-      }),
-    ),
+    response: responseBody("ReloadedSettings", nodesSchema({ name: text })),
     respond: (request, deps) => {
       const { body = {} } = request;
       const names = isJsonObject(body) ? keysOf(body) : [];
@@ -153,8 +140,7 @@ function countOf(query: Query, name: string, fallback: number): number {
   if (given === undefined) return fallback;
   if (/^\d{1,9}$/.test(given)) return Number(given);
   const reason = `Failed to parse int parameter [${name}] with value [${given}]; use a number such as 3`;
-  const cause = { type: "number_format_exception", reason: `For input string: "${given}"` };
-  throw illegalArgument(reason, { caused_by: cause });
+  throw invalidNumber(reason, given);
 }
 
 function nodeText({ id, host, address, roles }: ListedNode): string {

@@ -26,19 +26,9 @@ import {
   type ReadRequest,
   type RouteResponse,
 } from "../../rest/route.js";
-import {
-  count,
-  disk,
-  listOf,
-  mapOf,
-  object,
-  open,
-  outcomeCountsSchema,
-  responseBody,
-  text,
-} from "../../rest/schema.js";
+import { count, disk, listOf, object, open, responseBody } from "../../rest/schema.js";
 import { CopiesByNode } from "../responses/shard-routing.js";
-import { headOf, nodeHead, nodesResponse } from "./nodes.js";
+import { headOf, nodeHead, nodesResponse, nodesSchema } from "./nodes.js";
 
 export const nodeStatsRoutes: readonly ApiRoute[] = [
   readRoute({
@@ -66,20 +56,14 @@ export const nodeStatsRoutes: readonly ApiRoute[] = [
     ],
     response: responseBody(
       "NodesStats",
-      object({
-        _nodes: outcomeCountsSchema,
-        cluster_name: text,
-        nodes: mapOf(
-          object({
-            ...nodeHead,
-            timestamp: count,
-            "indices?": open,
-            "os?": open,
-            "process?": open,
-            "jvm?": open,
-            "fs?": object({ total: disk, data: listOf(disk) }),
-          }),
-        ),
+      nodesSchema({
+        ...nodeHead,
+        timestamp: count,
+        "indices?": open,
+        "os?": open,
+        "process?": open,
+        "jvm?": open,
+        "fs?": object({ total: disk, data: listOf(disk) }),
       }),
     ),
     respond: statsResponse,

@@ -13,7 +13,13 @@ import { LazyJson, type Member, type Step } from "../../rest/lazy-json.js";
 import { distributionName } from "../responses/machine-stats.js";
 import { namesIn } from "../requests/metric-selection.js";
 import { featureMetrics, nodeFeatures } from "../responses/node-features.js";
-import { attributesOf, listedNodes, selectNodes, type ListedNode } from "../responses/node-list.js";
+import {
+  attributesOf,
+  listedNodes,
+  selectNodes,
+  versionOf,
+  type ListedNode,
+} from "../responses/node-list.js";
 import { durationMsOf, type Query } from "../../rest/parameters.js";
 import { measureProcess, unknownProcess, type ProcessStats } from "../responses/process-stats.js";
 import {
@@ -42,6 +48,11 @@ export const nodeHead: Readonly<Record<string, Schema>> = {
   attributes: mapOf(text),
 };
 
+/** Describes a body from {@link nodesResponse}, in which each node has these members. */
+export function nodesSchema(members: Readonly<Record<string, Schema>>): Schema {
+  return object({ _nodes: outcomeCountsSchema, cluster_name: text, nodes: mapOf(object(members)) });
+}
+
 export const nodeRoutes: readonly ApiRoute[] = [
   readRoute({
     paths: [
@@ -55,11 +66,7 @@ export const nodeRoutes: readonly ApiRoute[] = [
     parameters: ["timeout", "flat_settings"],
     response: responseBody(
       "Nodes",
-      object({
-        _nodes: outcomeCountsSchema,
-        cluster_name: text,
-        nodes: mapOf(object({ ...nodeHead, version: text, build_type: text, build_hash: text })),
-      }),
+      nodesSchema({ ...nodeHead, version: text, build_type: text, build_hash: text }),
     ),
     respond: async (request, deps) => {
       const { nodes: expression, metrics } = selectionOf(request);
@@ -79,10 +86,7 @@ export const nodeRoutes: readonly ApiRoute[] = [
           ...Object.entries(headOf(node)),
           ["version", openSearchVersion.number],
           ["build_type", "quidditch-master"],
-          [
-            "build_hash",
-            node.record?.attributes.version ?? (node.isSelf ? deps.self.version : "unknown"),
-          ],
+          ["build_hash", versionOf(node, deps.self)],
           ...(metrics.includes("indices") ? [["total_indexing_buffer", 0] as const] : []),
           ...sections.flatMap(([metric, toBody]) => {
             const body = toBody(node, context);

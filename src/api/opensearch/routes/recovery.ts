@@ -6,6 +6,7 @@ import { LazyJson, type Step } from "../../rest/lazy-json.js";
 import { flagOf } from "../../rest/parameters.js";
 import {
   bytesToCopy,
+  percentText,
   recoveriesOf,
   type Recovery,
   type RecoveryNode,
@@ -103,8 +104,4 @@ function recoveryBody(
 
 function nodeBody({ id, host, address }: RecoveryNode): object {
   return { id, host, transport_address: address, ip: host, name: id };
-}
-
-function percentText(part: number, whole: number): string {
-  return `${(whole === 0 ? 0 : Math.min(100, (100 * part) / whole)).toFixed(1)}%`;
 }

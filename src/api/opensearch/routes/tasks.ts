@@ -1,6 +1,6 @@
 /** `/_tasks`: masters do not track requests as tasks, so all lists are empty. */
 import { MasterError } from "../../../base/errors.js";
-import { illegalArgument, invalidRequest, RestError } from "../../rest/errors.js";
+import { invalidNumber, invalidRequest, RestError } from "../../rest/errors.js";
 import { namesIn } from "../requests/metric-selection.js";
 import { listedNodes } from "../responses/node-list.js";
 import { durationMsOf, type Query } from "../../rest/parameters.js";
@@ -90,9 +90,6 @@ function parseTaskId(id: string): { readonly id: string; readonly nodeId: string
   const number = id.slice(colon + 1);
   const reason = `malformed task id ${id}; use NODE:NUMBER`;
   if (colon < 0) throw new MasterError("invalid_argument", reason);
-  if (!/^-?\d+$/.test(number)) {
-    const cause = { type: "number_format_exception", reason: `For input string: "${number}"` };
-    throw illegalArgument(reason, { caused_by: cause });
-  }
+  if (!/^-?\d+$/.test(number)) throw invalidNumber(reason, number);
   return { id, nodeId: id.slice(0, colon) };
 }

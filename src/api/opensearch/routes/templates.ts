@@ -221,7 +221,7 @@ async function removeTemplates(
   return { acknowledged: true };
 }
 
-function selectedTemplates(
+export function selectedTemplates(
   kind: TemplateKind,
   expression: string,
   { templates }: ClusterState,

@@ -14,7 +14,7 @@ export const undeleteRoutes: readonly ApiRoute[] = [
     paths: ["/_undelete"],
     summary: "Deleted indices that can be restored",
     response: responseBody("DeletedIndices", object({ indices: listOf(deletedIndex) })),
-    respond: ({ view }) => Promise.resolve({ body: { indices: deletedIndices(view.state) } }),
+    respond: ({ view }) => ({ body: { indices: deletedIndices(view.state) } }),
   }),
   changeRoute({
     methods: ["POST"],

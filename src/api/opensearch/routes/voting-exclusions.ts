@@ -20,7 +20,6 @@ import {
 import type { CallContext } from "../../call-context.js";
 import { writeOptions } from "../../operations/indices.js";
 import { exclusionContactAgeMaxMs } from "../../limits.js";
-import { flagOf } from "../../rest/parameters.js";
 import {
   apiRoute,
   changeRoute,
@@ -53,8 +52,7 @@ export const votingExclusionRoutes: readonly ApiRoute[] = [
     response: emptyResponse,
     respond:
       (deps) =>
-      async ({ query, context }) => {
-        flagOf(query, "wait_for_removal");
+      async ({ context }) => {
         const keys = Object.keys(await newestSettings(context, deps)).filter(isExclusionKey);
         await store(Object.fromEntries(keys.map((key) => [key, null])), context, deps);
         return { body: noBody };
