@@ -3,8 +3,9 @@ import type { Clock } from "../base/clock.js";
 import { FatalError, refusedExit } from "../base/errors.js";
 import type { Connection } from "./connection/connection.js";
 import { callTimeoutDefaultMs, pagesCountMax, progressIntervalMs } from "./limits.js";
-import type { ChangeCall, MasterClient } from "./connection/master-client.js";
+import type { MasterClient } from "./connection/master-client.js";
 import type { Terminal } from "./output/terminal.js";
+import type { ChangeCall } from "./connection/call-failures.js";
 
 export interface RunContext {
   readonly clock: Clock;
@@ -39,6 +40,15 @@ export function show(
   else for (const line of lines()) terminal.out(line);
 }
 
+/** Like {@link show}, for a value with camelCase names. */
+export function showValue(
+  value: unknown,
+  lines: () => readonly string[],
+  { json, terminal }: Pick<RunContext, "json" | "terminal">,
+): void {
+  for (const line of json ? [toJson(value)] : lines()) terminal.out(line);
+}
+
 /** With `--json`, the sentence goes to stderr, so that stdout stays valid JSON. */
 export function say(sentence: string, { json, terminal }: RunContext): void {
   if (json) terminal.err(sentence);
@@ -55,6 +65,18 @@ export function warn(
 /** Timeout for the next call: the rest of `--timeout`, or the default without that flag. */
 export function callBudgetMs({ endMs, clock }: Pick<RunContext, "endMs" | "clock">): number {
   return endMs === undefined ? callTimeoutDefaultMs : Math.max(1, endMs - clock.monotonicMs());
+}
+
+/** Timeout for one of the many calls of a command that can run for a long time. */
+export function shortBudgetMs(context: Pick<RunContext, "endMs" | "clock">): number {
+  return Math.min(callBudgetMs(context), callTimeoutDefaultMs);
+}
+
+export type Timed<C extends RunContext> = C & { readonly endMs: number };
+
+/** Sets the deadline of a command that was started without `--timeout`. */
+export function withDefaultTimeout<C extends RunContext>(context: C, timeoutMs: number): Timed<C> {
+  return { ...context, endMs: context.endMs ?? context.clock.monotonicMs() + timeoutMs };
 }
 
 /**

@@ -5,7 +5,7 @@ import {
   fileNames,
   type CertificateRequest,
 } from "../../security/tls/authority.js";
-import { confirm, toJson, type RunContext } from "../context.js";
+import { confirm, type RunContext, showValue } from "../context.js";
 import { renderTable, timeText } from "../output/table.js";
 
 export function createAuthority(
@@ -48,8 +48,7 @@ export async function revokeCertificates(
 export function listCertificates(directory: string, context: RunContext): Promise<ExitCode> {
   return withFileErrors(() => {
     const { certificates } = open(directory, context);
-    if (context.json) context.terminal.out(toJson({ certificates }));
-    else for (const line of tableOf(certificates)) context.terminal.out(line);
+    showValue({ certificates }, () => tableOf(certificates), context);
   });
 }
 

@@ -12,7 +12,6 @@ import type { BackupHead } from "../../cluster/backup/backup-reader.js";
 import { isInterruptedRestore } from "../../storage/interrupted-restore.js";
 import { restoreInto } from "../../cluster/backup/restoration.js";
 import { writeError } from "../../cluster/backup/backup-file.js";
-import type { Clock } from "../../base/clock.js";
 import type { OutgoingSecurity } from "../../net/protocol/security.js";
 import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
 import { durationText } from "../../config/values.js";
@@ -75,8 +74,12 @@ export async function restoreHere(options: RestoreOptions, context: CommandConte
     openKeyValue: openLevel,
     socketName: basename(localSockets()[0] ?? ""),
     master: localMasterConfig(),
-    askMasters: (addresses, security, budgetMs) =>
-      askMasters(addresses, { ...(security && { security }), budgetMs }, clock),
+    askMasters: (addresses, security, budgetMs) => {
+      const client = new MasterClient(addresses, clock, security);
+      return client.listLocalViews(budgetMs).finally(() => {
+        client.close();
+      });
+    },
     otherOwner,
     newId: newMemberId,
     newClusterUuid: randomUUID,
@@ -250,17 +253,6 @@ async function requireNoLiveMaster(
       "was changed. Stop it, or log in with --ca and --cert and --key, or with --token-file";
     throw new FatalError(refusedExit, text);
   }
-}
-
-export async function askMasters(
-  addresses: readonly string[],
-  { security, budgetMs }: Pick<Connection, "security"> & { readonly budgetMs: number },
-  clock: Clock,
-): Promise<MasterOutcome[]> {
-  const client = new MasterClient(addresses, clock, security);
-  return client.listLocalViews(budgetMs).finally(() => {
-    client.close();
-  });
 }
 
 /**

@@ -21,8 +21,16 @@ import {
   type CreateOptions,
   readVerifiedHead,
 } from "./backup-create.js";
-import { callBudgetMs, type CommandContext, type RunContext, toJson } from "../context.js";
-import { backupTimeoutDefaultMs, callTimeoutDefaultMs } from "../limits.js";
+import {
+  callBudgetMs,
+  type CommandContext,
+  type RunContext,
+  toJson,
+  shortBudgetMs,
+  showValue,
+  withDefaultTimeout,
+} from "../context.js";
+import { backupTimeoutDefaultMs } from "../limits.js";
 import type { MasterClient } from "../connection/master-client.js";
 import type { Terminal } from "../output/terminal.js";
 import { counted } from "../../base/counted.js";
@@ -60,22 +68,16 @@ export async function createReportedBackup(
     client.readBackup(callBudgetMs(context));
   const version = await createBackup(options, pieces, context, deps);
   terminal.interruptNote = "the backup is complete";
-  const reason = await client.reportBackup(
-    version,
-    Math.min(callTimeoutDefaultMs, callBudgetMs(context)),
-  );
+  const reason = await client.reportBackup(version, shortBudgetMs(context));
   // The backup is valid even if the cluster did not record it.
   if (reason === undefined) return;
   terminal.err(`warning: the cluster did not record this backup: ${reason}`);
 }
 
-async function findMaster(context: CommandContext): Promise<CommandContext> {
-  const { client, clock } = context;
-  const endMs = context.endMs ?? clock.monotonicMs() + backupTimeoutDefaultMs;
-  const budgetMs = Math.min(callTimeoutDefaultMs, callBudgetMs({ clock, endMs }));
-  // Only tests the connection: no setting has this prefix, so the response is empty.
-  await client.read("GetClusterSettings", { prefixes: ["."] }, budgetMs);
-  return { ...context, endMs };
+async function findMaster(given: CommandContext): Promise<CommandContext> {
+  const context = withDefaultTimeout(given, backupTimeoutDefaultMs);
+  await context.client.findMaster(shortBudgetMs(context));
+  return context;
 }
 
 /**
@@ -164,9 +166,7 @@ async function verifyFile(
     }
     const bytes = disk.stat(file)?.bytes ?? 0;
     const facts = { file, isSound: true, bytes, clusterName, ...counts };
-    for (const line of json ? [toJson({ ...facts, ...headFacts(head) })] : linesOf(facts, head)) {
-      terminal.out(line);
-    }
+    showValue({ ...facts, ...headFacts(head) }, () => linesOf(facts, head), { json, terminal });
     return exitCode.clean;
   } catch (thrown) {
     if (!hasErrorCode(thrown, "corrupt")) throw thrown;

@@ -1,7 +1,14 @@
 /** Defines the help and arguments of `wal`, `snapshot`, `cluster`, `backup` and `state`. */
-import { local, online, type Command, type CommandLine } from "../command-line/command.js";
+import {
+  local,
+  online,
+  type Command,
+  type CommandLine,
+  type Description,
+} from "../command-line/command.js";
 import type { MoveRequest } from "./kubernetes.js";
 import { backupsKeptCountMax } from "../limits.js";
+import type { InspectOptions } from "./inspect.js";
 
 const exportDescription = {
   group: "state",
@@ -35,68 +42,52 @@ const stateExport: Command = {
   prepare: (line) => (line.has("from") ? fileExport : liveExport).prepare(line),
 };
 
-export const clusterCommands: readonly Command[] = [
-  local({
-    group: "wal",
-    name: "inspect",
-    operands: ["DIR"],
+function inspectCommand(
+  subject: InspectOptions["subject"],
+  verb: InspectOptions["verb"],
+  texts: Pick<Description, "summary" | "details">,
+): Command {
+  return local({
+    ...texts,
+    group: subject,
+    name: verb,
+    operands: [subject === "wal" ? "DIR" : "FILE"],
     flags: ["json"],
+    read: (line) => ({ subject, verb, path: line.operand(0) }),
+    run: async (options, context) => (await import("./inspect.js")).inspect(options, context),
+  });
+}
+
+export const clusterCommands: readonly Command[] = [
+  inspectCommand("wal", "inspect", {
     summary: "Show the contents of a write-ahead log",
     details: [
       "DIR is the data directory of a master, or its wal subdirectory. The command changes",
       "nothing, and exits with status 0 even if the log is damaged. To check the log in a script,",
       "run 'wal verify'.",
     ],
-    read: (line) => ({ subject: "wal" as const, verb: "inspect" as const, path: line.operand(0) }),
-    run: async (options, context) => (await import("./inspect.js")).inspect(options, context),
   }),
-  local({
-    group: "wal",
-    name: "verify",
-    operands: ["DIR"],
-    flags: ["json"],
+  inspectCommand("wal", "verify", {
     summary: "Check a write-ahead log for damage",
     details: [
       "DIR is the data directory of a master, or its wal subdirectory. The command changes",
       "nothing. It exits with status 0 if the log is intact, and with 79 if it is damaged.",
     ],
-    read: (line) => ({ subject: "wal" as const, verb: "verify" as const, path: line.operand(0) }),
-    run: async (options, context) => (await import("./inspect.js")).inspect(options, context),
   }),
-  local({
-    group: "snapshot",
-    name: "inspect",
-    operands: ["FILE"],
-    flags: ["json"],
+  inspectCommand("snapshot", "inspect", {
     summary: "Show the contents of a snapshot",
     details: [
       "FILE is in the snapshots subdirectory of a data directory. The command changes nothing,",
       "and exits with status 0 even if the file is damaged. To check it in a script, run",
       "'snapshot verify'.",
     ],
-    read: (line) => ({
-      subject: "snapshot" as const,
-      verb: "inspect" as const,
-      path: line.operand(0),
-    }),
-    run: async (options, context) => (await import("./inspect.js")).inspect(options, context),
   }),
-  local({
-    group: "snapshot",
-    name: "verify",
-    operands: ["FILE"],
-    flags: ["json"],
+  inspectCommand("snapshot", "verify", {
     summary: "Check a snapshot for damage",
     details: [
       "FILE is in the snapshots subdirectory of a data directory. The command changes nothing. It",
       "exits with status 0 if the file is intact, and with 79 if it is damaged.",
     ],
-    read: (line) => ({
-      subject: "snapshot" as const,
-      verb: "verify" as const,
-      path: line.operand(0),
-    }),
-    run: async (options, context) => (await import("./inspect.js")).inspect(options, context),
   }),
   local({
     group: "cluster",

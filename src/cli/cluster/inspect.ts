@@ -25,7 +25,7 @@ import {
   refuseLostLog,
 } from "../../storage/data-directory.js";
 import { knownAppliedLogIndex, readBootId } from "../../storage/state-store.js";
-import { toJson, type RunContext } from "../context.js";
+import { toJson, type RunContext, showValue } from "../context.js";
 import { noFilesHint, runningMaster } from "./data-directory.js";
 import type { Terminal } from "../output/terminal.js";
 import { counted } from "../../base/counted.js";
@@ -104,11 +104,11 @@ function runWal(paths: WalPaths, { verb, json }: ReportOptions, deps: InspectDep
   const inspection = verb === "inspect" ? inspectWal(disk, directory, expected) : undefined;
   const verdict: WalVerdict | undefined = inspection ?? verifyWal(disk, directory, expected);
   if (verdict === undefined) return throwNoLog(paths, disk);
-  if (json) terminal.out(toJson({ isRunning, ...verdict }));
-  else if (inspection !== undefined) for (const line of renderWal(inspection)) terminal.out(line);
-  else
-    for (const line of [...walFacts(verdict), ...findingLines(verdict.findings)])
-      terminal.out(line);
+  const lines = (): string[] =>
+    inspection === undefined
+      ? [...walFacts(verdict), ...findingLines(verdict.findings)]
+      : renderWal(inspection);
+  showValue({ isRunning, ...verdict }, lines, { json, terminal });
   const isIntact = verdict.decision === "open" || verdict.decision === "torn";
   if (isIntact || verb === "inspect") return exitCode.clean;
   if (isRunning)

@@ -7,7 +7,15 @@
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
 import { pause } from "../../host/pause.js";
 import type { MoveClusterResponse__Output } from "../../generated/quidditch/master/MoveClusterResponse.js";
-import { changeCall, say, show, type CommandContext } from "../context.js";
+import {
+  changeCall,
+  say,
+  show,
+  type CommandContext,
+  type Timed,
+  callBudgetMs,
+  withDefaultTimeout,
+} from "../context.js";
 import {
   followCallMsMax,
   followIntervalMs,
@@ -16,6 +24,7 @@ import {
   rewriteTimeoutDefaultMs,
 } from "../limits.js";
 import { MasterClient } from "../connection/master-client.js";
+import { isTemporary } from "../connection/call-failures.js";
 
 /** Time for which `cluster move` retries its first call, because an election may be running. */
 const electionMs = 15_000;
@@ -29,7 +38,7 @@ export async function moveCluster(first: MoveRequest, given: CommandContext): Pr
   let request = first;
   const { clock, terminal, connection } = given;
   const startMs = clock.monotonicMs();
-  const context = { ...given, endMs: given.endMs ?? startMs + followTimeoutDefaultMs };
+  const context = withDefaultTimeout(given, followTimeoutDefaultMs);
   terminal.interruptNote = interruptNoteOf(request, false);
   /** True if the move to Raft had not started at the last response. */
   let isWaiting = false;
@@ -39,9 +48,8 @@ export async function moveCluster(first: MoveRequest, given: CommandContext): Pr
   while (clock.monotonicMs() < context.endMs) {
     const response = await callMove(endpoints, request, context).catch((thrown: unknown) => {
       // A retry is safe, because the request is idempotent even across a change of leader.
-      const isTemporary = thrown instanceof FatalError && thrown.exit === exitCode.temporary;
       const isElecting = clock.monotonicMs() < startMs + electionMs;
-      if (isTemporary && (hasStarted || isElecting)) return undefined;
+      if (isTemporary(thrown) && (hasStarted || isElecting)) return undefined;
       throw thrown;
     });
     // If `ask` is not empty, it is the address of the master that must receive the next attempt.
@@ -71,10 +79,7 @@ function waitsForRaftMaster(request: MoveRequest, { home }: MoveClusterResponse_
 }
 
 /** Ends the wait before a call whose result would remain unknown. */
-function requireTimeToStart(
-  reason: string,
-  { clock, endMs }: CommandContext & { readonly endMs: number },
-): void {
+function requireTimeToStart(reason: string, { clock, endMs }: Timed<CommandContext>): void {
   if (endMs - clock.monotonicMs() >= followIntervalMs + moveCallMsMin) return;
   const text = `the move was not started (${reason}). Start that master, and repeat this command`;
   throw new FatalError(exitCode.temporary, text);
@@ -107,11 +112,10 @@ function following(request: MoveRequest, { move_id }: MoveClusterResponse__Outpu
 async function callMove(
   endpoints: readonly string[],
   request: MoveRequest,
-  { clock, endMs, connection }: CommandContext & { readonly endMs: number },
+  { clock, endMs, connection }: Timed<CommandContext>,
 ): Promise<MoveClusterResponse__Output> {
   const client = new MasterClient(endpoints, clock, connection.security);
-  const leftMs = Math.max(1, endMs - clock.monotonicMs());
-  const budgetMs = Math.min(followCallMsMax, leftMs);
+  const budgetMs = Math.min(followCallMsMax, callBudgetMs({ clock, endMs }));
   try {
     // `read` sends any idempotent call, even one that changes the cluster.
     return await client.read("MoveCluster", { ...request, wait_for_master: true }, budgetMs);
@@ -124,10 +128,7 @@ export async function rewriteLog(
   request: { readonly accept_data_loss?: true },
   given: CommandContext,
 ): Promise<void> {
-  const context = {
-    ...given,
-    endMs: given.endMs ?? given.clock.monotonicMs() + rewriteTimeoutDefaultMs,
-  };
+  const context = withDefaultTimeout(given, rewriteTimeoutDefaultMs);
   // A damaged log leaves no leader, so this uses `changeNow`, which does not search for one. If the
   // outcome is unknown, the user is advised to run the command `status`.
   const response = await context.client.changeNow(

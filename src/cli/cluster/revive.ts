@@ -70,12 +70,15 @@ export async function revive(
 ): Promise<ExitCode> {
   const { disk, terminal, newId, nowMs } = deps;
   const directory = resolve(command.path);
+  const refuse = (text: string): ExitCode => {
+    terminal.err(`quidditch-admin: ${text}`);
+    return refusedExit;
+  };
   if (disk.stat(directory) === undefined) {
-    terminal.err(
-      `quidditch-admin: the directory ${directory} does not exist. Correct the path: it must be ` +
+    return refuse(
+      `the directory ${directory} does not exist. Correct the path: it must be ` +
         "the data_dir of a stopped master",
     );
-    return refusedExit;
   }
   const owner = deps.otherOwner(directory);
   if (owner !== undefined) {
@@ -85,19 +88,14 @@ export async function revive(
     const text =
       `${directory} belongs to ${owner}, and the master cannot open files of another user. Nothing ` +
       `was changed. Run: runuser -u ${owner} -- quidditch-admin cluster revive `;
-    terminal.err(`quidditch-admin: ${text}${directory}${flag}`);
-    return refusedExit;
+    return refuse(`${text}${directory}${flag}`);
   }
   if (disk.stat(dataPaths(directory).identity) === undefined) {
-    terminal.err(
-      `quidditch-admin: ${directory} is not the data directory of a member; correct the path, but note that ${noFilesHint}`,
+    return refuse(
+      `${directory} is not the data directory of a member; correct the path, but note that ${noFilesHint}`,
     );
-    return refusedExit;
   }
-  if (isInterruptedRestore(disk, directory)) {
-    terminal.err(`quidditch-admin: ${interruptedRestoreText(directory)}`);
-    return refusedExit;
-  }
+  if (isInterruptedRestore(disk, directory)) return refuse(interruptedRestoreText(directory));
   const lock = await lockStopped(directory, deps.openKeyValue);
   try {
     finishIdentityReplacement(disk, directory);
@@ -199,10 +197,7 @@ function recoverableLines({ state, leftOut }: RestartState): string[] {
 function positionText({
   term,
   logIndex,
-}: {
-  readonly term: number;
-  readonly logIndex: number;
-}): string {
+}: Pick<RestartState["state"], "term" | "logIndex">): string {
   return `term ${String(term)}, position ${String(logIndex)}`;
 }
 

@@ -175,7 +175,7 @@ export type GroupName = keyof typeof groupSummaries;
 export const outputForms = ["table", "wide", "json", "yaml", "name"] as const;
 export type OutputForm = (typeof outputForms)[number];
 
-interface Description {
+export interface Description {
   readonly group: GroupName;
   /** Empty if the name of the group alone runs the command, as in `status` and `plan`. */
   readonly name: string;

@@ -5,10 +5,13 @@ import { hostPortText, splitAddress } from "../../base/host-port.js";
 import { durationMs, hostPort } from "../../config/values.js";
 import type { TlsPaths } from "../../security/tls/tls-files.js";
 import { type CommandLine, connectionFlags } from "./command.js";
-import { type Connection, httpPortDefault, isSocket } from "../connection/connection.js";
+import {
+  type Connection,
+  httpPortDefault,
+  isSocket,
+  grpcPortDefault,
+} from "../connection/connection.js";
 import { endpointsCountMax, timeoutMsMax, timeoutMsMin } from "../limits.js";
-
-const grpcPortDefault = 9301;
 
 export type ConnectionVariables = Readonly<
   Partial<Record<"endpoint" | "ca" | "cert" | "key" | "token-file", string>>

@@ -14,20 +14,20 @@ export const channelOptions: ChannelOptions = {
   "grpc.max_reconnect_backoff_ms": reconnectMsMax,
 };
 
+export interface ChangeCall {
+  readonly budgetMs: number;
+  /** Command that shows whether the change took effect. Undefined for a dry run. */
+  readonly checkCommand: string | undefined;
+}
+
 /**
  * Returns the error for a failed change, with `isOutcomeUnknown` if the change may have taken
  * effect.
  */
 export function changeFailure(
   error: ServiceError,
-  call: {
-    readonly endpoint: string;
-    readonly budgetMs: number;
-    /** Command that shows whether the change took effect. Undefined for a dry run. */
-    readonly checkCommand: string | undefined;
-  },
+  { endpoint, budgetMs, checkCommand }: ChangeCall & { readonly endpoint: string },
 ): FatalError {
-  const { endpoint, budgetMs, checkCommand } = call;
   const code = codeOf(error);
   const reason = reasonOf(error, budgetMs);
   const hasNoResult = error.code !== status.UNIMPLEMENTED && unknownOutcomeCodes.includes(code);
@@ -51,6 +51,14 @@ export function changeFailure(
 
 export function rejection(reason: string): FatalError {
   return new FatalError(refusedExit, `refused: ${reason}`);
+}
+
+export function isTemporary(thrown: unknown): thrown is FatalError {
+  return thrown instanceof FatalError && thrown.exit === exitCode.temporary;
+}
+
+export function isRefusal(thrown: unknown): thrown is FatalError {
+  return thrown instanceof FatalError && thrown.exit === refusedExit;
 }
 
 /** True if the error is a definite rejection, which every other master would also return. */

@@ -2,6 +2,7 @@
 import type { OutgoingSecurity } from "../../net/protocol/security.js";
 import type { TlsPaths } from "../../security/tls/tls-files.js";
 
+export const grpcPortDefault = 9301;
 export const httpPortDefault = 9400;
 
 export interface Connection {

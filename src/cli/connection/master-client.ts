@@ -33,18 +33,13 @@ import {
   canUseOther,
   reasonOf,
   rejection,
+  type ChangeCall,
 } from "./call-failures.js";
 import { backupSilenceMs, endpointsCountMax } from "../limits.js";
 import { isSocket } from "./connection.js";
 
 type IdempotentMethod = MethodWith<{ retry: "always" | "by-client" }>;
 type ChangeMethod = Exclude<MethodName, IdempotentMethod>;
-
-export interface ChangeCall {
-  readonly budgetMs: number;
-  /** Command that shows whether the change took effect. Undefined for a dry run. */
-  readonly checkCommand: string | undefined;
-}
 
 export class MasterClient {
   readonly #clock: Clock;
@@ -100,6 +95,12 @@ export class MasterClient {
     );
   }
 
+  /** Finds a master that can reach a leader, and calls it first from now on. */
+  async findMaster(budgetMs: number): Promise<void> {
+    // No setting has this prefix, so the response is empty.
+    await this.read("GetClusterSettings", { prefixes: ["."] }, budgetMs);
+  }
+
   /** Calls all masters at once, and returns the successful responses. It needs no leader. */
   async readFromEach<M extends IdempotentMethod>(
     method: M,
@@ -144,8 +145,7 @@ export class MasterClient {
     { budgetMs, checkCommand }: ChangeCall,
   ): Promise<ResponseOf<M>> {
     const endMs = this.#clock.monotonicMs() + budgetMs;
-    // Finds a master that can reach a leader. No setting has this prefix, so the response is empty.
-    await this.read("GetClusterSettings", { prefixes: ["."] }, budgetMs);
+    await this.findMaster(budgetMs);
     const leftMs = Math.max(1, endMs - this.#clock.monotonicMs());
     return this.changeNow(method, request, { budgetMs: leftMs, checkCommand });
   }

@@ -25,7 +25,7 @@ import { counted } from "../../base/counted.js";
 import { commandLine } from "../../base/text.js";
 import type { ShardCopy__Output } from "../../generated/quidditch/master/ShardCopy.js";
 import type { ShardRouting__Output } from "../../generated/quidditch/master/ShardRouting.js";
-import { orDash, renderTable, right, timeText } from "../output/table.js";
+import { orDash, renderTable, right, timeText, enumText } from "../output/table.js";
 
 const shardsKey = indexFields.numberOfShards.key;
 const replicasKey = indexFields.numberOfReplicas.key;
@@ -270,7 +270,7 @@ function hasEffect(key: string, value: string): boolean {
 }
 
 export function healthOf(status: string): string {
-  return status.replace("CLUSTER_STATUS_", "").toLowerCase();
+  return enumText(status, "CLUSTER_STATUS_");
 }
 
 function isUnassigned(copy: ShardCopy__Output): boolean {
@@ -282,7 +282,7 @@ function copyCells(copy: ShardCopy__Output): string[] {
   const nodeId = isUnassigned(copy) ? "" : copy.node_id;
   return [
     copy.is_primary ? "primary" : "replica",
-    copy.state.replace("SHARD_STATE_", "").toLowerCase(),
+    enumText(copy.state, "SHARD_STATE_"),
     target === "" ? orDash(nodeId) : `${nodeId} -> ${target}`,
     orDash(detail === "" ? reason.replaceAll("_", " ") : detail),
   ];

@@ -55,7 +55,7 @@ export function renderMembers(view: Members__Output): string[] {
   ]);
   return [
     ...ownViewLines(view),
-    headline(view),
+    headline(view, roleCounts(view)),
     "",
     ...renderTable(hasZones ? [...columns, zoneColumn] : columns, rows),
     ...(view.is_joint
@@ -67,13 +67,8 @@ export function renderMembers(view: Members__Output): string[] {
 }
 
 function renderKubernetes(view: Members__Output): string[] {
-  const { cluster_uuid: clusterUuid, epoch, members } = view;
-  const leader = members.find((member) => member.is_leader);
-  const headline = [
-    `cluster ${orDash(clusterUuid)}, epoch ${String(epoch)}`,
-    `${counted(members.length, "master")} on the Kubernetes API`,
-    leader === undefined ? "no leader" : `leader: ${leader.node_id}`,
-  ];
+  const { members } = view;
+  const head = headline(view, [`${counted(members.length, "master")} on the Kubernetes API`]);
   const rows = sortedBy(members, (member) => member.node_id).map((member) => [
     member.node_id,
     String(member.member_id),
@@ -82,7 +77,7 @@ function renderKubernetes(view: Members__Output): string[] {
     String(member.applied_log_index),
     lastSeenOf(member),
   ]);
-  return [...ownViewLines(view), headline.join(", "), "", ...renderTable(kubernetesColumns, rows)];
+  return [...ownViewLines(view), head, "", ...renderTable(kubernetesColumns, rows)];
 }
 
 export function nameOf(member: Pick<Member__Output, "node_id" | "member_id">): string {
@@ -119,18 +114,24 @@ export function isVoter(member: Member__Output): boolean {
   return member.suffrage === "SUFFRAGE_VOTER";
 }
 
-function headline(view: Members__Output): string {
-  const voters = view.members.filter(isVoter).length;
-  const spares = view.members.filter((member) => member.spare).length;
-  const learners = view.members.length - voters - spares;
+function headline(view: Members__Output, counts: readonly string[]): string {
   const leader = view.members.find((member) => member.is_leader);
   return [
     `cluster ${orDash(view.cluster_uuid)}, epoch ${String(view.epoch)}`,
+    ...counts,
+    leader === undefined ? "no leader" : `leader: ${leader.node_id}`,
+  ].join(", ");
+}
+
+function roleCounts({ members }: Members__Output): string[] {
+  const voters = members.filter(isVoter).length;
+  const spares = members.filter((member) => member.spare).length;
+  const learners = members.length - voters - spares;
+  return [
     counted(voters, "voter"),
     ...(spares === 0 ? [] : [counted(spares, "spare")]),
     ...(learners === 0 ? [] : [counted(learners, "learner")]),
-    leader === undefined ? "no leader" : `leader: ${leader.node_id}`,
-  ].join(", ");
+  ];
 }
 
 function roleOf(member: Member__Output, view: Members__Output): string {

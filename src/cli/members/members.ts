@@ -11,8 +11,9 @@ import {
   confirmed,
   ProgressLines,
   say,
-  toJson,
   type CommandContext,
+  type Timed,
+  showValue,
 } from "../context.js";
 import { noVotesError } from "../cluster/kubernetes.js";
 import {
@@ -28,6 +29,7 @@ import { type AwaitedMember, whenMemberRuns } from "./member-wait.js";
 import { idOf, isOnKubernetes, isVoter, nameOf, renderMembers } from "./members-view.js";
 import { span } from "../output/table.js";
 import { upgradeLines } from "./upgrade.js";
+import { isTemporary } from "../connection/call-failures.js";
 
 /** `member` is a node ID or a member ID. */
 export type MemberChange =
@@ -75,7 +77,7 @@ interface Changed {
  * member.
  */
 export async function listMembers(context: CommandContext): Promise<void> {
-  const { client, terminal, json } = context;
+  const { client, terminal } = context;
   const budgetMs = callBudgetMs(context);
   const localViewsMs = (budgetMs * ownViewsPercent) / 100;
   try {
@@ -83,15 +85,14 @@ export async function listMembers(context: CommandContext): Promise<void> {
     const members = learnMembers(client, response);
     const { upgrade, moved } = response;
     if (moved !== undefined) terminal.err(`warning: ${moved}`);
-    showMembers(upgrade === null ? { members } : { members, upgrade }, members, context);
-    if (!json) for (const line of upgradeLines(upgrade)) terminal.out(line);
+    const lines = (): string[] => [...renderMembers(members), ...upgradeLines(upgrade)];
+    showValue(upgrade === null ? { members } : { members, upgrade }, lines, context);
   } catch (thrown) {
-    if (!(thrown instanceof FatalError) || thrown.exit !== exitCode.temporary) throw thrown;
+    if (!isTemporary(thrown)) throw thrown;
     const responses = await client.readFromEach("ListMembers", { local: true }, localViewsMs);
     const views = responses.flatMap(({ members }) => members ?? []);
-    if (json && views.length > 0) terminal.out(toJson({ own_views: views }));
-    if (!json)
-      for (const line of views.flatMap((view) => [...renderMembers(view), ""])) terminal.out(line);
+    const lines = (): string[] => views.flatMap((view) => [...renderMembers(view), ""]);
+    if (views.length > 0) showValue({ own_views: views }, lines, context);
     throw thrown;
   }
 }
@@ -113,7 +114,7 @@ export async function changeMembers(command: MemberChange, given: CommandContext
   const members = shouldWait
     ? await waitUntilVoter(changed, command, { ...context, endMs })
     : changed.members;
-  showMembers({ member_id: changed.memberId, members }, members, context);
+  showValue({ member_id: changed.memberId, members }, () => renderMembers(members), context);
 }
 
 function newcomerOf(
@@ -123,15 +124,6 @@ function newcomerOf(
   if (request.method === "AddMember") return { address: request.peer_address, replaces: undefined };
   if (request.method !== "ReplaceMember") return undefined;
   return { address: request.peer_address, replaces: memberIn(before, request.member_id)?.node_id };
-}
-
-function showMembers(
-  response: unknown,
-  members: Members__Output,
-  { json, terminal }: CommandContext,
-): void {
-  if (json) terminal.out(toJson(response));
-  else for (const line of renderMembers(members)) terminal.out(line);
 }
 
 async function readMembers(client: MasterClient, budgetMs: number): Promise<Members__Output> {
@@ -292,7 +284,7 @@ function resultText(command: MemberChange, changed: Changed, before: Members__Ou
 async function waitUntilVoter(
   changed: Changed,
   command: MemberChange,
-  context: CommandContext & { readonly endMs: number },
+  context: Timed<CommandContext>,
 ): Promise<Members__Output> {
   const { clock, endMs } = context;
   const startMs = clock.monotonicMs();
@@ -334,7 +326,7 @@ async function readAgain(
   try {
     return await readMembers(context.client, budgetMs);
   } catch (thrown) {
-    if (!(thrown instanceof FatalError) || thrown.exit !== exitCode.temporary) throw thrown;
+    if (!isTemporary(thrown)) throw thrown;
     progress.report("unanswered", `${thrown.message}\ntrying again`);
     return view;
   }

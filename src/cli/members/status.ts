@@ -12,7 +12,7 @@ import { isOnKubernetes, isVoter } from "./members-view.js";
 import { durationText } from "../../base/text.js";
 import { type FindingKind, hasFlag } from "../../base/finding-kinds.js";
 import { type Finding, type Heading, headingOf, severityOf } from "../../base/finding.js";
-import { orDash, timeText } from "../output/table.js";
+import { orDash, timeText, enumText } from "../output/table.js";
 import type { Colour } from "../output/terminal.js";
 import type { Finding__Output } from "../../generated/quidditch/master/Finding.js";
 import type { ListFindingsResponse__Output } from "../../generated/quidditch/master/ListFindingsResponse.js";
@@ -96,7 +96,7 @@ async function detailsFromLeader(context: CommandContext): Promise<Details> {
     members: view === null ? [] : membersOf(view),
     nodes: nodes.map((node) => ({
       node_id: node.node_id,
-      status: isStopped(node) ? "stopped" : node.status.replace("NODE_STATUS_", "").toLowerCase(),
+      status: isStopped(node) ? "stopped" : enumText(node.status, "NODE_STATUS_"),
     })),
   };
 }
@@ -282,7 +282,7 @@ function finding(
   return { ...empty, severity, kind, text, commands };
 }
 
-function headingFor({ findings }: Report): ReturnType<typeof headingOf> {
+function headingFor({ findings }: Report): Heading {
   return headingOf(findings.map(({ severity }) => ({ severity: severityOf(severity) })));
 }
 

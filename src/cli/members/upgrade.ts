@@ -4,7 +4,7 @@
  * `upgrade finish` raises it.
  */
 
-import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
+import { FatalError, refusedExit } from "../../base/errors.js";
 import { unreachableReason } from "../../base/status-text.js";
 import { pause } from "../../host/pause.js";
 import type { ListMembersResponse__Output } from "../../generated/quidditch/master/ListMembersResponse.js";
@@ -12,7 +12,7 @@ import type { Member__Output } from "../../generated/quidditch/master/Member.js"
 import type { Members__Output } from "../../generated/quidditch/master/Members.js";
 import type { Upgrade__Output } from "../../generated/quidditch/master/Upgrade.js";
 import type { UpgradeObstacle__Output } from "../../generated/quidditch/master/UpgradeObstacle.js";
-import { rejection } from "../connection/call-failures.js";
+import { rejection, isTemporary } from "../connection/call-failures.js";
 import {
   callBudgetMs,
   changeCall,
@@ -136,7 +136,7 @@ export async function checkUpgrade(
 }
 
 function rethrowUnlessTemporary(thrown: unknown): FatalError {
-  if (thrown instanceof FatalError && thrown.exit === exitCode.temporary) return thrown;
+  if (isTemporary(thrown)) return thrown;
   throw thrown;
 }
 

@@ -1,6 +1,11 @@
 /** Defines the help and arguments of the `node` commands. */
 import { durationMs, wholeNumber } from "../../config/values.js";
-import { online, type Command, type CommandLine } from "../command-line/command.js";
+import {
+  online,
+  type Command,
+  type CommandLine,
+  type Description,
+} from "../command-line/command.js";
 import {
   intentMsMax,
   intentMsMin,
@@ -26,6 +31,20 @@ const rolloutFlags = [
   "take-over",
 ] as const;
 
+function intentCommand(
+  name: IntentOptions["intent"],
+  description: Omit<Description, "group" | "name">,
+): Command {
+  return online({
+    ...description,
+    group: "node",
+    name,
+    flags: ["owner", "reason", "expires", "future", ...(description.flags ?? [])],
+    read: (line) => intentOf(line, name),
+    run: async (options, context) => (await import("./nodes.js")).setIntent(options, context),
+  });
+}
+
 export const nodeCommands: readonly Command[] = [
   online({
     group: "node",
@@ -34,16 +53,12 @@ export const nodeCommands: readonly Command[] = [
     details: ["A dash means that the node has not reported the value."],
     run: async (_options, context) => (await import("./nodes.js")).listNodes(context),
   }),
-  online({
-    group: "node",
-    name: "drain",
+  intentCommand("drain", {
     operands: ["NODE"],
-    flags: ["owner", "reason", "expires", "future", "wait"],
+    flags: ["wait"],
     flagTexts: drainTexts,
     summary: "Move all copies off a node",
     details: [namedNode, "The node receives no new copies until you run 'node undrain'."],
-    read: (line) => intentOf(line, "drain"),
-    run: async (options, context) => (await import("./nodes.js")).setIntent(options, context),
   }),
   online({
     group: "node",
@@ -55,16 +70,11 @@ export const nodeCommands: readonly Command[] = [
     run: async (options, context) =>
       (await import("./nodes.js")).clearIntents(options, ["drain", "replace"], context),
   }),
-  online({
-    group: "node",
-    name: "exclude",
+  intentCommand("exclude", {
     operands: ["NODE"],
-    flags: ["owner", "reason", "expires", "future"],
     flagTexts: { future: "do not warn if NODE has not joined the cluster yet" },
     summary: "Allocate no new copies to a node",
     details: [anyNode, "Existing copies stay there. To cancel, run 'node include'."],
-    read: (line) => intentOf(line, "exclude"),
-    run: async (options, context) => (await import("./nodes.js")).setIntent(options, context),
   }),
   online({
     group: "node",
@@ -76,11 +86,8 @@ export const nodeCommands: readonly Command[] = [
     run: async (options, context) =>
       (await import("./nodes.js")).clearIntents(options, ["exclude", "restart"], context),
   }),
-  online({
-    group: "node",
-    name: "restart",
+  intentCommand("restart", {
     operands: ["NODE"],
-    flags: ["owner", "reason", "expires", "future"],
     flagTexts: { expires: "time to wait for the node before its copies are rebuilt (15m)" },
     summary: "Announce a restart, so that copies are not rebuilt",
     details: [
@@ -89,14 +96,10 @@ export const nodeCommands: readonly Command[] = [
       "receives no new copies. While it is down, its replicas are not rebuilt on other nodes. Run",
       "'node safe-to-restart' first. To cancel, run 'node include'.",
     ],
-    read: (line) => intentOf(line, "restart"),
-    run: async (options, context) => (await import("./nodes.js")).setIntent(options, context),
   }),
-  online({
-    group: "node",
-    name: "replace",
+  intentCommand("replace", {
     operands: ["NODE", "OTHER"],
-    flags: ["owner", "reason", "expires", "future", "wait"],
+    flags: ["wait"],
     flagTexts: drainTexts,
     summary: "Move all copies of a node to one other node",
     details: [
@@ -104,8 +107,6 @@ export const nodeCommands: readonly Command[] = [
       "OTHER is the node that receives the copies. Until NODE is empty, OTHER accepts no copies",
       "from other nodes. To cancel, run 'node undrain'.",
     ],
-    read: (line) => intentOf(line, "replace"),
-    run: async (options, context) => (await import("./nodes.js")).setIntent(options, context),
   }),
   online({
     group: "node",

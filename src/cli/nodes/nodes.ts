@@ -19,7 +19,17 @@ import {
 } from "../context.js";
 import { pause } from "../../host/pause.js";
 import { drainRetryMs, drainTimeoutDefaultMs, nodesPerPageCount } from "../limits.js";
-import { orDash, renderTable, right, sizeText, span, timeText } from "../output/table.js";
+import {
+  orDash,
+  renderTable,
+  right,
+  sizeText,
+  span,
+  timeText,
+  firstNamesText,
+  shardText,
+  enumText,
+} from "../output/table.js";
 import type { ListDataNodesResponse__Output } from "../../generated/quidditch/master/ListDataNodesResponse.js";
 import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
 import { counted } from "../../base/counted.js";
@@ -31,6 +41,7 @@ import type { StuckCopy__Output } from "../../generated/quidditch/master/StuckCo
 import { adviceLines, commandLines, decisionText } from "../shards/explain-view.js";
 import type { SafeToRestartResponse__Output } from "../../generated/quidditch/master/SafeToRestartResponse.js";
 import type { NodeIntent__Output } from "../../generated/quidditch/master/NodeIntent.js";
+import { isTemporary } from "../connection/call-failures.js";
 
 export interface IntentOptions {
   readonly intent: "drain" | "exclude" | "restart" | "replace";
@@ -56,12 +67,12 @@ const kinds: Readonly<Record<IntentOptions["intent"], keyof typeof NodeIntentKin
 };
 
 export async function setIntent(command: IntentOptions, context: CommandContext): Promise<void> {
-  const { nodeId, intent } = command;
+  const { nodeId, intent, replacementId } = command;
   if (!command.isFuture) await requireNode(command, context);
   const request = {
     node_id: nodeId,
     kind: kinds[intent],
-    replacement_id: command.replacementId,
+    replacement_id: replacementId,
     owner: command.owner ?? context.userName,
     reason: command.reason,
     expires_in_ms: command.expiresInMs,
@@ -69,7 +80,9 @@ export async function setIntent(command: IntentOptions, context: CommandContext)
   const call = changeCall(`node intents ${nodeId}`, context);
   const response = await context.client.change("SetNodeIntent", request, call);
   const absent = response.is_registered ? "" : "; it is not registered now";
-  if (intent === "replace") await warnIfReplacementUnknown(command.replacementId, context);
+  // Only a warning, because the copies stay on the old node until the replacement joins.
+  const effect = `; the copies wait until ${replacementId} is registered`;
+  if (intent === "replace") await warnIfUnknown(replacementId, context, effect);
   const until = command.expiresInMs === 0 ? "" : ` for ${span(command.expiresInMs)}`;
   const sentence = `${intentSentence(command)}${until}${absent}`;
   if (!command.wait) {
@@ -111,19 +124,13 @@ async function unknownNodeText(
   const nearest = nearestKey(nodeId, names);
   if (nearest !== undefined) return `${text}; did you mean ${nearest}?`;
   if (names.length === 0) return `${text}, because none is registered`;
-  const others = names.length - namesShownCount;
-  const more = others > 0 ? ` and ${String(others)} more` : "";
-  return `${text}; the data nodes are ${names.slice(0, namesShownCount).join(", ")}${more}`;
+  const shown = firstNamesText(names.slice(0, namesShownCount), names.length);
+  return `${text}; the data nodes are ${shown}`;
 }
 
-/**
- * Only warns if the replacement node is not registered: the copies stay on the old node until the
- * replacement joins.
- */
-async function warnIfReplacementUnknown(nodeId: string, context: CommandContext): Promise<void> {
+async function warnIfUnknown(nodeId: string, context: CommandContext, effect = ""): Promise<void> {
   const problem = await unknownNodeText(nodeId, context);
-  if (problem === undefined) return;
-  warn([`${problem}; the copies wait until ${nodeId} is registered`], context);
+  if (problem !== undefined) warn([`${problem}${effect}`], context);
 }
 
 function intentSentence({ intent, nodeId, replacementId }: IntentOptions): string {
@@ -159,7 +166,7 @@ async function followDrain(command: IntentOptions, context: CommandContext): Pro
         reportDrain(event, lines);
       });
     } catch (thrown) {
-      if (!(thrown instanceof FatalError) || thrown.exit !== exitCode.temporary) throw thrown;
+      if (!isTemporary(thrown)) throw thrown;
       client.rotate();
     }
     if (last?.event === "EVENT_EMPTY") {
@@ -200,11 +207,8 @@ export async function clearIntents(
     responses.push(await context.client.change("ClearNodeIntent", request, call));
   }
   const cleared = responses.flatMap((response) => response.cleared);
-  const names = cleared.map((one) => one.kind.replace("NODE_INTENT_KIND_", "").toLowerCase());
-  if (names.length === 0) {
-    const problem = await unknownNodeText(nodeId, context);
-    if (problem !== undefined) warn([problem], context);
-  }
+  const names = cleared.map((one) => enumText(one.kind, "NODE_INTENT_KIND_"));
+  if (names.length === 0) await warnIfUnknown(nodeId, context);
   const sentence =
     names.length === 0
       ? `nothing to cancel for ${nodeId}`
@@ -217,9 +221,7 @@ export async function listIntents(nodeId: string, context: CommandContext): Prom
   const request = { node_id: nodeId };
   const response = await context.client.read("ListNodeIntents", request, callBudgetMs(context));
   show(response, () => renderIntents(response.intents), context);
-  if (nodeId === "" || response.intents.length > 0) return;
-  const problem = await unknownNodeText(nodeId, context);
-  if (problem !== undefined) warn([problem], context);
+  if (nodeId !== "" && response.intents.length === 0) await warnIfUnknown(nodeId, context);
 }
 
 type DataNodes = Omit<ListDataNodesResponse__Output, "next_page_token" | "removed_node_ids">;
@@ -331,7 +333,7 @@ function highLoadLines(node: DataNode__Output): string[] {
   const stats = `${loadText(load)}, the mean of its tier is ${loadText(mean)}`;
   const lines = shards.map(
     (one) =>
-      `  [${one.index_name}][${String(one.shard_id)}]: searches ${loadText(one.search_ms_per_sec)}, writes ${loadText(one.write_ms_per_sec)}`,
+      `  ${shardText(one)}: searches ${loadText(one.search_ms_per_sec)}, writes ${loadText(one.write_ms_per_sec)}`,
   );
   return ["", `${node.node_id} has a high load (${stats}). Its busiest shards:`, ...lines];
 }
@@ -419,9 +421,7 @@ function lastCopyText({ index_name: name, index_uuid: uuid, ...copy }: LastCopy_
 function stuckGroupLines(group: readonly StuckCopy__Output[]): string[] {
   const [first] = group;
   if (first === undefined) return [];
-  const names = group.flatMap(({ copy }) =>
-    copy === null ? [] : [`[${copy.index_name}][${String(copy.shard_id)}]`],
-  );
+  const names = group.flatMap(({ copy }) => (copy === null ? [] : [shardText(copy)]));
   const { decision, advice } = first;
   // The text of the advice names only the first copy, so for several copies this shows only the
   // changes and commands that the advice suggests.
@@ -448,14 +448,13 @@ function renderRestart(response: SafeToRestartResponse__Output): string[] {
     String(node.shards_at_risk_count),
     orDash(node.why),
   ]);
-  const down = response.already_down.map((one) => `[${one.index_name}][${String(one.shard_id)}]`);
-  const others = response.already_down_count - down.length;
-  const downLine = `shards that already have no usable primary: ${down.join(", ")}${others > 0 ? ` and ${String(others)} more` : ""}`;
+  const down = response.already_down.map(shardText);
+  const downLine = `shards that already have no usable primary: ${firstNamesText(down, response.already_down_count)}`;
   return [head, "", ...renderTable(columns, rows), ...(down.length === 0 ? [] : ["", downLine])];
 }
 
 function statusOf(node: DataNode__Output): string {
-  const status = node.status.replace("NODE_STATUS_", "").toLowerCase();
+  const status = enumText(node.status, "NODE_STATUS_");
   const why = node.status_reason === "" ? "" : `: ${node.status_reason}`;
   if (status !== "healthy") return `${status}${why}`;
   return node.is_ready ? status : `${status}, no report yet`;
@@ -467,7 +466,7 @@ function diskOf({ disk_used_bytes: used, disk_total_bytes: total }: DataNode__Ou
 }
 
 function intentText(intent: NodeIntent__Output): string {
-  const kind = intent.kind.replace("NODE_INTENT_KIND_", "").toLowerCase();
+  const kind = enumText(intent.kind, "NODE_INTENT_KIND_");
   return intent.replacement_id === "" ? kind : `${kind} by ${intent.replacement_id}`;
 }
 

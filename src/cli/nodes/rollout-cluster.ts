@@ -4,22 +4,19 @@
  * replacement or restart that the cluster stores for a data node, and an announcement is a restart
  * intent.
  */
-import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
+import { FatalError, refusedExit } from "../../base/errors.js";
 import { splitAddress } from "../../base/host-port.js";
 import { pause } from "../../host/pause.js";
 import type { DataNode__Output } from "../../generated/quidditch/master/DataNode.js";
 import type { NodeIntent__Output } from "../../generated/quidditch/master/NodeIntent.js";
 import type { SafeToRestartResponse__Output } from "../../generated/quidditch/master/SafeToRestartResponse.js";
 import { recordPrefix, type RolloutRecord } from "../../state/model/rollout-record.js";
-import { callBudgetMs, type CommandContext, readAllPages } from "../context.js";
-import {
-  callTimeoutDefaultMs,
-  indicesPerPageCount,
-  nodesPerPageCount,
-  rolloutLimits,
-} from "../limits.js";
+import { type CommandContext, readAllPages, shortBudgetMs } from "../context.js";
+import { indicesPerPageCount, nodesPerPageCount, rolloutLimits } from "../limits.js";
 import type { MasterClient } from "../connection/master-client.js";
 import { processMark, recordChanges } from "./rollout-record.js";
+import { firstNamesText } from "../output/table.js";
+import { isTemporary, isRefusal } from "../connection/call-failures.js";
 
 export interface RolloutContext extends Omit<CommandContext, "client" | "connection"> {
   readonly client: Pick<MasterClient, "read" | "changeNow" | "rotate">;
@@ -204,25 +201,20 @@ export class RolloutCluster {
     const deadlineMs = Math.min(endMs, clock.monotonicMs() + rolloutLimits.leaderWaitMs);
     for (let isFirstAttempt = true; ; isFirstAttempt = false) {
       try {
-        const response = await send(Math.min(callBudgetMs(this.#context), callTimeoutDefaultMs));
+        const response = await send(shortBudgetMs(this.#context));
         if (!isFirstAttempt || this.#reachableSinceMs === undefined) {
           this.#reachableSinceMs = clock.monotonicMs();
         }
         return response;
       } catch (thrown) {
-        const isTemporary = thrown instanceof FatalError && thrown.exit === exitCode.temporary;
         const isLate = clock.monotonicMs() + rolloutLimits.checkIntervalMs >= deadlineMs;
-        if (!isTemporary || isLate || this.#reachableSinceMs === undefined) throw thrown;
+        if (!isTemporary(thrown) || isLate || this.#reachableSinceMs === undefined) throw thrown;
       }
       if (isFirstAttempt) terminal.err("waiting for a leader");
       client.rotate();
       await pause(clock, rolloutLimits.checkIntervalMs);
     }
   }
-}
-
-function isRefusal(thrown: unknown): thrown is FatalError {
-  return thrown instanceof FatalError && thrown.exit === refusedExit;
 }
 
 function isEmptying({ kind }: NodeIntent__Output): boolean {
@@ -249,7 +241,5 @@ function toNode(node: DataNode__Output, zoneLabel: string): RolloutNode {
 }
 
 export function nodesText(nodeIds: readonly string[]): string {
-  const shown = nodeIds.slice(0, rolloutLimits.nodesShownCount);
-  const othersCount = nodeIds.length - shown.length;
-  return `${shown.join(", ")}${othersCount > 0 ? ` and ${String(othersCount)} more` : ""}`;
+  return firstNamesText(nodeIds.slice(0, rolloutLimits.nodesShownCount), nodeIds.length);
 }

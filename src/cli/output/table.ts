@@ -1,4 +1,4 @@
-/** Formats tables, durations, sizes and times for the output of commands. */
+/** Formats tables, durations, sizes, times and names for the output of commands. */
 import { durationText } from "../../base/text.js";
 
 /** A title alone is a column that is aligned to the left. */
@@ -55,4 +55,28 @@ export function orDash(text: string): string {
 
 export function timeText(ms: number): string {
   return new Date(ms).toISOString().replace(/\.\d+Z$/, "Z");
+}
+
+/** Formats the value of a protobuf enum: `NODE_STATUS_HEALTHY` becomes `healthy`. */
+export function enumText(value: string, prefix: string): string {
+  return value.replace(prefix, "").toLowerCase();
+}
+
+export interface WireShard {
+  readonly index_name: string;
+  readonly shard_id: number;
+}
+
+export function shardText({ index_name: name, shard_id: shard }: WireShard): string {
+  return `[${name}][${String(shard)}]`;
+}
+
+export function copyText(copy: WireShard & { readonly slot: number }): string {
+  return `${shardText(copy)}/${String(copy.slot)}`;
+}
+
+/** Formats `a, b and 3 more`. `count` includes the names that are not listed. */
+export function firstNamesText(names: readonly string[], count: number): string {
+  const othersCount = count - names.length;
+  return `${names.join(", ")}${othersCount > 0 ? ` and ${String(othersCount)} more` : ""}`;
 }

@@ -9,10 +9,10 @@ import type { MoveEntry__Output } from "../../generated/quidditch/master/MoveEnt
 import type { NextStep__Output } from "../../generated/quidditch/master/NextStep.js";
 import type { NodeExplanation__Output } from "../../generated/quidditch/master/NodeExplanation.js";
 import type { UnservedCopy__Output } from "../../generated/quidditch/master/UnservedCopy.js";
-import { orDash, renderTable, right, span, timeText } from "../output/table.js";
+import { orDash, renderTable, right, span, timeText, shardText } from "../output/table.js";
 
 export function renderExplanation(response: ExplainShardResponse__Output): string[] {
-  const shard = `[${response.index_name}][${String(response.shard_id)}]`;
+  const shard = shardText(response);
   const inSync = counted(response.in_sync.length, "copy has", "copies have");
   return [
     `shard ${shard}, term ${String(response.primary_term)}, primary on ${orDash(response.primary_node)}, ` +
@@ -153,7 +153,7 @@ function nodeRow({
     nodeId,
     verdict.replaceAll("_", " "),
     weights === null ? "-" : String(weights.rank),
-    weights === null ? "-" : String(Math.round(weights.cost * 100) / 100),
+    weights === null ? "-" : twoDecimals(weights.cost),
     weights === null ? "-" : String(weights.copies),
     weights === null ? "-" : String(weights.index_copies),
     orDash(against.join("; ")),
@@ -171,4 +171,8 @@ function indented(lines: readonly string[]): string[] {
 export function nodesOf(move: Pick<MoveEntry__Output, "from_node" | "to_node">): string {
   if (move.from_node === "" || move.from_node === move.to_node) return orDash(move.to_node);
   return `${move.from_node} -> ${orDash(move.to_node)}`;
+}
+
+export function twoDecimals(value: number): string {
+  return String(Math.round(value * 100) / 100);
 }

@@ -9,11 +9,11 @@ import type { AllocationPlan__Output } from "../../generated/quidditch/master/Al
 import type { LastingChange__Output } from "../../generated/quidditch/master/LastingChange.js";
 import type { PlanStep__Output } from "../../generated/quidditch/master/PlanStep.js";
 import { callBudgetMs, changeCall, type CommandContext, show } from "../context.js";
-import { decisionText, nodesOf } from "./explain-view.js";
+import { decisionText, nodesOf, twoDecimals } from "./explain-view.js";
 import { planTimeoutDefaultMs } from "../limits.js";
 import type { SettingChange } from "../command-line/setting-arguments.js";
 import { toWireSetting } from "../indices/settings.js";
-import { renderTable, right, sizeText } from "../output/table.js";
+import { renderTable, right, sizeText, copyText, shardText } from "../output/table.js";
 
 export interface HypotheticalChange {
   readonly drain: readonly string[];
@@ -146,7 +146,7 @@ function stepRow(step: PlanStep__Output): string[] {
   return [
     String(step.round),
     step.kind,
-    `[${step.index_name}][${String(step.shard_id)}]/${String(step.slot)}`,
+    copyText(step),
     step.is_primary ? "primary" : "replica",
     nodesOf(step),
     step.bytes === 0 ? "-" : sizeText(step.bytes),
@@ -179,13 +179,8 @@ function unassignedLines(plan: AllocationPlan__Output): string[] {
   if (plan.unassigned_count === 0) return [];
   const lines = plan.unassigned.map((copy) => {
     const role = copy.is_primary ? "primary" : "replica";
-    const shard = `[${copy.index_name}][${String(copy.shard_id)}]`;
-    return `  ${role} of ${shard}: ${decisionText(copy.why)}`;
+    return `  ${role} of ${shardText(copy)}: ${decisionText(copy.why)}`;
   });
   const count = counted(plan.unassigned_count, "copy stays", "copies stay");
   return ["", `${count} unassigned:`, ...lines];
-}
-
-function twoDecimals(value: number): string {
-  return String(Math.round(value * 100) / 100);
 }

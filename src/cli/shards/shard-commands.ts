@@ -1,7 +1,12 @@
 /** Defines the help and arguments of the `shard` and `plan` commands. */
 import { sizeBytes, wholeNumber } from "../../config/values.js";
 import { limits } from "../../state/limits.js";
-import { online, type Command, type CommandLine } from "../command-line/command.js";
+import {
+  online,
+  type Command,
+  type CommandLine,
+  type Description,
+} from "../command-line/command.js";
 import {
   explainedNodesDefault,
   explainedNodesMax,
@@ -12,41 +17,16 @@ import type { HypotheticalChange } from "./plan.js";
 import { settingOf } from "../command-line/setting-arguments.js";
 import type { RerouteOptions, NamedShard, NamedShards } from "./shards.js";
 
-const primaryTexts = {
-  "allocate-stale-primary": {
-    summary: "Restore a lost primary from an old copy on a node",
-    details: [
-      "Use this only if the lost copies cannot return: documents that only they have are lost",
-      "permanently. If a stopped node has a complete copy, start that node instead. The command",
-      "warns about such a node, but does not refuse. Without --replace-active, it fails if the",
-      "primary is assigned.",
-      "",
-      "--replace-active discards the copies in use, and all documents that only they have. Use it",
-      "only if NODE has better data, never after a normal failover. Example: NODE was down during",
-      "a restore from a backup, so a copy with fewer documents became the primary. Run",
-      "'shard explain' first: it must list the copy on NODE as dangling (on disk, but unused). It",
-      "also counts both copies' documents.",
-    ],
-  },
-  "allocate-empty-primary": {
-    summary: "Replace a lost primary with an empty one",
-    details: [
-      "Use this only if no copy can return: all documents of the shard are lost permanently. If a",
-      "stopped node has a complete copy, start that node instead. The command warns about such a",
-      "node, but does not refuse. Fails if the primary is assigned.",
-    ],
-  },
-} as const;
-
-function primaryCommand(verb: keyof typeof primaryTexts): Command {
-  const replaceActive = verb === "allocate-stale-primary" ? (["replace-active"] as const) : [];
+function rerouteCommand(
+  name: RerouteOptions["verb"],
+  description: Omit<Description, "group" | "name">,
+): Command {
   return online({
+    ...description,
     group: "shard",
-    name: verb,
-    operands: ["INDEX", "SHARD", "NODE"],
-    flags: ["owner", "reason", "dry-run", "accept-data-loss", "yes", ...replaceActive],
-    ...primaryTexts[verb],
-    read: (line) => rerouteOptionsOf(line, verb),
+    name,
+    flags: ["owner", "reason", "dry-run", ...(description.flags ?? [])],
+    read: (line) => rerouteOptionsOf(line, name),
     run: async (options, context) => (await import("./shards.js")).rerouteCopy(options, context),
   });
 }
@@ -99,60 +79,65 @@ export const shardCommands: readonly Command[] = [
     read: limitOf,
     run: async (options, context) => (await import("./shards.js")).listRecoveries(options, context),
   }),
-  online({
-    group: "shard",
-    name: "move",
+  rerouteCommand("move", {
     operands: ["INDEX", "SHARD", "FROM", "TO"],
-    flags: ["owner", "reason", "dry-run"],
     summary: "Move a copy from one node to another",
     details: [
       "SHARD is a shard number, and FROM and TO are IDs of data nodes.",
       "The allocation rules apply, but the limits on concurrent recoveries do not.",
     ],
-    read: (line) => rerouteOptionsOf(line, "move"),
-    run: async (options, context) => (await import("./shards.js")).rerouteCopy(options, context),
   }),
-  online({
-    group: "shard",
-    name: "cancel",
+  rerouteCommand("cancel", {
     operands: ["INDEX", "SHARD", "NODE"],
-    flags: ["owner", "reason", "dry-run"],
     summary: "Cancel a recovery or a move of a copy",
     details: [
       "NODE is the node that receives the copy. For a move, it can also be the node that the copy",
       "leaves. After a cancelled move, the copy stays on its original node.",
     ],
-    read: (line) => rerouteOptionsOf(line, "cancel"),
-    run: async (options, context) => (await import("./shards.js")).rerouteCopy(options, context),
   }),
-  online({
-    group: "shard",
-    name: "swap-primary",
+  rerouteCommand("swap-primary", {
     operands: ["INDEX", "SHARD", "[NODE]"],
-    flags: ["owner", "reason", "dry-run"],
     summary: "Make a replica the primary, without copying data",
     details: [
       "NODE is the node of the replica. Without NODE, the command uses any replica that has every",
       "document.",
     ],
-    read: (line) => rerouteOptionsOf(line, "swap-primary"),
-    run: async (options, context) => (await import("./shards.js")).rerouteCopy(options, context),
   }),
-  online({
-    group: "shard",
-    name: "allocate-replica",
+  rerouteCommand("allocate-replica", {
     operands: ["INDEX", "SHARD", "NODE"],
-    flags: ["owner", "reason", "dry-run"],
     summary: "Allocate an unassigned replica to a node",
     details: [
       "Allocates the replica now, even if the cluster still waits for its previous node to return,",
       "or waits before it retries a failed allocation.",
     ],
-    read: (line) => rerouteOptionsOf(line, "allocate-replica"),
-    run: async (options, context) => (await import("./shards.js")).rerouteCopy(options, context),
   }),
-  primaryCommand("allocate-stale-primary"),
-  primaryCommand("allocate-empty-primary"),
+  rerouteCommand("allocate-stale-primary", {
+    operands: ["INDEX", "SHARD", "NODE"],
+    flags: ["accept-data-loss", "yes", "replace-active"],
+    summary: "Restore a lost primary from an old copy on a node",
+    details: [
+      "Use this only if the lost copies cannot return: documents that only they have are lost",
+      "permanently. If a stopped node has a complete copy, start that node instead. The command",
+      "warns about such a node, but does not refuse. Without --replace-active, it fails if the",
+      "primary is assigned.",
+      "",
+      "--replace-active discards the copies in use, and all documents that only they have. Use it",
+      "only if NODE has better data, never after a normal failover. Example: NODE was down during",
+      "a restore from a backup, so a copy with fewer documents became the primary. Run",
+      "'shard explain' first: it must list the copy on NODE as dangling (on disk, but unused). It",
+      "also counts both copies' documents.",
+    ],
+  }),
+  rerouteCommand("allocate-empty-primary", {
+    operands: ["INDEX", "SHARD", "NODE"],
+    flags: ["accept-data-loss", "yes"],
+    summary: "Replace a lost primary with an empty one",
+    details: [
+      "Use this only if no copy can return: all documents of the shard are lost permanently. If a",
+      "stopped node has a complete copy, start that node instead. The command warns about such a",
+      "node, but does not refuse. Fails if the primary is assigned.",
+    ],
+  }),
   online({
     group: "shard",
     name: "retry",

@@ -15,7 +15,15 @@ import { summaryOf } from "../indices/indices.js";
 import type { ListMovesResponse__Output } from "../../generated/quidditch/master/ListMovesResponse.js";
 import { listedRowsMax } from "../limits.js";
 import type { ListRecoveriesResponse__Output } from "../../generated/quidditch/master/ListRecoveriesResponse.js";
-import { orDash, renderTable, right, sizeText, timeText } from "../output/table.js";
+import {
+  orDash,
+  renderTable,
+  right,
+  sizeText,
+  timeText,
+  copyText,
+  type WireShard,
+} from "../output/table.js";
 import { FatalError, refusedExit } from "../../base/errors.js";
 import { commandLine } from "../../base/text.js";
 import type { RerouteRequest } from "../../generated/quidditch/master/RerouteRequest.js";
@@ -61,11 +69,6 @@ interface ExplainOptions {
   /** Number of one copy within its shard, or undefined for all copies. */
   readonly slot: number | undefined;
   readonly nodesMax: number;
-}
-
-interface WireShard {
-  readonly index_name: string;
-  readonly shard_id: number;
 }
 
 async function shardsOf(
@@ -203,7 +206,7 @@ function renderRecoveries(response: ListRecoveriesResponse__Output): string[] {
     const { bytes_done: done, bytes_total: total } = one;
     const share = done === undefined || total === undefined ? "" : percentText(done, total);
     return [
-      `[${one.index_name}][${String(one.shard_id)}]/${String(one.slot)}`,
+      copyText(one),
       one.is_primary ? "primary" : "replica",
       orDash(one.moves_from),
       one.target_node,
@@ -295,7 +298,7 @@ function renderMoves(response: ListMovesResponse__Output): string[] {
   const rows = response.moves.map((move) => [
     String(move.cluster_version),
     timeText(move.at_ms),
-    `[${move.index_name}][${String(move.shard_id)}]/${String(move.slot)}`,
+    copyText(move),
     move.event,
     nodesOf(move),
     orDash(move.plan_id === "" ? move.origin : `${move.origin} (plan ${move.plan_id})`),

@@ -11,6 +11,7 @@ import { counted } from "../../base/counted.js";
 import type { ClusterStateChange__Output } from "../../generated/quidditch/master/ClusterStateChange.js";
 import type { NodeInfo__Output } from "../../generated/quidditch/master/NodeInfo.js";
 import type { ShardChange__Output } from "../../generated/quidditch/master/ShardChange.js";
+import { enumText } from "../output/table.js";
 
 interface EventsOptions {
   /**
@@ -117,7 +118,7 @@ class EventPrinter {
           this.#terminal.out(`${String(version)}  ${line}`);
         }
       } else if (type !== "EVENT_TYPE_BOOKMARK" || change.differences.length > 0) {
-        const kind = type.replace("EVENT_TYPE_", "").toLowerCase();
+        const kind = enumText(type, "EVENT_TYPE_");
         this.#terminal.out(messageLine({ version, type: kind, change }));
       }
     }
@@ -150,7 +151,7 @@ function eventLines(
       return change.left_nodes.map((nodeId) => `node ${nodeId} left`);
     case "EVENT_TYPE_NODE_UPDATED":
       return change.nodes.map(({ node_id: nodeId, status }) => {
-        return `node ${nodeId} is ${wordOf(status, "NODE_STATUS_")}`;
+        return `node ${nodeId} is ${enumText(status, "NODE_STATUS_")}`;
       });
     case "EVENT_TYPE_SHARD_ALLOCATED":
     case "EVENT_TYPE_SHARD_RELOCATED":
@@ -166,15 +167,11 @@ function eventLines(
 function shardLine({ index_name: name, routing }: ShardChange__Output): string {
   const copies = (routing?.copies ?? []).map(({ node_id: node, state, is_primary: isPrimary }) => {
     const where = node === "" ? "" : ` on ${node}`;
-    return `${isPrimary ? "primary" : "replica"} ${wordOf(state, "SHARD_STATE_")}${where}`;
+    return `${isPrimary ? "primary" : "replica"} ${enumText(state, "SHARD_STATE_")}${where}`;
   });
   return `shard [${name}][${String(routing?.shard_id ?? 0)}]: ${copies.join(", ")}`;
 }
 
 function addressOf({ bind_addr: host, grpc_port: port }: NodeInfo__Output): string {
   return `${host}:${String(port)}`;
-}
-
-function wordOf(value: string, prefix: string): string {
-  return value.replace(prefix, "").toLowerCase();
 }

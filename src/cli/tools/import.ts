@@ -15,19 +15,20 @@ import {
   type CommandContext,
   ProgressLines,
   type RunContext,
-  toJson,
+  readAllPages,
+  shortBudgetMs,
+  showValue,
+  withDefaultTimeout,
 } from "../context.js";
 import { pause } from "../../host/pause.js";
 import { type GoCluster, GoDataNodes, type GoIndex, readGoCluster } from "./go-cluster.js";
 import { planIndex, type PlannedIndex, type PlannedNode, planNodes } from "./import-plan.js";
 import {
-  callTimeoutDefaultMs,
   followIntervalMs,
   goCallMs,
   importPassesMax,
   importTimeoutDefaultMs,
   indicesPerPageCount,
-  pagesCountMax,
   servedWaitMs,
 } from "../limits.js";
 import type { MasterClient } from "../connection/master-client.js";
@@ -35,6 +36,7 @@ import { orDash, renderTable } from "../output/table.js";
 import type { IndexSummary__Output } from "../../generated/quidditch/master/IndexSummary.js";
 import type { NodeInfo__Output } from "../../generated/quidditch/master/NodeInfo.js";
 import type { HostPort } from "../../config/model.js";
+import { isRefusal, rejection } from "../connection/call-failures.js";
 
 interface ImportOptions {
   readonly from: HostPort;
@@ -53,18 +55,18 @@ interface Context extends CommandContext {
   readonly progress: ProgressLines;
 }
 
+const continueNote = "imported indices remain; to continue, run this command again";
+
 /** @throws FatalError with the exit code 1 if something could not be imported. */
 export async function importCluster(options: ImportOptions, given: CommandContext): Promise<void> {
-  const { client, clock, terminal, json, connection } = given;
-  const { timeoutMs = importTimeoutDefaultMs } = connection;
-  const context = { ...given, endMs: given.endMs ?? clock.monotonicMs() + timeoutMs };
+  const { timeoutMs = importTimeoutDefaultMs } = given.connection;
+  const context = withDefaultTimeout(given, timeoutMs);
   const dataNodes = new GoDataNodes(Math.min(goCallMs, timeoutMs));
-  const own = new TargetCluster(client, context);
+  const own = new TargetCluster(context);
   const progress = new ProgressLines(context);
   try {
     const report = await importAll({ ...context, options, own, dataNodes, progress });
-    if (json) terminal.out(toJson(report));
-    else for (const line of importLines(report)) terminal.out(line);
+    showValue(report, () => importLines(report), context);
     finish(report, context);
   } finally {
     dataNodes.close();
@@ -86,8 +88,7 @@ function finish(report: ImportReport, { terminal }: Pick<RunContext, "terminal">
 async function importAll(context: Context): Promise<ImportReport> {
   const { options, own, terminal } = context;
   const upgradeError = upgradeNeeded(await own.featureVersion(), "adoption", "an import");
-  if (upgradeError !== undefined)
-    throw new FatalError(refusedExit, `refused: ${upgradeError.message}`);
+  if (upgradeError !== undefined) throw rejection(upgradeError.message);
   const from = hostPortText(options.from);
   const imported = new Map<string, IndexOutcome>();
   let go = await readGo(context);
@@ -158,8 +159,7 @@ async function importOnce(
 }
 
 function withCallTimeout(context: Context): Context {
-  const budgetMs = Math.min(callBudgetMs(context), callTimeoutDefaultMs);
-  return { ...context, endMs: context.clock.monotonicMs() + budgetMs };
+  return { ...context, endMs: context.clock.monotonicMs() + shortBudgetMs(context) };
 }
 
 async function register({ nodeId, at }: PlannedNode, context: Context): Promise<void> {
@@ -171,7 +171,7 @@ async function register({ nodeId, at }: PlannedNode, context: Context): Promise<
     request,
     changeCall("node list", withCallTimeout(context)),
   );
-  context.terminal.interruptNote = "imported indices remain; to continue, run this command again";
+  context.terminal.interruptNote = continueNote;
 }
 
 async function importIndex(
@@ -221,10 +221,10 @@ async function adopt(
     const away = response.shards.filter((shard) => shard.is_away).map((shard) => shard.node_id);
     return { indexUuid: response.index_uuid, awayNodeIds: [...new Set(away)] };
   } catch (thrown) {
-    if (!(thrown instanceof FatalError) || thrown.exit !== refusedExit) throw thrown;
+    if (!isRefusal(thrown)) throw thrown;
     return { problem: thrown.message.replace(/^refused: /, "") };
   } finally {
-    context.terminal.interruptNote = "imported indices remain; to continue, run this command again";
+    context.terminal.interruptNote = continueNote;
   }
 }
 
@@ -393,8 +393,8 @@ class TargetCluster {
   readonly #client: MasterClient;
   readonly #context: RunContext;
 
-  constructor(client: MasterClient, context: RunContext) {
-    this.#client = client;
+  constructor(context: CommandContext) {
+    this.#client = context.client;
     this.#context = context;
   }
 
@@ -430,19 +430,14 @@ class TargetCluster {
   }
 
   async #indices(): Promise<readonly IndexSummary__Output[]> {
-    const indices: IndexSummary__Output[] = [];
-    let token = "";
-    for (let page = 0; page < pagesCountMax; page += 1) {
+    const { indices } = await readAllPages("indices", (token) => {
       const request = { page_size: indicesPerPageCount, page_token: token };
-      const response = await this.#client.read("ListIndices", request, this.#budgetMs());
-      indices.push(...response.indices);
-      token = response.next_page_token;
-      if (token === "") break;
-    }
+      return this.#client.read("ListIndices", request, this.#budgetMs());
+    });
     return indices;
   }
 
   #budgetMs(): number {
-    return Math.min(callBudgetMs(this.#context), callTimeoutDefaultMs);
+    return shortBudgetMs(this.#context);
   }
 }

@@ -8,8 +8,8 @@ import { durationMs, hostPort, logLevel } from "../../config/values.js";
 import { local, online, type Command, type CommandLine } from "../command-line/command.js";
 import type { Shell } from "../context.js";
 import { logLevelMsDefault, logLevelMsMin, timeoutMsMax } from "../limits.js";
+import { grpcPortDefault } from "../connection/connection.js";
 
-const apiPortDefault = 9301;
 const dataPortDefault = 9303;
 
 function completion(name: Shell | "man", summary: string, detail: string): Command {
@@ -47,7 +47,7 @@ export const toolCommands: readonly Command[] = [
       "masters, and stop the Go master. For all steps, see docs/go-master.md.",
     ],
     read: (line) => {
-      const from = line.value("from", hostPort(apiPortDefault));
+      const from = line.value("from", hostPort(grpcPortDefault));
       if (from === undefined) {
         throw line.error("--from is required: the address of the Go master");
       }
