@@ -5,7 +5,7 @@
 import { readFailure } from "../../base/files.js";
 import { readFileSync } from "node:fs";
 import type { Clock } from "../../base/clock.js";
-import { MasterError } from "../../base/errors.js";
+import { MasterError, errorText } from "../../base/errors.js";
 import { credentialsRereadMs } from "../limits.js";
 
 export interface KubeAccess {
@@ -77,7 +77,7 @@ function contentOf(file: string): string {
   try {
     return readFileSync(file, "utf8");
   } catch (thrown) {
-    const why = readFailure(thrown) ?? (thrown instanceof Error ? thrown.message : String(thrown));
+    const why = readFailure(thrown) ?? errorText(thrown);
     const text = `the Kubernetes API cannot be called: ${file}: ${why}`;
     throw new MasterError("no_leader", text, { file });
   }

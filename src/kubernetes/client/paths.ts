@@ -49,8 +49,12 @@ export function objectName(name: string, lengthMax = 63): string {
   return cleaned === "" ? `x-${digits}` : `${cleaned}-${digits}`;
 }
 
-export interface ClusterPlace {
+export interface ObjectPlace {
   readonly namespace: string;
+  /** Prefix for the names of the cluster's objects, from {@link clusterObjectName}. */
   readonly cluster: string;
+}
+
+export interface ClusterPlace extends ObjectPlace {
   readonly requestTimeoutMs: number;
 }

@@ -8,7 +8,7 @@
 import type { Clock } from "../../base/clock.js";
 import { exitCode, FatalError } from "../../base/errors.js";
 import { pause } from "../../host/pause.js";
-import { type DataNode, drainKind, intentOf, type Masters } from "./masters.js";
+import { type DataNode, drainKind, intentOf, type Masters, isRunning } from "./masters.js";
 import { ownIntentOf, restartKind, type Risk } from "./masters.js";
 
 export interface DataPod {
@@ -172,8 +172,4 @@ function runningNode(nodes: readonly DataNode[], { nodeId }: DataPod): DataNode 
 function isReturning(node: DataNode): boolean {
   const isAnnounced = intentOf(node, restartKind) !== undefined;
   return isAnnounced || !isRunning(node) || !node.is_ready || node.incoming_count > 0;
-}
-
-function isRunning({ status }: DataNode): boolean {
-  return status !== "NODE_STATUS_OFFLINE";
 }

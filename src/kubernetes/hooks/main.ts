@@ -21,6 +21,7 @@ import { Masters } from "./masters.js";
 import { Objects } from "./objects.js";
 import { drainSurplus, forgetSurplus, type Scale } from "./scaling.js";
 import { serveWebhook, type WebhookOptions } from "./webhook.js";
+import { ownValue } from "../../base/own-value.js";
 
 interface ZoneOptions {
   readonly node: string;
@@ -121,7 +122,7 @@ async function changeDepsOf(revision: Revision): Promise<ChangeDeps> {
 }
 
 async function main([name = "", options = "{}"]: readonly string[]): Promise<void> {
-  const task = Object.hasOwn(tasks, name) ? tasks[name] : undefined;
+  const task = ownValue(tasks, name);
   if (task === undefined) {
     const text = `usage: quidditch-hooks ${Object.keys(tasks).join("|")} OPTIONS-AS-JSON`;
     throw new FatalError(exitCode.usage, text);

@@ -23,6 +23,10 @@ const owner = "kubernetes";
 const budgetMs = 2_000;
 const change = { budgetMs, checkCommand: "node intents" };
 
+export function isRunning({ status }: DataNode): boolean {
+  return status !== "NODE_STATUS_OFFLINE";
+}
+
 export function intentOf(node: DataNode, kind: Kind): Intent | undefined {
   return node.intents.find((intent) => intent.kind === kind);
 }

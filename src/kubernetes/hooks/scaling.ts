@@ -3,7 +3,7 @@ import type { Clock } from "../../base/clock.js";
 import { exitCode, FatalError, refusedExit } from "../../base/errors.js";
 import { pause } from "../../host/pause.js";
 import { numberOf } from "./master-facts.js";
-import { drainKind, intentOf, type Masters, type Progress } from "./masters.js";
+import { drainKind, intentOf, type Masters, type Progress, isRunning } from "./masters.js";
 
 export interface Scale {
   /** The name of the StatefulSet. Its pods and nodes have this name, a hyphen and a number. */
@@ -67,7 +67,7 @@ export async function forgetSurplus(scale: Scale, deps: ScalingDeps): Promise<vo
   await repeat(deps, async () => {
     await cancelDrains(masters, (nodeId) => !isSurplus(nodeId, scale));
     const surplus = (await masters.dataNodes()).filter((one) => isSurplus(one.node_id, scale));
-    const running = surplus.find(({ status }) => status !== "NODE_STATUS_OFFLINE");
+    const running = surplus.find(isRunning);
     if (running !== undefined && clock.monotonicMs() < endMs) return false;
     if (running !== undefined) {
       throw new FatalError(refusedExit, `${running.node_id} has not stopped, and stays drained`);

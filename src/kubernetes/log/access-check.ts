@@ -4,7 +4,7 @@
  * Lease, the Role in config/kubernetes grants exactly {@link neededRights}.
  */
 import { exitCode, FatalError } from "../../base/errors.js";
-import { customGroup, customPath, leaseGroup } from "../client/paths.js";
+import { customGroup, customPath, leaseGroup, type ObjectPlace } from "../client/paths.js";
 import type { KubeApi } from "../client/types.js";
 import { failure } from "./log-ring.js";
 
@@ -32,11 +32,6 @@ export const neededRights: readonly Right[] = [
   { ...groupOf(leaseGroup), resource: "leases", verb: "get", isNamed: true },
   { ...groupOf(leaseGroup), resource: "leases", verb: "update", isNamed: true },
 ];
-
-export interface ObjectPlace {
-  readonly namespace: string;
-  readonly cluster: string;
-}
 
 const timeoutMs = 5000;
 const reviewsPath = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";

@@ -5,7 +5,7 @@
  * Leadership can be transferred, and the feature version upgraded.
  */
 import type { Clock } from "../../base/clock.js";
-import { MasterError } from "../../base/errors.js";
+import { MasterError, rejectionError } from "../../base/errors.js";
 import {
   type AdministerOptions,
   type MemberAdmin,
@@ -97,7 +97,7 @@ export class KubernetesAdmin implements MemberAdmin, UpgradeAdmin {
     const { origin = "unknown", ...limits } = options;
     const command = { kind: "cluster.upgrade", featureVersion: newestVersion } as const;
     const { result } = await controlPlane.propose(command, { ...limits, origin });
-    if (!result.ok) throw new MasterError(result.code, result.message, result.details);
+    if (!result.ok) throw rejectionError(result);
     return this.#upgradeView(masters.known);
   }
 

@@ -33,7 +33,7 @@ import { LeaderElection, Lease, type LeaseTimes } from "./leader-election.js";
 import { type LeaseRecords, readLeaseRecords } from "./lease-records.js";
 import { batchBytesMax, commandBytesMax, objectTextLengthMax, waitingReadsMax } from "../limits.js";
 import type { Damage } from "./log-damage.js";
-import { LogFollower } from "./log-follower.js";
+import { LogFollower, type FollowerSink } from "./log-follower.js";
 import { namesNext, type ReservingLog } from "./log-reservations.js";
 import {
   type LogProposal,
@@ -356,7 +356,7 @@ export class KubernetesControlPlane implements ControlPlane {
     return this.writer.propose(proposal, { origin: "lease", deadlineMs });
   }
 
-  #sink(): ConstructorParameters<typeof LogFollower>[1] {
+  #sink(): FollowerSink {
     return {
       onEntry: (applied) => {
         this.#onEntry(applied);

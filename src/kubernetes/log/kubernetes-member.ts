@@ -41,6 +41,7 @@ import { MasterReports } from "./master-reports.js";
 import { MoveToRaft } from "./move-to-raft.js";
 import { TakeoverNotice } from "./takeover-notice.js";
 import type { KubeApi } from "../client/types.js";
+import type { ObjectPlace } from "../client/paths.js";
 
 export class KubernetesMember implements ClusterMember {
   readonly #options: KubernetesMemberOptions;
@@ -307,10 +308,7 @@ function refuseOtherCluster(options: KubernetesMemberOptions, actual: string): v
 }
 
 /** Addresses are host:port. */
-export interface KubernetesMemberOptions {
-  readonly namespace: string;
-  /** Prefix for the names of the cluster's objects, from {@link clusterObjectName}. */
-  readonly cluster: string;
+export interface KubernetesMemberOptions extends ObjectPlace {
   readonly nodeId: string;
   readonly grpcAddress: string;
   readonly httpAddress: string;

@@ -8,7 +8,7 @@
 import type { CancelSignal } from "../../base/cancel-signal.js";
 import type { Clock } from "../../base/clock.js";
 import type { Logger } from "../../base/log.js";
-import { MasterError } from "../../base/errors.js";
+import { MasterError, hasErrorCode, throwIfRejected } from "../../base/errors.js";
 import { firstNumberOf, isFromClock } from "../../base/unused-numbers.js";
 import type { LogAdmin, RepairOptions, RewrittenLog } from "../../cluster/member.js";
 import type { Machine, MachineState } from "../../cluster/machine/machine.js";
@@ -137,8 +137,7 @@ export class LogRewriter implements LogAdmin {
     const { recordedPosition, isAtKnownEnd } = follower;
     const known = { recordedPosition, ...(!isAtKnownEnd && { end }) };
     const problem = rewriteProblem({ ...self, ...known }, survey);
-    if (problem !== undefined)
-      throw new MasterError(problem.code, problem.message, problem.details);
+    throwIfRejected(problem);
     return { state, after, survey, missing };
   }
 
@@ -146,7 +145,7 @@ export class LogRewriter implements LogAdmin {
     const { follower } = this.#deps;
     if (follower.damage === undefined) return;
     await follower.findSnapshot().catch((thrown: unknown) => {
-      if (MasterError.from(thrown).code !== "corrupt") throw thrown;
+      if (!hasErrorCode(thrown, "corrupt")) throw thrown;
     });
     await follower.readDespiteDamage();
   }

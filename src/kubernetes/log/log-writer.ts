@@ -17,7 +17,7 @@ import type { WriteStats } from "../../cluster/member.js";
 import { pause } from "../../host/pause.js";
 import { assert } from "../../base/assert.js";
 import type { Clock } from "../../base/clock.js";
-import { MasterError } from "../../base/errors.js";
+import { MasterError, rejectionError } from "../../base/errors.js";
 import type { Random } from "../../base/random.js";
 import { Backoff, retryAfterMsOf } from "../client/retry-after.js";
 import type { EnvelopeKind } from "../../cluster/machine/log-entry.js";
@@ -371,9 +371,7 @@ export class LogWriter {
     const command = commands.decode(one.payload);
     const problem = command && featureGateProblem(state.cluster, command);
     if (problem === undefined) return false;
-    if (problem.code !== "no_leader") {
-      this.#end(one, new MasterError(problem.code, problem.message, problem.details));
-    }
+    if (problem.code !== "no_leader") this.#end(one, rejectionError(problem));
     return true;
   }
 

@@ -1,6 +1,6 @@
 /** The handling of `cluster move` that is the same on both backends. */
 import type { Clock } from "../../base/clock.js";
-import { MasterError } from "../../base/errors.js";
+import { MasterError, rejectionError } from "../../base/errors.js";
 import type { ControlPlane, ProposeOptions } from "../../cluster/control-plane.js";
 import type { MoveView } from "../../cluster/member.js";
 import { moveCancelledText, unrecordedMoveId } from "../../state/backend-move.js";
@@ -29,7 +29,7 @@ export async function proposeStep(
   const { origin = "unknown", deadlineMs: callerMs = Infinity } = options;
   const deadlineMs = Math.min(proposer.clock.monotonicMs() + moveProposeMs, callerMs);
   const { result } = await proposer.propose(command, { ...options, origin, deadlineMs });
-  if (!result.ok) throw new MasterError(result.code, result.message, result.details);
+  if (!result.ok) throw rejectionError(result);
 }
 
 /** @throws MasterError `wrong_state` if the move with this ID ended without moving the cluster. */

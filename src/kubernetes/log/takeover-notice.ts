@@ -6,7 +6,7 @@
  * The notice is a QuidditchMaster, because each installation has that resource and the rights to
  * it. Its name contains a dot, so no release lists it as a master (master-list.ts).
  */
-import { customGroup, customPath } from "../client/paths.js";
+import { customGroup, customPath, type ObjectPlace } from "../client/paths.js";
 import type { KubeApi } from "../client/types.js";
 import { requestTimeoutMs, takeoverNoticeMs } from "../limits.js";
 import { failure } from "./log-ring.js";
@@ -21,11 +21,7 @@ export class TakeoverNotice {
   readonly #name: string;
 
   /** @param nowMs The API server's clock. */
-  constructor(
-    kube: KubeApi,
-    { namespace, cluster }: { readonly namespace: string; readonly cluster: string },
-    nowMs: () => number,
-  ) {
+  constructor(kube: KubeApi, { namespace, cluster }: ObjectPlace, nowMs: () => number) {
     this.#kube = kube;
     this.#nowMs = nowMs;
     this.#collection = customPath(namespace, "quidditchmasters");

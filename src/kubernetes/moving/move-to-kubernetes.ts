@@ -3,7 +3,7 @@
  * (state/backend-move.ts). The current leader then carries them out (move-runner.ts).
  */
 import type { TimerHandle } from "../../base/clock.js";
-import { MasterError } from "../../base/errors.js";
+import { MasterError, hasErrorCode, throwIfRejected } from "../../base/errors.js";
 import {
   isPending,
   isSourceClosed,
@@ -163,12 +163,9 @@ export class MoveToKubernetes implements MoveAdmin {
   }
 
   #requireMovable(): void {
-    const needed = upgradeNeeded(
-      this.#deps.side.state().cluster,
-      "moveRecord",
-      "moving the cluster",
+    throwIfRejected(
+      upgradeNeeded(this.#deps.side.state().cluster, "moveRecord", "moving the cluster"),
     );
-    if (needed !== undefined) throw new MasterError(needed.code, needed.message, needed.details);
     this.#runner.openLog();
   }
 
@@ -189,7 +186,7 @@ export class MoveToKubernetes implements MoveAdmin {
 
 /** Another client may have received the same reason first. */
 function unlessDismissed(thrown: unknown): void {
-  if (MasterError.from(thrown).code !== "version_conflict") throw thrown;
+  if (!hasErrorCode(thrown, "version_conflict")) throw thrown;
 }
 
 function notLeader(): MasterError {

@@ -55,7 +55,7 @@ type Subject = "cluster" | `${"index" | "node"}/${string}`;
 class ResourceController {
   readonly #deps: CustomResourcesDeps;
   readonly #abort = new AbortController();
-  readonly #queue = new WorkQueue<Subject>();
+  readonly #queue = new WorkQueue();
   readonly #objectsByIndex: IndexClaims;
   readonly #mirrors: Readonly<Record<"index" | "node" | "cluster", ObjectMirror>>;
   readonly #indices: IndexReconciler;
@@ -72,8 +72,8 @@ class ResourceController {
    * subject that changes often does not delay the others.
    */
   readonly #throttledUntilMs = new Map<Subject, number>();
-  #rejectedCheck: TimerHandle | undefined;
-  #replicasCheck: TimerHandle | undefined;
+  /** Timers of `#addLater`, by the set of index names. */
+  readonly #setTimers = new Map<ReadonlySet<string>, TimerHandle>();
   #watch: Subscription | undefined;
   #areViewsShown: boolean;
   #isWorking = false;
@@ -168,8 +168,7 @@ class ResourceController {
     this.#abort.abort();
     this.#watch?.close();
     for (const mirror of Object.values(this.#mirrors)) mirror.close();
-    this.#rejectedCheck?.cancel();
-    this.#replicasCheck?.cancel();
+    for (const timer of this.#setTimers.values()) timer.cancel();
     this.#reportTimer?.cancel();
     for (const timer of this.#timers.values()) timer.cancel();
   }
@@ -214,7 +213,8 @@ class ResourceController {
 
   #onDelta({ after, changes }: StateDelta): void {
     for (const change of changes) this.#noteChange(change);
-    this.#checkRejectedSoon();
+    // A change of the cluster may have made the rejected index specs valid.
+    this.#addLater(this.#indices.rejected, limits.rejectedCheckMs);
     if (changes.every(({ kind }) => kind === "move" || kind === "tombstone")) return;
     this.#add("cluster");
     const wasShown = this.#areViewsShown;
@@ -222,29 +222,22 @@ class ResourceController {
     if (wasShown !== this.#areViewsShown) this.#addAll();
   }
 
-  /** Retries the rejected index specs, because a change of the cluster may have made them valid. */
-  #checkRejectedSoon(): void {
-    const { rejected } = this.#indices;
-    if (rejected.size === 0 || this.#rejectedCheck !== undefined) return;
-    this.#rejectedCheck = this.#deps.clock.after(limits.rejectedCheckMs, () => {
-      this.#rejectedCheck = undefined;
-      for (const name of [...rejected]) this.#add(`index/${name}`);
+  /** Queues the indices that are in the set after the delay, with at most one timer per set. */
+  #addLater(names: ReadonlySet<string>, delayMs: number): void {
+    if (names.size === 0 || this.#setTimers.has(names)) return;
+    const timer = this.#deps.clock.after(delayMs, () => {
+      this.#setTimers.delete(names);
+      for (const name of [...names]) this.#add(`index/${name}`);
     });
-  }
-
-  /** The reason for unassigned replicas can change while their shards stay the same. */
-  #checkReplicasSoon(): void {
-    const { yellow } = this.#indices;
-    if (yellow.size === 0 || this.#replicasCheck !== undefined) return;
-    this.#replicasCheck = this.#deps.clock.after(limits.replicasCheckMs, () => {
-      this.#replicasCheck = undefined;
-      for (const name of [...yellow]) this.#add(`index/${name}`);
-    });
+    this.#setTimers.set(names, timer);
   }
 
   #noteChange(change: Change): void {
     if (isBookkeeping(change)) return;
-    if (["node", "intent", "settings"].includes(change.kind)) this.#checkReplicasSoon();
+    if (["node", "intent", "settings"].includes(change.kind)) {
+      // The reason for unassigned replicas can change while their shards stay the same.
+      this.#addLater(this.#indices.yellow, limits.replicasCheckMs);
+    }
     this.#events.noteChange(change);
     switch (change.kind) {
       case "index":
@@ -409,8 +402,8 @@ function hasPendingUserChange(object: IndexObject): boolean {
   return object.metadata.deletionTimestamp !== undefined || reason === "Pending";
 }
 
-interface Entry<Key> {
-  readonly key: Key;
+interface Entry {
+  readonly key: Subject;
   readonly serial: number;
 }
 
@@ -425,13 +418,13 @@ const outdatedCountMax = 1_000;
  * Each subject is queued once, however often it changes. Changes by users come first, oldest first.
  * All others are handled newest first, so that a recent change shows quickly even during a backlog.
  */
-class WorkQueue<Key extends string> {
-  readonly #userChanges = new Set<Key>();
-  readonly #newestSerials = new Map<Key, number>();
-  #entries: Entry<Key>[] = [];
+class WorkQueue {
+  readonly #userChanges = new Set<Subject>();
+  readonly #newestSerials = new Map<Subject, number>();
+  #entries: Entry[] = [];
   #serial = 0;
 
-  add(key: Key, isUserChange: boolean): void {
+  add(key: Subject, isUserChange: boolean): void {
     if (isUserChange || this.#userChanges.has(key)) {
       this.#newestSerials.delete(key);
       this.#userChanges.add(key);
@@ -445,7 +438,7 @@ class WorkQueue<Key extends string> {
     }
   }
 
-  take(): Key | undefined {
+  take(): Subject | undefined {
     const [oldest] = this.#userChanges;
     if (oldest !== undefined) {
       this.#userChanges.delete(oldest);
@@ -459,7 +452,7 @@ class WorkQueue<Key extends string> {
     return undefined;
   }
 
-  #isValid({ key, serial }: Entry<Key>): boolean {
+  #isValid({ key, serial }: Entry): boolean {
     return this.#newestSerials.get(key) === serial;
   }
 }

@@ -5,14 +5,12 @@
 import type { Clock } from "../../base/clock.js";
 import { pause } from "../../host/pause.js";
 import { MasterError } from "../../base/errors.js";
-import { customPath, type CustomResource } from "../client/paths.js";
+import { customPath, type CustomResource, type ObjectPlace } from "../client/paths.js";
 import type { KubeApi, KubeBody } from "../client/types.js";
 import { limits } from "./limits.js";
 
-export interface Founder {
+export interface Founder extends ObjectPlace {
   readonly mode: "raft" | "kubernetes";
-  readonly namespace: string;
-  readonly cluster: string;
   /** The setting `cluster_uuid`, with which an operator founds the same cluster again. */
   readonly clusterUuid: string | undefined;
 }

@@ -10,7 +10,7 @@ import type { Clock, TimerHandle } from "../../base/clock.js";
 import { MasterError } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import type { ControlPlane } from "../../cluster/control-plane.js";
-import { customPath } from "../client/paths.js";
+import { customPath, customGroup } from "../client/paths.js";
 import { RetryAfterApi } from "../client/retry-after.js";
 import type { KubeApi, KubeCallOptions, KubeMetadata, KubeMethod } from "../client/types.js";
 import type { KubeResponse } from "../client/types.js";
@@ -74,7 +74,7 @@ export class FinalizerRelease {
     try {
       // A master may not read its Namespace, but a dry run of a creation shows its state.
       const metadata = { name: "namespace-check" };
-      const body = { apiVersion: "quidditch.io/v1", kind: "QuidditchCluster", metadata, spec: {} };
+      const body = { apiVersion: customGroup, kind: "QuidditchCluster", metadata, spec: {} };
       const path = `${customPath(namespace, "quidditchclusters")}?dryRun=All`;
       const response = await this.#callWithin(checkMs)("POST", path, { body });
       isTerminating = isNamespaceTerminating(response);

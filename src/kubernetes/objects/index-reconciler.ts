@@ -7,7 +7,7 @@
 import { type Command, dryRun } from "../../state/commands.js";
 import type { Audit } from "../../security/audit/audit-log.js";
 import type { Clock } from "../../base/clock.js";
-import { MasterError } from "../../base/errors.js";
+import { hasErrorCode } from "../../base/errors.js";
 import type { Logger } from "../../base/log.js";
 import type { ControlPlane, Proposed, ProposeOptions } from "../../cluster/control-plane.js";
 import { newIndexWarnings } from "../../state/indices/allocation-forecast.js";
@@ -266,7 +266,7 @@ export class IndexReconciler {
     try {
       return await admit(command, (one) => controlPlane.propose(one, options));
     } catch (thrown) {
-      if (!(thrown instanceof MasterError) || thrown.code !== "limit_exceeded") throw thrown;
+      if (!hasErrorCode(thrown, "limit_exceeded")) throw thrown;
       const { version } = controlPlane.local().state;
       return { result: rejected(rejection(thrown.code, thrown.message)), version };
     }

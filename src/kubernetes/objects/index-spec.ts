@@ -24,7 +24,7 @@ import { parseMapping } from "../../state/mappings/requested-mapping.js";
 import { withTemplates } from "../../state/indices/apply-templates.js";
 import { requireValid } from "../../state/commands.js";
 import { isJsonObject } from "../../base/canonical-json.js";
-import { MasterError } from "../../base/errors.js";
+import { MasterError, invalidField } from "../../base/errors.js";
 import { runToEnd } from "../../base/steps.js";
 import { requireNodeWithoutOldFiles } from "../../state/indices/allocation-forecast.js";
 import type {
@@ -266,7 +266,7 @@ function requireObject(value: unknown, where: string): Fields {
 }
 
 function invalidMappings(text: string): MasterError {
-  return new MasterError("invalid_argument", text, { field: "spec.mappings" });
+  return invalidField("spec.mappings", text);
 }
 
 type SpecDecision =

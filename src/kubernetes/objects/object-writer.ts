@@ -18,6 +18,7 @@ import {
 } from "./kube-object.js";
 import { limits } from "./limits.js";
 import { deleted, type ObjectMirror } from "./object-mirror.js";
+import { customGroup } from "../client/paths.js";
 
 export interface WriterDeps {
   readonly kube: KubeApi;
@@ -72,7 +73,7 @@ export class PacedWriter {
       kind: "Event",
       metadata: { name: `${stem}.${serial}`, namespace },
       involvedObject: {
-        apiVersion: "quidditch.io/v1",
+        apiVersion: customGroup,
         kind,
         name,
         namespace,
@@ -197,12 +198,7 @@ export class KindWriter {
   }
 
   #bodyOf(name: string, metadata: object, spec: object): object {
-    return {
-      apiVersion: "quidditch.io/v1",
-      kind: this.#kind,
-      metadata: { ...metadata, name },
-      spec,
-    };
+    return { apiVersion: customGroup, kind: this.#kind, metadata: { ...metadata, name }, spec };
   }
 
   /**

@@ -18,6 +18,8 @@ import type { LeaderView } from "../../cluster/control-plane.js";
 import { clusterHealth } from "../../state/health.js";
 import { type ClusterState, intentKey, type NodeRecord } from "../../state/model/model.js";
 import { limits } from "./limits.js";
+import { capitalized } from "../../base/text.js";
+import { hostPortText } from "../../base/host-port.js";
 
 export interface ViewContent {
   readonly spec: Fields;
@@ -119,8 +121,8 @@ export function nodeSpecOf({
   attributes,
 }: NodeRecord): Fields {
   const { storageTier: tier, version } = attributes;
-  const host = bindAddr.includes(":") ? `[${bindAddr}]` : bindAddr;
-  return { nodeId, nodeType, tier, version, address: `${host}:${grpcPort}` };
+  const address = hostPortText({ host: bindAddr, port: grpcPort });
+  return { nodeId, nodeType, tier, version, address };
 }
 
 /** `copies` is the number of shard copies on the node, or undefined if it is not known yet. */
@@ -142,7 +144,7 @@ export function nodeStatusOf(
   const message = isReady ? "it answers" : statusReason;
   const observedGeneration = object.metadata.generation ?? 0;
   const ready = { type: "Ready", status: isReady ? "True" : "False", message } as const;
-  const reason = `${cause.charAt(0).toUpperCase()}${cause.slice(1)}`;
+  const reason = capitalized(cause);
   return {
     observedGeneration,
     state: status.toUpperCase(),
